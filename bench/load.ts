@@ -134,8 +134,8 @@ export function post({ url, token }: Target, agent: Agent, shot: Shot): Promise<
   });
 }
 
-/** Compilers and pools are warm after some hundred orders. A stock dev server gets there by time, not by number. */
-export const WARM_UP = { inFlight: 16, seconds: 12, maxRequests: 400, next: anOrder };
+/** After 400 orders V8's compiler is still at work, in every system. A stock dev server is warm by time. */
+export const WARM_UP = { inFlight: 16, seconds: 30, maxRequests: 1_500, next: anOrder };
 
 /** How fast answers came. */
 export interface Speed {
@@ -163,7 +163,7 @@ export const ratios = <T extends object>(one: T, other: T): string =>
     .join(', ');
 
 /** The value below which so much of them lies. @param part 0–1 */
-function percentile(values: readonly number[], part: number): number {
+export function percentile(values: readonly number[], part: number): number {
   const sorted = values.toSorted((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * part))] ?? NaN;
 }

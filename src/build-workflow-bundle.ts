@@ -48,10 +48,12 @@ for (const { name, interceptors } of BUNDLES) {
   const { code: bundled } = await bundleWorkflowCode({
     workflowsPath: join(dist, 'workflows/index.js'),
     workflowInterceptorModules: interceptors,
+    // Once, not for each order. Not our own modules: what somebody keeps in one must stay that order's own.
+    preloadModules: ['@temporalio/workflow'],
     logger: new DefaultLogger('WARN'),
   });
-  // On the first line, as the map of the sources counts them.
-  const code = `Error.stackTraceLimit=${STACK_FRAMES};${bundled}`;
+  // The first line tells the worker the SDK's version, and the map of the sources counts lines: so on the second.
+  const code = bundled.replace('\n', `\nError.stackTraceLimit=${STACK_FRAMES};`);
   // Under another name first: half a bundle would pass for a new one.
   const unfinished = `${bundlePath}.${process.pid}`;
   await writeFile(unfinished, code);

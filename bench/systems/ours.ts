@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { freeStackPorts } from '../../src/embedded/ports.js';
 import { readStack } from '../../src/embedded/stack-file.js';
-import { plainEnvironment, startProcess, temporalCli, TOKEN } from './system.js';
+import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
 import type { Ground, System } from './system.js';
 
 /** As `npm start` runs it. */
-const LAUNCHER = ['--max-semi-space-size=2', '--optimize-for-size', 'dist/embedded/start.js'];
+const LAUNCHER_NODE = ['--max-semi-space-size=2', '--optimize-for-size'];
 
 /** Ours, with the database that its claims and orders are in, and its Temporal server. */
 export interface Ours extends System {
@@ -15,12 +15,17 @@ export interface Ours extends System {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Ours as `npm start` brings it up: nothing is set but folders and ports, and what `settings` say. */
+/**
+ * Ours as `npm start` brings it up: nothing is set but folders and ports, and what `settings` say.
+ *
+ * @param checkout the folder whose build is run.
+ */
 export function startOurs(
   ground: Ground,
   settings: Readonly<Record<string, string>> = {},
+  checkout = ROOT,
 ): Promise<Ours> {
-  return launch(ground, settings, []);
+  return launch(ground, settings, [], checkout);
 }
 
 /** Ours on the deployment's Temporal server, whose store is Postgres, and with the same Postgres for our own tables. */
@@ -43,13 +48,14 @@ async function launch(
   ground: Ground,
   settings: Readonly<Record<string, string>>,
   servers: readonly number[],
+  checkout = ROOT,
 ): Promise<Ours> {
   const ports = await freeStackPorts();
   const dataDir = join(ground.folder, 'data');
   const url = (port: string): string => `http://127.0.0.1:${ports[port] ?? ''}`;
   const launcher = await startProcess(ground, {
     name: 'launcher',
-    args: LAUNCHER,
+    args: [...LAUNCHER_NODE, join(checkout, 'dist/embedded/start.js')],
     env: {
       ...plainEnvironment(ground.folder),
       TEMPORAL_CLI_PATH: (await temporalCli(ground.say)).path,

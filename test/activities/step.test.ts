@@ -429,7 +429,7 @@ describe('step activities', () => {
       currentAttemptScheduledTimestampMs: options.spentMs ?? 0,
     });
     const activity = activities(options)[name] as (input: unknown) => Promise<unknown>;
-    return environment.run<[unknown], unknown, typeof activity>(activity, input);
+    return environment.run(activity, input);
   }
 });
 

@@ -1,5 +1,5 @@
 import { mkdir, writeFile } from 'node:fs/promises';
-import { historyToJSON } from '@temporalio/common/lib/proto-utils.js';
+import { historyToJSON } from '@temporalio/common/proto-utils';
 import { placeOrder } from '../../src/workflows/place-order.js';
 import packageJson from '../../package.json' with { type: 'json' };
 import { mochaGlobalTeardown } from '../support/global.js';

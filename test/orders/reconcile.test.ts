@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { ServiceError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { CancelledFailure, defaultPayloadConverter, mapToPayloads } from '@temporalio/common';
-import { msToTs } from '@temporalio/common/lib/time.js';
+import { msToTs } from '@temporalio/common/time';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import type { Healer } from '../../src/orders/heal-order.js';

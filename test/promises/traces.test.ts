@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { historyToJSON } from '@temporalio/common/lib/proto-utils.js';
+import { historyToJSON } from '@temporalio/common/proto-utils';
 import { newKey } from '../corpus/corpus.js';
 import { startCollector } from '../support/collector.js';
 import type { Collector } from '../support/collector.js';
