@@ -4,6 +4,11 @@ history.transferProcessorMaxPollRPS:
   - value: 2000
 history.timerProcessorMaxPollRPS:
   - value: 2000
+# A queue goes through all tasks since its last checkpoint whenever it reads new ones: each 2 s, not each 30.
+history.transferProcessorUpdateAckInterval:
+  - value: 2s
+history.timerProcessorUpdateAckInterval:
+  - value: 2s
 # The lists are written up to a second late: an order that has ended by then is written there once, not twice.
 history.visibilityProcessorMaxPollRPS:
   - value: 1

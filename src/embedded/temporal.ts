@@ -1,10 +1,13 @@
-import { rename, rm, writeFile } from 'node:fs/promises';
+import { execFile } from 'node:child_process';
+import { appendFile, rename, rm, writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../domain/place-order.js';
 import { startChild } from './child.js';
 import type { Child } from './child.js';
 import { exists } from './exists.js';
 import { answers } from './ports.js';
+import { scriptPath } from './programs.js';
 
 /** 90 s until the server answers: it takes two seconds on an idle machine, ten on a loaded CI runner. */
 const START_TIMEOUT_MS = 90_000;
@@ -25,11 +28,16 @@ const POLL_INTERVAL_MS = 50;
  * would wait for the whole batch. Nor are the search attributes, which are registered before it serves, read anew for
  * every call.
  *
+ * A queue goes through all tasks since its last checkpoint whenever it reads new ones, so an order costs the more the
+ * more there were: each 2 s, not each 30.
+ *
  * Of orders that have ended it keeps 10,000 in memory, and not 128,000 for an hour: nobody asks for most of them.
  */
 const TUNING = [
   'history.transferProcessorMaxPollRPS=2000',
   'history.timerProcessorMaxPollRPS=2000',
+  'history.transferProcessorUpdateAckInterval="2s"',
+  'history.timerProcessorUpdateAckInterval="2s"',
   'history.visibilityProcessorMaxPollRPS=1',
   'history.visibilityTaskBatchSize=1000',
   'history.visibilityProcessorSchedulerWorkerCount=1',
@@ -74,7 +82,7 @@ export interface TemporalServer {
  * @throws Error with the server's own last words when it ends or doesn't answer.
  */
 export async function startTemporal(options: TemporalOptions): Promise<TemporalServer> {
-  const databaseIsWhole = await prepareDatabase(options.dbFilename);
+  const finishDatabase = await prepareDatabase(options);
   const child = await startChild({
     command: options.cliPath,
     args: serverArguments(options),
@@ -87,7 +95,7 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
   try {
     await options.onChild?.(child);
     await untilServing(child, options);
-    await databaseIsWhole();
+    await finishDatabase();
   } catch (error) {
     await stop();
     throw error;
@@ -99,9 +107,10 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
  * The server makes its schema at the first start, in a hundred steps, and can't complete one that was cut short. So a
  * new database has a mark beside it until the server serves; one that still has it holds nothing yet, and is made anew.
  *
- * @returns what takes the mark away.
+ * @returns what finishes a new one once the server serves, and takes the mark away.
  */
-async function prepareDatabase(path: string | undefined): Promise<() => Promise<void>> {
+async function prepareDatabase(options: TemporalOptions): Promise<() => Promise<void>> {
+  const { dbFilename: path, logFile } = options;
   if (path === undefined) return () => Promise.resolve();
   const mark = markOf(path);
   if (await exists(mark)) {
@@ -110,8 +119,25 @@ async function prepareDatabase(path: string | undefined): Promise<() => Promise<
       await rename(`${path}${end}`, `${path}.old${end}`).catch(() => undefined);
     }
   }
-  if (!(await exists(path))) await writeFile(mark, '');
-  return () => rm(mark, { force: true });
+  const isNew = !(await exists(path));
+  if (isNew) await writeFile(mark, '');
+  return async () => {
+    if (isNew) await dropVisibilityIndexes(path, logFile);
+    await rm(mark, { force: true });
+  };
+}
+
+/**
+ * By a process of its own: `libsql` 0.5 holds a closed database open until its statements are collected. Where it
+ * fails, as on a platform that it has no binary for, orders are slower and nothing else.
+ */
+async function dropVisibilityIndexes(path: string, logFile: string): Promise<void> {
+  const args = [...process.execArgv, scriptPath('./drop-visibility-indexes'), path];
+  try {
+    await promisify(execFile)(process.execPath, args, { timeout: START_TIMEOUT_MS });
+  } catch (error) {
+    await appendFile(logFile, `The lists keep all their indexes: ${String(error)}\n`);
+  }
 }
 
 const markOf = (path: string): string => `${path}.unfinished`;
@@ -158,11 +184,13 @@ function serverArguments(options: TemporalOptions): readonly string[] {
           ...['--db-filename', options.dbFilename],
           // As durable as the default journal, at half the cost.
           ...['--sqlite-pragma', 'journal_mode=WAL', '--sqlite-pragma', 'synchronous=FULL'],
-          // An order changes a row in each of 60 indexes, and a page is written whole: 1 kB instead of 4. In quotes, as
+          // An order changes a row in dozens of trees, and a page is written whole: 1 kB instead of 4. In quotes, as
           // the driver sets them by name, and it must come before the journal. A database that is there keeps its own.
           ...['--sqlite-pragma', '"page_size"=1024'],
           // 40 MB of log between checkpoints instead of 1: at each one every order stands still.
           ...['--sqlite-pragma', 'wal_autocheckpoint=40000'],
+          // Its writes wait while the indexes are dropped, instead of failing.
+          ...['--sqlite-pragma', 'busy_timeout=5000'],
         ];
   return [
     ...['server', 'start-dev', '--ip', '127.0.0.1', '--port', String(options.port)],
