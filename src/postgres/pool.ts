@@ -40,6 +40,7 @@ export function createPool(options: PoolOptions): pg.Pool {
     statement_timeout: STATEMENT_TIMEOUT_MS,
     query_timeout: STATEMENT_TIMEOUT_MS + 1_000,
     keepAlive: true,
+    Client: PooledClient,
   });
   // Without a listener an idle connection that the server closes ends the process.
   pool.on('error', options.onIdleError);
@@ -102,6 +103,21 @@ type OnConnect = (
   done: (release?: boolean | Error) => void,
 ) => void;
 
+/**
+ * Fails to connect where `pg` fails to make it, as when a certificate that the URL names can't be read. The pool makes
+ * clients for those who wait from callbacks of its own, where a throw would end the process.
+ */
+class PooledClient extends pg.Client {
+  constructor(config?: pg.ClientConfig) {
+    try {
+      super(config);
+    } catch (error) {
+      super({ ssl: false });
+      Object.assign(this, { connect: (told: OnConnect) => process.nextTick(told, error) });
+    }
+  }
+}
+
 /** `pg` bounds how long each waits for a connection, but not how many; nor does it tell busy from away. */
 class BoundedPool extends pg.Pool {
   private readonly maxWaiting: number;
@@ -137,15 +153,9 @@ class BoundedPool extends pg.Pool {
       return undefined;
     }
     const before = performance.eventLoopUtilization();
-    try {
-      super.connect((error, client, done) =>
-        callback(error && this.told(error, before), client, done),
-      );
-    } catch (error) {
-      // A file that the URL names, such as a certificate, can't be read.
-      const told = this.told(error as Error, before);
-      process.nextTick(callback, told, undefined, () => undefined);
-    }
+    super.connect((error, client, done) =>
+      callback(error && this.told(error, before), client, done),
+    );
     return undefined;
   }
 

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../../src/http/free-port.js';
 import { Overloaded } from '../../src/overload.js';
@@ -133,6 +136,30 @@ describe('a pool of connections', () => {
       await pool.end();
     }
     door.close();
+  });
+
+  it('tells who waits of a certificate file that has gone meanwhile, and goes on when it is back', async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'order-saga-pool-'));
+    const certificate = join(folder, 'root.crt');
+    await writeFile(certificate, '');
+    const url = new URL(database.url);
+    // Read at each new connection, used or not.
+    url.search = `?sslmode=disable&sslrootcert=${certificate}`;
+    const pool = poolOn(url.href);
+    const all = await Promise.all(Array.from({ length: pool.options.max }, () => pool.connect()));
+    await rm(certificate);
+
+    const waiting = pool.query('select');
+    for (const client of all) client.release(true);
+
+    await assert.rejects(
+      waiting,
+      (error) => isDatabaseUnavailable(error) && String(error).includes(certificate),
+    );
+    await writeFile(certificate, '');
+    assert.equal((await pool.query('select')).rowCount, 1);
+    await pool.end();
+    await rm(folder, { recursive: true });
   });
 
   it('never takes a database that is away for busy', async () => {
