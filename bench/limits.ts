@@ -4,6 +4,8 @@ import { createDatabases, startPostgres } from '../src/embedded/postgres.js';
 import { freePort } from '../src/http/free-port.js';
 import { anOrder, drive, speedOf } from './load.js';
 import type { Limit } from './results.js';
+import { FULL, measure } from './scenarios.js';
+import { startFloor } from './systems/peers.js';
 import { plainEnvironment, startProcess, TOKEN, withSystem } from './systems/system.js';
 import type { Ground } from './systems/system.js';
 
@@ -16,6 +18,19 @@ interface LimitOptions {
   readonly round: number;
   readonly say: (line: string) => void;
   readonly signal: AbortSignal;
+}
+
+/** What no order on Temporal can be faster than, measured as the systems are. @param seconds of each phase. */
+export async function measureFloor(
+  { round, say, signal }: LimitOptions,
+  seconds: number,
+): Promise<readonly Limit[]> {
+  say('limit: the least that Temporal takes');
+  const phases = FULL.filter(({ scenario }) => scenario === 'order');
+  const measures = await withSystem(startFloor, { say, signal }, (system) =>
+    measure(system, { phases, seconds, keepsContract: false, say, signal }),
+  );
+  return measures.map((measured) => ({ limit: 'temporal-floor', round, ...measured }));
 }
 
 /** What no replay can be faster than on this machine: one empty HTTP request, and one read of a row by its key. */

@@ -2,8 +2,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { format, resolveConfig } from 'prettier';
 import { chart } from './chart.js';
+import type { Speed } from './load.js';
 import { find, median, ratio, readResults } from './results.js';
-import type { Limit, Ratio, Results, Row } from './results.js';
+import type { Limit, Ratio, Results, Rounds, Row } from './results.js';
 import { ROOT } from './systems/system.js';
 import type { SystemName } from './systems/system.js';
 
@@ -71,6 +72,13 @@ function tables({ meta, rows }: Results): string {
       ['what', 'in flight', 'against', 'p50', 'p99', 'per second'],
       phases.flatMap((phase) => PEERS.flatMap((peer) => ratioRow(rows, phase, peer))),
     ),
+    'The floor, which is [the least that an order takes on Temporal](#the-floor), and its ratios of orders per second:',
+    table(
+      ['in flight', 'p50', 'p99', 'per second', 'floor ÷ DBOS', 'floor ÷ Restate', 'ours ÷ floor'],
+      phases
+        .filter(({ scenario }) => scenario === 'order')
+        .map((phase) => floorRow(rows, meta.limits, phase)),
+    ),
     'What no replay on this machine can beat:',
     table(['limit', 'in flight', 'p50', 'per second'], limitRows(meta.limits)),
   ].join('\n\n');
@@ -101,6 +109,24 @@ function ratioRow(rows: readonly Row[], phase: Row, peer: (typeof PEERS)[number]
       of('p99Ms'),
       of('perSecond'),
     ],
+  ];
+}
+
+function floorRow(rows: readonly Row[], limits: readonly Limit[], phase: Row): string[] {
+  const rounds = limits.filter(
+    ({ limit, inFlight }) => limit === 'temporal-floor' && inFlight === phase.inFlight,
+  );
+  const of = (quantity: keyof Speed): number => median(rounds.map((one) => one[quantity]));
+  const divided = (one?: Rounds, other?: Rounds): string =>
+    span(one && other && ratio(one, other, 'perSecond'));
+  return [
+    String(phase.inFlight),
+    ms(of('p50Ms')),
+    ms(of('p99Ms')),
+    of('perSecond').toFixed(1),
+    divided({ rounds }, find(rows, 'dbos', phase)),
+    divided({ rounds }, find(rows, 'restate', phase)),
+    divided(find(rows, 'ours', phase), { rounds }),
   ];
 }
 

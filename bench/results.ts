@@ -26,7 +26,7 @@ export interface Row extends Measure {
 
 /** Something that no system can beat on this machine. */
 export interface Limit extends Speed {
-  readonly limit: 'fastify-route' | 'postgres-read';
+  readonly limit: 'fastify-route' | 'postgres-read' | 'temporal-floor';
   readonly round: number;
   readonly inFlight: number;
 }
@@ -73,7 +73,12 @@ export interface Ratio {
   readonly highest: number;
 }
 
-export function ratio(one: Row, other: Row, quantity: Quantity): Ratio | undefined {
+/** What was measured round by round: a row, or a limit. */
+export interface Rounds {
+  readonly rounds: readonly (Speed & { readonly round: number })[];
+}
+
+export function ratio(one: Rounds, other: Rounds, quantity: keyof Speed): Ratio | undefined {
   const ratios = one.rounds.flatMap((mine) => {
     const theirs = other.rounds.find(({ round }) => round === mine.round);
     return theirs === undefined ? [] : [mine[quantity] / theirs[quantity]];

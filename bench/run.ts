@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { Command } from 'commander';
 import { atLeast } from '../test/support/number-option.js';
-import { measureLimits } from './limits.js';
+import { measureFloor, measureLimits } from './limits.js';
 import { describeMachine } from './machine.js';
 import { compareWithStored, RESULTS, summarize, writeResults } from './results.js';
 import type { Limit, Round } from './results.js';
@@ -109,7 +109,9 @@ async function run(): Promise<void> {
         say(what);
       }
     }
-    if (!values.quick) limits.push(...(await measureLimits({ round, say, signal })));
+    if (values.quick) continue;
+    limits.push(...(await measureFloor({ round, say, signal }, values.seconds)));
+    limits.push(...(await measureLimits({ round, say, signal })));
   }
   if (values.quick) {
     for (const line of await compareWithStored(summarize(results))) say(line);

@@ -56,6 +56,8 @@ const MAX_SETTLE_ROUNDS = 40;
 export interface MeasureOptions {
   readonly phases: readonly Phase[];
   readonly seconds: number;
+  /** False for a limit, which takes orders and knows neither replays nor refusals. */
+  readonly keepsContract?: boolean;
   readonly say: (line: string) => void;
   readonly signal: AbortSignal;
 }
@@ -67,7 +69,7 @@ export interface MeasureOptions {
  */
 export async function measure(
   system: System,
-  { phases, seconds, say, signal }: MeasureOptions,
+  { phases, seconds, keepsContract = true, say, signal }: MeasureOptions,
 ): Promise<readonly (Phase & Measure)[]> {
   const ledgers = new Ledgers(system);
   /** The first answers to finished orders, by their keys. */
@@ -76,7 +78,7 @@ export async function measure(
     ledgers.expect(driven);
     driven.shots.forEach((shot, index) => finished.set(shot, driven.answers[index]?.body ?? ''));
   };
-  await checkContract(system, ledgers);
+  if (keepsContract) await checkContract(system, ledgers);
   keep(await drive(system, { ...WARM_UP, signal }));
   const measured: (Phase & Measure)[] = [];
   for (const phase of phases) {

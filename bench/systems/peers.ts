@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { seedInventory } from '../../src/embedded/seed.js';
 import { createDatabases, startPostgres } from '../../src/embedded/postgres.js';
+import { startTemporal } from '../../src/embedded/temporal.js';
 import { freePort } from '../../src/http/free-port.js';
 import { migrate } from '../../src/postgres/migrate.js';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -47,6 +48,23 @@ export async function startSamples(ground: Ground): Promise<System> {
   const settings = { ...base.services, temporalAddress };
   const worker = await startPeer(ground, 'samples-worker', settings);
   return startEntry(ground, 'samples', settings, base, [server.pid, worker.pid]);
+}
+
+/** The least that Temporal takes, on the server of `npm start`: see `peers/floor.js`. */
+export async function startFloor(ground: Ground): Promise<System> {
+  const base = await startBase(ground);
+  const server = await startTemporal({
+    cliPath: (await temporalCli(ground.say)).path,
+    port: await freePort(),
+    namespace: 'default',
+    dbFilename: join(ground.folder, 'temporal.db'),
+    logFile: join(ground.folder, 'temporal.log'),
+    env: plainEnvironment(ground.folder),
+    signal: ground.signal,
+  });
+  ground.onStop(server.stop);
+  const settings = { ...base.services, temporalAddress: server.address };
+  return startEntry(ground, 'floor', settings, base, [server.child.pid]);
 }
 
 /** DBOS: see `peers/dbos.js`. Its store is Postgres, the same server as the services'. */
