@@ -45,8 +45,8 @@ export function openLocalAttempts(limits: Limits) {
   return { attempt, takeMade, takeFailure, isMade, goesOn };
 
   /**
-   * Whether the last call was a local attempt that succeeded: no time to look for a cancel. Where a query is answered
-   * meanwhile, the result is in the history a task before the workflow hears of it (SDK 1.24). A replay gets it with
+   * Whether the last call was a local attempt that succeeded: no time to look for a cancel. Where a query was answered
+   * meanwhile, a history of SDK 1.24 has the result a task before the workflow heard of it. A replay gets it with
    * that task, and so before a cancel that the run has heard of first.
    */
   function goesOn(): boolean {
