@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { NativeConnection, Runtime, Worker } from '@temporalio/worker';
-import type { TelemetryOptions, WorkerOptions } from '@temporalio/worker';
+import { NativeConnection, Worker } from '@temporalio/worker';
+import type { WorkerOptions } from '@temporalio/worker';
 import type { FastifyBaseLogger } from 'fastify';
 import { createActivities } from './activities/index.js';
 import { limitsOf, processEnvironment, required } from './config.js';
@@ -21,6 +21,7 @@ import { createOpenOrderStore } from './store/open-orders.js';
 import { createOrderStore } from './store/orders.js';
 import { connectTemporal, temporalConfig } from './temporal/connect.js';
 import { watchRetention } from './temporal/retention.js';
+import { installRuntime } from './temporal/runtime.js';
 import { keepRegistering } from './temporal/search-attributes.js';
 import { currentTracing } from './tracing/tracing.js';
 
@@ -50,6 +51,9 @@ const MAX_CACHED_WORKFLOWS = 2 * MAX_WORKFLOW_TASKS;
 
 /** 300 regular attempts, not 100: a hanging service holds each for 10 s. Each is a write a second to Temporal. */
 const MAX_ATTEMPTS = 300;
+
+/** 10 polls at a time, not 5: each fetches one task a round trip, and Temporal may be far away. */
+const POLLS = { maxConcurrentWorkflowTaskPolls: 10, maxConcurrentActivityTaskPolls: 10 };
 
 /** Half of the polls are for new tasks: most orders need one task only, so there is little for the sticky queue. */
 const SHARE_OF_POLLS_FOR_NEW_TASKS = 0.5;
@@ -172,6 +176,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
       maxConcurrentWorkflowTaskExecutions: MAX_WORKFLOW_TASKS,
       maxConcurrentLocalActivityExecutions: MAX_ORDERS_AT_WORK,
       maxConcurrentActivityTaskExecutions: MAX_ATTEMPTS,
+      ...POLLS,
       nonStickyToStickyPollRatio: SHARE_OF_POLLS_FOR_NEW_TASKS,
       workflowThreadPoolSize: WORKFLOW_THREADS,
       ...WATCHDOG,
@@ -207,25 +212,6 @@ function versioning({ workerVersion }: Config): Pick<WorkerOptions, 'workerDeplo
       defaultVersioningBehavior: 'AUTO_UPGRADE',
     },
   };
-}
-
-function installRuntime(logger: FastifyBaseLogger, telemetryOptions: TelemetryOptions): void {
-  Runtime.install({
-    telemetryOptions,
-    logger: {
-      log: (level, message, meta) => {
-        const method = level.toLowerCase() as 'trace' | 'debug' | 'info' | 'warn' | 'error';
-        logger[method](meta ?? {}, message);
-      },
-      trace: (message, meta) => logger.trace(meta ?? {}, message),
-      debug: (message, meta) => logger.debug(meta ?? {}, message),
-      info: (message, meta) => logger.info(meta ?? {}, message),
-      warn: (message, meta) => logger.warn(meta ?? {}, message),
-      error: (message, meta) => logger.error(meta ?? {}, message),
-    },
-    // We stop the worker ourselves, once, whatever number of signals come.
-    shutdownSignals: [],
-  });
 }
 
 /** The bundle that the build made, traced or not; without a build the sources, which are bundled now. */
