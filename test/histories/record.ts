@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { historyToJSON } from '@temporalio/common/proto-utils';
-import { placeOrder } from '../../src/workflows/place-order.js';
+import { repairWorkflowId } from '../../src/domain/place-order.js';
+import type { placeOrder } from '../../src/workflows/place-order.js';
 import packageJson from '../../package.json' with { type: 'json' };
 import { mochaGlobalTeardown } from '../support/global.js';
 import { anInput, workflowIdOf } from '../support/orders.js';
@@ -10,7 +11,7 @@ import { RECORDINGS } from './recordings.js';
 import type { Recording } from './recordings.js';
 
 /**
- * `npm run histories`: records one history for each way that an order can end, for the version in
+ * `npm run histories`: records one history for each way that a workflow can end, for the version in
  * package.json. Run once a release; what is recorded is never recorded again, since orders of that release
  * may still be open when the next one is deployed. A change that is deployed between releases has a folder of
  * its own: `npm run histories -- after-0.1.0`.
@@ -38,14 +39,21 @@ function withoutMachine(name: string, value: unknown): unknown {
   return name === 'identity' ? 'worker' : value;
 }
 
-async function record({ cancelAt, operator, poison, ...scenario }: Recording) {
+async function record({ workflow, cancelAt, operator, poison, ...scenario }: Recording) {
   const input = anInput();
-  const workflowId = workflowIdOf(input.order);
+const type = workflow ?? 'placeOrder';
+const sagaId = workflowIdOf(input.order);
+const { workflowId, args } = {
+placeOrder: { workflowId: sagaId, args: [input] },
+repairOrder: { workflowId: repairWorkflowId(input.order.orderId), args: [{ ...input, isFirstStart: false, workflowId: sagaId }] },
+reconcileOrders: { workflowId: type, args: [] },
+purgeClaims: { workflowId: type, args: [] },
+}[type];
   const handle = workflows.client.workflow.getHandle<typeof placeOrder>(workflowId);
   let healed = false;
   let cancelled = false;
   world.prepare(input.order.orderId, {
-    ...(poison === undefined ? {} : { undoFails: () => (healed ? undefined : 'never') }),
+    undoFails: ({ operation }) => (poison && !healed && operation === 'refund' ? 'never' : undefined),
     ...scenario,
     onCall: async ({ operation, isLocal }) => {
       if (operation !== cancelAt || isLocal || cancelled) return;
@@ -53,7 +61,7 @@ async function record({ cancelAt, operator, poison, ...scenario }: Recording) {
       await handle.cancel();
     },
   });
-  await workflows.client.workflow.start(placeOrder, { taskQueue, workflowId, args: [input] });
+  await workflows.client.workflow.start(type, { taskQueue, workflowId, args });
   await operator?.(handle, () => {
     healed = true;
   });

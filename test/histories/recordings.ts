@@ -9,11 +9,13 @@ import type { Call, Operation, Scenario } from '../support/world.js';
 type Handle = WorkflowHandle<typeof placeOrder>;
 
 export interface Recording extends Scenario {
+/** The workflow type, if it is not `placeOrder`. */
+readonly workflow?: 'repairOrder' | 'reconcileOrders' | 'purgeClaims';
   /** Cancels the order at the first call of this operation. */
   readonly cancelAt?: Operation;
   /** Plays the operator. */
   readonly operator?: (handle: Handle, heal: () => void) => Promise<void>;
-  /** Whether undos fail for good until healed. */
+  /** Whether the refund is rejected until healed. */
   readonly poison?: true;
 }
 
@@ -23,8 +25,8 @@ const COMMAND = { step: 'payment', who: 'ada', why: 'seen in the ledger' } as co
 const isStuck = async (handle: Handle): Promise<boolean> =>
   (await handle.query<OrderProgress>(ORDER_PROGRESS)).status === 'needs_attention';
 
-/** Each way that an order can end, by the name of its history. */
-export const RECORDINGS: Readonly<Record<string, Recording>> = {
+/** Each way that an order can end. */
+const ORDERS = {
   confirmed: DONE,
   'confirmed-after-retries': { payment: 'done-later', inventory: 'done-later' },
   'payment-declined': { ...DONE, payment: 'refused' },
@@ -61,4 +63,20 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
       await handle.signal(resolveUndo, COMMAND);
     },
   },
+} satisfies Record<string, Recording>;
+
+const REPAIR = { ...DONE, workflow: 'repairOrder' } as const;
+
+/** Each way that a workflow can end, by the name of its history. */
+export const RECORDINGS: Readonly<Record<string, Recording>> = {
+  ...ORDERS,
+  repair: REPAIR,
+  'repair-of-confirmed': { ...REPAIR, decided: { decision: 'keep' } },
+  'repair-of-compensating': { ...REPAIR, decided: { decision: 'undo', reason: 'out-of-stock' } },
+  'repair-cancelled': { ...REPAIR, cancelAt: 'release' },
+  'repair-after-attention': { ...ORDERS['undone-after-attention'], ...REPAIR },
+  'repair-retried-by-operator': { ...ORDERS['undone-by-operator-retry'], ...REPAIR },
+  'repair-resolved-by-operator': { ...ORDERS['resolved-by-operator'], ...REPAIR },
+  reconcile: { ...DONE, workflow: 'reconcileOrders' },
+  purge: { ...DONE, workflow: 'purgeClaims' },
 };

@@ -37,7 +37,7 @@ describe('replay of stored histories', () => {
     }
   }
 
-  it('has one of each way that an order can end', () => {
+  it('has one of each way that a workflow can end', () => {
     const missing = Object.keys(RECORDINGS).filter(
       (name) => !files.some((file) => file.endsWith(`/${name}.json`)),
     );
