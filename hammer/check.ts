@@ -13,7 +13,8 @@ import type { Facts } from './facts.js';
 import type { InventoryLine, Journal, OrderDocument } from './journal.js';
 
 /** The invariants, as docs/faults.md numbers them; `API` is what the contract says of answers beyond them. */
-export type Invariant = `I${1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14}` | 'API';
+export type Invariant =
+  `I${1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15}` | 'API';
 
 export interface Violation {
   readonly invariant: Invariant;
@@ -22,8 +23,8 @@ export interface Violation {
 }
 
 /**
- * Judges a run by what clients saw and what the books say, and by nothing else. It reads no table and no history of
- * the product and shares no code with it: what the product believes of itself is no evidence.
+ * Judges a run by what clients saw, by the ledgers and by whether its histories replay. It reads no table of the
+ * product and shares no code with it: what the product believes of itself is no evidence.
  */
 export function check(journal: Journal): readonly Violation[] {
   const facts = factsOf(journal);
@@ -307,6 +308,12 @@ const RULES: readonly Rule[] = [
           yield broken('I14', `charged ${charge.amount}, accepted ${amount}`, orderId);
         }
       }
+    }
+  },
+
+  function* everyHistoryReplays({ unreplayable }) {
+    for (const { run, orderId = '?', message } of unreplayable) {
+      yield broken('I15', `${run} does not replay: ${message}`, orderId);
     }
   },
 

@@ -7,6 +7,7 @@ import type {
   PaymentLine,
   Stock,
 } from './journal.js';
+import type { ReplayFailure } from './replay.js';
 
 export interface Request extends Invoke {
   readonly answer: Answered | undefined;
@@ -45,6 +46,7 @@ export interface Facts {
   readonly payment: readonly PaymentLine[];
   readonly inventory: readonly InventoryLine[];
   readonly stock: readonly Stock[];
+  readonly unreplayable: readonly ReplayFailure[];
   readonly unfinished: readonly { readonly orderId: string; readonly status: string }[];
   readonly attentionAfterMs: number;
   /** Undos that a person had a hand in, as `orderId step`. */
@@ -79,6 +81,7 @@ export function factsOf(journal: Journal): Facts {
     inventory,
     orders: orderFacts(journal, payment, inventory, amounts),
     stock: journal.flatMap((entry) => (entry.type === 'stock' ? entry.stock : [])),
+    unreplayable: journal.filter((entry) => entry.type === 'unreplayable'),
     unfinished: journal.flatMap((entry) => (entry.type === 'unfinished' ? [entry] : [])),
     attentionAfterMs: plan?.attentionAfterMs ?? 0,
     helped: new Set(helpers.map(({ orderId = '', step = '' }) => `${orderId} ${step}`)),

@@ -5,7 +5,7 @@ import { readOrder } from './operator.js';
 import type { LinkName, Role } from './product.js';
 import type { Disturbance } from './tcp-proxy.js';
 import { came } from './until.js';
-import { resetWorkflow } from './workflows.js';
+import { deleteWorkflow, resetWorkflow } from './workflows.js';
 
 export interface PlannedFault {
   /** The class and, behind a colon, whom it befalls. */
@@ -49,6 +49,7 @@ export const LANES = {
     lateStep('payment', 'charge'),
     lostReplies('payment', 'charge'),
     meddle('terminate', 'payment', UNANSWERED_CHARGE, terminate),
+    interruptRepair(),
     kill('payment'),
     pause('payment', 1_500, 3_000),
     disturb('workers-payment', 'cut', 2_000),
@@ -271,6 +272,42 @@ function meddle(
       }
       await desk.set([]);
       await desk.release();
+    },
+  };
+}
+
+/** Terminates an order mid-charge, then terminates, cancels, resets or deletes its repair mid-refund. */
+function interruptRepair(): PlannedFault {
+  return {
+    name: 'interrupt:repair',
+    cause: async (field) => {
+      const { payment, temporal, random } = field;
+      const orderId = await payment.catchOrder(UNANSWERED_CHARGE, CALL_PATIENCE_MS);
+      if (orderId === undefined) return;
+      const repair = temporal.workflow.getHandle(`repair-${orderId}`);
+      const interrupt = random.pick<() => Promise<unknown>>([
+        () => terminate(field, repair.workflowId),
+        () => repair.cancel(),
+        () => resetWorkflow(temporal, repair.workflowId, random),
+        () => deleteWorkflow(temporal, repair.workflowId),
+      ]);
+      const isRefunding = async (): Promise<boolean> =>
+        (await payment.calls()).some(
+          (call) => call.orderId === orderId && call.operation === 'refund',
+        );
+      try {
+        await payment.set([
+          { ...UNANSWERED_CHARGE, orderId },
+          { operation: 'refund', fault: 'hold', orderId },
+        ]);
+        await terminate(field, await sagaOf(field, orderId));
+        if (!(await came(isRefunding, GIVE_UP_PATIENCE_MS, 200))) return;
+        await field.strike();
+        await interrupt();
+      } finally {
+        await payment.set([]);
+        await payment.release();
+      }
     },
   };
 }

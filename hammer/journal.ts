@@ -1,5 +1,6 @@
 import { createWriteStream } from 'node:fs';
 import { once } from 'node:events';
+import type { ReplayFailure } from './replay.js';
 
 /** What a client can ask of the product; `by-hand` is an operator who settles an undo with the service itself. */
 type RequestKind =
@@ -100,6 +101,8 @@ export type Entry =
   | FaultEdge
   /** An order that had not ended when all faults were healed and the time to recover was over. */
   | { readonly type: 'unfinished'; readonly orderId: string; readonly status: string }
+  /** A workflow run whose history the product's workers cannot replay. */
+  | ({ readonly type: 'unreplayable' } & ReplayFailure)
   /** What the last look at an order gave, with the token of the tenant that placed it and with another's. */
   | {
       readonly type: 'order';

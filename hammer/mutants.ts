@@ -3,7 +3,7 @@ export interface Mutant {
   readonly name: string;
   /** What somebody who made this mistake would have believed. */
   readonly mistake: string;
-  /** Names the faults of a CI run that meet it: with the others its trial would only take longer. */
+  /** Names the faults of the hammer that meet it: with the others its trial would only take longer. */
   readonly faults: string;
   /** How long the faults go on, at least; the time to live of an answer is 45 s. */
   readonly minutes?: number;

@@ -12,8 +12,8 @@ import { promisify } from 'node:util';
 import { ask } from './http.js';
 import { TENANTS } from './plan.js';
 import type { Tenant } from './plan.js';
-import { openLink } from './tcp-proxy.js';
-import type { Link } from './tcp-proxy.js';
+import { openProxy } from './tcp-proxy.js';
+import type { TcpProxy } from './tcp-proxy.js';
 import { came, until } from './until.js';
 
 /** Those of `npm start`, where API and worker may be one process, and one more of both behind links of their own. */
@@ -69,7 +69,7 @@ export interface Product {
   readonly payment: string;
   readonly inventory: string;
   readonly temporalAddress: string;
-  readonly links: Readonly<Record<LinkName, Link>>;
+  readonly links: Readonly<Record<LinkName, TcpProxy>>;
   readonly tokenOf: (tenant: Tenant | 'operator') => string;
   /** @throws Error where there is no process to take it. */
   readonly signal: (role: Role, signal: NodeJS.Signals) => Promise<void>;
@@ -107,12 +107,12 @@ export async function startProduct(
   const port = (name: string): number => ports[name] ?? 0;
   const local = (name: string): string => `http://127.0.0.1:${port(name)}`;
   const links = {
-    'workers-payment': await openLink('workers-payment', port('PAYMENT_PORT')),
-    'workers-inventory': await openLink('workers-inventory', port('INVENTORY_PORT')),
-    'api2-postgres': await openLink('api2-postgres', port('POSTGRES_PORT')),
-    'api2-temporal': await openLink('api2-temporal', port('TEMPORAL_PORT')),
-    'worker2-postgres': await openLink('worker2-postgres', port('POSTGRES_PORT')),
-    'worker2-temporal': await openLink('worker2-temporal', port('TEMPORAL_PORT')),
+    'workers-payment': await openProxy(port('PAYMENT_PORT')),
+    'workers-inventory': await openProxy(port('INVENTORY_PORT')),
+    'api2-postgres': await openProxy(port('POSTGRES_PORT')),
+    'api2-temporal': await openProxy(port('TEMPORAL_PORT')),
+    'worker2-postgres': await openProxy(port('POSTGRES_PORT')),
+    'worker2-temporal': await openProxy(port('TEMPORAL_PORT')),
   };
   const env: Record<string, string> = {
     ...own(process.env),

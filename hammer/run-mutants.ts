@@ -26,7 +26,7 @@ const values = new Command('npm run mutants --')
   .parse()
   .opts<{ readonly only: string; readonly seed: string; readonly verdicts: string }>();
 
-/** As many seeds as a CI run of the hammer has. */
+/** As many seeds as `npm run hammer:ci` has. */
 const SEEDS = [values.seed, `${values.seed}-again`];
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));

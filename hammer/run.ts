@@ -6,6 +6,7 @@ import { once, setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Client, Connection } from '@temporalio/client';
+import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/worker';
 import { Command, InvalidArgumentError } from 'commander';
 import { check } from './check.js';
 import type { Violation } from './check.js';
@@ -23,6 +24,7 @@ import { createOperator, readOrder } from './operator.js';
 import { planOrders, SKUS } from './plan.js';
 import { SETTINGS, startProduct } from './product.js';
 import type { Product } from './product.js';
+import { replayFailures } from './replay.js';
 import { came } from './until.js';
 import { closeAll } from './workflows.js';
 
@@ -50,7 +52,7 @@ const values = new Command('npm run hammer --')
   )
   .option('--seed <text>', 'repeats the plan of an earlier run', randomBytes(4).toString('hex'))
   .option('--minutes <number>', 'how long faults are caused', positive, 1)
-  // Some 300 keys in a run of CI, 6,000 in 20 minutes; two cores bear them and the faults.
+  // Some 300 keys in a minute, 6,000 in 20 minutes; two cores bear them and the faults.
   .option('--rate <number>', 'orders a second', positive, 5)
   .option('--faults <pattern>', 'only those whose names match; such a run is never valid', '')
   .option(
@@ -93,6 +95,14 @@ const say = (line: string): void => {
 const interrupted = new AbortController();
 setMaxListeners(0, interrupted.signal);
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => interrupted.abort());
+
+// The SDK warns about every replayed history that ends in the middle of a call.
+Runtime.install({
+  logger: new DefaultLogger('ERROR'),
+  telemetryOptions: {
+    logging: { filter: makeTelemetryFilterString({ core: 'ERROR', other: 'ERROR' }) },
+  },
+});
 
 process.exitCode = await hammer().catch((error: unknown) => {
   say(error instanceof Error ? (error.stack ?? error.message) : String(error));
@@ -178,10 +188,14 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
     watching.abort();
     await watched;
   }
-  phase('check', 'orders, ledgers, stock');
+  phase('check', 'orders, ledgers, stock, histories');
   await payment.calls();
   await inventory.calls();
   await collectBooks(product, clients, recorder);
+  const bundle = join(values.product, 'dist/workflow-bundle.js');
+  for (const failure of await replayFailures(temporal, bundle)) {
+    recorder.record({ type: 'unreplayable', ...failure });
+  }
   const calls = [...payment.seen(), ...inventory.seen()];
   return {
     violations: check(recorder.entries),

@@ -1,105 +1,148 @@
+import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 
 /**
- * What a link does to the bytes on it: `cut` resets every connection, `stall` keeps all bytes back and delivers
- * them in one lump when it ends, as a partition does; `lose-replies` lets requests through and cuts before the
- * answer; `truncate` cuts within it; `slow` delays every piece.
+ * What the proxy does to traffic:
+ *
+ * - `cut` resets every connection.
+ * - `stall` buffers all bytes and delivers them when it ends, like a network partition.
+ * - `slow` delays every chunk.
+ * - `lose-replies` delivers the request and resets the connection instead of the reply.
+ * - `truncate` closes the connection in the middle of the reply.
+ * - `swallow-requests` and `swallow-replies` silently discard one direction. The connections that lost bytes are reset
+ *   when it ends.
  */
-export type Disturbance = 'cut' | 'stall' | 'lose-replies' | 'truncate' | 'slow';
+export type Disturbance =
+  'cut' | 'stall' | 'slow' | 'lose-replies' | 'truncate' | 'swallow-requests' | 'swallow-replies';
 
-export interface Link {
-  readonly name: string;
+/** A fault-injecting TCP proxy, shared by the hammer and the tests. */
+export interface TcpProxy {
+  readonly host: string;
   readonly port: number;
-  /** Disturbs the link until the returned function is called; of several the newest counts. */
+  /** Disturbs traffic until the returned function or `heal` is called. The newest disturbance applies. */
   readonly disturb: (disturbance: Disturbance) => () => void;
+  /** Permanently stops forwarding on the open connections, without closing them. New connections work. */
+  readonly silence: () => void;
+  /** Resets every connection and stops listening, so that new connections are refused. */
   readonly close: () => Promise<void>;
+  /** Ends every disturbance, and listens on the same port again if the proxy was closed. */
+  readonly heal: () => Promise<void>;
 }
 
 /** 12 bytes: ends within the status line of HTTP and within the first message of anything else. */
 const TRUNCATE_AT_BYTES = 12;
 
+/** 300 ms each way: a call gets slow but still fits a one-second timeout. */
 const SLOW_MS = 300;
 
-/** A link to a server on this machine, on a port that the system chose. */
-export async function openLink(name: string, targetPort: number): Promise<Link> {
-  const imposed: Disturbance[] = [];
-  const current = (): Disturbance | undefined => imposed.at(-1);
-  const pairs = new Set<Pair>();
-  const server = createServer((client) => {
-    if (current() === 'cut') client.resetAndDestroy();
-    else pairs.add(openPair(client, targetPort, current, (pair) => pairs.delete(pair)));
+/** Starts a proxy to a port on the loopback address. By default it listens there too, on any free port. */
+export async function openProxy(
+  targetPort: number,
+  { host = '127.0.0.1', port: wantedPort = 0 }: Partial<Pick<TcpProxy, 'host' | 'port'>> = {},
+): Promise<TcpProxy> {
+  let imposed: readonly { readonly disturbance: Disturbance }[] = [];
+  const current = (): Disturbance | undefined => imposed.at(-1)?.disturbance;
+  const relays = new Set<Relay>();
+  const impose = (disturbances: typeof imposed): void => {
+    imposed = disturbances;
+    for (const relay of relays) relay.update();
+  };
+  const server = createServer({ noDelay: true }, (client) => {
+    if (current() === 'cut') reset(client);
+    else relays.add(openRelay(client, targetPort, current, (relay) => relays.delete(relay)));
   });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  await once(server.listen(wantedPort, host), 'listening');
+  const { port } = server.address() as AddressInfo;
   return {
-    name,
-    port: (server.address() as AddressInfo).port,
+    host,
+    port,
     disturb: (disturbance) => {
-      imposed.push(disturbance);
-      if (disturbance === 'cut') for (const pair of pairs) pair.cut();
-      return () => {
-        imposed.splice(imposed.lastIndexOf(disturbance), 1);
-        if (current() !== 'stall') for (const pair of pairs) pair.flush();
-      };
+      const entry = { disturbance };
+      impose([...imposed, entry]);
+      return () => impose(imposed.filter((other) => other !== entry));
+    },
+    silence: () => {
+      for (const relay of relays) relay.silence();
     },
     close: async () => {
-      for (const pair of pairs) pair.cut();
+      for (const relay of relays) relay.cut();
       await new Promise((resolve) => server.close(resolve));
+    },
+    heal: async () => {
+      impose([]);
+      if (!server.listening) await once(server.listen(port, host), 'listening');
     },
   };
 }
 
-interface Pair {
+/** One client connection and its counterpart to the target. */
+interface Relay {
   readonly cut: () => void;
-  /** Delivers what was kept back. */
-  readonly flush: () => void;
+  readonly silence: () => void;
+  /** Applies a change of the current disturbance. */
+  readonly update: () => void;
 }
 
-function openPair(
+function openRelay(
   client: Socket,
   targetPort: number,
   current: () => Disturbance | undefined,
-  onEnd: (pair: Pair) => void,
-): Pair {
-  const target = connect(targetPort, '127.0.0.1');
-  /** Kept back while stalled, in order. */
-  let held: (() => void)[] = [];
-  const pair: Pair = {
-    cut: () => {
-      client.resetAndDestroy();
-      target.resetAndDestroy();
-    },
-    flush: () => {
-      const deliveries = held;
-      held = [];
-      for (const deliver of deliveries) deliver();
+  onClose: (relay: Relay) => void,
+): Relay {
+  const target = connect({ port: targetPort, host: '127.0.0.1', noDelay: true });
+  /** One queue, so that no chunk overtakes a delayed one. */
+  const queue: { isDue: boolean; readonly deliver: () => void }[] = [];
+  let isSilent = false;
+  let swallowedBy: Disturbance | undefined;
+  const relay: Relay = {
+    cut: () => [client, target].forEach(reset),
+    silence: () => void (isSilent = true),
+    update: () => {
+      const hasLostBytes = swallowedBy !== undefined && swallowedBy !== current();
+      if (current() === 'cut' || hasLostBytes) relay.cut();
+      else flush();
     },
   };
-  const pass = (act: () => void): void => {
-    if (current() === 'stall' || held.length > 0) held.push(act);
-    else if (current() === 'slow') setTimeout(act, SLOW_MS);
-    else act();
-  };
-  const relay = (from: Socket, to: Socket, isReply: boolean): void => {
+  forward(client, target, 'requests');
+  forward(target, client, 'replies');
+  return relay;
+
+  function forward(from: Socket, to: Socket, direction: 'requests' | 'replies'): void {
     from.on('data', (chunk: Buffer) => {
-      if (isReply && current() === 'lose-replies') pair.cut();
-      else if (isReply && current() === 'truncate') {
-        to.end(chunk.subarray(0, TRUNCATE_AT_BYTES), () => pair.cut());
-      } else pass(() => to.writable && to.write(chunk));
+      if (current() === `swallow-${direction}`) swallowedBy = current();
+      else if (direction === 'replies' && current() === 'lose-replies') relay.cut();
+      else if (direction === 'replies' && current() === 'truncate') {
+        to.end(chunk.subarray(0, TRUNCATE_AT_BYTES), relay.cut);
+      } else enqueue(() => to.writable && to.write(chunk));
     });
-    from.on('end', () => pass(() => to.end()));
-    // The other side hears of it in its turn: a partition hides a death, too.
-    from.on('close', () => pass(() => to.destroy()));
+    from.on('close', () => {
+      // Queued like data: a partition also hides that the peer is gone.
+      enqueue(() => to.destroySoon());
+      if (to.destroyed) onClose(relay);
+    });
     from.on('error', () => undefined);
-  };
-  relay(client, target, false);
-  relay(target, client, true);
-  let open = 2;
-  for (const socket of [client, target]) {
-    socket.on('close', () => {
-      open -= 1;
-      if (open === 0) onEnd(pair);
-    });
   }
-  return pair;
+
+  function enqueue(deliver: () => void): void {
+    const entry = { isDue: false, deliver };
+    queue.push(entry);
+    const release = (): void => {
+      entry.isDue = true;
+      flush();
+    };
+    if (current() === 'slow') setTimeout(release, SLOW_MS);
+    else release();
+  }
+
+  function flush(): void {
+    if (isSilent || current() === 'stall') return;
+    while (queue[0]?.isDue === true) queue.shift()?.deliver();
+  }
+}
+
+/** Sends a TCP reset if it can: Node cannot reset a socket that is still opening or already closing. */
+function reset(socket: Socket): void {
+  if (socket.readyState === 'open') socket.resetAndDestroy();
+  else socket.destroy();
 }

@@ -37,6 +37,14 @@ export async function resetWorkflow(
   });
 }
 
+/** Asks Temporal to delete a workflow's newest run. Temporal terminates it first and deletes it later. */
+export async function deleteWorkflow(client: Client, workflowId: string): Promise<void> {
+  await client.workflowService.deleteWorkflowExecution({
+    namespace: client.options.namespace,
+    workflowExecution: { workflowId },
+  });
+}
+
 /**
  * Waits until no workflow of an order is open, and puts on record which still are: an order may have ended for its
  * client long ago, and yet have a run that waits for ever, as after a reset.

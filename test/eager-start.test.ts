@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { NativeConnection } from '@temporalio/worker';
 import { createEagerStart } from '../src/eager-start.js';
-import { proxyTo } from './support/tcp-proxy.js';
+import { proxyTo } from './support/proxy-to.js';
 import { sharedTemporal } from './support/temporal.js';
 
 describe('a start on the connection of the worker', () => {
@@ -27,6 +27,6 @@ describe('a start on the connection of the worker', () => {
     assert.ok(before !== undefined);
     assert.equal(after, undefined);
     await connection.close();
-    await proxy.cut();
+    await proxy.close();
   });
 });

@@ -44,8 +44,7 @@ describe('inTurn', () => {
   beforeEach(() => {
     called = [];
     aheadMs = 0;
-    const now = performance.now.bind(performance);
-    mock.method(performance, 'now', () => now() + aheadMs);
+    mock.method(performance, 'now', () => aheadMs);
   });
   afterEach(() => mock.restoreAll());
 

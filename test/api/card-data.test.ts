@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
 import fc from 'fast-check';
+import { createRandom } from '../../hammer/random.js';
 import { holdsCardData, holdsCardNumber } from '../../src/api/card-data.js';
+import { SEED } from '../support/seed.js';
 
 /** Numbers that the networks publish for tests. */
 const CARDS = [
@@ -145,17 +146,18 @@ describe('card data', () => {
   }
 
   it('lets every random UUID pass, as a key is made of one', () => {
-    const refused = Array.from({ length: 20_000 }, () => randomUUID()).filter(holdsCardNumber);
+    const refused = fc.sample(fc.noBias(fc.uuid({ version: 4 })), 20_000).filter(holdsCardNumber);
 
     assert.deepEqual(refused, []);
   });
 
   it('takes few of the ids that are made at random for a card number', () => {
+    const random = createRandom(String(SEED), 'ids');
     const digits = (length: number): string =>
-      Array.from({ length }, () => Math.floor(Math.random() * 10)).join('');
+      Array.from({ length }, () => random.between(0, 9)).join('');
     const letters = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
     const ulid = (): string =>
-      `01K${Array.from({ length: 23 }, () => letters[Math.floor(Math.random() * 32)]).join('')}`;
+      `01K${Array.from({ length: 23 }, () => letters[random.between(0, 31)]).join('')}`;
     const refused = (make: () => string): number =>
       Array.from({ length: 20_000 }, make).filter(holdsCardNumber).length / 20_000;
 
@@ -164,7 +166,7 @@ describe('card data', () => {
       0,
     );
     assert.equal(
-      refused(() => `${Date.now()}`),
+      refused(() => `17${digits(11)}`),
       0,
     );
     assert.equal(

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { mock } from 'node:test';
 import { NativeConnection, Worker } from '@temporalio/worker';
-import { within } from '../../src/within.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
 import { workflowBundle } from '../support/workflow-bundle.js';
@@ -89,7 +88,7 @@ describe('GET /orders/{orderId}', () => {
   it('answers from the row without waiting for a worker', async () => {
     const placed = await idle.post({ body: A_BODY });
 
-    const { json } = await within(10_000, idle.get(placed.headers['location']!));
+    const { json } = await idle.get(placed.headers['location']!);
 
     assert.equal(json['status'], 'processing');
     assert.equal(json['temporalUi'], null);

@@ -8,8 +8,8 @@ import { ALL_PROBLEMS } from '../../src/api/problems.js';
 import { OUTCOME_PROBLEMS } from '../../src/domain/outcome.js';
 import { STEP_NAMES } from '../../src/domain/step-table.js';
 import { openPool } from '../support/postgres.js';
-import { proxyTo } from '../support/tcp-proxy.js';
-import type { TcpProxy } from '../support/tcp-proxy.js';
+import { proxyTo } from '../support/proxy-to.js';
+import type { TcpProxy } from '../../hammer/tcp-proxy.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { A_BODY, startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';
@@ -58,9 +58,9 @@ describe('/openapi.json', () => {
     await strict.get('/problems/not-found');
   });
   after(async () => {
-    await Promise.all([temporal.open(), postgres.open()]);
+    await Promise.all([temporal.heal(), postgres.heal()]);
     await Promise.all([api.stop(), strict.stop()]);
-    await Promise.all([temporal.cut(), postgres.cut()]);
+    await Promise.all([temporal.close(), postgres.close()]);
   });
 
   it('is a valid OpenAPI 3.1 document, and needs no token', async () => {
@@ -212,9 +212,9 @@ describe('/openapi.json', () => {
     const sendBody = (id: string, body: object, headers = {}): Promise<ApiAnswer> =>
       send(id, { payload: JSON.stringify(body), headers });
     const withoutPostgres = async (id: string): Promise<ApiAnswer> => {
-      await postgres.cut();
+      await postgres.close();
       const answer = await send(id);
-      await postgres.open();
+      await postgres.heal();
       return answer;
     };
 
@@ -240,14 +240,14 @@ describe('/openapi.json', () => {
     const engineAway = (): Promise<Record<string, ApiAnswer>> => {
       away ??= (async () => {
         const [stuck, second] = [await stuckOrder(), await secondOrder()];
-        await temporal.cut();
+        await temporal.close();
         const [placeOrder, cancelOrder, retryUndo, resolveUndo] = await Promise.all([
           send('placeOrder', { headers: keptKey }),
           send('cancelOrder', { path: second }),
           send('retryUndo', { path: stuck }),
           send('resolveUndo', { path: stuck }),
         ]);
-        await temporal.open();
+        await temporal.heal();
         return { placeOrder, cancelOrder, retryUndo, resolveUndo };
       })();
       return away;

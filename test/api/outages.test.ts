@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { digestOf } from '../../src/api/idempotency/key.js';
-import { within } from '../../src/within.js';
 import { openPool } from '../support/postgres.js';
-import { createTcpProxy, proxyTo } from '../support/tcp-proxy.js';
-import type { TcpProxy } from '../support/tcp-proxy.js';
+import { proxyTo } from '../support/proxy-to.js';
+import type { TcpProxy } from '../../hammer/tcp-proxy.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
 import { A_BODY, startApi } from './stack.js';
@@ -13,31 +12,26 @@ import type { ApiAnswer, ApiStack } from './stack.js';
 /** 250: 100 call Temporal at once, 100 more get their turn as those give up, and nobody else in time. */
 const CROWD = 250;
 
-const addressOf = (url: URL | string): { hostname: string; port: number } => {
-  const { hostname, port } = new URL(url);
-  return { hostname, port: Number(port) };
-};
-
 describe('while Temporal is away', () => {
   let line: TcpProxy;
   let api: ApiStack;
 
   before(async () => {
-    const { hostname, port } = addressOf(`tcp://${(await sharedTemporal()).address}`);
-    line = await createTcpProxy(hostname, port);
+    line = await proxyTo(`tcp://${(await sharedTemporal()).address}`);
+    await line.close();
     api = await startApi({ temporalAddress: `127.0.0.1:${line.port}` });
     await api.startWorker();
   });
   after(async () => {
     await api.stop();
-    await line.cut();
+    await line.close();
   });
 
   it('keeps the claim, says 503, and takes the same order when it is back', async () => {
     const key = randomUUID();
-    await line.cut();
+    await line.close();
 
-    const away = await within(12_000, api.post({ key }));
+    const away = await api.post({ key });
 
     assert.equal(away.status, 503);
     assert.equal(away.json['type'], '/problems/engine-unavailable');
@@ -48,14 +42,14 @@ describe('while Temporal is away', () => {
     const other = await api.post({ key, body: { ...A_BODY, amount: 2 } });
     assert.equal(other.json['type'], '/problems/idempotency-key-reused');
 
-    await line.open();
+    await line.heal();
     let back: ApiAnswer = await api.post({ key });
     await until(async () => (back = await api.post({ key })).status === 201);
     assert.equal(back.json['orderId'], away.json['orderId']);
   });
 
   it('names the order of each client in a crowd, also of those who get no turn to ask Temporal', async () => {
-    await line.cut();
+    await line.close();
 
     const answers = await Promise.all(Array.from({ length: CROWD }, () => api.post()));
 
@@ -68,7 +62,7 @@ describe('while Temporal is away', () => {
 
   for (const expiresIn of ['1 day', '-1 second']) {
     it(`replays, refuses other bodies and shows orders whose key expires in ${expiresIn}, by Postgres only`, async () => {
-      await line.open();
+      await line.heal();
       const key = randomUUID();
       let first: ApiAnswer = await api.post({ key });
       await until(async () => (first = await api.post({ key })).status === 201);
@@ -76,7 +70,7 @@ describe('while Temporal is away', () => {
         'update claims set expires_at = now() + $1::interval where key_digest = $2',
         [expiresIn, digestOf(key)],
       );
-      await line.cut();
+      await line.close();
 
       const other = await api.post({ key, body: { ...A_BODY, amount: 2 } });
       const [again, order] = await Promise.all([
@@ -91,13 +85,13 @@ describe('while Temporal is away', () => {
   }
 
   it('promises no cancel where the key may be that of an earlier order, and names that when it is back', async () => {
-    await line.open();
+    await line.heal();
     const key = randomUUID();
     let first: ApiAnswer = await api.post({ key });
     await until(async () => (first = await api.post({ key })).status === 201);
     // As the purge does, days before Temporal forgets the order.
     await api.database.pool.query('delete from claims where key_digest = $1', [digestOf(key)]);
-    await line.cut();
+    await line.close();
     const away = await api.post({ key });
     assert.notEqual(away.json['orderId'], first.json['orderId']);
 
@@ -107,17 +101,17 @@ describe('while Temporal is away', () => {
       [cancelled.status, cancelled.json['type']],
       [503, '/problems/engine-unavailable'],
     );
-    await line.open();
+    await line.heal();
     let back: ApiAnswer = cancelled;
     await until(async () => (back = await api.post({ key })).status !== 503);
     assert.equal(back.body, first.body);
   });
 
   it('shows an open order without waiting for Temporal', async () => {
-    await line.cut();
+    await line.close();
     const { headers } = await api.post();
 
-    const order = await within(10_000, api.get(headers['location']!));
+    const order = await api.get(headers['location']!);
 
     assert.equal(order.status, 200);
     assert.deepEqual(
@@ -127,7 +121,7 @@ describe('while Temporal is away', () => {
   });
 
   it('is not ready but alive', async () => {
-    await line.cut();
+    await line.close();
 
     const [ready, alive] = [await api.get('/readyz'), await api.get('/healthz')];
 
@@ -157,14 +151,14 @@ describe('when Temporal goes away while a request waits', () => {
       const waiting = api.post();
       await until(async () => (await api.workflows()) === 1);
 
-      await line.cut();
+      await line.close();
 
       const answer = await waiting;
       assert.equal(answer.status, 202);
       assert.equal(answer.json['status'], 'processing');
     } finally {
       await api.stop();
-      await line.cut();
+      await line.close();
     }
   });
 });
@@ -198,8 +192,8 @@ describe('while Postgres is away', () => {
   before(async () => {
     api = await startApi({
       pool: async ({ url }) => {
-        const { hostname, port } = addressOf(url);
-        line = await createTcpProxy(hostname, port);
+        line = await proxyTo(url);
+        await line.close();
         const own = new URL(url);
         own.port = String(line.port);
         return openPool(own.href, { max: 5 });
@@ -208,9 +202,9 @@ describe('while Postgres is away', () => {
     await api.startWorker();
   });
   after(async () => {
-    await line.open();
+    await line.heal();
     await api.stop();
-    await line.cut();
+    await line.close();
   });
 
   it('says 503, starts nothing, and takes the order when it is back', async () => {
@@ -228,11 +222,11 @@ describe('while Postgres is away', () => {
     assert.equal(ready.status, 503);
     assert.doesNotMatch(ready.body, /127\.0\.0\.1|ECONN/);
 
-    await line.open();
+    await line.heal();
     assert.equal((await api.post({ key })).status, 201);
     // Only that one, in a list that lags behind.
     await until(async () => (await api.workflows()) > 0);
     assert.equal(await api.workflows(), 1);
-    await line.cut();
+    await line.close();
   });
 });

@@ -12,7 +12,7 @@ import type { Payments } from '../../examples/payment-adapter/payments.js';
 import { built } from '../support/build.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
-import { proxyTo } from '../support/tcp-proxy.js';
+import { proxyTo } from '../support/proxy-to.js';
 import { createFakeProvider, FICKLE } from './fake-provider.js';
 import type { FakeProvider } from './fake-provider.js';
 import { createTroubled, inOneTransaction, OVERTAKEN, TROUBLES, withoutLock } from './troubled.js';
@@ -206,7 +206,7 @@ describe('the payment adapter among the examples', () => {
 
     assert.equal((await chargeIn(far)).statusCode, 201);
     await far.close();
-    await proxy.cut();
+    await proxy.close();
   });
 
   const chargeIn = (adapter: FastifyInstance, orderId = newOrder()) =>

@@ -12,7 +12,7 @@ describe('faults: a clock jumps', () => {
   let rig: Rig;
 
   before(async function () {
-    this.timeout(600_000); // builds the proxy from its sources on a fresh machine
+    this.timeout(600_000); // builds, downloads and starts on a fresh machine
     rig = await startRig({ env: { PURGE_INTERVAL_SECONDS: '1' } });
   });
   after(() => rig.stop());

@@ -18,7 +18,7 @@ describe('faults: a workflow ends before its order, or goes on for very long', (
   let rig: Rig;
 
   before(async function () {
-    this.timeout(600_000); // builds the proxy from its sources on a fresh machine
+    this.timeout(600_000); // builds, downloads and starts on a fresh machine
     rig = await sharedRig();
   });
   afterEach(() => rig.heal());
@@ -29,7 +29,7 @@ describe('faults: a workflow ends before its order, or goes on for very long', (
     // It must not end before its worker goes; from then on nothing but its time limit can end it.
     await rig.inventory.faults([{ operation: 'reserve', fault: 'error-before' }]);
     await rig.roles.worker.stop();
-    await rig.links['api-temporal'].cut();
+    await rig.links['api-temporal'].close();
     const refused = await rig.post(ORDER, { key });
     assert.equal(refused.status, 503);
     const { orderId, workflowId } = await claimed(rig, key);
@@ -52,7 +52,7 @@ describe('faults: a workflow ends before its order, or goes on for very long', (
     });
     await rig.inventory.faults([]);
     await rig.roles.worker.start();
-    await rig.links['api-temporal'].mend();
+    await rig.links['api-temporal'].heal();
 
     assert.equal(await ended(rig, orderId), 'cancelled');
     assert.deepEqual(await rig.payment.kinds(orderId), ['charge', 'refund']);

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import fc from 'fast-check';
 import { heal } from '../support/heal.js';
 import { ended, held } from '../support/money.js';
+import { SEED } from '../support/seed.js';
 import { until } from '../support/until.js';
 import { retried } from '../support/wire.js';
 import { workerBehindCable } from './network-namespace.js';
@@ -27,7 +28,7 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
   let hasty: Program & { readonly url: string };
 
   before(async function () {
-    this.timeout(600_000); // builds the proxy from its sources on a fresh machine
+    this.timeout(600_000); // builds, downloads and starts on a fresh machine
     rig = await sharedRig();
     hasty = await rig.another('api', {
       env: { STEP_DEADLINE_MS: '4000', ATTENTION_AFTER_SECONDS: '900' },
@@ -45,15 +46,15 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
     return { orderId: String(json['orderId']), workflowId: String(json['sagaId']) };
   }
 
-  for (const [name, type, attributes] of [
-    ['swallowed', 'timeout', { timeout: 0 }],
-    ['reset', 'reset_peer', { timeout: 300 }],
-    ['cut after 40 bytes', 'limit_data', { bytes: 40 }],
+  for (const [name, disturbance] of [
+    ['swallowed', 'swallow-replies'],
+    ['reset', 'lose-replies'],
+    ['truncated', 'truncate'],
   ] as const) {
     for (const service of ['payment', 'inventory'] as const) {
       it(`F06 has one effect when answers of ${service} are ${name}`, async () => {
         const link = rig.links[`worker-${service}`];
-        await link.poison(type, 'downstream', attributes);
+        link.disturb(disturbance);
         const { orderId } = await place();
         await until(async () => (await rig[service].calls(orderId)).length >= 2);
         await link.heal();
@@ -68,20 +69,20 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
   }
 
   it('F08 writes no ledger line while connections are refused, and buys when they are not', async () => {
-    await rig.links['worker-payment'].cut();
+    await rig.links['worker-payment'].close();
     const { orderId, workflowId } = await place();
     await until(async () => (await attemptsOf(rig, workflowId)) >= 2);
     assert.deepEqual(await rig.payment.calls(orderId), []);
     assert.deepEqual(await held(rig, orderId), NOTHING);
 
-    await rig.links['worker-payment'].mend();
+    await rig.links['worker-payment'].heal();
 
     assert.equal(await ended(rig, orderId), 'confirmed');
     await assertBoughtOnce(rig, orderId);
   }).timeout(240_000);
 
   it('F09 moves no money when charges and their voids arrive late and in one lump', async () => {
-    await rig.links['worker-payment'].poison('latency', 'upstream', { latency: 120_000 });
+    rig.links['worker-payment'].disturb('stall');
     const orders = await Promise.all(Array.from({ length: 5 }, () => place(hasty.url)));
     // The order has given up; two attempts of the undo are on the line, behind those of the charge.
     await until(async () => {
@@ -113,7 +114,7 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
         await rig.payment.faults([{ operation: 'charge', fault: 'hold' }]);
         const { orderId, workflowId } = await place();
         await until(async () => (await rig.payment.calls(orderId)).length > 0);
-        await line.cut();
+        await line.close();
         await heal(rig);
         // Of the workflow's task, or of its activity, where the order had come that far.
         await until(async () => {
@@ -122,7 +123,7 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
           return isTimedOut === true || (await attemptsOf(rig, workflowId)) >= 2;
         });
 
-        await line.mend();
+        await line.heal();
 
         assert.equal(await ended(rig, orderId), 'confirmed');
         await assertBoughtOnce(rig, orderId);
@@ -133,7 +134,7 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
   }
 
   it('F17 loses and doubles nothing when all lines are cut one by one and mended in another order', async () => {
-    const seed = Number(process.env['FAULTS_SEED'] ?? Date.now() % 1_000_000);
+    const seed = Number(process.env['FAULTS_SEED'] ?? SEED);
     const everyLink = fc.shuffledSubarray([...LINKS], { minLength: LINKS.length });
     const [cutting = [], mending = []] = fc.sample(everyLink, { seed, numRuns: 2 });
     const keys = Array.from({ length: 16 }, () => randomUUID());
@@ -144,7 +145,7 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
     await rig.inventory.faults([{ operation: 'reserve', orderId, fault: 'hold' }]);
 
     for (const name of cutting) {
-      await rig.links[name].cut();
+      await rig.links[name].close();
       // Some orders get further before the next line goes.
       await rig.payment.json('/calls');
     }
@@ -154,7 +155,7 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
     );
     assert.ok((open.rowCount ?? 0) > 0, `FAULTS_SEED=${seed}`);
     await rig.inventory.faults([]);
-    for (const name of mending) await rig.links[name].mend();
+    for (const name of mending) await rig.links[name].heal();
 
     const answers = await Promise.all(placing);
     const ids = new Set(answers.map(({ json }) => String(json['orderId'])));
@@ -163,7 +164,7 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
   }).timeout(240_000);
 
   it('F48 refunds what was charged when no answer of the charge ever came', async () => {
-    await rig.links['worker-payment'].poison('timeout', 'downstream', { timeout: 0 });
+    rig.links['worker-payment'].disturb('swallow-replies');
     const { orderId } = await place(hasty.url);
     await until(async () => (await rig.payment.kinds(orderId)).includes('refund'));
     assert.equal((await rig.get(`/orders/${orderId}`)).json['status'], 'compensating');

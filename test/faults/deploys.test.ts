@@ -29,7 +29,7 @@ describe('faults: a deploy in the middle of orders', () => {
   let patchedBuild: string;
 
   before(async function () {
-    this.timeout(600_000); // builds the proxy from its sources on a fresh machine
+    this.timeout(600_000); // builds, downloads and starts on a fresh machine
     rig = await startRig();
     patchedBuild = await changedBuild(rig, 'patched');
   });

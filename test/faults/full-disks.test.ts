@@ -20,7 +20,7 @@ describe('faults: a disk is full', () => {
   let folder: string;
 
   before(async function () {
-    this.timeout(600_000); // builds the proxy from its sources on a fresh machine
+    this.timeout(600_000); // builds, downloads and starts on a fresh machine
     folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-disks-')));
     await chmod(folder, 0o711);
     [payment, temporal] = await Promise.all([

@@ -15,7 +15,7 @@ describe('faults: keys are raced, expire and are left alone', () => {
   let rig: Rig;
 
   before(async function () {
-    this.timeout(600_000); // builds the proxy from its sources on a fresh machine
+    this.timeout(600_000); // builds, downloads and starts on a fresh machine
     rig = await sharedRig();
   });
   afterEach(() => rig.heal());
@@ -184,10 +184,10 @@ describe('faults: keys are raced, expire and are left alone', () => {
 
   it('F55 starts each order once when clients and the reconciler start forty at the same moment', async () => {
     const keys = Array.from({ length: 40 }, () => randomUUID());
-    await Promise.all([rig.links['api-temporal'].cut(), rig.links['worker-temporal'].cut()]);
+    await Promise.all([rig.links['api-temporal'].close(), rig.links['worker-temporal'].close()]);
     const refused = await Promise.all(keys.map((key) => rig.post(ORDER, { key })));
     assert.deepEqual(new Set(refused.map(({ status }) => status)), new Set([503]));
-    await Promise.all([rig.links['api-temporal'].mend(), rig.links['worker-temporal'].mend()]);
+    await Promise.all([rig.links['api-temporal'].heal(), rig.links['worker-temporal'].heal()]);
 
     const answers = await Promise.all(
       keys.flatMap((key) =>

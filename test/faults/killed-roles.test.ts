@@ -12,7 +12,7 @@ describe('faults: a role is killed, halted or stopped', () => {
   let rig: Rig;
 
   before(async function () {
-    this.timeout(600_000); // builds the proxy from its sources on a fresh machine
+    this.timeout(600_000); // builds, downloads and starts on a fresh machine
     rig = await sharedRig();
   });
   afterEach(() => rig.heal());
@@ -21,7 +21,7 @@ describe('faults: a role is killed, halted or stopped', () => {
     // The reconciler would start both before the retry comes.
     rig.roles.worker.halt();
     const [retriedKey, forgottenKey] = [randomUUID(), randomUUID()];
-    await rig.links['api-temporal'].poison('timeout', 'upstream', { timeout: 0 });
+    rig.links['api-temporal'].disturb('swallow-requests');
     const lost = [retriedKey, forgottenKey].map((key) =>
       rig.post(ORDER, { key }).catch(() => undefined),
     );
@@ -47,7 +47,7 @@ describe('faults: a role is killed, halted or stopped', () => {
   it('F02 finds the workflow again whose start was never acknowledged to an API that died', async () => {
     const key = randomUUID();
     await rig.payment.faults([{ operation: 'charge', fault: 'hold' }]);
-    await rig.links['api-temporal'].poison('timeout', 'downstream', { timeout: 0 });
+    rig.links['api-temporal'].disturb('swallow-replies');
     const lost = rig.post(ORDER, { key }).catch(() => undefined);
     const { orderId, workflowId } = await claimed(rig, key);
     await until(() => isStarted(rig, workflowId));
@@ -71,7 +71,7 @@ describe('faults: a role is killed, halted or stopped', () => {
 
   it('F03 replays the answer that was saved when the API died before it reached the client', async () => {
     const key = randomUUID();
-    await rig.links['client-api'].poison('timeout', 'downstream', { timeout: 0 });
+    rig.links['client-api'].disturb('swallow-replies');
     const lost = rig.post(ORDER, { key, headers: WAIT }).catch(() => undefined);
     const { orderId } = await claimed(rig, key);
     await until(async () => {
@@ -94,7 +94,7 @@ describe('faults: a role is killed, halted or stopped', () => {
   }).timeout(240_000);
 
   it('F04 charges once when the worker is killed before its charge has left', async () => {
-    await rig.links['worker-payment'].poison('timeout', 'upstream', { timeout: 0 });
+    rig.links['worker-payment'].disturb('swallow-requests');
     const { json } = await rig.post(ORDER, { headers: ASYNC });
     const [orderId, workflowId] = [String(json['orderId']), String(json['sagaId'])];
     // From there to the call it is some milliseconds, and a call that never arrives takes its whole time limit.

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import type { Link } from './toxiproxy.js';
+import type { TcpProxy } from '../../hammer/tcp-proxy.js';
+import { proxyTo } from '../support/proxy-to.js';
 import type { Rig } from './rig.js';
 
 const execute = promisify(execFile);
@@ -8,8 +9,8 @@ const execute = promisify(execFile);
 /** A line that can be cut in silence. */
 export interface Cut {
   /** Nothing gets through, and nobody is told: as with a pulled cable. */
-  readonly cut: () => Promise<void>;
-  readonly mend: () => Promise<void>;
+  readonly close: () => Promise<void>;
+  readonly heal: () => Promise<void>;
   /** Removes what was made for it. */
   readonly remove: () => Promise<void>;
 }
@@ -33,8 +34,10 @@ export async function workerBehindCable(rig: Rig): Promise<Cut> {
     });
   };
   await ip(`netns add ${id}`);
+  const proxies: TcpProxy[] = [];
   const remove = async (): Promise<void> => {
     await worker?.kill();
+    await Promise.all(proxies.map((proxy) => proxy.close()));
     await ip(`netns del ${id}`);
   };
   let worker: Awaited<ReturnType<Rig['another']>> | undefined;
@@ -47,17 +50,16 @@ export async function workerBehindCable(rig: Rig): Promise<Cut> {
     // Where it shows its metrics.
     await ip(`-n ${id} link set lo up`);
 
-    const link = (name: string, port: number): Promise<Link> =>
-      rig.toxiproxy.link(
-        `cable-${name}-${Date.now()}`,
-        { hostname: '127.0.0.1', port },
-        address(1),
-      );
+    const link = async (port: number): Promise<TcpProxy> => {
+      const proxy = await proxyTo(port, address(1));
+      proxies.push(proxy);
+      return proxy;
+    };
     const [temporal, postgres, payment, inventory] = await Promise.all([
-      link('temporal', rig.temporalServer.port),
-      link('postgres', rig.databases.orders.port),
-      link('payment', rig.links['worker-payment'].port),
-      link('inventory', rig.links['worker-inventory'].port),
+      link(rig.temporalServer.port),
+      link(rig.databases.orders.port),
+      link(rig.links['worker-payment'].port),
+      link(rig.links['worker-inventory'].port),
     ]);
     const database = new URL(rig.databases.orders.url());
     database.host = `${postgres.host}:${postgres.port}`;
@@ -77,8 +79,8 @@ export async function workerBehindCable(rig: Rig): Promise<Cut> {
     throw error;
   }
   return {
-    cut: () => ip(`link set ${ours} down`),
-    mend: () => ip(`link set ${ours} up`),
+    close: () => ip(`link set ${ours} down`),
+    heal: () => ip(`link set ${ours} up`),
     remove,
   };
 }

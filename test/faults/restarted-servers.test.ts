@@ -14,7 +14,7 @@ describe('faults: a server stops, or has no room for more', () => {
   let rig: Rig;
 
   before(async function () {
-    this.timeout(600_000); // builds the proxy from its sources on a fresh machine
+    this.timeout(600_000); // builds, downloads and starts on a fresh machine
     rig = await sharedRig();
   });
   afterEach(() => rig.heal());
@@ -100,7 +100,7 @@ describe('faults: a server stops, or has no room for more', () => {
     const patient = await rig.another('api', { env: { STEP_DEADLINE_MS: '600000' } });
     await patient.start();
     const post = (key: string) => rig.post(ORDER, { key, headers: ASYNC, api: patient.url });
-    await rig.links['api-postgres'].poison('latency', 'downstream', { latency: 300 });
+    rig.links['api-postgres'].disturb('slow');
     const keys = Array.from({ length: 200 }, () => randomUUID());
 
     const answers = await Promise.all(keys.map(post));

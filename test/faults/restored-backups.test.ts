@@ -23,7 +23,7 @@ describe('faults: a backup is restored', () => {
   let rig: Rig;
 
   before(async function () {
-    this.timeout(600_000); // builds the proxy from its sources on a fresh machine
+    this.timeout(600_000); // builds, downloads and starts on a fresh machine
     rig = await startRig();
   });
   after(() => rig.stop());

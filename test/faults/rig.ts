@@ -1,12 +1,16 @@
+import { execFile } from 'node:child_process';
 import { chmod, mkdtemp, realpath, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { Client, Connection } from '@temporalio/client';
 import type pg from 'pg';
-import { built } from '../support/build.js';
+import type { TcpProxy } from '../../hammer/tcp-proxy.js';
+import { built, ROOT } from '../support/build.js';
 import { freePort } from '../../src/http/free-port.js';
 import { openPool } from '../support/postgres.js';
+import { proxyTo } from '../support/proxy-to.js';
+import { stopStack } from '../support/stack.js';
 import { until } from '../support/until.js';
 import { get, post, probe, send } from '../support/wire.js';
 import type { PostOptions, SendOptions, ServiceProbe, WireAnswer } from '../support/wire.js';
@@ -15,10 +19,6 @@ import { createProgram } from './program.js';
 import type { Program } from './program.js';
 import { databaseServer, FAST, temporalServer } from './servers.js';
 import type { DatabaseServer, Server } from './servers.js';
-import { startToxiproxy } from './toxiproxy.js';
-import type { Link, Toxiproxy } from './toxiproxy.js';
-
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Every line between two processes, named by who calls and who answers. */
 export const LINKS = [
@@ -44,8 +44,7 @@ type Environment = Readonly<Record<string, string>>;
  * proxy. Nobody but the test starts again what it has killed.
  */
 export interface Rig {
-  readonly links: Readonly<Record<LinkName, Link>>;
-  readonly toxiproxy: Toxiproxy;
+  readonly links: Readonly<Record<LinkName, TcpProxy>>;
   readonly roles: Readonly<Record<RoleName, Program>>;
   readonly databases: Readonly<Record<'orders' | 'payment' | 'inventory', DatabaseServer>>;
   readonly temporalServer: Server;
@@ -61,11 +60,13 @@ export interface Rig {
   readonly readiness: () => Promise<number>;
   /** Base address of the API behind its proxy, which clients use. */
   readonly apiUrl: string;
-  /** One more process of a role, not started yet. `PORT` is a free one. */
+  /** One more process of a role, not started yet. It listens on a free port. */
   readonly another: (
     role: RoleName,
     options?: ProcessOptions,
   ) => Promise<Program & { readonly url: string }>;
+  /** Runs `npm run migrate` of a build, by default the current one. */
+  readonly migrate: (root?: string) => Promise<void>;
   /** The environment of a role. */
   readonly environment: (role: RoleName) => Environment;
   readonly folder: string;
@@ -85,6 +86,8 @@ interface ProcessOptions {
 }
 
 export interface RigOptions {
+  /** The folder of the build that creates the schemas and runs the first processes. */
+  readonly root?: string;
   readonly env?: Environment;
   /** Servers that a test has made itself, in place of the rig's own. */
   readonly servers?: {
@@ -128,16 +131,16 @@ export async function stopRigs(): Promise<void> {
 }
 
 export async function startRig(options: RigOptions = {}): Promise<Rig> {
+  await stopStack();
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-faults-')));
   // Where root runs the tests, Postgres runs as another user and must get through.
   await chmod(folder, 0o711);
   const own = options.servers;
-  const [orders, payment, inventory, temporal, toxiproxy] = await Promise.all([
+  const [orders, payment, inventory, temporal] = await Promise.all([
     databaseServer(folder, 'orders'),
     own?.payment ?? databaseServer(folder, 'payment'),
     databaseServer(folder, 'inventory'),
     own?.temporal ?? temporalServer(folder),
-    startToxiproxy(),
     built(),
   ]);
   const databases = { orders, payment, inventory };
@@ -146,7 +149,6 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
     payment: await freePort(),
     inventory: await freePort(),
   };
-  const on = (port: number) => ({ hostname: '127.0.0.1', port });
   const targets: Record<LinkName, number> = {
     'client-api': ports.api,
     'api-postgres': orders.port,
@@ -159,12 +161,10 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
     'inventory-postgres': inventory.port,
   };
   const links = Object.fromEntries(
-    await Promise.all(
-      LINKS.map(async (name) => [name, await toxiproxy.link(name, on(targets[name]))] as const),
-    ),
-  ) as Record<LinkName, Link>;
+    await Promise.all(LINKS.map(async (name) => [name, await proxyTo(targets[name])] as const)),
+  ) as Record<LinkName, TcpProxy>;
 
-  const temporalAt = (link: Link): Environment => ({
+  const temporalAt = (link: TcpProxy): Environment => ({
     TEMPORAL_ADDRESS: `127.0.0.1:${link.port}`,
     TEMPORAL_TLS: 'false',
   });
@@ -218,7 +218,7 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
   const urlOf = (role: RoleName): string =>
     role === 'worker' ? '' : `http://127.0.0.1:${ports[role]}`;
   const roles = Object.fromEntries(
-    ROLES.map((role) => [role, program(role, role, environment(role), urlOf(role))]),
+    ROLES.map((role) => [role, program(role, role, environment(role), urlOf(role), options)]),
   ) as Record<RoleName, Program>;
   const more: Program[] = [];
 
@@ -227,7 +227,6 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
   const apiUrl = `http://127.0.0.1:${links['client-api'].port}`;
   const rig: Rig = {
     links,
-    toxiproxy,
     roles,
     databases,
     temporalServer: temporal,
@@ -242,18 +241,27 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
     send: (path, sendOptions) => send(apiUrl, path, sendOptions),
     get: (path, token) => get(apiUrl, path, token),
     readiness: async () => (await fetch(`${urlOf('api')}/readyz`)).status,
+    migrate: async (cwd = ROOT) => {
+      const env = { ...environment('payment'), ...environment('inventory'), ...environment('api') };
+      await promisify(execFile)(process.execPath, ['dist/postgres/run-migrations.js'], {
+        cwd,
+        env,
+      });
+    },
     another: async (role, processOptions = {}) => {
       const port = String(await freePort());
       const url = `http://127.0.0.1:${port}`;
       const name = `${role}-${more.length + 2}`;
-      const env = { ...environment(role), PORT: port, ...processOptions.env };
+      const portVariable =
+        role === 'payment' || role === 'inventory' ? `${role.toUpperCase()}_PORT` : 'PORT';
+      const env = { ...environment(role), [portVariable]: port, ...processOptions.env };
       const one = program(role, name, env, url, processOptions);
       more.push(one);
       return { ...one, url };
     },
     heal: async () => {
       endLoads();
-      await toxiproxy.heal();
+      await Promise.all(Object.values(links).map((link) => link.heal()));
       await Promise.all([orders, payment, inventory, temporal].map((server) => server.start()));
       for (const role of ROLES) {
         if (roles[role].running()) roles[role].goOn();
@@ -274,7 +282,7 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
       await Promise.all([
         ...Object.values(databases).map((server) => server.end(FAST)),
         temporal.end('SIGTERM'),
-        toxiproxy.stop(),
+        ...Object.values(links).map((link) => link.close()),
       ]);
       // Where the account of Postgres can't enter our folder, its clusters are elsewhere.
       const folders = [folder, ...Object.values(databases).map((one) => dirname(one.data()))];
@@ -282,6 +290,7 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
     },
   };
   rigs.add(rig);
+  await rig.migrate(options.root);
   await Promise.all([roles.payment.start(), roles.inventory.start(), roles.worker.start()]);
   await roles.api.start();
   await until(async () => (await rig.readiness()) === 200);
@@ -291,7 +300,7 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
 }
 
 /** The same database, behind a link. */
-function through(link: Link, url: string): string {
+function through(link: TcpProxy, url: string): string {
   const behind = new URL(url);
   behind.host = `${link.host}:${link.port}`;
   return behind.href;

@@ -8,7 +8,6 @@ import type { PostgresServer } from '../../src/embedded/postgres.js';
 import { startTemporal } from '../../src/embedded/temporal.js';
 import type { TemporalServer } from '../../src/embedded/temporal.js';
 import { freePort } from '../../src/http/free-port.js';
-import { migrate } from '../../src/postgres/migrate.js';
 import type { DatabaseName } from '../../src/postgres/migrate.js';
 import { temporalCli } from '../support/temporal.js';
 import { until } from '../support/until.js';
@@ -39,7 +38,7 @@ export const FAST: NodeJS.Signals = 'SIGINT';
 /** A minute: a server that has lost its disk may take its time. */
 const STOP_GRACE_MS = 60_000;
 
-/** A Postgres of its own for one database, as services of other teams have it; migrated. */
+/** A Postgres of its own for one database, as services of other teams have it; without a schema. */
 export async function databaseServer(folder: string, name: DatabaseName): Promise<DatabaseServer> {
   const dataDir = join(folder, `postgres-${name}`);
   await mkdir(dataDir, { mode: 0o711 });
@@ -53,7 +52,6 @@ export async function databaseServer(folder: string, name: DatabaseName): Promis
     });
   let server = await begin();
   await createDatabases(server, [name]);
-  await migrate(name, server.url(name));
   const command = await commandOf(server.child.pid);
   let { child } = server;
   return {

@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import fc from 'fast-check';
 import { ended } from '../support/money.js';
+import { SEED } from '../support/seed.js';
 import { retried } from '../support/wire.js';
 import type { WireAnswer } from '../support/wire.js';
 import { assertHolds, ASYNC, ORDER, SOLD_OUT } from './orders.js';
 import { sharedRig } from './rig.js';
 import type { Rig, RoleName } from './rig.js';
 
-/** A run is some seconds on real processes: five in CI; more by hand, as the seed is printed. */
+/** A run is some seconds on real processes: five by default; more by hand, as the seed is printed. */
 const RUNS = Number(process.env['MODEL_RUNS'] ?? 5);
 const MAX_COMMANDS = 12;
 
@@ -157,7 +158,7 @@ describe('faults: the service against a model of what it may answer', () => {
   let rig: Rig;
 
   before(async function () {
-    this.timeout(600_000); // builds the proxy from its sources on a fresh machine
+    this.timeout(600_000); // builds, downloads and starts on a fresh machine
     rig = await sharedRig();
   });
   afterEach(() => rig.heal());
@@ -182,7 +183,7 @@ describe('faults: the service against a model of what it may answer', () => {
       ],
       { maxCommands: MAX_COMMANDS },
     );
-    const seed = Number(process.env['MODEL_SEED'] ?? Date.now() % 2 ** 31);
+    const seed = Number(process.env['MODEL_SEED'] ?? SEED);
 
     await fc.assert(
       fc.asyncProperty(commands, async (list) => {

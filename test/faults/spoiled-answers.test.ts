@@ -33,7 +33,7 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
   let inventory: Spoiler;
 
   before(async function () {
-    this.timeout(600_000); // builds the proxy from its sources on a fresh machine
+    this.timeout(600_000); // builds, downloads and starts on a fresh machine
     rig = await sharedRig();
     payment = await createSpoiler(`http://127.0.0.1:${rig.environment('payment')['PAYMENT_PORT']}`);
     inventory = await createSpoiler(

@@ -68,6 +68,16 @@ const PLANTED: Readonly<Record<string, readonly [readonly Invariant[], (run: Run
     },
   ],
   'an orphan charge': [['I8'], (run) => run.payment.push(charge(9, 109))],
+  'a history that does not replay': [
+    ['I15'],
+    (run) =>
+      run.others.push({
+        type: 'unreplayable',
+        run: 'order-1/1',
+        orderId: CONFIRMED,
+        message: 'nondeterminism',
+      }),
+  ],
   'a stuck order': [
     ['I10'],
     (run) => run.others.push({ type: 'unfinished', orderId: CANCELLED, status: 'processing' }),

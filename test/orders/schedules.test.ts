@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { mock } from 'node:test';
 import { ScheduleAlreadyRunning } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { keepSchedules, putSchedules } from '../../src/orders/schedules.js';
@@ -9,6 +10,8 @@ import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
 
 describe('the schedules', () => {
+  afterEach(() => mock.restoreAll());
+
   it('follow the intervals that the newest worker was started with', async () => {
     const { address } = await sharedTemporal();
     const { client, close } = connectTemporal({ connectionOptions: { address } });
@@ -37,7 +40,9 @@ describe('the schedules', () => {
 
   it('are run every three intervals where they stand still, unless somebody has paused them', async () => {
     const everyMs = 20;
-    const runs: { readonly what: string; readonly at: number }[] = [];
+    const runs: string[] = [];
+    let nowMs = 0;
+    mock.method(performance, 'now', () => nowMs);
     const client = {
       schedule: {
         create: ({ scheduleId }: { readonly scheduleId: string }) =>
@@ -51,7 +56,7 @@ describe('the schedules', () => {
               info: { numActionsTaken: 7 },
             }),
           trigger: (overlap: string) => {
-            runs.push({ what: `${scheduleId} ${overlap}`, at: performance.now() });
+            runs.push(`${scheduleId} ${overlap} at ${nowMs}`);
             return Promise.resolve();
           },
         }),
@@ -61,13 +66,13 @@ describe('the schedules', () => {
     const intervals = { reconcileIntervalSeconds: seconds, purgeIntervalSeconds: seconds };
     const seen: SeenRuns = new Map();
 
-    await until(async () => {
+    for (; nowMs <= 7 * everyMs; nowMs += everyMs) {
       await putSchedules(client, { taskQueue: 'orders', ...intervals }, seen);
-      return runs.length === 2;
-    });
+    }
 
-    const [first, second] = runs;
-    assert.deepEqual([first?.what, second?.what], Array(2).fill('reconcileOrders-orders SKIP'));
-    assert.ok(Number(second?.at) - Number(first?.at) >= 3 * everyMs);
+    assert.deepEqual(runs, [
+      'reconcileOrders-orders SKIP at 60',
+      'reconcileOrders-orders SKIP at 120',
+    ]);
   });
 });

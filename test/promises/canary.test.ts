@@ -276,6 +276,11 @@ async function workflowsOf(
   stack: RunningStack,
 ): Promise<{ readonly histories: string; readonly workflows: string }> {
   const { workflow, workflowService, options } = stack.temporal;
+  // Visibility lags, and a workflow that it does not list yet would not be searched.
+  const marked = 'select workflow_id as id from orders where user_id = $1';
+  for (const { id } of await query<{ id: string }>(stack, 'orders', marked, [MARKS.user])) {
+    await until(async () => (await workflow.count(`WorkflowId = '${id}'`)).count > 0);
+  }
   const histories: string[] = [];
   const workflows: string[] = [];
   for await (const { workflowId, runId, raw } of workflow.list({

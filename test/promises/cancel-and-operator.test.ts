@@ -75,6 +75,30 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
     assert.deepEqual(await held(stack, orderId), NOTHING);
   });
 
+  it('stays open, and shows it, while an undo fails, and ends when it heals', async () => {
+    // The reservation is made and never confirmed, so both steps are undone.
+    await stack.inventory.faults([
+      { operation: 'reserve', fault: 'drop-after' },
+      { operation: 'release', fault: 'error-before', status: 503 },
+    ]);
+    const answer = await stack.post(ORDER, { headers: { prefer: 'respond-async' } });
+    assert.equal(answer.status, 202);
+    const orderId = String(answer.json['orderId']);
+    await until(async () => (await stack.inventory.kinds(orderId)).includes('reserve'));
+    await stack.send(`/orders/${orderId}/cancel`);
+    const statusOf = async () => (await stack.get(`/orders/${orderId}`)).json['status'];
+    await until(async () => (await statusOf()) === 'needs_attention');
+    // The other undo goes on.
+    await until(async () => (await stack.payment.kinds(orderId)).includes('refund'));
+    assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve']);
+
+    await stack.inventory.faults([]);
+
+    await until(async () => (await statusOf()) === 'cancelled');
+    assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
+    assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve', 'release']);
+  });
+
   it('shows an undo that needs a person, retries it on a word, and says who asked', async () => {
     const orderId = await stuckOrder();
     const command = { step: 'payment', who: 'ada', why: 'the payment service is repaired' };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { takeFaultsBack } from '../support/heal.js';
-import { hastyEntrance, impatientStack, sharedStack } from '../support/stack.js';
+import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
 
@@ -10,16 +10,13 @@ const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 
 describe('promise: a step that fails is undone exactly', () => {
   let stack: RunningStack;
-  let impatient: RunningStack;
 
   before(async function () {
-    this.timeout(180_000); // builds, downloads and starts two stacks on a fresh machine
-    [stack, impatient] = await Promise.all([sharedStack(), impatientStack()]);
+    this.timeout(180_000); // builds, downloads and starts on a fresh machine
+    stack = await sharedStack();
   });
 
-  afterEach(async () => {
-    await Promise.all([takeFaultsBack(stack), takeFaultsBack(impatient)]);
-  });
+  afterEach(() => takeFaultsBack(stack));
 
   it('refunds the charge once when the goods are sold out', async () => {
     const key = randomUUID();
@@ -69,32 +66,10 @@ describe('promise: a step that fails is undone exactly', () => {
     assert.deepEqual(new Set(calls), new Set(expected));
     assert.ok(calls.filter((one) => one === 'refund').length >= 2);
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
+    await until(async () => (await stack.log('worker')).includes(`${orderId}:comp:pay`));
     const log = await stack.log('worker');
     const line = log.split('\n').find((one) => one.includes(`${orderId}:comp:pay`));
     assert.match(line ?? '', /refund skipped \(already compensated\)/);
-  });
-
-  it('stays open, and shows it, while an undo fails, and ends when it heals', async () => {
-    // The reservation is made and never confirmed, so both steps are undone.
-    await impatient.inventory.faults([
-      { operation: 'reserve', fault: 'drop-after' },
-      { operation: 'release', fault: 'error-before', status: 503 },
-    ]);
-    const hasty = await hastyEntrance(impatient);
-    const answer = await hasty.post(ORDER, { headers: { prefer: 'respond-async' } });
-    assert.equal(answer.status, 202);
-    const orderId = String(answer.json['orderId']);
-    const statusOf = async () => (await impatient.get(`/orders/${orderId}`)).json['status'];
-    await until(async () => (await statusOf()) === 'needs_attention');
-    // The other undo goes on.
-    await until(async () => (await impatient.payment.kinds(orderId)).includes('refund'));
-    assert.deepEqual(await impatient.inventory.kinds(orderId), ['reserve']);
-
-    await impatient.inventory.faults([]);
-
-    await until(async () => (await statusOf()) === 'cancelled');
-    assert.deepEqual(await impatient.payment.kinds(orderId), ['charge', 'refund']);
-    assert.deepEqual(await impatient.inventory.kinds(orderId), ['reserve', 'release']);
   });
 });
 

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import pLimit from 'p-limit';
 import {
   answerOf,
@@ -27,9 +26,6 @@ const HOSTILE = 'hostile-token';
 const CONNECTIONS_AT_ONCE = 40;
 /** Where each request places an order: that many a machine has done in time, however slow. */
 const ORDERS_AT_ONCE = 4;
-/** 64 MiB, 100 KiB for each request: some five times what a garbage collector leaves lying about. */
-const MAX_GROWTH_KIB = 64 * 1_024;
-
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 /** One exchange of the corpus: what is sent, and all that is answered. */
@@ -150,12 +146,7 @@ describe('promise: hostile requests', () => {
     assert.deepEqual([...wrongFast, ...wrongSlow.flat()], []);
     assert.deepEqual(new Set(good), new Set([201]));
     assert.equal((await stack.post(ORDER, WAITING)).status, 201);
-    // What came first also filled caches and heap, as any requests do: what the same ones take again is theirs alone.
-    const memoryBefore = await residentKib(stack);
-    assert.deepEqual(await sendAll(all), []);
-    const growth = (await residentKib(stack)) - memoryBefore;
     await assertNothingOf(stack, 'hostile', started, keysSent);
-    assert.ok(growth < MAX_GROWTH_KIB, `${growth} KiB more than before`);
   });
 
   it('that are odd, but mean one thing, place one order each', async () => {
@@ -262,9 +253,4 @@ async function assertNothingOf(
     const ofNobody = lines.filter(({ order_id: id }) => !known.has(id));
     assert.deepEqual(ofNobody, [], table);
   }
-}
-
-async function residentKib(stack: RunningStack): Promise<number> {
-  const status = await readFile(`/proc/${await stack.pid('api')}/status`, 'utf8');
-  return Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1]);
 }

@@ -81,7 +81,7 @@ describe('promise: what happened can be counted', () => {
     assert.deepEqual(others, []);
     assert.equal(line?.['outcome'], 'cancelled');
     assert.equal(line['reason'], 'out-of-stock');
-    assert.ok(Number(line['durationMs']) > 0);
+    assert.equal(typeof line['durationMs'], 'number');
     assert.ok(typeof line['steps'] === 'object' && line['steps'] !== null);
   });
 

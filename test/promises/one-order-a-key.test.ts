@@ -29,6 +29,18 @@ describe('promise: one order a key', () => {
     assert.deepEqual(await stack.inventory.kinds(String(orderId)), ['reserve']);
   });
 
+  it('starts the workflow eagerly on the worker in its own process', async () => {
+    const { json } = await stack.post(ORDER);
+
+    const { events } = await stack.temporal.workflow
+      .getHandle(String(json['sagaId']))
+      .fetchHistory();
+    assert.equal(
+      events?.[0]?.workflowExecutionStartedEventAttributes?.eagerExecutionAccepted,
+      true,
+    );
+  });
+
   it('answers a repeated request with the same bytes and a mark, and does nothing more', async () => {
     const key = randomUUID();
     const first = await stack.post(ORDER, { key });

@@ -9,9 +9,6 @@ import type { RunningStack, WireAnswer } from '../support/stack.js';
 import { until } from '../support/until.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
-/** 10 s: the API remembers a token for two, and a busy machine takes its time. */
-const SECONDS_MS = 10_000;
-
 describe('promise: tenants', () => {
   let stack: RunningStack;
 
@@ -37,7 +34,7 @@ describe('promise: tenants', () => {
     const token = await clients('add', name);
     const key = randomUUID();
     const untilRefused = (old: string) =>
-      until(async () => (await stack.post(ORDER, { key, token: old })).status === 401, SECONDS_MS);
+      until(async () => (await stack.post(ORDER, { key, token: old })).status === 401);
 
     const placed = await stack.post(ORDER, { key, token });
     const fresh = await clients('rotate', name);

@@ -115,17 +115,22 @@ describe('fault endpoints', () => {
     assert.deepEqual(await payment.lines(orderId), []);
   });
 
-  it('delay-after has its effect at once and answers late, each time it is asked', async () => {
-    const order = anOrder();
-    await payment.setFaults({ operation: 'charge', fault: 'delay-after', delayMs: 300 });
+  it('delay-after has its effect at once, and responds only after its delay', async () => {
+    const [late, soon] = [anOrder(), anOrder()];
+    const fault = { operation: 'charge', fault: 'delay-after' } as const;
+    await payment.setFaults(
+      { ...fault, orderId: late.orderId, delayMs: 600_000 },
+      { ...fault, orderId: soon.orderId, delayMs: 1 },
+    );
 
-    const answer = await order.charge();
-    const answeredAtMs = Date.now();
+    // Gets its response when the service stops.
+    void late.charge().catch(() => undefined);
+    await until(async () => (await late.records()).some(([, effect]) => effect));
+    const answer = await soon.charge();
 
     assert.equal(answer.status, 201);
-    const [line] = await payment.lines(order.orderId);
-    assert.ok(answeredAtMs - Date.parse(line?.createdAt ?? '') >= 295);
-    assert.deepEqual(await order.records(), [['charge', true, 201]]);
+    assert.deepEqual(await soon.records(), [['charge', true, 201]]);
+    assert.deepEqual(await late.records(), [['charge', true, null]]);
   });
 
   describe('hold', () => {

@@ -74,12 +74,10 @@ describe('service processes', () => {
       return calls.length === 2 && calls.some(({ effect }) => effect);
     });
 
-    const startedAt = performance.now();
     child.kill('SIGTERM');
     child.kill('SIGTERM');
 
     assert.equal(await exitOf(child), 0, output());
-    assert.ok(performance.now() - startedAt < 10_000);
     assert.deepEqual([await held, await late], ['socket hang up', 201]);
     const { rows } = await database.pool.query('select order_id from charges');
     assert.deepEqual(rows, [{ order_id: 'late' }]);

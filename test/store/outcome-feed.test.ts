@@ -11,7 +11,7 @@ import {
 import type { OutcomeFeed, Word } from '../../src/store/outcome-feed.js';
 import { createDatabase, openPool } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
-import { proxyTo } from '../support/tcp-proxy.js';
+import { proxyTo } from '../support/proxy-to.js';
 import { until } from '../support/until.js';
 
 const ANSWER = answerOf({ answerVersion: 1, status: 'confirmed' }, 'ORD-1', 'w');
@@ -86,7 +86,7 @@ describe('the feed of outcomes', () => {
 
     assert.deepEqual(await heard('w', wordOf('w', undefined, ANSWER)), { workflowId: 'w' });
     await feed.close();
-    await proxy.cut();
+    await proxy.close();
   });
 
   it('ends at once, and without a complaint, when it is closed while it still connects', async () => {

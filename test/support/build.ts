@@ -2,16 +2,12 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
-let building: Promise<void> | undefined;
+export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** Builds the product once a process. `npm test` has done so before its lanes start, as two builds would cross. */
-export function built(): Promise<void> {
-  building ??= build();
-  return building;
-}
+let building: Promise<unknown> | undefined;
 
-async function build(): Promise<void> {
-  if (process.env['DIST_IS_BUILT'] !== undefined) return;
-  const root = fileURLToPath(new URL('../..', import.meta.url));
-  await promisify(execFile)('npm', ['run', '--silent', 'build'], { cwd: root });
+/** Builds the product, once per process. */
+export async function built(): Promise<void> {
+  building ??= promisify(execFile)('npm', ['run', '--silent', 'build'], { cwd: ROOT });
+  await building;
 }

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { DOCUMENTS, namedTests } from './named-tests.js';
 import { readReport } from './ran-tests.js';
 
-const [report] = process.argv.slice(2);
+const [report = process.env['TESTS_RAN_FILE']] = process.argv.slice(2);
 if (report === undefined) throw new Error('Name the file that TESTS_RAN_FILE was set to.');
 const ran = readReport(report);
 const named = DOCUMENTS.flatMap((document) =>

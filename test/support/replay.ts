@@ -1,15 +1,11 @@
-import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
-import proto from '@temporalio/proto';
-import type { temporal } from '@temporalio/proto';
 import { Worker } from '@temporalio/worker';
-import { isUnknownToTemporal } from '../../src/temporal/grpc-error.js';
+import { replayFailures } from '../../hammer/replay.js';
+import type { ReplayFailure } from '../../hammer/replay.js';
 // Quiet: the SDK warns of each history that ends in the middle of a call.
 import './temporal.js';
 import { workflowBundle } from './workflow-bundle.js';
 import type { BundleName } from './workflow-bundle.js';
-
-type History = temporal.api.history.v1.IHistory;
 
 /**
  * Replays histories as a worker with this bundle would, all in one, as each worker takes half a second to read it.
@@ -35,44 +31,9 @@ export async function replay(bundle: BundleName, history: unknown): Promise<void
   if (error !== undefined) throw error;
 }
 
-/**
- * Replays all that a server remembers, as another worker would have to that takes an order over.
- *
- * @returns a line for each workflow that it could not go on with
- */
-export async function unreplayable({ workflow }: Client): Promise<readonly string[]> {
-  const histories: Record<string, History> = {};
-  for await (const { workflowId, runId } of workflow.list()) {
-    try {
-      histories[`${workflowId}/${runId}`] = await workflow
-        .getHandle(workflowId, runId)
-        .fetchHistory();
-    } catch (error) {
-      // Deleted since it was listed.
-      if (!isUnknownToTemporal(error)) throw error;
-    }
-  }
-  assert.notDeepEqual(histories, {}, 'there must be workflows to replay');
-  const results = [...(await replayAll('untraced', histories))];
-  return results.flatMap(([name, error]) =>
-    error === undefined
-      ? []
-      : [`${name} can't be replayed: ${error.message}; ${outline(histories[name])}`],
-  );
-}
-
-/** What happened to a workflow, event by event: its server is gone when a person reads of it. */
-function outline(history: History | undefined): string {
-  const events = history?.events ?? [];
-  return events
-    .map(({ eventId, eventType, markerRecordedEventAttributes: marker }) => {
-      const type = proto.temporal.api.enums.v1.EventType[eventType ?? 0];
-      const said = Object.values(marker?.details ?? {})
-        .flatMap(({ payloads }) => payloads ?? [])
-        .map(({ data }) => Buffer.from(data ?? []).toString());
-      return [String(eventId), type, ...said].join(' ');
-    })
-    .join(', ');
+/** The runs on a server that a worker of the current build could not take over. */
+export async function unreplayable(client: Client): Promise<readonly ReplayFailure[]> {
+  return replayFailures(client, (await workflowBundle()).codePath);
 }
 
 /** Spans of a replay go nowhere. */

@@ -4,23 +4,20 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { Client, Connection } from '@temporalio/client';
 import type pg from 'pg';
 import type { RoleName } from '../../src/embedded/stack-file.js';
 import { freePort } from '../../src/http/free-port.js';
 import { isUnknownToTemporal } from '../../src/temporal/grpc-error.js';
 import { createNamespace } from '../cluster/namespace.js';
-import { built } from './build.js';
+import { built, ROOT } from './build.js';
 import { folderOf, pidsOf, stackEnvironment, stackOf } from './launched-stack.js';
 import { openPool } from './postgres.js';
 import { until } from './until.js';
-import { get, post, probe, send } from './wire.js';
+import { forgetDocument, get, post, probe, send } from './wire.js';
 import type { PostOptions, SendOptions, ServiceProbe, WireAnswer } from './wire.js';
 
 export type { ServiceProbe, WireAnswer } from './wire.js';
-
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 export interface RunningStack {
   readonly env: Readonly<Record<string, string>>;
@@ -46,6 +43,8 @@ export interface RunningStack {
   readonly killAll: () => Promise<void>;
   /** Starts what was killed or stopped again, on the same data. */
   readonly startAgain: () => Promise<void>;
+  /** Stops the stack gracefully and starts the current build on its data. */
+  readonly upgrade: () => Promise<void>;
   /** Loses all that Temporal knows: its data, then the server starts again on nothing. */
   readonly loseTemporal: () => Promise<void>;
   /** Starts one more API process beside the stack's, with settings of its own. @returns its base address. */
@@ -63,69 +62,73 @@ export interface RunningStack {
 /** A minute, the most there is: tests ask for final answers, which on a busy machine take their time. */
 const PATIENT = { WAIT_SECONDS: '60' };
 
-let shared: Promise<RunningStack> | undefined;
-let impatient: Promise<RunningStack> | undefined;
+let running: RunningStack | undefined;
+/** The settings of the running stack, if test files share it. */
+let sharedSettings: object | undefined;
 let hasty: Promise<string> | undefined;
-const stacks = new Set<RunningStack>();
+
+const SHARED = {
+  API_KEYS: 'demo:demo-token,other:other-token,hostile:hostile-token',
+  SPLIT_ROLES: 'off',
+};
+
+const IMPATIENT = {
+  STEP_TIMEOUT_MS: '1000',
+  STEP_DEADLINE_MS: '60000',
+  ATTENTION_AFTER_SECONDS: '5',
+  RECONCILE_INTERVAL_SECONDS: '1',
+};
 
 /** The stack of `npm start`, API and worker in one, with two more tenants, for all tests that do no harm to it. */
-export function sharedStack(): Promise<RunningStack> {
-  shared ??= startStack({
-    API_KEYS: 'demo:demo-token,other:other-token,hostile:hostile-token',
-    SPLIT_ROLES: 'off',
-    ...PATIENT,
-  });
-  return shared;
-}
+export const sharedStack = (): Promise<RunningStack> => share(SHARED);
 
 /**
- * A stack that cuts an attempt after a second, asks for a person after five, and reconciles each second; its processes
- * may be killed, as they come back. A machine that stands still for some seconds ends none of its orders.
+ * A stack that retries a call after a second, asks for an operator after five, and reconciles each second. Its
+ * processes may be killed, as they come back. Its step deadline is long, so a slow machine cancels no order.
  */
-export function impatientStack(): Promise<RunningStack> {
-  impatient ??= startStack({
-    STEP_TIMEOUT_MS: '1000',
-    STEP_DEADLINE_MS: '20000',
-    ATTENTION_AFTER_SECONDS: '5',
-    RECONCILE_INTERVAL_SECONDS: '1',
-    ...PATIENT,
-  });
-  return impatient;
+export const impatientStack = (): Promise<RunningStack> => share(IMPATIENT);
+
+async function share(settings: Readonly<Record<string, string>>): Promise<RunningStack> {
+  if (running !== undefined && sharedSettings === settings) return running;
+  const stack = await startStack(settings);
+  sharedSettings = settings;
+  return stack;
 }
 
 /** Another API of the impatient stack, whose orders give a step up after five seconds: for tests in which they must. */
 export async function hastyEntrance(stack: RunningStack): Promise<Pick<RunningStack, 'post'>> {
-  hasty ??= stack.startApi({
-    STEP_TIMEOUT_MS: '1000',
-    STEP_DEADLINE_MS: '5000',
-    ATTENTION_AFTER_SECONDS: '5',
-  });
+  hasty ??= stack.startApi({ ...IMPATIENT, STEP_DEADLINE_MS: '5000' });
   const api = await hasty;
   return { post: (body, options = {}) => stack.post(body, { ...options, api }) };
 }
 
-export async function stopStacks(): Promise<void> {
-  await Promise.all([...stacks].map((stack) => stack.stop()));
+export async function stopStack(): Promise<void> {
+  await running?.stop();
 }
 
 /**
  * Starts the whole stack as `npm start` does, API and worker apart unless told otherwise, on free ports and a folder
- * of its own.
+ * of its own. Stops the previous stack first, so that two never compete for the machine.
+ *
+ * @param root the folder of the build to start.
  */
 export async function startStack(
   settings: Readonly<Record<string, string>> = {},
+  root = ROOT,
 ): Promise<RunningStack> {
+  await stopStack();
   await built();
   const base = await stackEnvironment();
   const env: Record<string, string> = {
     SPLIT_ROLES: 'on',
+    ...PATIENT,
     ...base,
     ...(await clusterEnvironment()),
     ...settings,
   };
   const apiUrl = `http://127.0.0.1:${env['PORT'] ?? ''}`;
   const extra: ChildProcess[] = [];
-  let launcher = await launch(env, apiUrl);
+  let launcher = await launch(env, apiUrl, root);
   const connection = Connection.lazy({
     address: env['TEMPORAL_ADDRESS'] ?? `127.0.0.1:${env['TEMPORAL_PORT'] ?? ''}`,
   });
@@ -187,6 +190,11 @@ export async function startStack(
     startAgain: async () => {
       launcher = await launch(env, apiUrl);
     },
+    upgrade: async () => {
+      await end(launcher);
+      forgetDocument(apiUrl);
+      await stack.startAgain();
+    },
     loseTemporal: async () => {
       if (clusterPid() !== undefined) return forgetEverything(stack.temporal);
       const pid = await stack.pid('temporal');
@@ -222,14 +230,15 @@ export async function startStack(
       return output();
     },
     stop: async () => {
-      stacks.delete(stack);
+      if (running !== stack) return;
+      running = sharedSettings = hasty = undefined;
       await ordersPool.end();
       await connection.close();
       await Promise.all([...extra, launcher].map(end));
       await rm(folderOf(base), { recursive: true, force: true });
     },
   };
-  stacks.add(stack);
+  running = stack;
   return stack;
 }
 
@@ -279,8 +288,12 @@ async function isServing(client: Client): Promise<boolean> {
   );
 }
 
-async function launch(env: Record<string, string>, apiUrl: string): Promise<ChildProcess> {
-  const { child, output } = run('dist/embedded/start.js', env);
+async function launch(
+  env: Record<string, string>,
+  apiUrl: string,
+  root = ROOT,
+): Promise<ChildProcess> {
+  const { child, output } = run('dist/embedded/start.js', env, root);
   await ready(apiUrl, child).catch((cause: unknown) => {
     throw new Error(`the stack did not start:\n${output()}`, { cause });
   });
@@ -288,8 +301,8 @@ async function launch(env: Record<string, string>, apiUrl: string): Promise<Chil
 }
 
 /** Runs a built program and reads what it writes: a process whose pipe is full stands still. */
-function run(script: string, env: Record<string, string>) {
-  const child = spawn(process.execPath, [script], { cwd: ROOT, env });
+function run(script: string, env: Record<string, string>, cwd = ROOT) {
+  const child = spawn(process.execPath, [script], { cwd, env });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) {
     stream.on('data', (chunk: Buffer) => (output += chunk.toString()));

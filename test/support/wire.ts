@@ -13,6 +13,14 @@ export interface WireAnswer {
   readonly json: Record<string, unknown>;
 }
 
+/** All that a replay must repeat. */
+export const bytesOf = ({ status, text, headers }: WireAnswer) => [
+  status,
+  text,
+  headers.get('location'),
+  headers.get('content-type'),
+];
+
 export interface PostOptions {
   readonly key?: string;
   readonly token?: string;
@@ -136,18 +144,25 @@ async function toWireAnswer(method: string, response: Response): Promise<WireAns
   return { status: response.status, headers: response.headers, text, json };
 }
 
-let holding: Promise<Conformance | undefined> | undefined;
+/** By origin, because two builds may run side by side. */
+const documents = new Map<string, Promise<Conformance | undefined>>();
 
-/** Every answer of any test is held against the document; undefined where the API has gone before it gave that. */
+/** Makes the next response fetch the OpenAPI document again, as another build now serves this origin. */
+export function forgetDocument(origin: string): void {
+  documents.delete(origin);
+}
+
+/** Checks every response against its API's document; undefined if the API went down before it served that. */
 async function conformance(origin: string): Promise<Conformance | undefined> {
-  holding ??= unlessLost(documentOf(origin)).then(
-    (document) => document && conformanceTo(document),
-  );
+  const fetching =
+    documents.get(origin) ??
+    unlessLost(documentOf(origin)).then((document) => document && conformanceTo(document));
+  documents.set(origin, fetching);
   let held: Conformance | undefined;
   try {
-    held = await holding;
+    held = await fetching;
   } finally {
-    if (held === undefined) holding = undefined;
+    if (held === undefined) forgetDocument(origin);
   }
   return held;
 }

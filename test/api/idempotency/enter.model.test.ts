@@ -83,7 +83,10 @@ describe('the entry under all interleavings and crashes', () => {
 });
 
 async function assertFails(entrance: Entrance): Promise<void> {
-  const { failed } = await fc.check(holds(entrance, { isAlone: true }), { numRuns: RUNS });
+  const { failed } = await fc.check(holds(entrance, { isAlone: true }), {
+    numRuns: RUNS,
+    endOnFailure: true,
+  });
   assert.ok(failed);
 }
 

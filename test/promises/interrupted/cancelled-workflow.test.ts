@@ -1,14 +1,10 @@
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
 import { takeFaultsBack } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
 import { impatientStack } from '../../support/stack.js';
 import type { RunningStack, WireAnswer } from '../../support/stack.js';
 import { until } from '../../support/until.js';
-import { retried } from '../../support/wire.js';
 
-/** Enough that their cancels, 60 ms apart, outlast the longest order. */
-const ORDERS = 40;
 const ORDER = { userId: 'u1', amount: 1_000 };
 
 describe('promise: a cancelled workflow is undone or confirmed, never between', () => {
@@ -48,9 +44,7 @@ describe('promise: a cancelled workflow is undone or confirmed, never between', 
     // Both steps are local attempts of one workflow task: its history does not know of either yet.
     await until(async () => (await stack.inventory.calls(orderId)).length > 0);
 
-    const killed = stack.kill('worker');
-    await cancel(accepted);
-    await killed;
+    await stack.whileGone('worker', () => cancel(accepted));
     const status = await ended(stack, orderId);
     await stack.inventory.release();
 
@@ -78,50 +72,6 @@ describe('promise: a cancelled workflow is undone or confirmed, never between', 
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
   });
 
-  it('keeps money, goods and answer together whenever the cancel comes', async () => {
-    // Late answers stretch the orders out, half of them beyond the local attempt, so that cancels meet every part.
-    const late = { fault: 'delay-after', delayMs: 100 };
-    const later = { fault: 'delay-after', delayMs: 1_100, times: 20 };
-    await stack.payment.faults([
-      { operation: 'charge', ...later },
-      { operation: 'charge', ...late },
-    ]);
-    await stack.inventory.faults([
-      { operation: 'reserve', ...later },
-      { operation: 'reserve', ...late },
-    ]);
-    const seen = new Set<string>();
-
-    await Promise.all(
-      Array.from({ length: ORDERS }, async (_, index) => {
-        const options = { key: randomUUID(), headers: { prefer: 'respond-async' } };
-        const accepted = await retried(() => stack.post(ORDER, options));
-        const orderId = String(accepted.json['orderId']);
-        await new Promise((resolve) => setTimeout(resolve, index * 60));
-        await cancel(accepted);
-        const status = await ended(stack, orderId);
-        seen.add(status);
-        const expected =
-          status === 'confirmed'
-            ? { money: 1_000, reservations: 1 }
-            : { money: 0, reservations: 0 };
-        assert.deepEqual(await held(stack, orderId), expected);
-      }),
-    );
-
-    // The first comes early for certain, and one more too late for certain.
-    await takeFaultsBack(stack);
-    const confirmed = await stack.post(ORDER, { headers: { prefer: 'wait=60' } });
-    await cancel(confirmed);
-    seen.add(await ended(stack, String(confirmed.json['orderId'])));
-    assert.deepEqual(seen, new Set(['confirmed', 'cancelled']));
-  });
-
-  /** As an operator would, past the API; a cancel that comes too late is no error. */
-  async function cancel({ json }: WireAnswer): Promise<void> {
-    const handle = stack.temporal.workflow.getHandle(String(json['sagaId']));
-    await handle.cancel().catch((error: unknown) => {
-      assert.match(String(error), /already completed|not found/i);
-    });
-  }
+  const cancel = ({ json }: WireAnswer) =>
+    stack.temporal.workflow.getHandle(String(json['sagaId'])).cancel();
 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { takeFaultsBack } from '../../support/heal.js';
-import { ended, held } from '../../support/money.js';
-import { hastyEntrance, impatientStack, startStack } from '../../support/stack.js';
+import { ended } from '../../support/money.js';
+import { impatientStack, startStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 import { retried } from '../../support/wire.js';
@@ -10,6 +10,37 @@ import type { SeenCall } from '../../support/wire.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const WAIT = { prefer: 'wait=60' };
+
+describe('promise: nothing is answered 2xx that is not started', () => {
+  let stack: RunningStack;
+
+  before(async function () {
+    this.timeout(180_000);
+    stack = await impatientStack();
+  });
+
+  it('answers 503 while Temporal is away, keeps the claim, and starts it on the next request', async () => {
+    await answersUnavailableThenStarts(stack);
+  }).timeout(180_000);
+
+  it('answers 503 while Postgres is away, and takes the order when it is back', async () => {
+    const { key, refused } = await stack.whileGone('postgres', async () => {
+      for (;;) {
+        const options = { key: randomUUID(), headers: { prefer: 'respond-async' } };
+        const answer = await stack.post(ORDER, options);
+        // Its last backends may answer for some milliseconds more.
+        if (answer.status !== 202) return { key: options.key, refused: answer };
+      }
+    });
+    const afterwards = await retried(() => stack.post(ORDER, { key, headers: WAIT }));
+
+    assert.equal(refused.status, 503);
+    assert.equal(refused.json['type'], '/problems/store-unavailable');
+    assert.ok(refused.headers.has('retry-after'));
+    assert.equal(afterwards.status, 201);
+    assert.deepEqual(await stack.payment.kinds(String(afterwards.json['orderId'])), ['charge']);
+  }).timeout(180_000);
+});
 
 describe('promise: a process may be killed at any line', () => {
   let stack: RunningStack;
@@ -81,26 +112,6 @@ describe('promise: a process may be killed at any line', () => {
     assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve']);
   }).timeout(180_000);
 
-  it('keeps the goods and the money together while everything is killed in turn', async () => {
-    const keys = Array.from({ length: 30 }, () => randomUUID());
-    const placing = Promise.all(
-      keys.map((key) => retried(() => stack.post(ORDER, { key, headers: WAIT }))),
-    );
-
-    for (const role of ['worker', 'payment', 'api', 'inventory', 'worker'] as const) {
-      await stack.kill(role);
-    }
-
-    const answers = await placing;
-    for (const { status, json } of answers) {
-      assert.equal(status, 201);
-      const orderId = String(json['orderId']);
-      assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
-      assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve']);
-    }
-    assert.equal(new Set(answers.map(({ json }) => json['orderId'])).size, keys.length);
-  }).timeout(180_000);
-
   /** @returns whether a call has taken effect since now and is not answered yet; those of earlier tests may be. */
   async function newCallUnderWay(role: 'payment' | 'inventory'): Promise<() => Promise<boolean>> {
     const underWay = async (): Promise<readonly string[]> => {
@@ -110,77 +121,6 @@ describe('promise: a process may be killed at any line', () => {
     const before = new Set(await underWay());
     return async () => (await underWay()).some((key) => !before.has(key));
   }
-});
-
-describe('promise: what a killed worker has called is undone, whatever comes of the order instead', () => {
-  let stack: RunningStack;
-
-  before(async function () {
-    this.timeout(180_000);
-    stack = await impatientStack();
-  });
-  afterEach(() => takeFaultsBack(stack));
-
-  /** What happens between the death of the worker and the next look at the order. */
-  const otherWays = {
-    'is cancelled': async (orderId: string) => {
-      await retried(() => stack.send(`/orders/${orderId}/cancel`));
-    },
-    'can not be charged any more': async (orderId: string) => {
-      await stack.payment.faults([{ operation: 'charge', orderId, fault: 'error-before' }]);
-    },
-  };
-  for (const [what, happen] of Object.entries(otherWays)) {
-    it(`undoes the steps that a killed worker has made when the order ${what}`, async () => {
-      // Both steps are made in one workflow task; what it has done is in no history when its worker dies.
-      await stack.inventory.faults([
-        { operation: 'reserve', fault: 'delay-after', delayMs: 60_000 },
-      ]);
-      const hasty = await hastyEntrance(stack);
-      const accepted = await hasty.post(ORDER, { headers: { prefer: 'respond-async' } });
-      const orderId = String(accepted.json['orderId']);
-      await until(async () => (await stack.inventory.calls(orderId)).some(({ effect }) => effect));
-
-      await stack.kill('worker');
-      await happen(orderId);
-
-      assert.equal(await ended(stack, orderId), 'cancelled');
-      assert.deepEqual(await held(stack, orderId), { money: 0, reservations: 0 });
-      assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
-      assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve', 'release']);
-    }).timeout(180_000);
-  }
-});
-
-describe('promise: nothing is answered 2xx that is not started', () => {
-  let stack: RunningStack;
-
-  before(async function () {
-    this.timeout(180_000);
-    stack = await impatientStack();
-  });
-
-  it('answers 503 while Temporal is away, keeps the claim, and starts it on the next request', async () => {
-    await answersUnavailableThenStarts(stack);
-  }).timeout(180_000);
-
-  it('answers 503 while Postgres is away, and takes the order when it is back', async () => {
-    const { key, refused } = await stack.whileGone('postgres', async () => {
-      for (;;) {
-        const options = { key: randomUUID(), headers: { prefer: 'respond-async' } };
-        const answer = await stack.post(ORDER, options);
-        // Its last backends may answer for some milliseconds more.
-        if (answer.status !== 202) return { key: options.key, refused: answer };
-      }
-    });
-    const afterwards = await retried(() => stack.post(ORDER, { key, headers: WAIT }));
-
-    assert.equal(refused.status, 503);
-    assert.equal(refused.json['type'], '/problems/store-unavailable');
-    assert.ok(refused.headers.has('retry-after'));
-    assert.equal(afterwards.status, 201);
-    assert.deepEqual(await stack.payment.kinds(String(afterwards.json['orderId'])), ['charge']);
-  }).timeout(180_000);
 });
 
 async function answersUnavailableThenStarts(stack: RunningStack): Promise<void> {

@@ -3,8 +3,9 @@ import { heal } from '../../support/heal.js';
 import { held } from '../../support/money.js';
 import { ask, place } from '../../support/placed.js';
 import { impatientStack } from '../../support/stack.js';
-import type { RunningStack, WireAnswer } from '../../support/stack.js';
+import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
+import { bytesOf } from '../../support/wire.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
@@ -77,10 +78,3 @@ describe('promise: what Temporal has forgotten still ends', () => {
       .sort();
   }
 });
-
-const bytesOf = ({ status, text, headers }: WireAnswer) => [
-  status,
-  text,
-  headers.get('location'),
-  headers.get('content-type'),
-];

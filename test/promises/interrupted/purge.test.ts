@@ -3,8 +3,9 @@ import { randomUUID } from 'node:crypto';
 import { heal } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
 import { impatientStack } from '../../support/stack.js';
-import type { RunningStack, WireAnswer } from '../../support/stack.js';
+import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
+import { bytesOf } from '../../support/wire.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const OTHER_BODY = { ...ORDER, amount: 2_000 };
@@ -121,10 +122,3 @@ describe('promise: a key lives for its time, and an unfinished order for ever', 
     return rows.length;
   }
 });
-
-const bytesOf = ({ status, text, headers }: WireAnswer) => [
-  status,
-  text,
-  headers.get('location'),
-  headers.get('content-type'),
-];

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { deleteWorkflow } from '../../../hammer/workflows.js';
 import { lookUp } from '../../../src/api/idempotency/start-once.js';
 import type { StepRecord } from '../../../src/domain/order.js';
 import { heal } from '../../support/heal.js';
@@ -154,10 +155,7 @@ describe('promise: nothing stays half done', () => {
 
     // Temporal terminates it first; the reconciler, which leaves a locked row alone, is not to see it so.
     await whileRowIsLocked(stack.ordersPool, orderId, async () => {
-      await stack.temporal.workflowService.deleteWorkflowExecution({
-        namespace: stack.temporal.options.namespace,
-        workflowExecution: { workflowId: String(sagaId) },
-      });
+      await deleteWorkflow(stack.temporal, String(sagaId));
       await until(async () => (await lookUp(stack.temporal, String(sagaId))).kind === 'unknown');
     });
     await stack.inventory.faults([]);

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import type { Client } from '@temporalio/client';
+import { deleteWorkflow } from '../../../hammer/workflows.js';
+import { lookUp } from '../../../src/api/idempotency/start-once.js';
+import { NOTHING, ORDER, SOLD_OUT } from '../../faults/orders.js';
+import { heal } from '../../support/heal.js';
+import { ended, held } from '../../support/money.js';
+import { ask, place } from '../../support/placed.js';
+import { resetToStart } from '../../support/reset.js';
+import { impatientStack } from '../../support/stack.js';
+import type { RunningStack } from '../../support/stack.js';
+import { until } from '../../support/until.js';
+import { bytesOf } from '../../support/wire.js';
+
+const INTERRUPTIONS: Record<string, (client: Client, workflowId: string) => Promise<unknown>> = {
+  terminated: (client, workflowId) => client.workflow.getHandle(workflowId).terminate(),
+  cancelled: (client, workflowId) => client.workflow.getHandle(workflowId).cancel(),
+  reset: resetToStart,
+  deleted: deleteWorkflow,
+};
+
+describe('promise: an operator cannot lose or double a refund', () => {
+  let stack: RunningStack;
+
+  before(async () => {
+    stack = await impatientStack();
+  });
+  afterEach(() => heal(stack));
+
+  for (const target of ['workflow', 'repair'] as const) {
+    for (const [what, interrupt] of Object.entries(INTERRUPTIONS)) {
+      it(`refunds once when the ${target} is ${what} mid-refund`, async () => {
+        await stack.payment.faults([{ operation: 'refund', fault: 'drop-after' }]);
+        const order = target === 'repair' ? await terminatedOrder() : await place(stack, SOLD_OUT);
+        const { orderId, sagaId } = order;
+        await until(async () => (await stack.payment.kinds(orderId)).includes('refund'));
+
+        await interrupt(stack.temporal, target === 'repair' ? `repair-${orderId}` : sagaId);
+        await heal(stack);
+
+        assert.equal(await ended(stack, orderId), 'cancelled');
+        assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
+        assert.deepEqual(await held(stack, orderId), NOTHING);
+        assert.equal((await ask(stack, order, 'wait=60')).status, 422);
+      });
+    }
+  }
+
+  it('replays finished orders whose workflows were deleted', async () => {
+    const replays = async (body: object, kinds: string[]) => {
+      const order = await place(stack, body);
+      const first = await ask(stack, order, 'wait=60');
+      await stack.temporal.workflow.result(order.sagaId);
+
+      await deleteWorkflow(stack.temporal, order.sagaId);
+      await until(async () => (await lookUp(stack.temporal, order.sagaId)).kind === 'unknown');
+
+      assert.deepEqual(bytesOf(await ask(stack, order, 'wait=60')), bytesOf(first));
+      assert.deepEqual(await stack.payment.kinds(order.orderId), kinds);
+    };
+    await Promise.all([replays(ORDER, ['charge']), replays(SOLD_OUT, ['charge', 'refund'])]);
+  });
+
+  async function terminatedOrder() {
+    await stack.inventory.faults([{ operation: 'reserve', fault: 'drop-after' }]);
+    const order = await place(stack, ORDER);
+    await until(async () => (await stack.inventory.kinds(order.orderId)).includes('reserve'));
+    await stack.temporal.workflow.getHandle(order.sagaId).terminate();
+    return order;
+  }
+});
