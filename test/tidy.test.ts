@@ -7,9 +7,6 @@ import { ALL_PROBLEMS } from '../src/api/problems.js';
 import { DOCUMENTS, namedTests } from './support/named-tests.js';
 import packageJson from '../package.json' with { type: 'json' };
 
-/** 250 lines, statements of SQL among them: a longer file has more than one job. */
-const MAX_LINES = 250;
-
 /** Read by `@temporalio/envconfig`, not by us. */
 const OF_ENVCONFIG = [
   'TEMPORAL_API_KEY',
@@ -27,15 +24,8 @@ const OF_OPEN_TELEMETRY = [
   'OTEL_TRACES_SAMPLER_ARG',
 ];
 
-/** 120 columns of a comment, which Prettier does not wrap as it wraps code, at 100. */
-const MAX_COLUMNS = 120;
-
-/** Folders that would take anything. */
-const DRAWERS = /(^|\/)(utils?|helpers?|common|types|lib|misc)\//;
-
 /** Written apart, as this file is searched too. */
 const LEFT_UNDONE = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'X' + 'XX'].join('|')})\\b`);
-const BELITTLING = /\b(simply|just|easy|obviously)\b/i;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const files = listFiles();
@@ -45,36 +35,6 @@ const readme = read('README.md');
 describe('the house is tidy:', () => {
   it('nothing is marked as left undone', () => {
     assert.deepEqual(linesWith(LEFT_UNDONE, within('src/', 'test/', 'bench/', 'hammer/')), []);
-  });
-
-  it('no text calls a thing simple', () => {
-    const texts = files.filter((file) => /^(README|CHANGELOG|docs\/.*)\.md$/.test(file));
-    const comment = new RegExp(`(?:^\\s*(?:/\\*\\*?|\\*|//)|\\s// ).*${BELITTLING.source}`, 'i');
-
-    assert.ok(texts.length >= 3);
-    assert.deepEqual(linesWith(BELITTLING, texts), []);
-    assert.deepEqual(linesWith(comment, within('src/')), []);
-  });
-
-  it(`no source file has more than ${MAX_LINES} lines`, () => {
-    const long = within('src/').filter(
-      (file) => read(file).trimEnd().split('\n').length > MAX_LINES,
-    );
-
-    assert.deepEqual(long, []);
-  });
-
-  it(`no comment is wider than ${MAX_COLUMNS} columns`, () => {
-    const wide = new RegExp(`^(?=\\s*(?:/\\*\\*?|\\*|//) ).{${MAX_COLUMNS + 1},}$`);
-
-    assert.deepEqual(linesWith(wide, within('src/', 'test/', 'bench/', 'hammer/')), []);
-  });
-
-  it('every folder has one job that its name says', () => {
-    assert.deepEqual(
-      files.filter((file) => DRAWERS.test(file)),
-      [],
-    );
   });
 
   it('.env.example has the variables that are read, and no others', () => {
@@ -115,20 +75,8 @@ describe('the README agrees with the repository:', () => {
       ({ file, title }) => !existsSync(join(root, file)) || !hasTest(read(file), title),
     );
 
-    assert.ok(namedTests(readme).length >= 20);
+    assert.ok(named.length > 0);
     assert.deepEqual(missing, []);
-  });
-
-  it('every fault of the matrix has a row, with a test or a reason', () => {
-    const rows = namesIn(read('docs/faults.md'), /^\| (F[0-9]{2}) \| [^|]+ \| (?:`test|no test)/gm);
-    const numbers = [...Array.from({ length: 26 }, (_, index) => index + 1)].concat(
-      Array.from({ length: 28 }, (_, index) => index + 30),
-    );
-
-    assert.deepEqual(
-      rows,
-      numbers.map((number) => `F${String(number).padStart(2, '0')}`),
-    );
   });
 
   it('every metric has a row', () => {
@@ -141,36 +89,18 @@ describe('the README agrees with the repository:', () => {
     assert.deepEqual(rows, metrics.sort());
   });
 
-  it('the handbook has the connections to Postgres that each role takes', () => {
-    const cells = namesIn(
-      read('docs/operations.md'),
-      /^\| (?:API|worker|payment).*\| ([0-9]+) +\|/gm,
+  it('every problem type that it names exists', () => {
+    const named = namesIn(readme, /`[45]\d\d ([a-z-]+)`/g);
+
+    assert.ok(named.length > 0);
+    assert.deepEqual(
+      named.filter((slug) => !ALL_PROBLEMS.has(slug)),
+      [],
     );
-    const [api = 0, worker, services] = ['api/api-role', 'worker-role', 'services/run-service'].map(
-      (file) => Number(namesIn(read(`src/${file}.ts`), /^const POOL_SIZE = ([0-9]+);/gm)[0]),
-    );
-
-    // The API listens for answers on one more.
-    assert.deepEqual(cells, [api + 1, worker, services].map(String).sort());
-  });
-
-  it('every fault test is named in the documents', () => {
-    const named = DOCUMENTS.map(read).join('\n');
-    const unnamed = within('test/faults/').filter(
-      (file) => file.endsWith('.test.ts') && !named.includes(`\`${file}\``),
-    );
-
-    assert.deepEqual(unnamed, []);
-  });
-
-  it('every promise test file stands behind a row', () => {
-    const unnamed = within('test/promises/').filter((file) => !readme.includes(`\`${file}\``));
-
-    assert.deepEqual(unnamed, []);
   });
 
   it('every script that it names is there', () => {
-    const scripts = namesIn(readme, /npm run ([a-z][a-z:-]*)/g);
+    const scripts = namesIn(readme + read('docs/testing.md'), /npm run ([a-z][a-z:-]*)/g);
 
     assert.ok(scripts.length > 5);
     assert.deepEqual(

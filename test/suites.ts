@@ -1,0 +1,88 @@
+import { readdirSync } from 'node:fs';
+
+/**
+ * Which test file runs when; docs/testing.md explains the tiers. An entry is a file without `.test.ts`, or a folder.
+ * A file belongs to its most specific entry, and to `quick` if it has none. Entries run in this order.
+ */
+const SUITES = {
+  quick: [''],
+
+  integration: [
+    // No stack, but they wait for a real timeout, start processes, put load on the API, or may need Java.
+    'workflows/time-skipping-server',
+    'workflows/paused-worker',
+    'api/outages',
+    'api/overload',
+    'api/order-events',
+    'eager-start',
+    'store/outcome-feed',
+    'postgres/pool',
+    'postgres/transaction',
+    'tracing/loaded',
+    'embedded/temporal-cli',
+    'examples/',
+    // Grouped by stack, because each change of stack is a restart. The shared one:
+    'compatibility/releases',
+    'promises/',
+    'cli/explain',
+    'cli/orders',
+    'measures/dashboard',
+    'desk/smoke',
+    'readme',
+    // The impatient one:
+    'promises/cancel-and-operator',
+    'promises/watched-orders',
+    'promises/interrupted/',
+    // Their own:
+    'promises/interrupted/killed-processes',
+    'upgrade/data-folder',
+  ],
+
+  // Slow, dependent on timing, or in need of root or of more programs.
+  extended: [
+    'conformance/',
+    'docs/parts',
+    'embedded/launcher',
+    'embedded/launcher-accounts',
+    'embedded/temporal-database',
+    'demo/',
+    'measures/',
+    'cli/handbook',
+    'cluster/container-scripts',
+    'promises/crowd',
+    'desk/desk',
+    'promises/interrupted/long-outage',
+    'promises/interrupted/lost-answers',
+    'promises/interrupted/races',
+    'promises/traces',
+    'upgrade/rolling',
+  ],
+
+  faults: ['faults/'],
+  tutorial: ['tutorial/'],
+} satisfies Record<string, readonly string[]>;
+
+const SUFFIX = '.test.ts';
+
+/** The files of a suite, from the root of the repository. @throws Error for an unknown suite or a stale entry. */
+export function filesOf(suite: string): string[] {
+  const entries = new Map(Object.entries(SUITES)).get(suite);
+  if (entries === undefined) {
+    throw new Error(`"${suite}" is not a suite. Use one of: ${Object.keys(SUITES).join(', ')}.`);
+  }
+  const all = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith(SUFFIX))
+    .sort();
+  return entries.flatMap((entry) => {
+    const files = all.filter((file) => entryOf(file) === entry);
+    if (files.length === 0) throw new Error(`"${entry}" in test/suites.ts matches no test file.`);
+    return files.map((file) => `test/${file}`);
+  });
+}
+
+function entryOf(file: string): string {
+  const matching = Object.values(SUITES)
+    .flat()
+    .filter((entry) => (entry.endsWith('/') ? file.startsWith(entry) : file === entry + SUFFIX));
+  return matching.sort((a, b) => b.length - a.length)[0] ?? '';
+}
