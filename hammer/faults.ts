@@ -5,7 +5,7 @@ import { readOrder } from './operator.js';
 import type { LinkName, Role } from './product.js';
 import type { Disturbance } from './tcp-proxy.js';
 import { came } from './until.js';
-import { deleteWorkflow, resetWorkflow } from './workflows.js';
+import { deleteWorkflow, hasLostTask, resetWorkflow, workflowOf } from './workflows.js';
 
 export interface PlannedFault {
   /** The class and, behind a colon, whom it befalls. */
@@ -23,6 +23,9 @@ const GIVE_UP_PATIENCE_MS = 30_000;
 
 /** 2 s for calls that are let go to take effect, or to be refused. */
 const SIGHT_PATIENCE_MS = 2_000;
+
+/** 7 s for Temporal to time a workflow task out, which it does after five. */
+const TASK_TIMEOUT_PATIENCE_MS = 7_000;
 
 type Service = 'payment' | 'inventory';
 
@@ -66,6 +69,7 @@ export const LANES = {
     undoUnder('release held', { operation: 'release', fault: 'hold', times: 1 }),
     undoUnder('nothing', undefined),
     undoOutage(),
+    loseTask(),
     meddle('terminate', 'inventory', { operation: 'reserve', fault: 'hold' }, terminate),
     meddle('cancel-workflow', 'inventory', UNANSWERED, ({ temporal }, workflowId) =>
       temporal.workflow.getHandle(workflowId).cancel(),
@@ -307,6 +311,32 @@ function interruptRepair(): PlannedFault {
       } finally {
         await payment.set([]);
         await payment.release();
+      }
+    },
+  };
+}
+
+/**
+ * Pauses the workers mid-reservation until the order's workflow task times out, and cancels the order meanwhile. The
+ * next task sees the cancel first, and no history tells it what the lost one has called.
+ */
+function loseTask(): PlannedFault {
+  const workers = ['worker', 'worker2'] as const;
+  return {
+    name: 'lost-task:mid-reserve',
+    cause: async ({ inventory, product, temporal, strike, miss }) => {
+      const orderId = await inventory.catchOrder(UNANSWERED, CALL_PATIENCE_MS);
+      if (orderId === undefined) return;
+      try {
+        for (const worker of workers) await product.signal(worker, 'SIGSTOP');
+        await strike();
+        const workflow = await workflowOf(temporal, orderId);
+        await workflow.cancel();
+        if (!(await came(() => hasLostTask(workflow), TASK_TIMEOUT_PATIENCE_MS, 200))) miss();
+      } finally {
+        // Another lane may have killed one of them.
+        await Promise.allSettled(workers.map((worker) => product.signal(worker, 'SIGCONT')));
+        await inventory.set([]);
       }
     },
   };

@@ -140,7 +140,7 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
   {
     name: 'undo only what this run came to',
     mistake: 'a workflow task that is lost has done nothing',
-    faults: 'kill:worker|pause:worker',
+    faults: 'lost-task',
     edits: [
       {
         file: 'src/workflows/place-order.ts',

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { Client } from '@temporalio/client';
+import type { Client, WorkflowHandle } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
 import type { Recorder } from './journal.js';
 import type { Random } from './random.js';
@@ -10,6 +10,9 @@ const WORKFLOW_TASK_COMPLETED = 7;
 
 /** 10 s for the first task of a workflow to end. */
 const TASK_PATIENCE_MS = 10_000;
+
+/** 3 s for visibility to list a new workflow: the embedded server writes it each second. */
+const LIST_PATIENCE_MS = 3_000;
 
 /** 3 minutes after all else has ended: what was cut short waits out its time-outs and backoffs. */
 const CLOSE_PATIENCE_MS = 180_000;
@@ -35,6 +38,23 @@ export async function resetWorkflow(
     requestId: randomUUID(),
     workflowTaskFinishEventId: tasks[random.between(0, tasks.length - 1)]?.eventId ?? null,
   });
+}
+
+/** Finds an order's workflow through visibility, which needs neither an API nor a worker. */
+export async function workflowOf(client: Client, orderId: string): Promise<WorkflowHandle> {
+  const query = `OrderId = '${orderId}' and WorkflowType = 'placeOrder'`;
+  let workflowId = '';
+  const isListed = async (): Promise<boolean> => {
+    for await (const run of client.workflow.list({ query })) ({ workflowId } = run);
+    return workflowId !== '';
+  };
+  await until(isListed, LIST_PATIENCE_MS, `${orderId} is listed`, 200);
+  return client.workflow.getHandle(workflowId);
+}
+
+export async function hasLostTask(workflow: WorkflowHandle): Promise<boolean> {
+  const { events } = await workflow.fetchHistory();
+  return (events ?? []).some((event) => event.workflowTaskTimedOutEventAttributes);
 }
 
 /** Asks Temporal to delete a workflow's newest run. Temporal terminates it first and deletes it later. */
