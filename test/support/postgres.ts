@@ -65,7 +65,7 @@ function postgresServer(): Promise<Server> {
 }
 
 export async function stopPostgres(): Promise<void> {
-  if (starting !== undefined) await (await starting).stop();
+  await (await starting?.catch(() => undefined))?.stop();
 }
 
 function makeTemplate(server: Server, name: DatabaseName): Promise<string> {
