@@ -50,7 +50,7 @@ export default tseslint.config(
     },
   },
   {
-    files: ['src/embedded/**', 'bench/**', 'src/postgres/run-migrations.ts'],
+    files: ['src/tools/embedded/**', 'bench/**', 'src/tools/migrate/main.ts'],
     rules: { 'no-console': 'off' },
   },
   mayNotImport(
@@ -59,7 +59,7 @@ export default tseslint.config(
     'domain/ is pure and imports nothing of ours.',
   ),
   mayNotImport(
-    ['src/desk/**', 'src/api-client/**'],
+    ['src/tools/desk/**', 'src/tools/api-client/**'],
     ['api', 'workflows', 'activities', 'store', 'services', 'embedded', 'postgres', 'http'],
     'The order desk runs in a browser: it knows the API over HTTP, and of our code what is pure.',
   ),

@@ -3,7 +3,7 @@
  * Some four minutes. Says how many cores were busy, as no process is faster than the machine.
  */
 import { availableParallelism } from 'node:os';
-import { freePort } from '../src/http/free-port.js';
+import { freePort } from '../src/platform/http/free-port.js';
 import { anOrder, drive, inWords, ratios, speedOf } from './load.js';
 import type { Speed, Target } from './load.js';
 import { say, signal } from './session.js';

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-const main = new URL('../dist/cli/main.js', import.meta.url);
+const main = new URL('../dist/tools/cli/main.js', import.meta.url);
 
 if (!existsSync(main)) {
   process.stderr.write('Building Order Saga, once …\n');

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ConfigError, parseConfig } from '../src/config.js';
+import { ConfigError, parseConfig } from '../src/platform/config.js';
 
 describe('the environment', () => {
   it('is refused as a whole, with a line for each variable that is wrong, and none of their secrets', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { NativeConnection } from '@temporalio/worker';
-import { createEagerStart } from '../src/eager-start.js';
+import { createEagerStart } from '../src/worker/eager-start.js';
 import { proxyTo } from './support/proxy-to.js';
 import { sharedTemporal } from './support/temporal.js';
 

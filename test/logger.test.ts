@@ -5,7 +5,7 @@ import { open } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { built } from './support/build.js';
 
-const LOGGER = fileURLToPath(new URL('../dist/logger.js', import.meta.url));
+const LOGGER = fileURLToPath(new URL('../dist/platform/logger.js', import.meta.url));
 
 /** What every role does: it logs, and logs an uncaught error as fatal. */
 const ROLE = `

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createPlaces } from '../src/places.js';
+import { createPlaces } from '../src/worker/places.js';
 
 const LIMITS = { inFlight: 1, waiting: 1, waitMs: 1_000_000, holdMs: 1_000_000 };
 

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { freePort } from '../src/http/free-port.js';
+import { freePort } from '../src/platform/http/free-port.js';
 import { blocksOf, openShell } from './support/shell.js';
 import type { Shell } from './support/shell.js';
 import { sharedStack } from './support/stack.js';

@@ -39,7 +39,7 @@ describe('the house is tidy:', () => {
 
   it('.env.example has the variables that are read, and no others', () => {
     const known = namesIn(
-      read('src/config.ts'),
+      read('src/platform/config.ts'),
       /'([A-Z][A-Z0-9_]*_[A-Z0-9_]+|HOST|PORT|FAULTS)'/g,
     );
     const shown = namesIn(read('.env.example'), /^(?:# )?([A-Z][A-Z0-9_]*)=/gm);
@@ -50,7 +50,7 @@ describe('the house is tidy:', () => {
 
   it('only the configuration and the launcher read the environment', () => {
     const others = within('src/', 'bench/').filter(
-      (file) => file !== 'src/config.ts' && !file.startsWith('src/embedded/'),
+      (file) => file !== 'src/platform/config.ts' && !file.startsWith('src/tools/embedded/'),
     );
 
     assert.ok(others.length > 50);
@@ -81,7 +81,7 @@ describe('the README agrees with the repository:', () => {
 
   it('every metric has a row', () => {
     const rows = namesIn(read('docs/observability.md'), /^\| `(order_saga_[a-z_]+)`/gm);
-    const metrics = within('src/metrics/').flatMap((file) =>
+    const metrics = within('src/').filter((file) => file.includes('metrics')).flatMap((file) =>
       namesIn(read(file), /'(order_saga_[a-z_]+)'/g),
     );
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { freeStackPorts } from '../../src/embedded/ports.js';
-import { readStack } from '../../src/embedded/stack-file.js';
+import { freeStackPorts } from '../../src/tools/embedded/ports.js';
+import { readStack } from '../../src/tools/embedded/stack-file.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
 import type { Ground, System } from './system.js';
 

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { processEnvironment } from '../../src/config.js';
-import { startChild } from '../../src/embedded/child.js';
-import type { Child } from '../../src/embedded/child.js';
-import { cacheFolder, findTemporalCli } from '../../src/embedded/temporal-cli.js';
+import { processEnvironment } from '../../src/platform/config.js';
+import { startChild } from '../../src/tools/embedded/child.js';
+import type { Child } from '../../src/tools/embedded/child.js';
+import { cacheFolder, findTemporalCli } from '../../src/tools/embedded/temporal-cli.js';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 

@@ -6,9 +6,9 @@
  * connection. A container's host name is its own, so it does not pass for another one.
  */
 import { hostname } from 'node:os';
-import { configOfProcess, processEnvironment } from '../../dist/config.js';
-import { connectTemporal, temporalConfig } from '../../dist/temporal/connect.js';
-import { withinTimeLimit } from '../../dist/temporal/time-limit.js';
+import { configOfProcess, processEnvironment } from '../../dist/platform/config.js';
+import { connectTemporal, temporalConfig } from '../../dist/platform/temporal/connect.js';
+import { withinTimeLimit } from '../../dist/platform/temporal/time-limit.js';
 
 const CALL_TIMEOUT_MS = 5_000;
 

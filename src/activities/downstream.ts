@@ -7,8 +7,8 @@ import {
 import { request } from 'undici';
 import { FAILURES } from '../domain/failures.js';
 import { HEARTBEAT_INTERVAL_MS } from '../domain/limits.js';
-import { reasonOf } from '../reason-of.js';
-import { addFacts, inSpan, traceHeaders } from '../tracing/tracing.js';
+import { reasonOf } from '../platform/reason-of.js';
+import { addFacts, inSpan, traceHeaders } from '../platform/tracing/tracing.js';
 import { timeLeftMs } from './in-turn.js';
 import { retryAfterMs } from './retry-after.js';
 

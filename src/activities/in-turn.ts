@@ -5,7 +5,7 @@ import {
   ensureApplicationFailure,
 } from '@temporalio/common';
 import { REPORT_MARGIN_MS } from '../domain/limits.js';
-import { inSpan } from '../tracing/tracing.js';
+import { inSpan } from '../platform/tracing/tracing.js';
 
 /** A call as data: which activity, and its input. */
 export interface PlannedCall {

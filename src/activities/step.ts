@@ -5,7 +5,7 @@ import { FAILURES } from '../domain/failures.js';
 import { isUndone } from '../domain/order.js';
 import type { StepName, StepRecord } from '../domain/order.js';
 import { alreadyUndone, undoOutcomes } from '../domain/step-table.js';
-import { measureAttempt, undos } from '../metrics/steps.js';
+import { measureAttempt, undos } from '../worker/step-metrics.js';
 import type { OrderRow } from '../store/order-rows.js';
 import type { OrderStore } from '../store/orders.js';
 import { timeLeftMs } from './in-turn.js';

@@ -1,14 +1,14 @@
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { ConfigError, processEnvironment, required } from '../config.js';
-import type { Config } from '../config.js';
-import { SHUTDOWN_DELAY_MS, serve } from '../http/serve.js';
-import type { MetricsSource } from '../metrics/route.js';
-import { createPool, isDatabaseUnavailable, isNotMigrated } from '../postgres/pool.js';
+import { ConfigError, processEnvironment, required } from '../platform/config.js';
+import type { Config } from '../platform/config.js';
+import { SHUTDOWN_DELAY_MS, serve } from '../platform/http/serve.js';
+import type { MetricsSource } from '../platform/metrics/route.js';
+import { createPool, isDatabaseUnavailable, isNotMigrated } from '../platform/postgres/pool.js';
 import { createClientStore } from '../store/clients.js';
 import { listenForOutcomes } from '../store/outcome-feed.js';
-import { connectTemporal, temporalConfig } from '../temporal/connect.js';
-import { keepRegistering } from '../temporal/search-attributes.js';
+import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
+import { keepRegistering } from '../platform/temporal/search-attributes.js';
 import { buildApp } from './app.js';
 import type { EagerClient } from './idempotency/enter.js';
 

@@ -1,12 +1,12 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { ConfigError } from '../config.js';
-import type { Credential } from '../config.js';
-import { unauthorized } from '../http/bearer-token.js';
-import { isFromOutside } from '../http/local-host.js';
-import { Problem } from '../http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../http/protocol-problems.js';
-import { rawValues } from '../http/well-formed.js';
+import { ConfigError } from '../platform/config.js';
+import type { Credential } from '../platform/config.js';
+import { unauthorized } from '../platform/http/bearer-token.js';
+import { isFromOutside } from '../platform/http/local-host.js';
+import { Problem } from '../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
+import { rawValues } from '../platform/http/well-formed.js';
 import type { RateLimits } from './rate-limits.js';
 import type { StoredTokens } from './stored-tokens.js';
 

@@ -1,9 +1,9 @@
 import { Type } from 'typebox';
-import type { Config } from '../config.js';
-import { unavailable } from '../http/app.js';
-import type { HttpApp } from '../http/app.js';
-import { Problem } from '../http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../http/protocol-problems.js';
+import type { Config } from '../platform/config.js';
+import { unavailable } from '../platform/http/app.js';
+import type { HttpApp } from '../platform/http/app.js';
+import { Problem } from '../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import type { Authentication } from './auth.js';
 import type { ReadOrder } from './read-order.js';
 import { NoQuery } from './schemas.js';

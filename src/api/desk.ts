@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { HttpApp } from '../http/app.js';
-import { Problem } from '../http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../http/protocol-problems.js';
+import type { HttpApp } from '../platform/http/app.js';
+import { Problem } from '../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 
 /** Where `npm run build` puts the page, seen from the sources as well as from what is built of them. */
 const FOLDER = new URL('../../dist/desk/', import.meta.url);

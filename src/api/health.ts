@@ -1,13 +1,13 @@
 import type { Client } from '@temporalio/client';
 import type pg from 'pg';
-import { unavailable } from '../http/app.js';
-import type { HttpApp } from '../http/app.js';
-import { sendProblem } from '../http/problem.js';
-import { isReadOnly } from '../postgres/pool.js';
-import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../temporal/pollers.js';
-import { missingSearchAttributes } from '../temporal/search-attributes.js';
-import { withinTimeLimit } from '../temporal/time-limit.js';
-import { within } from '../within.js';
+import { unavailable } from '../platform/http/app.js';
+import type { HttpApp } from '../platform/http/app.js';
+import { sendProblem } from '../platform/http/problem.js';
+import { isReadOnly } from '../platform/postgres/pool.js';
+import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../platform/temporal/pollers.js';
+import { missingSearchAttributes } from '../platform/temporal/search-attributes.js';
+import { withinTimeLimit } from '../platform/temporal/time-limit.js';
+import { within } from '../platform/within.js';
 
 /** 2 s a check, all at once: an orchestrator's probe gives up after a few seconds itself. */
 const CHECK_TIMEOUT_MS = 2_000;

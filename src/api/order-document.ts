@@ -4,7 +4,7 @@ import { ORDER_PROGRESS } from '../domain/place-order.js';
 import type { OrderProgress } from '../domain/place-order.js';
 import { pendingSteps } from '../domain/steps.js';
 import type { OrderRow } from '../store/order-rows.js';
-import { boundedCall } from '../temporal/bounded-call.js';
+import { boundedCall } from '../platform/temporal/bounded-call.js';
 
 /** 500 ms: the row has the answer; a worker that is slower than this only keeps the reader waiting. */
 const QUERY_TIMEOUT_MS = 500;

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
-import { unavailable } from '../http/app.js';
-import type { HttpApp } from '../http/app.js';
+import { unavailable } from '../platform/http/app.js';
+import type { HttpApp } from '../platform/http/app.js';
 import type { Authentication } from './auth.js';
 import { createEventStream } from './event-stream.js';
 import type { EventStream } from './event-stream.js';

@@ -1,7 +1,7 @@
 import type { FastifyRequest } from 'fastify';
-import type { HttpApp } from '../http/app.js';
-import { Problem } from '../http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../http/protocol-problems.js';
+import type { HttpApp } from '../platform/http/app.js';
+import { Problem } from '../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import type { OrderLists } from '../store/order-lists.js';
 import type { Authentication } from './auth.js';
 import { readCursor, writeCursor } from './list-cursor.js';

@@ -1,12 +1,12 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { HttpApp } from '../http/app.js';
-import { readIdempotencyKey } from '../http/idempotency-key.js';
-import { Problem } from '../http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../http/protocol-problems.js';
+import type { HttpApp } from '../platform/http/app.js';
+import { readIdempotencyKey } from '../platform/http/idempotency-key.js';
+import { Problem } from '../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import type { Healed, Healer } from '../orders/heal-order.js';
 import type { OpenOrderStore } from '../store/open-orders.js';
-import { addFacts, ORDER_ID_FACT } from '../tracing/tracing.js';
-import type { Facts } from '../tracing/tracing.js';
+import { addFacts, ORDER_ID_FACT } from '../platform/tracing/tracing.js';
+import type { Facts } from '../platform/tracing/tracing.js';
 import type { Authentication } from './auth.js';
 import { refuseCardData } from './refuse-card-data.js';
 import type { Intent } from './idempotency/claims.js';

@@ -1,5 +1,5 @@
 import helmet from '@fastify/helmet';
-import type { HttpApp } from '../http/app.js';
+import type { HttpApp } from '../platform/http/app.js';
 
 /**
  * What a browser may do with our pages: run scripts and styles from files of this address, talk to it, and

@@ -1,6 +1,6 @@
 import { OUTCOME_PROBLEMS } from '../domain/outcome.js';
-import type { ProblemType } from '../http/problem.js';
-import { PROTOCOL_PROBLEMS, problemTypes } from '../http/protocol-problems.js';
+import type { ProblemType } from '../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS, problemTypes } from '../platform/http/protocol-problems.js';
 
 /** The problems of this API that are neither the protocol's nor the end of an order. */
 export const API_PROBLEMS = problemTypes({

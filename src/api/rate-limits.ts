@@ -1,8 +1,8 @@
 import { normalizeIP } from '@fastify/rate-limit';
 import type { FastifyRequest } from 'fastify';
-import type { HttpApp } from '../http/app.js';
-import { PROBES } from '../http/connections.js';
-import { Problem } from '../http/problem.js';
+import type { HttpApp } from '../platform/http/app.js';
+import { PROBES } from '../platform/http/connections.js';
+import { Problem } from '../platform/http/problem.js';
 import { API_PROBLEMS } from './problems.js';
 
 const MINUTE_MS = 60_000;

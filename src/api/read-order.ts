@@ -1,6 +1,6 @@
 import type { FastifyRequest } from 'fastify';
-import { Problem } from '../http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../http/protocol-problems.js';
+import { Problem } from '../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import type { OpenOrderStore } from '../store/open-orders.js';
 import type { OrderRow } from '../store/order-rows.js';
 import type { OrderStore } from '../store/orders.js';

@@ -1,5 +1,5 @@
 import type { FastifyRequest } from 'fastify';
-import { Problem } from '../http/problem.js';
+import { Problem } from '../platform/http/problem.js';
 import { holdsCardData, holdsCardNumber } from './card-data.js';
 import { API_PROBLEMS } from './problems.js';
 

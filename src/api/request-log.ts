@@ -1,7 +1,7 @@
 import type { FastifyRequest } from 'fastify';
-import type { HttpApp } from '../http/app.js';
-import { PROBES } from '../http/connections.js';
-import { readIdempotencyKey } from '../http/idempotency-key.js';
+import type { HttpApp } from '../platform/http/app.js';
+import { PROBES } from '../platform/http/connections.js';
+import { readIdempotencyKey } from '../platform/http/idempotency-key.js';
 import type { Authentication } from './auth.js';
 import { holdsCardNumber } from './card-data.js';
 import { digestOf } from './idempotency/key.js';

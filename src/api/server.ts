@@ -1,5 +1,5 @@
 /** Process: the API. */
-import { runRole } from '../run-role.js';
+import { runRole } from '../platform/run-role.js';
 import { serveApi } from './api-role.js';
 
 await runRole('api', serveApi);

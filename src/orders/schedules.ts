@@ -5,8 +5,8 @@ import type {
   ScheduleHandle,
   ScheduleOptions,
 } from '@temporalio/client';
-import { keepDoing } from '../temporal/keep-doing.js';
-import { TemporalTimeout, withinTimeLimit } from '../temporal/time-limit.js';
+import { keepDoing } from '../platform/temporal/keep-doing.js';
+import { TemporalTimeout, withinTimeLimit } from '../platform/temporal/time-limit.js';
 
 /**
  * 20 s: schedules live in Temporal, so they are lost with its data, and then nobody drives orders on. It costs four

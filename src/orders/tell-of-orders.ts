@@ -1,7 +1,7 @@
 import type { FastifyBaseLogger } from 'fastify';
 import { moneyAtStake } from '../domain/money-at-stake.js';
 import type { Order, StepRecord } from '../domain/order.js';
-import { attentionOrders, orderSeconds, ordersEnded } from '../metrics/orders.js';
+import { attentionOrders, orderSeconds, ordersEnded } from './metrics.js';
 import type { EndedOrder, OrderListener } from '../store/orders.js';
 
 /**

@@ -5,7 +5,7 @@ import { callEngine, isDamaged } from '../api/idempotency/start-once.js';
 import type { Intervention, StepRecord } from '../domain/order.js';
 import { RESOLVE_UNDO, RETRY_UNDO } from '../domain/place-order.js';
 import type { OperatorCommand } from '../domain/place-order.js';
-import { isUnknownToTemporal } from '../temporal/grpc-error.js';
+import { isUnknownToTemporal } from '../platform/temporal/grpc-error.js';
 
 type Event = NonNullable<Awaited<ReturnType<WorkflowHandle['fetchHistory']>>['events']>[number];
 

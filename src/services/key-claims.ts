@@ -1,6 +1,6 @@
 import type pg from 'pg';
-import { Problem } from '../http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../http/protocol-problems.js';
+import { Problem } from '../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 
 /** What a key stands for. Two requests are the same when these are equal as JSON values. */
 export type KeyedRequest = Readonly<Record<string, unknown>> & { readonly operation: string };

@@ -1,11 +1,11 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { RETRY_AFTER_SECONDS } from '../http/app.js';
-import type { HttpApp } from '../http/app.js';
-import { readIdempotencyKey } from '../http/idempotency-key.js';
-import { Problem } from '../http/problem.js';
-import { serviceCalls } from '../metrics/services.js';
-import { addFacts, inSpan, ORDER_ID_FACT } from '../tracing/tracing.js';
-import type { SpanOptions } from '../tracing/tracing.js';
+import { RETRY_AFTER_SECONDS } from '../platform/http/app.js';
+import type { HttpApp } from '../platform/http/app.js';
+import { readIdempotencyKey } from '../platform/http/idempotency-key.js';
+import { Problem } from '../platform/http/problem.js';
+import { serviceCalls } from '../platform/metrics/services.js';
+import { addFacts, inSpan, ORDER_ID_FACT } from '../platform/tracing/tracing.js';
+import type { SpanOptions } from '../platform/tracing/tracing.js';
 import type { Call, CallLog } from './call-log.js';
 import type { AppliedFault, Faults, Operation } from './faults.js';
 import { INJECTED_FAULT } from './problems.js';

@@ -1,5 +1,5 @@
-import type { ProblemType } from '../http/problem.js';
-import { problemTypes } from '../http/protocol-problems.js';
+import type { ProblemType } from '../platform/http/problem.js';
+import { problemTypes } from '../platform/http/protocol-problems.js';
 
 /** What both services answer beyond the problems of the protocol. */
 export const SERVICE_PROBLEMS = problemTypes({

@@ -1,9 +1,9 @@
-import type { Config } from '../config.js';
-import type { HttpApp } from '../http/app.js';
-import { isLoopback } from '../http/local-host.js';
-import { serve } from '../http/serve.js';
-import { createPool } from '../postgres/pool.js';
-import { runRole } from '../run-role.js';
+import type { Config } from '../platform/config.js';
+import type { HttpApp } from '../platform/http/app.js';
+import { isLoopback } from '../platform/http/local-host.js';
+import { serve } from '../platform/http/serve.js';
+import { createPool } from '../platform/postgres/pool.js';
+import { runRole } from '../platform/run-role.js';
 import type { ServiceDeps } from './service-app.js';
 
 /** 20 connections: a call takes one for a few milliseconds, so that is thousands of calls a second. */

@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { inTransaction } from '../postgres/transaction.js';
+import { inTransaction } from '../platform/postgres/transaction.js';
 
 /** Who a token stands for. */
 export interface Client {

@@ -4,7 +4,7 @@ import type { CancelReason, OrderOutcome } from '../domain/outcome.js';
 import { isUndone } from '../domain/order.js';
 import type { Order, StepRecord } from '../domain/order.js';
 import type { ClaimRef } from '../domain/place-order.js';
-import { prepared } from '../postgres/prepared.js';
+import { prepared } from '../platform/postgres/prepared.js';
 import { ORDER_COLUMNS, toOrderRow } from './order-rows.js';
 import type { OrderRow, Row } from './order-rows.js';
 import { tellOfSaved, wordOf } from './outcome-feed.js';

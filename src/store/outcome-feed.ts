@@ -3,9 +3,9 @@ import { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import type { SavedAnswer } from '../domain/outcome.js';
-import { CONNECT_TIMEOUT_MS } from '../postgres/pool.js';
-import { prepared } from '../postgres/prepared.js';
-import { within } from '../within.js';
+import { CONNECT_TIMEOUT_MS } from '../platform/postgres/pool.js';
+import { prepared } from '../platform/postgres/prepared.js';
+import { within } from '../platform/within.js';
 
 /** The channel on which `tellOfSaved` tells of a saved answer, by a `Word` in JSON. */
 export const OUTCOME_CHANNEL = 'saved_outcomes';

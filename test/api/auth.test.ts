@@ -3,8 +3,8 @@ import { pino } from 'pino';
 import { createAuthentication } from '../../src/api/auth.js';
 import type { RateLimits } from '../../src/api/rate-limits.js';
 import type { StoredTokens } from '../../src/api/stored-tokens.js';
-import { ConfigError } from '../../src/config.js';
-import { createHttpApp } from '../../src/http/app.js';
+import { ConfigError } from '../../src/platform/config.js';
+import { createHttpApp } from '../../src/platform/http/app.js';
 
 describe('whose request it is', () => {
   it('is not open to doubt: one token of two tenants is refused at the start', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { digestOfToken, mintToken } from '../../src/clients/token.js';
+import { digestOfToken, mintToken } from '../../src/tools/clients/token.js';
 import { createClientStore } from '../../src/store/clients.js';
 import type { Client, ClientStore } from '../../src/store/clients.js';
 import { until } from '../support/until.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { mintOrderId } from '../../src/api/order-id.js';
-import { freePort } from '../../src/http/free-port.js';
+import { freePort } from '../../src/platform/http/free-port.js';
 import { startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { freePort } from '../../src/http/free-port.js';
+import { freePort } from '../../src/platform/http/free-port.js';
 import { createClientStore } from '../../src/store/clients.js';
 import { built } from '../support/build.js';
 import { createDatabase } from '../support/postgres.js';

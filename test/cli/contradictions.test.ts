@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { contradictionsIn } from '../../src/cli/explain/contradictions.js';
-import type { Evidence, LedgerLine } from '../../src/cli/explain/evidence.js';
+import { contradictionsIn } from '../../src/tools/cli/explain/contradictions.js';
+import type { Evidence, LedgerLine } from '../../src/tools/cli/explain/evidence.js';
 import { stepKeys } from '../../src/domain/keys.js';
 import { answerOf } from '../../src/domain/outcome.js';
 import type { OrderOutcome } from '../../src/domain/outcome.js';

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../src/http/free-port.js';
+import { freePort } from '../../src/platform/http/free-port.js';
 import { createClock } from '../faults/faketime.js';
 import { stackOf } from '../support/launched-stack.js';
 import { sharedStack } from '../support/stack.js';

@@ -6,13 +6,14 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Argument, Command, Option } from 'commander';
+import { ENTRY_POINTS } from '../../src/tools/build/entry-points.js';
 import packageJson from '../../package.json' with { type: 'json' };
-import { EXIT } from '../../src/cli/exit-codes.js';
-import { createProgram } from '../../src/cli/program.js';
-import { HELP as CLIENTS_HELP } from '../../src/clients/command-line.js';
-import { parseConfig } from '../../src/config.js';
-import type { Environment } from '../../src/config.js';
-import { HELP as CONFORMANCE_HELP } from '../../src/conformance/command-line.js';
+import { EXIT } from '../../src/tools/cli/exit-codes.js';
+import { createProgram } from '../../src/tools/cli/program.js';
+import { HELP as CLIENTS_HELP } from '../../src/tools/clients/command-line.js';
+import { parseConfig } from '../../src/platform/config.js';
+import type { Environment } from '../../src/platform/config.js';
+import { HELP as CONFORMANCE_HELP } from '../../src/tools/conformance/command-line.js';
 import { SOLD_OUT } from '../faults/orders.js';
 import { ROOT } from '../support/build.js';
 import { seriesOf } from '../support/promql.js';
@@ -154,7 +155,8 @@ async function metricFacts(stack: RunningStack): Promise<string[]> {
 function entryPoints(): string[] {
   const filesIn = (folder: string) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' });
-  const sources = new Set(filesIn('src'));
+  const forwarded = Object.keys(ENTRY_POINTS).map((file) => file.replace(/js$/, 'ts'));
+  const sources = new Set([...filesIn('src'), ...forwarded]);
   return [
     ...filesIn('dist')
       .filter((file) => file.endsWith('.js') && sources.has(file.replace(/js$/, 'ts')))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import type { Environment } from '../../src/config.js';
+import type { Environment } from '../../src/platform/config.js';
 import { commandFacts, lostFacts, variableFacts } from './facts.js';
 import { openApiBreaks } from './openapi-breaks.js';
 

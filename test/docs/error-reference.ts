@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { format, resolveConfig } from 'prettier';
 import { API_PROBLEMS } from '../../src/api/problems.js';
 import { OUTCOME_PROBLEMS } from '../../src/domain/outcome.js';
-import { PROTOCOL_PROBLEMS } from '../../src/http/protocol-problems.js';
+import { PROTOCOL_PROBLEMS } from '../../src/platform/http/protocol-problems.js';
 import { INVENTORY_PROBLEMS } from '../../src/services/inventory/problems.js';
 import { PAYMENT_PROBLEMS } from '../../src/services/payment/problems.js';
 import { SERVICE_PROBLEMS } from '../../src/services/problems.js';

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { ENTRY_POINTS } from '../../src/tools/build/entry-points.js';
 
 /** 160 kB: a page of pictures is still read on a train. */
 const MAX_PICTURE_BYTES = 160_000;
@@ -57,12 +58,12 @@ describe('the documents:', () => {
 
   it('every program of the image that they name is built from a source', () => {
     const programs = PAGES.flatMap((page) =>
-      [...read(page).matchAll(/`node dist\/([a-z/-]+)\.js`/g)].map(([, name]) => `src/${name}.ts`),
+      [...read(page).matchAll(/`node dist\/([a-z/-]+\.js)`/g)].map(([, name = '']) => name),
     );
 
     assert.ok(programs.length >= 3);
     assert.deepEqual(
-      programs.filter((file) => !existsSync(join(root, file))),
+      programs.filter((file) => !(file in ENTRY_POINTS) && !existsSync(join(root, 'src', file.replace(/js$/, 'ts')))),
       [],
     );
   });

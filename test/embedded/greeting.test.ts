@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { stackSettings } from '../../src/embedded/environment.js';
-import { greeting } from '../../src/embedded/greeting.js';
+import { stackSettings } from '../../src/tools/embedded/environment.js';
+import { greeting } from '../../src/tools/embedded/greeting.js';
 
 describe('the greeting of npm start', () => {
   const shown = (env: Record<string, string>): string => {

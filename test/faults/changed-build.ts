@@ -29,6 +29,6 @@ export async function changedBuild(rig: Pick<Rig, 'folder'>, change: Change): Pr
   const imports = `import { patched as patchedAs, sleep as pause } from '@temporalio/workflow';\n`;
   await writeFile(file, imports + text.replace(LOOP, `${LOOP} ${PAUSE[change]}`));
   await rm(join(folder, 'dist/workflow-bundle.js'));
-  await promisify(execFile)(process.execPath, [join(folder, 'dist/build-workflow-bundle.js')]);
+  await promisify(execFile)(process.execPath, [join(folder, 'dist/tools/build/workflow-bundle.js')]);
   return folder;
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import proto from '@temporalio/proto';
 import { DeterminismViolationError } from '@temporalio/workflow';
 import { Worker } from '@temporalio/worker';
-import { pollersOf } from '../../src/temporal/pollers.js';
+import { pollersOf } from '../../src/platform/temporal/pollers.js';
 import { ended } from '../support/money.js';
 import { until } from '../support/until.js';
 import { changedBuild } from './changed-build.js';

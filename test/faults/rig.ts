@@ -7,7 +7,7 @@ import { Client, Connection } from '@temporalio/client';
 import type pg from 'pg';
 import type { TcpProxy } from '../../hammer/tcp-proxy.js';
 import { built, ROOT } from '../support/build.js';
-import { freePort } from '../../src/http/free-port.js';
+import { freePort } from '../../src/platform/http/free-port.js';
 import { openPool } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
 import { stopStack } from '../support/stack.js';

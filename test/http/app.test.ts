@@ -4,11 +4,11 @@ import type { AddressInfo, Socket } from 'node:net';
 import { Agent, request as httpRequest } from 'node:http';
 import { Type } from 'typebox';
 import { pino } from 'pino';
-import { createHttpApp } from '../../src/http/app.js';
-import type { HttpApp } from '../../src/http/app.js';
-import { readIdempotencyKey } from '../../src/http/idempotency-key.js';
-import { forgetTypeOfNoBody } from '../../src/http/no-body.js';
-import { Problem } from '../../src/http/problem.js';
+import { createHttpApp } from '../../src/platform/http/app.js';
+import type { HttpApp } from '../../src/platform/http/app.js';
+import { readIdempotencyKey } from '../../src/platform/http/idempotency-key.js';
+import { forgetTypeOfNoBody } from '../../src/platform/http/no-body.js';
+import { Problem } from '../../src/platform/http/problem.js';
 import { until } from '../support/until.js';
 
 const Body = Type.Object(

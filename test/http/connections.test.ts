@@ -6,9 +6,9 @@ import { connect } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { pino } from 'pino';
-import { createHttpApp } from '../../src/http/app.js';
-import type { HttpApp } from '../../src/http/app.js';
-import { Overloaded } from '../../src/overload.js';
+import { createHttpApp } from '../../src/platform/http/app.js';
+import type { HttpApp } from '../../src/platform/http/app.js';
+import { Overloaded } from '../../src/platform/overload.js';
 import { until } from '../support/until.js';
 
 const MAX = 3;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
-import { readIdempotencyKey } from '../../src/http/idempotency-key.js';
-import { parseJson } from '../../src/http/json-body.js';
-import { Problem } from '../../src/http/problem.js';
+import { readIdempotencyKey } from '../../src/platform/http/idempotency-key.js';
+import { parseJson } from '../../src/platform/http/json-body.js';
+import { Problem } from '../../src/platform/http/problem.js';
 import { BODY_CASES, bytesOf, expand, KEY_CASES, newKey, REQUEST_CASES } from '../corpus/corpus.js';
 
 /** What a function returns, or the slug of the problem that it throws. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { parseJson } from '../../src/http/json-body.js';
-import { Problem } from '../../src/http/problem.js';
+import { parseJson } from '../../src/platform/http/json-body.js';
+import { Problem } from '../../src/platform/http/problem.js';
 
 const parse = (text: string): unknown => parseJson(Buffer.from(text));
 

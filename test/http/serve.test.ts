@@ -11,9 +11,9 @@ const ROLE = `
     name === 'localhost' && options.all === true
       ? done(null, ['127.0.0.1', '127.0.0.2'].map((address) => ({ address, family: 4 })))
       : lookup(name, options, done);
-  const { createHttpApp } = await import('./src/http/app.ts');
-  const { serve } = await import('./src/http/serve.ts');
-  const { createLogger } = await import('./src/logger.ts');
+  const { createHttpApp } = await import('./src/platform/http/app.ts');
+  const { serve } = await import('./src/platform/http/serve.ts');
+  const { createLogger } = await import('./src/platform/logger.ts');
   const app = createHttpApp(createLogger('api', 'silent'), () => undefined);
   await serve(app, { host: 'localhost', port: 0, portVariable: 'PORT', close: async () => undefined });
   console.log(JSON.stringify(app.addresses()));

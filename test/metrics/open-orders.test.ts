@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createOpenOrderMetrics } from '../../src/metrics/open-orders.js';
+import { createOpenOrderMetrics } from '../../src/api/open-order-metrics.js';
 import { createOpenOrderStore } from '../../src/store/open-orders.js';
 import { anInput, anOrder, workflowIdOf } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';

@@ -7,7 +7,7 @@ import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import type { Healer } from '../../src/orders/heal-order.js';
 import { createMaintenance } from '../../src/orders/reconcile.js';
-import { Overloaded } from '../../src/overload.js';
+import { Overloaded } from '../../src/platform/overload.js';
 import type { OpenOrderStore } from '../../src/store/open-orders.js';
 import { anInput, anOrder, workflowIdOf } from '../support/orders.js';
 

@@ -5,7 +5,7 @@ import { ScheduleAlreadyRunning } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { keepSchedules, putSchedules } from '../../src/orders/schedules.js';
 import type { SeenRuns } from '../../src/orders/schedules.js';
-import { connectTemporal } from '../../src/temporal/connect.js';
+import { connectTemporal } from '../../src/platform/temporal/connect.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { isDatabaseUnavailable } from '../../src/postgres/pool.js';
-import { inTransaction } from '../../src/postgres/transaction.js';
+import { isDatabaseUnavailable } from '../../src/platform/postgres/pool.js';
+import { inTransaction } from '../../src/platform/postgres/transaction.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 

@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { built } from '../support/build.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
-import { freePort } from '../../src/http/free-port.js';
+import { freePort } from '../../src/platform/http/free-port.js';
 import { until } from '../support/until.js';
 
 /** The payment server as a process of its own; the inventory's differs in names only. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { pino } from 'pino';
-import { freePort } from '../../src/http/free-port.js';
+import { freePort } from '../../src/platform/http/free-port.js';
 import { buildInventoryApp } from '../../src/services/inventory/app.js';
 import { buildPaymentApp } from '../../src/services/payment/app.js';
 import { createDatabase, openPool } from '../support/postgres.js';

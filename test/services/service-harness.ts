@@ -1,6 +1,6 @@
 import type { AddressInfo } from 'node:net';
 import { pino } from 'pino';
-import type { HttpApp } from '../../src/http/app.js';
+import type { HttpApp } from '../../src/platform/http/app.js';
 import type { ServiceDeps } from '../../src/services/service-app.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';

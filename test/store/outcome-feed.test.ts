@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { answerOf } from '../../src/domain/outcome.js';
-import { freePort } from '../../src/http/free-port.js';
+import { freePort } from '../../src/platform/http/free-port.js';
 import {
   listenForOutcomes,
   OUTCOME_CHANNEL,

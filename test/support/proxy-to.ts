@@ -1,6 +1,6 @@
 import { openProxy } from '../../hammer/tcp-proxy.js';
 import type { TcpProxy } from '../../hammer/tcp-proxy.js';
-import { freePort } from '../../src/http/free-port.js';
+import { freePort } from '../../src/platform/http/free-port.js';
 
 /** Starts a proxy to a local URL or port. Its own port stays reserved while it is closed, so it can be healed. */
 export async function proxyTo(target: string | number, host = '127.0.0.1'): Promise<TcpProxy> {

@@ -4,15 +4,15 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { temporalChecks } from '../../src/cli/doctor/temporal-checks.js';
-import { parseConfig, processEnvironment } from '../../src/config.js';
-import { connectTemporal } from '../../src/temporal/connect.js';
-import type { Temporal } from '../../src/temporal/connect.js';
+import { temporalChecks } from '../../src/tools/cli/doctor/temporal-checks.js';
+import { parseConfig, processEnvironment } from '../../src/platform/config.js';
+import { connectTemporal } from '../../src/platform/temporal/connect.js';
+import type { Temporal } from '../../src/platform/temporal/connect.js';
 import {
   keepRegistering,
   missingSearchAttributes,
   SEARCH_ATTRIBUTES,
-} from '../../src/temporal/search-attributes.js';
+} from '../../src/platform/temporal/search-attributes.js';
 import { startApi } from '../api/stack.js';
 import type { ApiStack } from '../api/stack.js';
 import { built } from '../support/build.js';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { built } from '../support/build.js';
-import { freePort } from '../../src/http/free-port.js';
+import { freePort } from '../../src/platform/http/free-port.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
-import { freePort } from '../../src/http/free-port.js';
+import { freePort } from '../../src/platform/http/free-port.js';
 import type { OutcomeRecord } from '../../src/store/orders.js';
 import { removeFolders, stackEnvironment } from '../support/launched-stack.js';
 import { anInput, workflowIdOf } from '../support/orders.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { Worker } from '@temporalio/worker';
-import { SEARCH_ATTRIBUTES } from '../../src/temporal/search-attributes.js';
+import { SEARCH_ATTRIBUTES } from '../../src/platform/temporal/search-attributes.js';
 import { placeOrder } from '../../src/workflows/place-order.js';
 import { anInput, anOrder, workflowIdOf } from '../support/orders.js';
 import { createTimeSkippingEnvironment } from '../support/time-skipping-server.js';

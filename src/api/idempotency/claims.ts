@@ -1,6 +1,6 @@
 import type pg from 'pg';
-import { Overloaded } from '../../overload.js';
-import { prepared } from '../../postgres/prepared.js';
+import { Overloaded } from '../../platform/overload.js';
+import { prepared } from '../../platform/postgres/prepared.js';
 
 /** A request that may be repeated, and all that tells it from others. */
 export interface Intent {

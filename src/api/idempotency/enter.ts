@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { inSpan } from '../../tracing/tracing.js';
+import { inSpan } from '../../platform/tracing/tracing.js';
 import type { Answer, Claims, ClaimState, Companion, Intent } from './claims.js';
 import { EngineUnavailable, lookUp, startOnce } from './start-once.js';
 import type { Found, LookUp, Memo, Start, Started } from './start-once.js';

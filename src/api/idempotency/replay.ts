@@ -1,5 +1,5 @@
 import type { FastifyReply } from 'fastify';
-import { replays } from '../../metrics/http.js';
+import { replays } from '../../platform/metrics/http.js';
 import type { Answer } from './claims.js';
 
 /**

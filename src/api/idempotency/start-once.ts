@@ -5,10 +5,10 @@ import {
 } from '@temporalio/client';
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import type { SearchAttributePair } from '@temporalio/common';
-import { boundedCall } from '../../temporal/bounded-call.js';
-import { grpcErrorOf } from '../../temporal/grpc-error.js';
-import { Overloaded } from '../../overload.js';
-import { TemporalTimeout } from '../../temporal/time-limit.js';
+import { boundedCall } from '../../platform/temporal/bounded-call.js';
+import { grpcErrorOf } from '../../platform/temporal/grpc-error.js';
+import { Overloaded } from '../../platform/overload.js';
+import { TemporalTimeout } from '../../platform/temporal/time-limit.js';
 
 /** 5 s: a client behind a hanging Temporal must hear "503, repeat it"; the start may still happen, the claim stays. */
 const CALL_TIMEOUT_MS = 5_000;

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import swagger from '@fastify/swagger';
 import swaggerUi from '@fastify/swagger-ui';
 import type { OpenAPIV3_1 } from 'openapi-types';
-import type { HttpApp } from '../../http/app.js';
+import type { HttpApp } from '../../platform/http/app.js';
 import { ANSWER_SCHEMAS } from './components.js';
 import { OPERATIONS } from './operations.js';
 import type { Operation } from './operations.js';

@@ -1,8 +1,8 @@
 import type { OpenAPIV3_1 } from 'openapi-types';
 import { OUTCOME_PROBLEMS, answerOf } from '../../domain/outcome.js';
 import type { CancelReason } from '../../domain/outcome.js';
-import { Problem, problemBody } from '../../http/problem.js';
-import type { ProblemType } from '../../http/problem.js';
+import { Problem, problemBody } from '../../platform/http/problem.js';
+import type { ProblemType } from '../../platform/http/problem.js';
 import { ALL_PROBLEMS } from '../problems.js';
 import { EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID } from './components.js';
 import type { Header } from './responses.js';

@@ -1,7 +1,7 @@
 import { Type } from 'typebox';
-import type { HttpApp } from '../../http/app.js';
-import { Problem } from '../../http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../http/protocol-problems.js';
+import type { HttpApp } from '../../platform/http/app.js';
+import { Problem } from '../../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { closed, Key, OrderId, OrderQuery, Sku } from '../schemas.js';
 import { createServiceApp } from '../service-app.js';
 import type { ServiceDeps } from '../service-app.js';

@@ -1,7 +1,7 @@
 import type pg from 'pg';
-import { Problem } from '../../http/problem.js';
-import { prepared } from '../../postgres/prepared.js';
-import { inTransaction } from '../../postgres/transaction.js';
+import { Problem } from '../../platform/http/problem.js';
+import { prepared } from '../../platform/postgres/prepared.js';
+import { inTransaction } from '../../platform/postgres/transaction.js';
 import { CLAIM_KEY, claimKey, demandSameRequest } from '../key-claims.js';
 import { SERVICE_PROBLEMS } from '../problems.js';
 import { INVENTORY_PROBLEMS } from './problems.js';

@@ -1,5 +1,5 @@
 /** Process: the inventory service. */
-import { required } from '../../config.js';
+import { required } from '../../platform/config.js';
 import { runService } from '../run-service.js';
 import { buildInventoryApp } from './app.js';
 

@@ -1,4 +1,4 @@
-import { problemTypes } from '../../http/protocol-problems.js';
+import { problemTypes } from '../../platform/http/protocol-problems.js';
 
 export const PAYMENT_PROBLEMS = problemTypes({
   'payment-declined': {

@@ -1,0 +1,6 @@
+/** The steps of `npm run build` that follow the compiler. */
+import './workflow-bundle.js';
+import './desk.js';
+import { writeEntryPoints } from './entry-points.js';
+
+await writeEntryPoints();

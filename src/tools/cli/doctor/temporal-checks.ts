@@ -1,0 +1,105 @@
+import { ScheduleNotFoundError } from '@temporalio/client';
+import type { Client } from '@temporalio/client';
+import type { Config } from '../../../platform/config.js';
+import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../../platform/temporal/pollers.js';
+import { missingSearchAttributes, registerCommand } from '../../../platform/temporal/search-attributes.js';
+import { withinTimeLimit } from '../../../platform/temporal/time-limit.js';
+import { check, fail, ok, warn } from './check.js';
+import type { Check, Found } from './check.js';
+
+const ANSWER_LIMIT_MS = 5_000;
+
+const UNREACHABLE =
+  'See that Temporal runs, and TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE and its credentials.';
+
+/** Temporal: the namespace and how long it remembers, what we search by, who works, and what runs by itself. */
+export function temporalChecks(
+  client: Client,
+  namespace: string,
+  config: Config,
+): readonly Promise<Check>[] {
+  const ask = <T>(call: () => Promise<T>): Promise<T> =>
+    withinTimeLimit(client.connection, ANSWER_LIMIT_MS, call);
+  const { taskQueue, idempotencyTtlSeconds } = config;
+
+  return [
+    check('retention', UNREACHABLE, async () => {
+      const { config: kept } = await ask(() =>
+        client.workflowService.describeNamespace({ namespace }),
+      );
+      const seconds = Number(kept?.workflowExecutionRetentionTtl?.seconds ?? 0);
+      const compared = `namespace ${namespace} remembers for ${seconds} s, a key lives ${idempotencyTtlSeconds} s by IDEMPOTENCY_TTL_SECONDS`;
+      if (seconds >= idempotencyTtlSeconds) return ok(compared);
+      return warn(
+        compared,
+        `temporal operator namespace update --namespace ${namespace} --retention ${idempotencyTtlSeconds}s`,
+      );
+    }),
+    check('search attributes', UNREACHABLE, async () => {
+      const missing = await ask(() => missingSearchAttributes(client.connection, namespace));
+      if (missing.length === 0) return ok('registered');
+      return fail(`not registered: ${missing.join(', ')}`, registerCommand(namespace));
+    }),
+    check('worker', UNREACHABLE, async () => {
+      const pollers = await ask(() => pollersOf(client, namespace, taskQueue));
+      const recent = pollers.filter(({ polledAtMs }) => Date.now() - polledAtMs <= POLLER_AGE_MS);
+      const given = recent.filter(({ isGivenOrders }) => isGivenOrders);
+      if (given.length > 0)
+        return ok(`${given.length} polled ${taskQueue} within ${POLLER_AGE_MS / 1_000} s`);
+      if (recent.length > 0)
+        return fail(
+          noneIsCurrent(taskQueue),
+          'Make theirs the current one: temporal worker deployment set-current-version.',
+        );
+      // Temporal lists who polled within five minutes, by its own clock: ours alone must not call them dead.
+      if (pollers.length > 0)
+        return warn(
+          `the last to poll ${taskQueue} did so more than ${POLLER_AGE_MS / 1_000} s ago by this machine's clock`,
+          'Start one, npm run start:worker, unless a clock below differs and the API above is ready.',
+        );
+      return fail(
+        `none polled ${taskQueue} within ${POLLER_AGE_MS / 1_000} s`,
+        'Start one, npm run start:worker, or set TASK_QUEUE as it has it. Orders are taken and wait meanwhile.',
+      );
+    }),
+    ...['reconcileOrders', 'purgeClaims'].map((type) =>
+      check(`schedule ${type}`, UNREACHABLE, () => ask(() => schedule(client, type, taskQueue))),
+    ),
+  ];
+}
+
+async function schedule(client: Client, type: string, taskQueue: string): Promise<Found> {
+  const scheduleId = `${type}-${taskQueue}`;
+  try {
+    const { state, info, spec } = await client.schedule.getHandle(scheduleId).describe();
+    const everyMs = spec.intervals?.[0]?.every ?? 0;
+    if (state.paused) {
+      return warn(
+        `${scheduleId} is paused`,
+        `temporal schedule toggle --unpause -s ${scheduleId} --reason …`,
+      );
+    }
+    const last = info.recentActions.at(-1)?.takenAt.toISOString() ?? 'not yet';
+    const runs = `runs each ${everyMs / 1_000} s, last ${last}`;
+    const end = await lastEnd(client, type, taskQueue);
+    if (end === undefined || end === 'COMPLETED') return ok(runs);
+    return warn(`${runs}; the last to end is ${end}`, 'The Temporal Web UI says why.');
+  } catch (error) {
+    if (!(error instanceof ScheduleNotFoundError)) throw error;
+    return fail(
+      `${scheduleId} is missing`,
+      'A worker makes it within 20 s of its start: start one.',
+    );
+  }
+}
+
+/** How the newest run ended that is not under way; undefined where there is none. */
+async function lastEnd(
+  client: Client,
+  type: string,
+  taskQueue: string,
+): Promise<string | undefined> {
+  const query = `WorkflowType = '${type}' and TaskQueue = '${taskQueue}' and ExecutionStatus != 'Running'`;
+  for await (const { status } of client.workflow.list({ query, pageSize: 1 })) return status.name;
+  return undefined;
+}

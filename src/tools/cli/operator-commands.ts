@@ -1,0 +1,95 @@
+import { Argument, Option } from 'commander';
+import type { Command } from 'commander';
+import { STEP_NAMES } from '../../domain/step-table.js';
+import type { StepName } from '../../domain/order.js';
+import { doctor } from './doctor/doctor.js';
+import { EXIT_CODES_HELP } from './exit-codes.js';
+import { explain } from './explain/explain.js';
+import type { ExplainOptions } from './explain/explain.js';
+import { retry, settle } from './ops.js';
+import type { OperatorsWord, RetryOptions } from './ops.js';
+import { withJson } from './program.js';
+import type { Run } from './program.js';
+
+/** What operators run, beside the servers: they see the orders of all tenants. */
+export function addOperatorCommands(program: Command, run: Run): void {
+  withJson(program.command('explain'))
+    .argument('<order|key>', 'an order id, ORD-…, or an Idempotency-Key')
+    .description('Prove what was done for an order or under a key, by every record there is of it.')
+    .option('-t, --tenant <name>', 'whose key it is; left out, that of the token')
+    .addHelpText(
+      'after',
+      `
+Reads the claim and the order in Postgres, the workflow in Temporal, and the ledgers and calls of both services;
+holds each against the others; and counts. What disagrees is named, and ends with exit code 5.
+Beside the API's, it takes DATABASE_URL, the TEMPORAL_… variables, PAYMENT_URL, PAYMENT_TOKEN, INVENTORY_URL and
+INVENTORY_TOKEN, as the worker does; or, where none is set, the stack on DATA_DIR.
+
+Examples:
+  npx order-saga explain ORD-0190…
+  npx order-saga explain k1 --tenant acme
+  npx order-saga explain k1 --json | jq .counts
+${EXIT_CODES_HELP}`,
+    )
+    .action((orderOrKey: string, options: ExplainOptions) =>
+      run(options, (context) => explain(context, orderOrKey, options)),
+    );
+
+  withJson(program.command('doctor'))
+    .description(
+      'Look whether servers, schema, retention, worker, schedules and clocks fit, and say what to do.',
+    )
+    .addHelpText(
+      'after',
+      `
+Changes nothing. Takes the same variables as explain, and TASK_QUEUE and IDEMPOTENCY_TTL_SECONDS, as the worker has them.
+A warning leaves the exit code 0, a failure makes it 5.
+${EXIT_CODES_HELP}`,
+    )
+    .action((options: object) => run(options, doctor));
+
+  const ops = program
+    .command('ops')
+    .description('Settle an undo that is stuck, or try all again, with an operator’s token.')
+    .usage('retry|resolve <order> <step> --why <text>');
+  const word = (action: 'retry' | 'resolve', description: string, examples: string): Command =>
+    withJson(ops.command(action))
+      .description(description)
+      .requiredOption('--why <text>', 'kept on the order, for the auditor')
+      .option('--who <name>', 'kept beside it; left out, the name of the token')
+      .addHelpText('after', `\n${examples}`);
+
+  word(
+    'retry',
+    'Try a stuck undo again at once, or all of a step: their cause is mended.',
+    `Examples:
+  npx order-saga ops retry ORD-0190… payment --who ada --why "the payment service is repaired"
+  npx order-saga ops retry --all payment --who ada --why "the payment service is repaired"
+
+With --all a refusal does not stop the others; the exit code is that of the last one, 3 or 4.
+After ctrl-c the same command goes on with those that are still stuck.`,
+  )
+    .argument('[order]', 'an order id, ORD-…')
+    .addArgument(new Argument('[step]', 'whose undo').choices(STEP_NAMES))
+    .addOption(
+      new Option('--all <step>', 'every stuck undo of this step, of all tenants').choices(
+        STEP_NAMES,
+      ),
+    )
+    .option('-u, --user <id>', 'with --all: of the orders of this user')
+    .action((order: string | undefined, step: StepName | undefined, options: RetryOptions) =>
+      run(options, (context) => retry(context, order, step, options)),
+    );
+
+  word(
+    'resolve',
+    'End a stuck undo without another try: a person settles the matter by other means, after this.',
+    `Example:
+  npx order-saga ops resolve ORD-0190… payment --who ada --why "to be refunded by bank transfer"`,
+  )
+    .argument('<order>', 'an order id, ORD-…')
+    .addArgument(new Argument('<step>', 'whose undo').choices(STEP_NAMES))
+    .action((order: string, step: StepName, options: OperatorsWord) =>
+      run(options, (context) => settle(context, 'resolve', order, step, options)),
+    );
+}

@@ -1,0 +1,154 @@
+import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { reasonOf } from '../../platform/reason-of.js';
+import { CONTRACTS } from './contract.js';
+import type { Body, Contract } from './contract.js';
+
+export const HELP = `Usage: npm run conformance -- <payment|inventory|step> --url <address> [options]
+
+Checks a service, clause by clause, against what a saga rests on; docs/downstream.md explains each clause and
+what to do where a service can't keep one. It really calls the service, on orders named CHECK-…, and undoes
+each in the end: use a sandbox, or amounts that do not hurt.
+
+  payment          POST /charges and /refunds, as the payment service that comes with the product has them.
+  inventory        POST /reservations and /releases.
+  step             A step of your own; all of these say what it is called. With payment and inventory each replaces
+                   what they have: your tokens, your SKUs.
+    --step-path      where the step is posted to            /awards
+    --step-body      its body, without orderId              '{"points":10}'
+    --other-body     what another good request has instead  '{"points":20}'
+    --undo-path      where the undo is posted to            /revocations
+    --key-member     what names the step's key              awardKey
+    --undone         the first undo's outcome; later ones answer already-<undone>      revoked
+    --refused-body   what a request has instead that it says no to; none if left out
+    --ledger         an address that lists ?orderId=, a line an effect; none if left out, or ''
+
+Options:
+  --url            Where the service is.
+  --patience       Seconds for which it may put off each outcome with a 503, as for a webhook: 2 if left out.
+  --json           Writes one JSON value.
+  --help           Shows this text.
+
+PAYMENT_TOKEN is sent to a payment service as its bearer token where it is set, INVENTORY_TOKEN to an inventory
+service; a step of your own is called without one.
+
+Exit codes: 0 every clause that was tried is kept, 1 one is not, 2 not understood or not reached.
+`;
+
+export type Command =
+  | { readonly name: 'help' }
+  | {
+      readonly name: 'check';
+      readonly service: 'payment' | 'inventory' | 'step';
+      readonly contract: Contract;
+      readonly url: string;
+      readonly patienceMs: number;
+      readonly json: boolean;
+    };
+
+/** The command line is not understood; the message says what is wrong with it. */
+export class UsageError extends Error {}
+
+const TEXTS = {
+  url: { type: 'string' },
+  'step-path': { type: 'string' },
+  'step-body': { type: 'string' },
+  'other-body': { type: 'string' },
+  'refused-body': { type: 'string' },
+  'undo-path': { type: 'string' },
+  'key-member': { type: 'string' },
+  undone: { type: 'string' },
+  ledger: { type: 'string' },
+  patience: { type: 'string' },
+} as const;
+
+type Values = Partial<Record<keyof typeof TEXTS, string>> & {
+  readonly json?: boolean;
+  readonly help?: boolean;
+};
+
+/** @throws UsageError */
+export function parseCommand(args: readonly string[]): Command {
+  const { values, positionals } = parsed(args);
+  const [service, ...more] = positionals;
+  if (values.help === true || service === 'help') return { name: 'help' };
+  if ((service !== 'payment' && service !== 'inventory' && service !== 'step') || more.length > 0) {
+    throw new UsageError('Say one of payment, inventory, step.');
+  }
+  const url = given(values, 'url');
+  if (!/^https?:\/\//.test(url) || !URL.canParse(url)) {
+    throw new UsageError(`--url must begin with http:// or https://, not ${url}`);
+  }
+  const patience = values.patience ?? '2';
+  if (!/^\d+$/.test(patience)) throw new UsageError(`--patience is in seconds, not ${patience}`);
+  return {
+    name: 'check',
+    service,
+    contract: contractOf(values, service === 'step' ? undefined : CONTRACTS[service]),
+    url,
+    patienceMs: Number(patience) * 1_000,
+    json: values.json === true,
+  };
+}
+
+/** @param own what holds where an option is left out; undefined for a step that only the options describe. */
+function contractOf(values: Values, own: Contract | undefined): Contract {
+  const undone = given(values, 'undone', own?.undo.undone);
+  const body = bodyOf(values, 'step-body', own?.forward.body);
+  const otherBody = bodyOf(values, 'other-body', own?.forward.otherBody);
+  if (isDeepStrictEqual({ ...body, ...otherBody }, body)) {
+    throw new UsageError('--other-body must change something of --step-body.');
+  }
+  return {
+    forward: {
+      path: given(values, 'step-path', own?.forward.path),
+      body,
+      otherBody,
+      ...(own?.forward.otherCurrency && { otherCurrency: own.forward.otherCurrency }),
+      refusedBodies: [
+        ...(values['refused-body'] === undefined ? [] : [bodyOf(values, 'refused-body')]),
+        // Where yours have other names, these are unknown: that is a no, too.
+        ...(own?.forward.refusedBodies ?? []),
+      ],
+      refusal: own?.forward.refusal,
+      needsKey: own?.forward.needsKey ?? true,
+      repeats: own?.forward.repeats ?? [],
+    },
+    undo: {
+      path: given(values, 'undo-path', own?.undo.path),
+      keyMember: given(values, 'key-member', own?.undo.keyMember),
+      undone,
+      alreadyUndone: `already-${undone}`,
+    },
+    ledgerPath: (values.ledger ?? own?.ledgerPath) || undefined,
+  };
+}
+
+function parsed(args: readonly string[]): { values: Values; positionals: string[] } {
+  try {
+    return parseArgs({
+      args: [...args],
+      allowPositionals: true,
+      options: { ...TEXTS, json: { type: 'boolean' }, help: { type: 'boolean' } },
+    });
+  } catch (error) {
+    throw new UsageError(reasonOf(error));
+  }
+}
+
+function given(values: Values, name: keyof typeof TEXTS, own?: string): string {
+  const value = values[name] ?? own;
+  if (value === undefined || value === '') throw new UsageError(`--${name} is needed.`);
+  return value;
+}
+
+function bodyOf(values: Values, name: keyof typeof TEXTS, own?: Body): Body {
+  if (own !== undefined && values[name] === undefined) return own;
+  const text = given(values, name);
+  try {
+    const value: unknown = JSON.parse(text);
+    if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Body;
+  } catch {
+    // Said below.
+  }
+  throw new UsageError(`--${name} is no JSON object: ${text}`);
+}

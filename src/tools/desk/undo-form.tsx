@@ -1,0 +1,89 @@
+import { useRef, useState } from 'preact/hooks';
+import type { Intervention, StepRecord } from '../../domain/order.js';
+import { need } from '../api-client/http.js';
+import { money, timeOf } from '../api-client/order.js';
+import { reasonOf } from '../../platform/reason-of.js';
+import type { OrderDocument } from '../api-client/order.js';
+import { STEP_TABLE } from '../../domain/step-table.js';
+import { pressOnce, SendButton } from './send-button.js';
+
+interface UndoFormProps {
+  readonly order: OrderDocument;
+  readonly step: StepRecord;
+  /** An operator's. */
+  readonly token: string;
+}
+
+/** What was sent, and how many words of operators the order had then. */
+interface Said {
+  readonly text: string;
+  readonly known: number;
+}
+
+/** What a person can say about an undo that is stuck. */
+export function UndoForm({ order, step, token }: UndoFormProps) {
+  const form = useRef<HTMLFormElement>(null);
+  const [said, setSaid] = useState<Said>();
+  const [isSending, setSending] = useState(false);
+  const [failure, setFailure] = useState('');
+  const undo = STEP_TABLE[step.name].does.undo;
+  const { interventions = [] } = step;
+  const last = interventions.at(-1);
+
+  // Never by Enter in a field: which of the two a person means, only a button tells.
+  const send = async (action: Intervention['action']): Promise<void> => {
+    if (form.current?.reportValidity() !== true) return;
+    const fields = new FormData(form.current);
+    const text = (name: string): string => (fields.get(name) as string).trim();
+    const who = text('who');
+    const body = { step: step.name, why: text('why'), ...(who === '' ? {} : { who }) };
+    setFailure('');
+    setSending(true);
+    try {
+      await need(`/orders/${order.orderId}/undo/${action}`, { method: 'POST', token, body });
+      setSaid({ text: `The ${action} was taken.`, known: interventions.length });
+    } catch (error) {
+      setFailure(reasonOf(error));
+    } finally {
+      setSending(false);
+    }
+  };
+  const news =
+    said?.known === interventions.length
+      ? said.text
+      : last && `${last.who} said ${last.action} at ${timeOf(last.at)}: the undo is still stuck.`;
+  return (
+    <form ref={form} class="undo" onKeyDown={pressOnce} aria-labelledby={`undo-${step.name}`}>
+      <h3 id={`undo-${step.name}`}>
+        {undo} of {money(order.amount, order.currency)} is stuck: a person has to say how it goes on
+      </h3>
+      <p>
+        <strong>Retry</strong> tries it once more, when the service is repaired.{' '}
+        <strong>Resolve</strong> ends it without another try: first, when you will pay by other
+        means.
+      </p>
+      <div class="fields">
+        <label>
+          Who (the token’s name where empty)
+          <input name="who" maxLength={64} autocomplete="off" />
+        </label>
+        <label class="grow">
+          Why, for the auditor
+          <input name="why" required maxLength={1_000} autocomplete="off" />
+        </label>
+      </div>
+      <div class="buttons">
+        <SendButton class="primary" isOff={isSending} onPress={() => void send('retry')}>
+          Retry the undo
+        </SendButton>
+        <SendButton isOff={isSending} onPress={() => void send('resolve')}>
+          Resolve: to be settled by hand
+        </SendButton>
+      </div>
+      <p role="status">{isSending ? 'Sending …' : news}</p>
+      <p class="failure" role="alert">
+        {failure}
+      </p>
+    </form>
+  );
+}

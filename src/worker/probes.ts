@@ -1,0 +1,22 @@
+import type { FastifyBaseLogger } from 'fastify';
+import { createHttpApp, unavailable } from '../platform/http/app.js';
+import type { HttpApp } from '../platform/http/app.js';
+import { sendProblem } from '../platform/http/problem.js';
+import { addMetricsRoute } from '../platform/metrics/route.js';
+import type { WorkerRole } from './worker.js';
+
+/** What can be asked of a worker that has a process of its own: whether it lives, works, and how it does. */
+export function buildWorkerApp(
+  logger: FastifyBaseLogger,
+  worker: Pick<WorkerRole, 'isRunning' | 'metrics'>,
+  metricsToken: string | undefined,
+): HttpApp {
+  return createHttpApp(logger, (app) => {
+    app.get('/healthz', () => ({ status: 'alive' }));
+    app.get('/readyz', (_request, reply) => {
+      if (worker.isRunning()) return reply.send({ status: 'ready' });
+      return sendProblem(reply, unavailable('not-ready'));
+    });
+    addMetricsRoute(app, { token: metricsToken, sources: [worker.metrics] });
+  });
+}
