@@ -1,19 +1,71 @@
 import js from '@eslint/js';
+import { createNodeResolver, importX } from 'eslint-plugin-import-x';
 import tseslint from 'typescript-eslint';
 
-/** Bans value imports of the given folders, with the rule of the house as the message; types may cross. */
-const mayNotImport = (files, folders, why) => ({
+/**
+ * What each folder of `src` may import besides itself. It applies to types too.
+ * The library's folders are open to others only through their `index.ts`.
+ */
+const LAYERS = {
+  'saga/common': [],
+  'saga/runtime': [],
+  'saga/workflow': ['saga/common'],
+  'saga/postgres': ['saga/common', 'saga/runtime'],
+  'saga/participant': ['saga/postgres'],
+  'saga/client': ['saga/common', 'saga/runtime', 'saga/postgres'],
+  'saga/fastify': ['saga/common', 'saga/postgres', 'saga/client'],
+  'saga/worker': ['saga/common', 'saga/runtime', 'saga/postgres', 'saga/client'],
+  domain: ['saga/common'],
+  platform: ['saga/common', 'saga/runtime', 'saga/client', 'domain'],
+  services: ['saga/runtime', 'saga/postgres', 'saga/participant', 'platform'],
+  store: ['saga/common', 'saga/postgres', 'domain', 'platform'],
+  activities: ['saga/common', 'domain', 'platform'],
+  workflows: ['saga/common', 'saga/workflow', 'domain', 'activities'],
+  'workflows/legacy': [],
+  orders: ['saga', 'domain', 'platform', 'store', 'workflows/order-saga.ts'],
+  api: ['saga', 'domain', 'platform', 'store', 'workflows/order-saga.ts', 'orders'],
+  worker: ['saga', 'domain', 'platform', 'activities', 'workflows/order-saga.ts', 'orders'],
+  app: ['platform', 'api', 'worker'],
+  tools: [
+    'saga',
+    'domain',
+    'platform',
+    'services',
+    'store',
+    'workflows/order-saga.ts',
+    'orders',
+    'api',
+  ],
+};
+
+const LIBRARY = Object.keys(LAYERS).filter((folder) => folder.startsWith('saga/'));
+const entryPoints = (folder) =>
+  folder.startsWith('saga')
+    ? LIBRARY.filter((part) => part.startsWith(folder)).map((part) => `${part}/index.ts`)
+    : [folder];
+
+const ZONES = [
+  ...Object.entries(LAYERS).map(([folder, allowed]) => ({
+    target: `src/${folder}`,
+    from: 'src',
+    except: [folder, ...allowed.flatMap(entryPoints)],
+    message: `src/${folder} may import only: ${allowed.join(', ') || 'itself'}. See LAYERS in eslint.config.js.`,
+  })),
+  { target: 'examples/subscription', from: 'src', except: entryPoints('saga') },
+  {
+    target: 'src/workflows/!(index).ts',
+    from: 'src/workflows/legacy',
+    message: 'Only the dispatcher imports legacy code.',
+  },
+];
+
+/** Bans value imports that match a pattern. */
+const typesOnly = (files, regex, message) => ({
   files,
   rules: {
     '@typescript-eslint/no-restricted-imports': [
       'error',
-      {
-        patterns: folders.map((folder) => ({
-          regex: `(^|/)${folder}/`,
-          message: why,
-          allowTypeImports: true,
-        })),
-      },
+      { patterns: [{ regex, message, allowTypeImports: true }] },
     ],
   },
 });
@@ -53,49 +105,30 @@ export default tseslint.config(
     files: ['src/tools/embedded/**', 'bench/**', 'src/tools/migrate/main.ts'],
     rules: { 'no-console': 'off' },
   },
-  mayNotImport(
-    ['src/domain/**'],
-    ['api', 'workflows', 'activities', 'store', 'services', 'embedded', 'postgres', 'http'],
-    'domain/ is pure and imports nothing of ours.',
-  ),
-  mayNotImport(
-    ['src/tools/desk/**', 'src/tools/api-client/**'],
-    ['api', 'workflows', 'activities', 'store', 'services', 'embedded', 'postgres', 'http'],
-    'The order desk runs in a browser: it knows the API over HTTP, and of our code what is pure.',
-  ),
-  mayNotImport(
-    ['src/services/**'],
-    ['api', 'workflows', 'activities', 'store', 'domain', 'embedded'],
-    'services/ stands for other teams: only HTTP crosses that line.',
-  ),
-  mayNotImport(
-    ['src/activities/**', 'src/store/**'],
-    ['api', 'workflows', 'embedded', 'services'],
-    'Calls go api → workflows → activities → downstream; nothing calls back up.',
-  ),
-  mayNotImport(
-    ['src/api/**'],
-    ['services', 'embedded'],
-    'The API reaches the downstream services through the workflow only.',
-  ),
   {
-    files: ['src/workflows/**'],
-    rules: {
-      '@typescript-eslint/no-restricted-imports': [
-        'error',
-        {
-          patterns: [
-            { regex: '^node:', message: 'Workflow code runs in a sandbox without Node built-ins.' },
-            {
-              regex: '/(activities|api|store|services|embedded|postgres|http)/|/config\\.js$',
-              message: 'Workflow code may import types of these, never values.',
-              allowTypeImports: true,
-            },
-          ],
-        },
+    files: ['src/**', 'examples/**'],
+    plugins: { 'import-x': importX },
+    settings: {
+      'import-x/extensions': ['.ts', '.tsx'],
+      'import-x/resolver-next': [
+        createNodeResolver({ extensionAlias: { '.js': ['.ts', '.tsx', '.js'] } }),
       ],
     },
+    rules: {
+      'import-x/no-cycle': ['error', { ignoreExternal: true }],
+      'import-x/no-restricted-paths': ['error', { basePath: import.meta.dirname, zones: ZONES }],
+    },
   },
+  typesOnly(
+    ['src/workflows/**', 'src/saga/workflow/**', 'src/saga/common/**'],
+    '^node:|/activities/',
+    'Workflow code runs in a sandbox.',
+  ),
+  typesOnly(
+    ['src/tools/desk/**', 'src/tools/api-client/**'],
+    '^node:|/(api|orders|store|services|platform|embedded)/|/saga/(?!common/)',
+    'The order desk runs in a browser, and reaches the API over HTTP.',
+  ),
   {
     // Types neither: a type that is wrong in both would hide what it is to find.
     files: ['hammer/**'],

@@ -25,7 +25,7 @@ export const MUTANTS: readonly Mutant[] = [
     faults: 'api2-temporal|kill:api|pause:temporal',
     edits: [
       {
-        file: 'src/api/idempotency/enter.ts',
+        file: 'src/saga/client/idempotent-start.ts',
         find: `      case 'new':
       case 'unfinished':
         return drive(intent, operation, claim);`,
@@ -35,7 +35,7 @@ export const MUTANTS: readonly Mutant[] = [
         return drive(intent, operation, claim);`,
       },
       {
-        file: 'src/orders/heal-order.ts',
+        file: 'src/saga/client/recovery.ts',
         find: `      case 'unknown':
         return startAgain(order);`,
         replace: `      case 'unknown':
@@ -50,7 +50,7 @@ export const MUTANTS: readonly Mutant[] = [
     faults: 'kill:api$',
     edits: [
       {
-        file: 'src/api/idempotency/claims.ts',
+        file: 'src/saga/postgres/records.ts',
         find: `        if (await insert(intent, resourceId, companion.insert(resourceId))) {
           return { kind: 'new', resourceId };
         }
@@ -62,7 +62,7 @@ export const MUTANTS: readonly Mutant[] = [
         }`,
       },
       {
-        file: 'src/api/idempotency/claims.ts',
+        file: 'src/saga/postgres/records.ts',
         find: `  values ($1, $2, $3, $4, $5, $6, $7)
   on conflict do nothing
   returning resource_id\`;
@@ -200,7 +200,7 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     faults: 'api2-temporal',
     edits: [
       {
-        file: 'src/store/open-orders.ts',
+        file: 'src/saga/postgres/store.ts',
         find: `from claims where expires_at <= now()`,
         replace: `from claims where coalesce(expires_at, now()) <= now()`,
       },
@@ -228,7 +228,7 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     faults: 'kill:api|stop:api',
     edits: [
       {
-        file: 'src/api/idempotency/key.ts',
+        file: 'src/saga/client/key.ts',
         find: '[tenant, scope, key].map(',
         replace: '[scope, key, tenant.slice(0, 0)].map(',
       },
@@ -240,7 +240,7 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     faults: 'terminate',
     edits: [
       {
-        file: 'src/orders/heal-order.ts',
+        file: 'src/saga/client/recovery.ts',
         find: `      case 'closed-without-result':
         return repair(order, found.memo);`,
         replace: `      case 'closed-without-result':
@@ -254,17 +254,17 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     faults: 'terminate|reset|cancel',
     edits: [
       {
-        file: 'src/store/order-statements.ts',
+        file: 'src/saga/postgres/statements.ts',
         find: `or coalesce(o.decision <> (select decision from input), false) as kept,`,
         replace: `and o.decision = (select decision from input) as kept,`,
       },
       {
-        file: 'src/store/order-statements.ts',
+        file: 'src/saga/postgres/statements.ts',
         find: `else coalesce(o.decision, excluded.decision) end,`,
         replace: `else excluded.decision end,`,
       },
       {
-        file: 'src/store/order-statements.ts',
+        file: 'src/saga/postgres/statements.ts',
         find: `    decision = coalesce(o.decision, 'undo'),
     reason = case when o.decision is null then excluded.reason else o.reason end,
     status = case when o.decision is null then 'compensating' else o.status end,`,
@@ -281,7 +281,7 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     minutes: 1,
     edits: [
       {
-        file: 'src/api/idempotency/start-once.ts',
+        file: 'src/saga/client/engine.ts',
         find: `workflowIdReusePolicy: 'REJECT_DUPLICATE',`,
         replace: `workflowIdReusePolicy: 'ALLOW_DUPLICATE',`,
       },

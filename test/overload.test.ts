@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createGate, Overloaded } from '../src/platform/overload.js';
+import { createGate, Overloaded } from '../src/saga/runtime/index.js';
 
 const PATIENT_MS = 1_000_000;
 

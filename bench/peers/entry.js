@@ -5,9 +5,9 @@
  */
 import Fastify from 'fastify';
 import { v7 as uuidv7 } from 'uuid';
-import { fingerprint } from '../../dist/api/idempotency/fingerprint.js';
-import { workflowIdFor } from '../../dist/api/idempotency/key.js';
-import { answerOf } from '../../dist/domain/outcome.js';
+import { fingerprint } from '../../dist/saga/client/fingerprint.js';
+import { workflowIdFor } from '../../dist/saga/client/key.js';
+import { answerOf } from '../../dist/orders/responses.js';
 
 const SCOPE = 'POST:/orders';
 

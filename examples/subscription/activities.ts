@@ -1,59 +1,66 @@
 import { ApplicationFailure } from '@temporalio/activity';
 import type pg from 'pg';
-import type { Answer } from '../../src/api/idempotency/claims.js';
-import type { Memo } from '../../src/api/idempotency/start-once.js';
-
-/** Whose answer it is. */
-export type ClaimKey = Pick<Memo, 'tenant' | 'scope' | 'keyDigest'>;
+import { participant } from '../../src/saga/participant/index.js';
 
 export type Activities = ReturnType<typeof createActivities>;
 
-const PLANS = ['basic', 'pro'];
-
-export function createActivities(pool: pg.Pool) {
-  /** A call under a key, once in effect however often it is made; refused for ever once it is undone. */
-  async function act(key: string): Promise<void> {
-    const { rows } = await pool.query<{ is_undone: boolean }>(
-      `insert into effects (key) values ($1)
-       on conflict (key) do update set key = excluded.key returning is_undone`,
-      [key],
-    );
-    if (rows[0]?.is_undone !== false) throw ApplicationFailure.nonRetryable('undone before');
-  }
-
-  return {
-    charge: act,
-
-    async openAccount(key: string, plan: unknown): Promise<void> {
-      // A definite no: without a retry it leads to the undos at once.
-      if (typeof plan !== 'string' || !PLANS.includes(plan))
-        throw ApplicationFailure.nonRetryable('no such plan');
-      await act(key);
-    },
-
-    /** Undoes a call, and bars it should it still be on its way. */
-    async undo(key: string): Promise<void> {
-      await pool.query(
-        `insert into effects (key, is_undone) values ($1, true)
-         on conflict (key) do update set is_undone = true`,
-        [key],
-      );
-    },
-
-    saveAnswer: (claim: ClaimKey, answer: Answer): Promise<void> => saveAnswer(pool, claim, answer),
-  };
+interface Call {
+  readonly key: string;
+  readonly id: string;
 }
 
-/** Ends a claim; one that has ended keeps its answer. After a day the key may be used anew. */
-export async function saveAnswer(
-  pool: pg.Pool,
-  { tenant, scope, keyDigest }: ClaimKey,
-  { status, headers, body }: Answer,
-): Promise<void> {
-  await pool.query(
-    `update claims set status = 'completed', answer_status = $4, answer_headers = $5, answer_body = $6,
-       completed_at = now(), expires_at = now() + interval '1 day'
-     where tenant = $1 and scope = $2 and key_digest = $3 and status = 'processing'`,
-    [tenant, scope, keyDigest, status, headers, body],
-  );
+const PLANS = ['basic', 'pro'];
+
+/** Stands in for the ledgers of a payment service and an account service. */
+const ledger = participant({
+  effects: 'effects',
+  appliedKind: 'applied',
+  compensations: 'reversals',
+  key: 'key',
+  owner: 'subscription_id',
+  compensationKey: 'reversal_key',
+  columns: { note: null },
+});
+
+export function createActivities(pool: pg.Pool) {
+  return {
+    async charge(call: Call): Promise<{ receipt: string }> {
+      await apply(call, 'first month', true);
+      return { receipt: `receipt for ${call.key}` };
+    },
+
+    openAccount: (call: Call & { plan: string; receipt: string }): Promise<void> =>
+      apply(call, call.receipt, PLANS.includes(call.plan)),
+
+    /** Reverses either step, or blocks it if it has not arrived. */
+    async reverse({ key, id, stepKey }: Call & { stepKey: string }): Promise<void> {
+      const call = { key, owner: id, stepKey, request: { stepKey } };
+      const { status } = await inTransaction((tx) => ledger.compensateOnce(tx, call));
+      if (status === 'key-reused' || status === 'owner-mismatch') {
+        throw ApplicationFailure.nonRetryable(status);
+      }
+    },
+  };
+
+  async function apply({ key, id }: Call, note: string, isAccepted: boolean): Promise<void> {
+    const call = { key, owner: id, request: { note }, columns: { note } };
+    const { status } = await inTransaction((tx) => ledger.applyOnce(tx, call, () => isAccepted));
+    if (status === 'rejected') throw ApplicationFailure.nonRetryable('no such plan', 'UnknownPlan');
+    if (status !== 'done') throw ApplicationFailure.nonRetryable(status);
+  }
+
+  async function inTransaction<T>(work: (tx: pg.ClientBase) => Promise<T>): Promise<T> {
+    const tx = await pool.connect();
+    let isCommitted = false;
+    try {
+      await tx.query('begin');
+      const result = await work(tx);
+      await tx.query('commit');
+      isCommitted = true;
+      return result;
+    } finally {
+      // Closing the connection rolls back.
+      tx.release(!isCommitted);
+    }
+  }
 }

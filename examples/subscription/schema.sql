@@ -1,4 +1,4 @@
--- One row a key: first insert wins. Each column is explained in migrations/orders of Order Saga.
+-- The library's tables. migrations/orders explains each column.
 create table if not exists claims (
   tenant          text not null,
   scope           text not null,
@@ -16,9 +16,46 @@ create table if not exists claims (
   expires_at      timestamptz,
   primary key (tenant, scope, key_digest)
 );
+create index if not exists claims_resource_id on claims (resource_id);
+create index if not exists claims_expires_at on claims (expires_at) where expires_at is not null;
 
--- Stands for the books of the services that are called: one row a key there, too.
+create table if not exists compared_workflows (queue text primary key, compared_until timestamptz not null);
+
+create table if not exists subscriptions (
+  id                  text primary key,
+  input               jsonb not null,
+  tenant              text not null,
+  workflow_id         text not null,
+  plan                text[] not null,
+  status              text not null default 'processing',
+  decision            text,
+  reason              text,
+  steps               jsonb,
+  undone_by           text,
+  checked_at          timestamptz,
+  cancel_requested_at timestamptz,
+  created_at          timestamptz not null default now(),
+  updated_at          timestamptz not null default now()
+);
+create index if not exists subscriptions_workflow_id on subscriptions (workflow_id);
+create index if not exists subscriptions_open
+  on subscriptions ((status = 'needs_attention'), coalesce(checked_at, updated_at))
+  where status not in ('confirmed', 'cancelled');
+
+-- The participant's tables. They stand in for the services that the steps call.
+create table if not exists idempotency_keys (key text primary key, request jsonb not null);
+
 create table if not exists effects (
-  key       text primary key,
-  is_undone boolean not null default false
+  key             text primary key,
+  kind            text not null,
+  subscription_id text not null,
+  note            text,
+  created_at      timestamptz not null default now()
+);
+
+create table if not exists reversals (
+  key             text primary key references effects,
+  reversal_key    text not null,
+  subscription_id text not null,
+  note            text
 );

@@ -1,44 +1,39 @@
 import { FAILURES } from '../domain/failures.js';
-import type { OrderItem } from '../domain/order.js';
-import type { Downstream } from './downstream.js';
-import { forward, undo } from './step.js';
-import type { Attempts, OrderRef, OrderRows, Undone } from './step.js';
+import type { Order } from '../domain/order.js';
+import type { Service } from '../platform/config.js';
+import type { StepAttempt } from '../saga/common/index.js';
+import { postCompensation, postStep } from './downstream.js';
+import type { Keyed } from './downstream.js';
 
-export interface Reservation extends OrderRef {
-  readonly key: string;
-  readonly items: readonly OrderItem[];
-}
+export type Reservation = Keyed & Pick<Order, 'items'>;
+export type Release = Keyed & { readonly reservationKey: string };
 
-export interface Release extends OrderRef {
-  readonly key: string;
-  /** The forward key of the reservation to undo, whether it arrived or not. */
-  readonly reservationKey: string;
-}
-
-export function createInventoryActivities(inventory: Downstream, rows: OrderRows) {
+export function inventoryActivities(inventory: Service) {
   return {
-    /** Reserves all items or none, once in effect. */
-    reserveInventory(reservation: Reservation): Promise<Attempts> {
-      const { key, orderId, items } = reservation;
-      return forward(inventory, rows, {
-        step: 'inventory',
-        order: reservation,
+    /** Reserves all items or none, once. */
+    async reserveInventory(
+      { key, orderId, items }: Reservation,
+      attempt: StepAttempt,
+    ): Promise<{ reservationKey: string }> {
+      await postStep(inventory, attempt, {
         path: '/reservations',
         key,
         body: { orderId, items },
-        // Its key may be missing, but not be that of another call.
-        isDone: ({ status, document }) =>
-          status === 201 && document !== undefined && (document['reservationKey'] ?? key) === key,
-        refusal: { problem: 'out-of-stock', failure: FAILURES.outOfStock },
+        // The response may omit the key, but must not name another one.
+        isDone: (body) => (body['reservationKey'] ?? key) === key,
+        rejections: { 'out-of-stock': FAILURES.outOfStock },
       });
+      return { reservationKey: key };
     },
 
-    /** Releases the reservation, or bars it should it still be on its way. */
-    releaseInventory(release: Release): Promise<Undone> {
-      const { key, orderId, reservationKey } = release;
-      const body = { orderId, reservationKey };
-      const call = { step: 'inventory', order: release, path: '/releases', key, body } as const;
-      return undo(inventory, rows, call, 'release');
-    },
+    /** Releases the reservation, or blocks it if it has not arrived. */
+    releaseInventory: ({ key, orderId, reservationKey }: Release, attempt: StepAttempt) =>
+      postCompensation(inventory, attempt, {
+        path: '/releases',
+        key,
+        body: { orderId, reservationKey },
+        name: 'release',
+        outcome: 'released',
+      }),
   };
 }

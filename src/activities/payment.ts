@@ -1,44 +1,36 @@
 import { FAILURES } from '../domain/failures.js';
-import type { Downstream } from './downstream.js';
-import { forward, undo } from './step.js';
-import type { Attempts, OrderRef, OrderRows, Undone } from './step.js';
+import type { Order } from '../domain/order.js';
+import type { Service } from '../platform/config.js';
+import type { StepAttempt } from '../saga/common/index.js';
+import { postCompensation, postStep } from './downstream.js';
+import type { Keyed } from './downstream.js';
 
-export interface Charge extends OrderRef {
-  readonly key: string;
-  readonly amountMinor: number;
-  readonly currency: string;
-  readonly paymentMethod: string;
-}
+export type Charge = Keyed & Pick<Order, 'amountMinor' | 'currency' | 'paymentMethod'>;
+export type Refund = Keyed & { readonly chargeKey: string };
 
-export interface Refund extends OrderRef {
-  readonly key: string;
-  /** The forward key of the charge to undo, whether it arrived or not. */
-  readonly chargeKey: string;
-}
-
-export function createPaymentActivities(payment: Downstream, rows: OrderRows) {
+export function paymentActivities(payment: Service) {
   return {
-    /** Charges once in effect, however often it is called. */
-    chargePayment(charge: Charge): Promise<Attempts> {
-      const { key, orderId, amountMinor, currency, paymentMethod } = charge;
-      return forward(payment, rows, {
-        step: 'payment',
-        order: charge,
+    /** Charges once, however often it is called with the key. */
+    async chargePayment(charge: Charge, attempt: StepAttempt): Promise<{ chargeKey: string }> {
+      const { key, orderId, amountMinor: amount, currency, paymentMethod } = charge;
+      await postStep(payment, attempt, {
         path: '/charges',
         key,
-        body: { orderId, amount: amountMinor, currency, paymentMethod },
-        isDone: ({ status, document }) =>
-          status === 201 && document?.['chargeKey'] === key && document['amount'] === amountMinor,
-        refusal: { problem: 'payment-declined', failure: FAILURES.paymentDeclined },
+        body: { orderId, amount, currency, paymentMethod },
+        isDone: (body) => body['chargeKey'] === key && body['amount'] === amount,
+        rejections: { 'payment-declined': FAILURES.paymentDeclined },
       });
+      return { chargeKey: key };
     },
 
-    /** Returns the charge, or bars it should it still be on its way. */
-    refundPayment(refund: Refund): Promise<Undone> {
-      const { key, orderId, chargeKey } = refund;
-      const body = { orderId, chargeKey };
-      const call = { step: 'payment', order: refund, path: '/refunds', key, body } as const;
-      return undo(payment, rows, call, 'refund');
-    },
+    /** Refunds the charge, or blocks it if it has not arrived. */
+    refundPayment: ({ key, orderId, chargeKey }: Refund, attempt: StepAttempt) =>
+      postCompensation(payment, attempt, {
+        path: '/refunds',
+        key,
+        body: { orderId, chargeKey },
+        name: 'refund',
+        outcome: 'refunded',
+      }),
   };
 }

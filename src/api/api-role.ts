@@ -6,18 +6,16 @@ import { SHUTDOWN_DELAY_MS, serve } from '../platform/http/serve.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
 import { createPool, isDatabaseUnavailable, isNotMigrated } from '../platform/postgres/pool.js';
 import { createClientStore } from '../store/clients.js';
-import { listenForOutcomes } from '../store/outcome-feed.js';
+import { listenForOutcomes } from '../saga/postgres/index.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
 import { keepRegistering } from '../platform/temporal/search-attributes.js';
 import { buildApp } from './app.js';
-import type { EagerClient } from './idempotency/enter.js';
 
 /** 20 connections: a request holds one for two short statements, never while it waits for an order. */
 const POOL_SIZE = 20;
 
-/** A worker in this process, to which the orders that the API starts are handed at once. */
+/** A worker in this process. */
 export interface CompanionWorker {
-  readonly eagerClient: EagerClient;
   readonly metrics: MetricsSource;
   readonly stop: () => Promise<void>;
   readonly graceMs: number;
@@ -53,7 +51,6 @@ export async function serveApi(
     pool,
     outcomes,
     client,
-    eagerClient: worker?.eagerClient,
     metrics: worker?.metrics,
     namespace,
     draining: stopping.signal,

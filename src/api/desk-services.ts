@@ -61,7 +61,7 @@ export function addDeskServiceRoutes(app: HttpApp, dependencies: DeskServiceDepe
       onRequest: authentication.requireAnyone,
     },
     async (request) => {
-      const { order } = await readOrder(request, request.query.orderId);
+      const { input: order } = await readOrder(request, request.query.orderId);
       const path = `/ledger?orderId=${order.orderId}`;
       const [paid, reserved] = await Promise.all(both.map((service) => call(service, 'GET', path)));
       return { payment: paid, inventory: reserved };

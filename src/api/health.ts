@@ -6,8 +6,8 @@ import { sendProblem } from '../platform/http/problem.js';
 import { isReadOnly } from '../platform/postgres/pool.js';
 import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../platform/temporal/pollers.js';
 import { missingSearchAttributes } from '../platform/temporal/search-attributes.js';
-import { withinTimeLimit } from '../platform/temporal/time-limit.js';
-import { within } from '../platform/within.js';
+import { withinTimeLimit } from '../saga/client/index.js';
+import { within } from '../saga/common/index.js';
 
 /** 2 s a check, all at once: an orchestrator's probe gives up after a few seconds itself. */
 const CHECK_TIMEOUT_MS = 2_000;
@@ -68,7 +68,7 @@ async function checkPostgres({ pool }: HealthDependencies): Promise<string> {
   try {
     // Tables of the first migration and of the newest that made one: a database that is not migrated serves nobody.
     // Nor does one where nothing can be written; "for update" asks for that, and a session that can't is given up.
-    await pool.query('select from claims, compared_workflows limit 0 for update');
+    await pool.query('select from claims, settings limit 0 for update');
   } catch (error) {
     throw isReadOnly(error) ? new NotMet('takes no writes') : error;
   }

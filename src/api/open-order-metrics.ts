@@ -1,5 +1,5 @@
 import { Gauge, Registry } from 'prom-client';
-import type { OpenOrderCount, OpenOrderStore } from '../store/open-orders.js';
+import type { OpenOrderCount, OrderReader } from '../store/orders.js';
 
 /** 5 s: scrapers come each 15 s or so; however many come, Postgres is asked once in this time. */
 const MAX_AGE_MS = 5_000;
@@ -14,7 +14,7 @@ const OPEN_STATUSES = ['processing', 'compensating', 'needs_attention'];
  */
 export function createOpenOrderMetrics({
   countByStatus,
-}: Pick<OpenOrderStore, 'countByStatus'>): () => Promise<string> {
+}: Pick<OrderReader, 'countByStatus'>): () => Promise<string> {
   const registry = new Registry();
   const registers = [registry];
   const open = new Gauge({

@@ -52,7 +52,7 @@ export function addOrderEventRoutes(app: HttpApp, dependencies: OrderEventDepend
     },
     async (request, reply) => {
       const row = await readOrder(request, request.params.orderId);
-      const client = authentication.operatorOf(request) ?? row.order.tenant;
+      const client = authentication.operatorOf(request) ?? row.input.tenant;
       const stream = streams.open(client);
       if (stream === undefined) throw unavailable('overloaded');
       whenHalfOpen(request.raw.socket, stream);

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { FastifyBaseLogger } from 'fastify';
-import type { OrderProgress } from '../domain/place-order.js';
-import { isFinal } from '../domain/order.js';
+import type { SagaProgress } from '../saga/common/index.js';
+import { isFinal } from '../saga/common/index.js';
 import type { OrderChanges } from '../store/order-changes.js';
 import type { OrderRow } from '../store/order-rows.js';
-import type { OutcomeFeed } from '../store/outcome-feed.js';
-import { documentOfRow, progressOf } from './order-document.js';
+import type { OutcomeFeed } from '../saga/postgres/index.js';
+import { documentOfRow } from './order-document.js';
 import type { OrderDocuments } from './order-document.js';
 
 /** 500 ms between two looks at all watched rows: what a person takes for "at once", for one statement. */
@@ -52,7 +52,7 @@ export interface OrderWatchDependencies {
 
 interface Watched {
   row: OrderRow;
-  progress: OrderProgress | undefined;
+  progress: SagaProgress | undefined;
   event: OrderEvent;
   changedAt: number;
   askAt: number;
@@ -77,7 +77,7 @@ export function createOrderWatch(dependencies: OrderWatchDependencies): OrderWat
   return {
     open: async (row, viewer) => {
       // However many come at once, an order is watched once.
-      const { orderId } = row.order;
+      const orderId = row.id;
       const known = watched.get(orderId);
       if (known !== undefined) return join(known, viewer);
       const begun = beginning.get(orderId) ?? begin(row).finally(() => beginning.delete(orderId));
@@ -88,7 +88,7 @@ export function createOrderWatch(dependencies: OrderWatchDependencies): OrderWat
 
   async function begin(row: OrderRow): Promise<Watched> {
     const isOpen = !isFinal(row.status);
-    const progress = isOpen ? await progressOf(documents.client, row) : undefined;
+    const progress = isOpen ? await documents.orders.progressOf(row) : undefined;
     const now = performance.now();
     const order: Watched = {
       row,
@@ -99,7 +99,7 @@ export function createOrderWatch(dependencies: OrderWatchDependencies): OrderWat
       viewers: new Set(),
       forget: isOpen ? outcomes.onSaved(row.workflowId, hurry) : () => undefined,
     };
-    if (isOpen) watched.set(row.order.orderId, order);
+    if (isOpen) watched.set(row.id, order);
     return order;
   }
 
@@ -117,7 +117,7 @@ export function createOrderWatch(dependencies: OrderWatchDependencies): OrderWat
 
   function drop(order: Watched): void {
     order.forget();
-    const { orderId } = order.row.order;
+    const orderId = order.row.id;
     if (watched.get(orderId) === order) watched.delete(orderId);
     if (watched.size > 0) return;
     clearTimeout(timer);
@@ -180,7 +180,7 @@ export function createOrderWatch(dependencies: OrderWatchDependencies): OrderWat
     await Promise.all(
       due.map(async (order) => {
         // Where nobody answers, what was known before still holds.
-        order.progress = (await progressOf(documents.client, order.row)) ?? order.progress;
+        order.progress = (await documents.orders.progressOf(order.row)) ?? order.progress;
         show(order);
         const stoodStillMs = performance.now() - order.changedAt;
         order.askAt =
@@ -202,7 +202,7 @@ export function createOrderWatch(dependencies: OrderWatchDependencies): OrderWat
 function eventOf(
   documents: OrderDocuments,
   row: OrderRow,
-  progress: OrderProgress | undefined,
+  progress: SagaProgress | undefined,
 ): OrderEvent {
   const document = documentOfRow(documents, row, progress);
   const json = JSON.stringify(document);

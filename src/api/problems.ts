@@ -1,4 +1,6 @@
-import { OUTCOME_PROBLEMS } from '../domain/outcome.js';
+import { OUTCOME_PROBLEMS } from '../orders/responses.js';
+import type { StartProblem } from '../saga/fastify/index.js';
+import { Problem } from '../platform/http/problem.js';
 import type { ProblemType } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS, problemTypes } from '../platform/http/protocol-problems.js';
 
@@ -51,3 +53,8 @@ const OUTCOMES: Readonly<Record<string, ProblemType>> = Object.fromEntries(
 export const ALL_PROBLEMS: ReadonlyMap<string, ProblemType> = new Map(
   Object.entries({ ...PROTOCOL_PROBLEMS, ...API_PROBLEMS, ...OUTCOMES }),
 );
+
+export function toProblem({ type, id, ...options }: StartProblem): Problem {
+  const problemType = { ...PROTOCOL_PROBLEMS, ...API_PROBLEMS }[type];
+  return new Problem(problemType, { ...options, ...(id && { members: { orderId: id } }) });
+}

@@ -1,11 +1,10 @@
 import type { FastifyRequest } from 'fastify';
 import { Problem } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
-import type { OpenOrderStore } from '../store/open-orders.js';
 import type { OrderRow } from '../store/order-rows.js';
-import type { OrderStore } from '../store/orders.js';
+import type { OrderReader } from '../store/orders.js';
 import type { Authentication } from './auth.js';
-import { isOrderId } from './order-id.js';
+import { isOrderId } from '../domain/order-id.js';
 
 /**
  * Reads the row of an order for whoever asks: a tenant its own, an operator any.
@@ -14,16 +13,12 @@ import { isOrderId } from './order-id.js';
  */
 export type ReadOrder = (request: FastifyRequest, orderId: string) => Promise<OrderRow>;
 
-export function createReadOrder(
-  authentication: Authentication,
-  store: OrderStore,
-  openOrders: OpenOrderStore,
-): ReadOrder {
+export function createReadOrder(authentication: Authentication, store: OrderReader): ReadOrder {
   return async (request, orderId) => {
     const isOperator = authentication.operatorOf(request) !== undefined;
     const read = (): Promise<OrderRow | undefined> =>
       isOperator
-        ? openOrders.readOfAnyTenant(orderId)
+        ? store.readOfAnyTenant(orderId)
         : store.read(authentication.tenantOf(request), orderId);
     const row = isOrderId(orderId) ? await read() : undefined;
     if (row === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);

@@ -4,8 +4,8 @@ import { PROBES } from '../platform/http/connections.js';
 import { readIdempotencyKey } from '../platform/http/idempotency-key.js';
 import type { Authentication } from './auth.js';
 import { holdsCardNumber } from './card-data.js';
-import { digestOf } from './idempotency/key.js';
-import { isOrderId } from './order-id.js';
+import { digestOf } from '../saga/client/index.js';
+import { isOrderId } from '../domain/order-id.js';
 
 /**
  * Logs a line a request: who, what, under which key, and what came of it. Of what the client sent it has

@@ -1,9 +1,10 @@
 import { Type } from 'typebox';
 import type { Static, TStringOptions } from 'typebox';
 import { CURRENCIES } from '../domain/currencies.js';
-import { ORDER_STATUSES } from '../domain/order.js';
-import type { OrderStatus, StepName } from '../domain/order.js';
-import { STEP_NAMES } from '../domain/step-table.js';
+import { SAGA_STATUSES } from '../saga/common/index.js';
+import type { SagaStatus } from '../saga/common/index.js';
+import type { StepName } from '../workflows/order-saga.js';
+import { STEP_NAMES } from '../workflows/order-saga.js';
 import { CURSOR_PATTERN } from './list-cursor.js';
 
 /** An unknown member is refused, never dropped: it may be the one that matters to its sender. */
@@ -80,9 +81,9 @@ export const DEFAULT_PAGE_SIZE = 20;
 export const ListQuery = Type.Object(
   {
     status: Type.Optional(
-      Type.Unsafe<OrderStatus>({
+      Type.Unsafe<SagaStatus>({
         type: 'string',
-        enum: ORDER_STATUSES,
+        enum: SAGA_STATUSES,
         description: 'Where the orders stand. An operator’s token takes needs_attention only.',
       }),
     ),
@@ -117,7 +118,7 @@ export const UndoBody = Type.Object(
   {
     step: Type.Unsafe<StepName>({ type: 'string', enum: STEP_NAMES }),
     who: Type.Optional(
-      shortText('Who asks, taken at their word; the name of the token where it is left out.', {
+      shortText('Who asks. It is stored beside the name of the token, which is also the default.', {
         examples: ['ada'],
       }),
     ),

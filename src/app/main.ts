@@ -1,7 +1,4 @@
-/**
- * Process: API and worker in one, the shortest way for an order: Temporal hands its first task over with the start,
- * which spares the way through a poll.
- */
+/** Process: API and worker in one, which saves memory and the notification's trip through Postgres. */
 import { serveApi } from '../api/api-role.js';
 import { runRole } from '../platform/run-role.js';
 import { createWorkerRole } from '../worker/worker.js';

@@ -1,7 +1,12 @@
 import { Counter, Histogram } from 'prom-client';
-import { CLAIM_KINDS } from '../api/idempotency/enter.js';
-import { OUTCOME_PROBLEMS } from '../domain/outcome.js';
+import { REQUEST_KINDS } from '../saga/client/index.js';
+import type { RequestKind } from '../saga/client/index.js';
+import { OUTCOME_PROBLEMS } from './responses.js';
 import { DURATION_BUCKETS_SECONDS, registry } from '../platform/metrics/registry.js';
+
+/** The released label for `resumed` is `driven-on`. */
+export const requestLabel = (kind: RequestKind): string =>
+  kind === 'resumed' ? 'driven-on' : kind;
 
 export const claims = new Counter({
   name: 'order_saga_claims_total',
@@ -40,7 +45,7 @@ export const healedOrders = new Counter({
 });
 
 // Shown as 0 from the start: a rate needs a value before the first one.
-for (const kind of CLAIM_KINDS) claims.inc({ kind }, 0);
+for (const kind of REQUEST_KINDS) claims.inc({ kind: requestLabel(kind) }, 0);
 ordersEnded.inc({ outcome: 'confirmed', reason: 'none' }, 0);
 for (const reason of Object.keys(OUTCOME_PROBLEMS)) {
   ordersEnded.inc({ outcome: 'cancelled', reason }, 0);

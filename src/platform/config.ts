@@ -1,11 +1,17 @@
 import { isIP } from 'node:net';
-import type { Limits } from '../domain/place-order.js';
+import type { Limits } from '../saga/common/index.js';
 
 /** A bearer token and whose it is. */
 export interface Credential {
   /** 1–64 of `[A-Za-z0-9._-]`: a tenant, or an operator's name. */
   readonly name: string;
   readonly token: string;
+}
+
+/** A downstream service. The token is sent as a bearer token. */
+export interface Service {
+  readonly url: string;
+  readonly token: string | undefined;
 }
 
 /** Everything the environment can set. `.env.example` explains each variable. */
@@ -232,8 +238,17 @@ export function limitsOf(config: Config): Limits {
     stepTimeoutMs: config.stepTimeoutMs,
     stepDeadlineMs: config.stepDeadlineMs,
     attentionAfterSeconds: config.attentionAfterSeconds,
-    claimTtlSeconds: config.idempotencyTtlSeconds,
+    recordTtlSeconds: config.idempotencyTtlSeconds,
   };
+}
+
+/** Reads `<name>_URL` and `<name>_TOKEN`. @throws ConfigError if the URL is missing or invalid. */
+export function serviceOf(config: Config, name: string, env: Environment = process.env): Service {
+  if (name === 'PAYMENT') return { url: config.paymentUrl, token: config.paymentToken };
+  if (name === 'INVENTORY') return { url: config.inventoryUrl, token: config.inventoryToken };
+  const [url = '', token = ''] = [env[`${name}_URL`]?.trim(), env[`${name}_TOKEN`]?.trim()];
+  if (/^https?:/.test(url) && URL.canParse(url)) return { url, token: token || undefined };
+  throw new ConfigError([`${name}_URL must be a URL that begins with http:// or https://.`]);
 }
 
 /** For libraries that read variables of their own; ours are all in `Config`. */

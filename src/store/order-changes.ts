@@ -1,6 +1,7 @@
 import type pg from 'pg';
 import { ORDER_COLUMNS, toOrderRow } from './order-rows.js';
-import type { OrderRow, Row } from './order-rows.js';
+import type { OrderRow } from './order-rows.js';
+import type { Columns } from '../saga/postgres/index.js';
 
 export type OrderChanges = ReturnType<typeof createOrderChanges>;
 
@@ -14,20 +15,19 @@ export function createOrderChanges(pool: pg.Pool) {
      */
     async since(seen: readonly OrderRow[]): Promise<ReadonlyMap<string, OrderRow | null>> {
       const { rows } = await pool.query<ChangedRow>(CHANGED, [
-        seen.map(({ order }) => order.tenant),
-        seen.map(({ order }) => order.orderId),
+        seen.map(({ tenant }) => tenant),
+        seen.map(({ id }) => id),
         seen.map(({ updatedAt }) => updatedAt.toISOString()),
       ]);
-      return new Map(rows.map((row) => [row.seen_id, isGone(row) ? null : toOrderRow(row)]));
+      return new Map(
+        rows.map((row) => [row.seen_id, row['order_id'] === null ? null : toOrderRow(row)]),
+      );
     },
   };
 }
 
 /** Of a row that is gone all but the id it was seen under is null. */
-type ChangedRow = { readonly seen_id: string } & (Row | { readonly order_id: null });
-
-const isGone = (row: ChangedRow): row is ChangedRow & { readonly order_id: null } =>
-  row.order_id === null;
+type ChangedRow = Columns & { readonly seen_id: string };
 
 /** A `Date` has whole milliseconds, and `pg` cuts off the rest as date_trunc does. */
 const CHANGED = `

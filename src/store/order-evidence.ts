@@ -1,6 +1,7 @@
 import type pg from 'pg';
 import { ORDER_COLUMNS, toOrderRow } from './order-rows.js';
-import type { OrderRow, Row } from './order-rows.js';
+import type { OrderRow } from './order-rows.js';
+import type { Columns } from '../saga/postgres/index.js';
 
 /** A claim as its row has it, for people who ask what became of a key. */
 export interface ClaimEvidence {
@@ -34,7 +35,7 @@ export function createOrderEvidence(pool: pg.Pool) {
 
     /** The orders that one key was used for, newest first: more than one where it was used again after its life. */
     async ordersOf(tenant: string, workflowId: string): Promise<readonly OrderRow[]> {
-      const { rows } = await pool.query<Row>(ORDERS_OF_KEY, [tenant, workflowId]);
+      const { rows } = await pool.query<Columns>(ORDERS_OF_KEY, [tenant, workflowId]);
       return rows.map(toOrderRow);
     },
   };

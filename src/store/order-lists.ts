@@ -1,7 +1,8 @@
 import type pg from 'pg';
-import type { OrderStatus } from '../domain/order.js';
+import type { SagaStatus } from '../saga/common/index.js';
 import { ORDER_COLUMNS, toOrderRow } from './order-rows.js';
-import type { OrderRow, Row } from './order-rows.js';
+import type { OrderRow } from './order-rows.js';
+import type { Columns } from '../saga/postgres/index.js';
 
 /** A place in a list of orders, between two of them. It stays there, whatever is added to the list. */
 export interface ListPosition {
@@ -13,7 +14,7 @@ export interface ListPosition {
 export interface ListFilter {
   /** Undefined for the orders of all tenants. */
   readonly tenant: string | undefined;
-  readonly status: OrderStatus | undefined;
+  readonly status: SagaStatus | undefined;
   readonly userId: string | undefined;
 }
 
@@ -53,7 +54,8 @@ export function createOrderLists(pool: pg.Pool) {
   };
 }
 
-interface ListRow extends Row {
+interface ListRow extends Columns {
+  readonly order_id: string;
   readonly created_at_us: string;
 }
 

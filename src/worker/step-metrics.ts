@@ -1,63 +1,52 @@
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
 import { Counter, Histogram } from 'prom-client';
 import { FAILURES } from '../domain/failures.js';
-import type { StepName } from '../domain/order.js';
-import { REFUSALS, STEP_NAMES, undoOutcomes } from '../domain/step-table.js';
 import { DURATION_BUCKETS_SECONDS, registry } from '../platform/metrics/registry.js';
+import type { AttemptReport } from '../saga/worker/index.js';
+import { orderSaga, STEP_NAMES } from '../workflows/order-saga.js';
 
 const attemptSeconds = new Histogram({
   name: 'order_saga_step_duration_seconds',
-  help: 'Attempts of steps and undos, as the worker saw them: one call to a service each.',
+  help: 'Attempts of steps and compensations, as the worker saw them: one call to a service each.',
   labelNames: ['step', 'direction', 'result'],
   buckets: DURATION_BUCKETS_SECONDS,
   registers: [registry],
 });
 
-export const undos = new Counter({
+const compensations = new Counter({
   name: 'order_saga_undos_total',
-  help: 'Definite answers to undos by what the call found; refused ones need a person.',
+  help: 'Definite responses to compensations, by outcome. Refused ones need an operator.',
   labelNames: ['step', 'outcome'],
   registers: [registry],
 });
 
-for (const step of STEP_NAMES) {
-  for (const outcome of [...undoOutcomes(step), 'refused']) undos.inc({ step, outcome }, 0);
-}
-
-/** Measures one attempt, whatever becomes of it. */
-export async function measureAttempt<T>(
-  step: StepName,
-  direction: 'forward' | 'undo',
-  attempt: () => Promise<T>,
-): Promise<T> {
-  const end = attemptSeconds.startTimer({ step, direction });
-  try {
-    const done = await attempt();
-    end({ result: 'done' });
-    return done;
-  } catch (error) {
-    end({ result: resultOf(error) });
-    throw error;
-  }
-}
-
 const RESULTS: ReadonlyMap<unknown, string> = new Map([
-  ...[...REFUSALS.keys()].map((failure) => [failure, 'refused'] as const),
+  ...Object.values(orderSaga.steps)
+    .flatMap(({ rejections = {} }) => Object.keys(rejections))
+    .map((type) => [type, 'refused'] as const),
+  [FAILURES.sagaCommitted, 'done'],
   [FAILURES.stepVoided, 'voided'],
   [FAILURES.stepRejected, 'rejected'],
   [FAILURES.undoRefused, 'rejected'],
   [FAILURES.stepUnknown, 'unknown'],
 ]);
 
-// Shown as 0 from the start: a rate needs a value before the first one.
+// A rate needs a value before the first event.
 for (const step of STEP_NAMES) {
-  for (const result of ['done', ...RESULTS.values()]) {
+  for (const result of RESULTS.values())
     attemptSeconds.zero({ step, direction: 'forward', result });
-  }
+  for (const outcome of ['voided', 'refused']) compensations.inc({ step, outcome }, 0);
+}
+for (const [step, done] of Object.entries({ payment: 'refunded', inventory: 'released' })) {
+  for (const outcome of [done, `already-${done}`]) compensations.inc({ step, outcome }, 0);
 }
 
-function resultOf(error: unknown): string {
-  if (error instanceof CancelledFailure) return 'cancelled';
+export function measureAttempt({ step, direction, seconds, result, error }: AttemptReport): void {
   const type = error instanceof ApplicationFailure ? error.type : undefined;
-  return RESULTS.get(type) ?? 'error';
+  const failed = error instanceof CancelledFailure ? 'cancelled' : (RESULTS.get(type) ?? 'error');
+  const labels = { step, direction: direction === 'forward' ? direction : 'undo' };
+  attemptSeconds.observe({ ...labels, result: error === undefined ? 'done' : failed }, seconds);
+  const outcome =
+    type === FAILURES.undoRefused ? 'refused' : (Object(result) as { outcome?: string }).outcome;
+  if (direction === 'compensation' && outcome !== undefined) compensations.inc({ step, outcome });
 }

@@ -5,61 +5,41 @@ import { NativeConnection, Worker } from '@temporalio/worker';
 import type { WorkerOptions } from '@temporalio/worker';
 import type { FastifyBaseLogger } from 'fastify';
 import { createActivities } from '../activities/index.js';
-import { limitsOf, processEnvironment, required } from '../platform/config.js';
+import { bindOrders } from '../orders/bind-orders.js';
+import { version1Activities, version1Steps } from '../orders/legacy/activities.js';
+import { healedOrders } from '../orders/metrics.js';
+import { REPORT_MARGIN_MS, ROW_CHECK_MS } from '../saga/common/index.js';
+import { sagaPlugin } from '../saga/worker/index.js';
+import { measureAttempt } from './step-metrics.js';
+import { processEnvironment, required, serviceOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
-import { HEARTBEAT_INTERVAL_MS, REPORT_MARGIN_MS } from '../domain/limits.js';
-import { createEagerStart } from './eager-start.js';
-import type { EagerStart } from './eager-start.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
 import { sdkMetrics } from '../platform/metrics/temporal.js';
-import { createHealer } from '../orders/heal-order.js';
-import { createMaintenance } from '../orders/reconcile.js';
-import { keepSchedules } from '../orders/schedules.js';
-import { tellOfOrders } from '../orders/tell-of-orders.js';
-import { createPool } from '../platform/postgres/pool.js';
-import { createOpenOrderStore } from '../store/open-orders.js';
-import { createOrderStore } from '../store/orders.js';
+import { createPool, isDatabaseUnavailable } from '../platform/postgres/pool.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
 import { watchRetention } from '../platform/temporal/retention.js';
 import { installRuntime } from '../platform/temporal/runtime.js';
 import { keepRegistering } from '../platform/temporal/search-attributes.js';
 import { currentTracing } from '../platform/tracing/tracing.js';
 
-/** 2 s above one attempt: at a stop a running call ends by itself, instead of being cut and asked again. */
-const GRACE_MARGIN_MS = 2_000;
+/** At a stop, a running call has time to end instead of being cut and sent again. */
+const GRACE_MARGIN_MS = ROW_CHECK_MS + REPORT_MARGIN_MS + 1_000;
 
-/** 10 connections: an order writes once or twice, for some milliseconds each. */
+/** An order reads its row before each call and writes it once or twice, for a few milliseconds each. */
 const POOL_SIZE = 10;
 
-/**
- * 75 orders make their calls at a time. Each holds its workflow task until they are made. A slow machine ends 20 a
- * second, and a task that lasts longer than its 5 s is done again, which with 200 at work took a quarter of the CPU.
- */
-const MAX_ORDERS_AT_WORK = 75;
-
-/**
- * 120 workflow tasks: beside the orders at work there are those that begin and end, and each poll keeps one. Without a
- * free one an order is not handed over with its start.
- */
-const MAX_WORKFLOW_TASKS = 120;
-
-/**
- * Twice as many workflows in memory, at some 300 kB each: beside a failing service orders stay open, and where there is
- * no room for one more, the SDK throws out the one touched longest ago, though its calls are under way (1.24).
- */
-const MAX_CACHED_WORKFLOWS = 2 * MAX_WORKFLOW_TASKS;
-
-/** 300 regular attempts, not 100: a hanging service holds each for 10 s. Each is a write a second to Temporal. */
-const MAX_ATTEMPTS = 300;
-
-/** 10 polls at a time, not 5: each fetches one task a round trip, and Temporal may be far away. */
-const POLLS = { maxConcurrentWorkflowTaskPolls: 10, maxConcurrentActivityTaskPolls: 10 };
-
-/** Half of the polls are for new tasks: most orders need one task only, so there is little for the sticky queue. */
-const SHARE_OF_POLLS_FOR_NEW_TASKS = 0.5;
-
-/** One: a second thread holds 40 MB more, and two cores have other work; run more workers instead. */
-const WORKFLOW_THREADS = 1;
+const TUNING = {
+  // About 300 kB each. An open order that is not cached is replayed for each of its tasks.
+  maxCachedWorkflows: 500,
+  // A hanging service holds each slot for the whole step timeout.
+  maxConcurrentActivityTaskExecutions: 300,
+  // Each poll fetches one task per round trip, and Temporal may be far away.
+  maxConcurrentWorkflowTaskPolls: 10,
+  maxConcurrentActivityTaskPolls: 10,
+  nonStickyToStickyPollRatio: 0.4,
+  // A second thread costs 40 MB. Run more workers instead.
+  workflowThreadPoolSize: 1,
+} satisfies Partial<WorkerOptions>;
 
 /**
  * 10 minutes for one call of workflow code, and not 5 s. Where that runs out, as on a machine that stood still, Node
@@ -77,8 +57,6 @@ const CONNECT_RETRY_MS = 2_000;
 export interface WorkerRole {
   /** Runs until `stop`; waits for a Temporal that is not there yet. */
   readonly run: () => Promise<void>;
-  /** Of what to start a workflow with that this worker is to have at once, when it has a place for it. */
-  readonly eagerClient: EagerStart['clientFor'];
   /** What the SDK counts; empty until it runs. */
   readonly metrics: MetricsSource;
   /** Whether it polls for work. */
@@ -100,9 +78,9 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
     applicationName: 'order-saga worker',
     onIdleError: (err) => logger.warn({ err }, 'lost an idle connection to Postgres'),
   });
-  const graceMs = config.stepTimeoutMs + REPORT_MARGIN_MS + GRACE_MARGIN_MS;
+  const graceMs = config.stepTimeoutMs + GRACE_MARGIN_MS;
   const { taskQueue } = config;
-  const eagerStart = createEagerStart();
+  const activities = createActivities((name) => serviceOf(config, name));
   /** Empty until Temporal is reached; a stop may come before. */
   let worker: Worker | undefined;
   let metrics: MetricsSource | undefined;
@@ -111,24 +89,15 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
 
   return {
     graceMs,
-    eagerClient: eagerStart.clientFor,
     metrics: () => metrics?.() ?? Promise.resolve(''),
     isRunning: () => worker?.getState() === 'RUNNING',
     run: async () => {
       metrics = await sdkMetrics((telemetryOptions) => installRuntime(logger, telemetryOptions));
       const connection = await connect();
       worker = await createWorker(connection);
-      // Temporal hands a first task over without a look at versions (server 1.32): to a build that is not current, too.
-      if (config.workerVersion === undefined) eagerStart.open(connection, namespace);
       running = worker.run().finally(() => connection.close());
       upkeep = Promise.all([
         keepRegistering(client.connection, namespace, logger, stopping.signal),
-        keepSchedules(
-          client,
-          config,
-          (err) => logger.warn({ err }, 'no schedules yet'),
-          stopping.signal,
-        ),
         watchRetention(client, namespace, config.idempotencyTtlSeconds, logger, stopping.signal),
       ]);
       logger.info({ taskQueue, namespace }, 'worker is running');
@@ -136,7 +105,6 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
     },
     stop: async () => {
       stopping.abort();
-      eagerStart.close();
       if (worker?.getState() === 'RUNNING') worker.shutdown();
       await Promise.race([running, stopped(worker)]);
       await upkeep;
@@ -145,42 +113,36 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
   };
 
   function createWorker(connection: NativeConnection): Promise<Worker> {
-    const orders = createOrderStore(pool, tellOfOrders(logger));
-    const openOrders = createOpenOrderStore(pool);
-    const limits = limitsOf(config);
-    const healer = createHealer({ client, orders, openOrders, taskQueue, limits });
-    const code = workflows();
+    const orders = bindOrders(config, logger, pool, client);
+    const sagas = sagaPlugin({
+      sagas: [orders],
+      schedules: {
+        everySeconds: {
+          reconcileOrders: config.reconcileIntervalSeconds,
+          purgeClaims: config.purgeIntervalSeconds,
+        },
+        onError: (err) => logger.warn({ err }, 'no schedules yet'),
+      },
+      untouchedSeconds: config.reconcileIntervalSeconds,
+      isStoreDown: isDatabaseUnavailable,
+      onAttempt: measureAttempt,
+      onRecovered: (what) => healedOrders.inc({ what }),
+    });
+    const { interceptors, ...code } = workflows();
     return Worker.create({
       connection,
       namespace,
       taskQueue,
       ...code,
+      activities: { ...activities, ...version1Activities(orders) },
       interceptors: {
-        ...code.interceptors,
-        activity: [eagerStart.activityInterceptors, ...(code.interceptors?.activity ?? [])],
+        ...interceptors,
+        activity: [...(interceptors?.activity ?? []), version1Steps],
       },
+      plugins: [sagas],
       ...versioning(config),
-      activities: createActivities({
-        payment: { baseUrl: config.paymentUrl, token: config.paymentToken },
-        inventory: { baseUrl: config.inventoryUrl, token: config.inventoryToken },
-        orders,
-        maintenance: createMaintenance({
-          client,
-          openOrders,
-          healer,
-          taskQueue,
-          intervalSeconds: config.reconcileIntervalSeconds,
-        }),
-      }),
-      maxCachedWorkflows: MAX_CACHED_WORKFLOWS,
-      maxConcurrentWorkflowTaskExecutions: MAX_WORKFLOW_TASKS,
-      maxConcurrentLocalActivityExecutions: MAX_ORDERS_AT_WORK,
-      maxConcurrentActivityTaskExecutions: MAX_ATTEMPTS,
-      ...POLLS,
-      nonStickyToStickyPollRatio: SHARE_OF_POLLS_FOR_NEW_TASKS,
-      workflowThreadPoolSize: WORKFLOW_THREADS,
+      ...TUNING,
       ...WATCHDOG,
-      maxHeartbeatThrottleInterval: HEARTBEAT_INTERVAL_MS,
       shutdownGraceTime: graceMs,
     });
   }

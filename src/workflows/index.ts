@@ -1,4 +1,24 @@
-/** Everything a worker can run; the names are the workflow types. */
-export { placeOrder } from './place-order.js';
-export { repairOrder } from './repair-order.js';
-export { purgeClaims, reconcileOrders } from './maintenance.js';
+/** The workflow types. An order stays on the code of its input version, also after a reset or in a repair. */
+import type { Order } from '../domain/order.js';
+import { repairWorkflow } from '../saga/workflow/index.js';
+import type { SagaOutcome, SagaStart } from '../saga/workflow/index.js';
+import * as legacy from './legacy/index.js';
+import { orderSaga } from './order-saga.js';
+import { placeOrder as placeOrderV2 } from './place-order.js';
+
+export {
+  purgeRecords as purgeClaims,
+  reconcileSagas as reconcileOrders,
+} from '../saga/workflow/index.js';
+
+const repairOrderV2 = repairWorkflow(orderSaga);
+
+export function placeOrder(start: SagaStart<Order> | legacy.PlaceOrderInput): Promise<SagaOutcome> {
+  return start.inputVersion === 1 ? legacy.placeOrder(start) : placeOrderV2(start);
+}
+
+export function repairOrder(
+  start: SagaStart<Order> | legacy.RepairOrderInput,
+): Promise<SagaOutcome> {
+  return start.inputVersion === 1 ? legacy.repairOrder(start) : repairOrderV2(start);
+}

@@ -12,8 +12,8 @@ import { defaultActivityInfo, MockActivityEnvironment } from '@temporalio/testin
 import { DefaultLogger } from '@temporalio/worker';
 import { createInventoryActivities } from '../../src/activities/inventory.js';
 import { createPaymentActivities } from '../../src/activities/payment.js';
-import { REPORT_MARGIN_MS } from '../../src/domain/limits.js';
-import type { StepRecord } from '../../src/domain/order.js';
+import { REPORT_MARGIN_MS } from '../../src/saga/common/index.js';
+import type { StepRecord } from '../../src/saga/common/index.js';
 import type { OrderRow } from '../../src/store/order-rows.js';
 
 const CHARGE = {

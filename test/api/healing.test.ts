@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { mintOrderId } from '../../src/api/order-id.js';
-import { digestOf, workflowIdFor } from '../../src/api/idempotency/key.js';
-import { lookUp } from '../../src/api/idempotency/start-once.js';
-import type { ClaimRef } from '../../src/domain/place-order.js';
-import { createOpenOrderStore } from '../../src/store/open-orders.js';
+import { mintOrderId } from '../../src/domain/order-id.js';
+import { digestOf, workflowIdFor } from '../../src/saga/client/index.js';
+import { lookUp } from '../../src/saga/client/engine.js';
+import type { RecordRef } from '../../src/saga/common/index.js';
+import { createOpenOrderStore } from '../../src/saga/postgres/store.js';
 import { createOrderStore } from '../../src/store/orders.js';
 import { failTasks } from '../support/fail-tasks.js';
 import { anOrder } from '../support/orders.js';
@@ -344,7 +344,7 @@ describe('a claim that lost its way', () => {
       const { pool } = stack.database;
       const key = randomUUID();
       const { json, headers } = await stack.post({ key });
-      const { rows } = await pool.query<ClaimRef>(
+      const { rows } = await pool.query<RecordRef>(
         'select tenant, scope, key_digest as "keyDigest", request_hash as "requestHash" from claims',
       );
       const order = anOrder({ tenant: 'tenant-a' });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { mintOrderId } from '../../src/api/order-id.js';
+import { mintOrderId } from '../../src/domain/order-id.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';

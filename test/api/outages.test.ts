@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { digestOf } from '../../src/api/idempotency/key.js';
+import { digestOf } from '../../src/saga/client/index.js';
 import { openPool } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
 import type { TcpProxy } from '../../hammer/tcp-proxy.js';

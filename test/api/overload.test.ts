@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { ServerResponse, IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
-import type { Claims, Intent } from '../../src/api/idempotency/claims.js';
-import { createWaiting } from '../../src/api/waiting.js';
-import type { Word } from '../../src/store/outcome-feed.js';
+import type { Records, KeyedRequest } from '../../src/saga/postgres/index.js';
+import { createWaiting } from '../../src/saga/fastify/waiting.js';
+import type { Notice } from '../../src/saga/postgres/outcome-feed.js';
 import { openPool } from '../support/postgres.js';
 import { startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';
@@ -51,10 +51,10 @@ describe('more requests than connections to Postgres', () => {
 });
 
 describe('requests that wait for their orders', () => {
-  const intent = { workflowId: 'w' } as Intent;
+  const intent = { workflowId: 'w' } as KeyedRequest;
   const response = (): ServerResponse => new ServerResponse(new IncomingMessage(new Socket()));
 
-  /** Claims that count the looks at them, each of which lasts until it is told to end. */
+  /** Records that count the looks at them, each of which lasts until it is told to end. */
   function world(maxWaits: number) {
     const state = { looks: 0, end: (): void => undefined };
     const held = new Promise<void>((resolve) => (state.end = resolve));
@@ -63,9 +63,9 @@ describe('requests that wait for their orders', () => {
       await held;
       return { kind: 'answered', answer: { status: 201, headers: {}, body: '{}' } } as const;
     };
-    const wakes: ((word: Word) => void)[] = [];
+    const wakes: ((word: Notice) => void)[] = [];
     const waiting = createWaiting(
-      { find } as unknown as Claims,
+      { find } as unknown as Records,
       {
         onSaved: (_, wake) => {
           wakes.push(wake);
@@ -92,7 +92,7 @@ describe('requests that wait for their orders', () => {
 
   it('take the word of the run that they have started, and of no other', async () => {
     const { state, wakes, waiting } = world(2);
-    const wordFrom = (runId: string): Word => ({
+    const wordFrom = (runId: string): Notice => ({
       workflowId: 'w',
       said: { runId, answer: { status: 402, headers: {}, body: runId } },
     });

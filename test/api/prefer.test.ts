@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readPreference } from '../../src/api/prefer.js';
+import { readPreference } from '../../src/saga/fastify/prefer.js';
 
 /** What is sent, the seconds to wait and what is said to be applied. */
 const UNDERSTOOD: readonly (readonly [string, number, string])[] = [

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { contradictionsIn } from '../../src/tools/cli/explain/contradictions.js';
 import type { Evidence, LedgerLine } from '../../src/tools/cli/explain/evidence.js';
-import { stepKeys } from '../../src/domain/keys.js';
-import { answerOf } from '../../src/domain/outcome.js';
-import type { OrderOutcome } from '../../src/domain/outcome.js';
-import { stepsAfter } from '../../src/domain/steps.js';
+import { stepKeys, stepsAfter } from '../../src/saga/common/index.js';
+import { responseOf } from '../../src/orders/responses.js';
+import type { SagaOutcome } from '../../src/saga/common/index.js';
 import { anOrder, workflowIdOf } from '../support/orders.js';
 
 const PLACED = new Date('2026-01-01T00:00:00Z');
@@ -27,13 +26,13 @@ const REFUND: LedgerLine = { ...CHARGE, kind: 'refund', key: payment.compensatio
 const BARRED: LedgerLine = { ...CHARGE, kind: 'void', amount: 0, currency: null };
 const RESERVE: LedgerLine = { kind: 'reserve', key: inventory.key, orderId, items, createdAt: AT };
 
-const CONFIRMED: OrderOutcome = { answerVersion: 1, status: 'confirmed' };
-const SOLD_OUT: OrderOutcome = { answerVersion: 1, status: 'cancelled', reason: 'out-of-stock' };
+const CONFIRMED: SagaOutcome = { answerVersion: 1, status: 'confirmed' };
+const SOLD_OUT: SagaOutcome = { answerVersion: 1, status: 'cancelled', reason: 'out-of-stock' };
 
 /** Records that agree with each other, of an order that has ended so. */
-function evidenceOf(outcome: OrderOutcome): Evidence {
+function evidenceOf(outcome: SagaOutcome): Evidence {
   const isKept = outcome.status === 'confirmed';
-  const answer = answerOf(outcome, orderId, WORKFLOW);
+  const answer = responseOf(outcome, orderId, WORKFLOW);
   return {
     order: {
       order: ORDER,
@@ -167,7 +166,7 @@ describe('the records of an order', () => {
   }
 
   it('are not contradicted by a charge that a person has settled', () => {
-    const outcome: OrderOutcome = {
+    const outcome: SagaOutcome = {
       answerVersion: 1,
       status: 'cancelled',
       reason: 'resolved-by-operator',

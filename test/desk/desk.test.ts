@@ -3,7 +3,7 @@ import { EventEmitter, once } from 'node:events';
 import { join } from 'node:path';
 import { AxeBuilder } from '@axe-core/playwright';
 import type { Browser, Locator, Page, Request } from 'playwright-core';
-import type { StepRecord } from '../../src/domain/order.js';
+import type { StepRecord } from '../../src/saga/common/index.js';
 import { heal } from '../support/heal.js';
 import { impatientStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';

@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { format, resolveConfig } from 'prettier';
 import { API_PROBLEMS } from '../../src/api/problems.js';
-import { OUTCOME_PROBLEMS } from '../../src/domain/outcome.js';
+import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
 import { PROTOCOL_PROBLEMS } from '../../src/platform/http/protocol-problems.js';
 import { INVENTORY_PROBLEMS } from '../../src/services/inventory/problems.js';
 import { PAYMENT_PROBLEMS } from '../../src/services/payment/problems.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { askedWaitMs } from '../../src/domain/limits.js';
+import { allowedDelayMs } from '../../src/saga/common/index.js';
 
 const HOUR_MS = 3_600_000;
 
@@ -14,11 +14,11 @@ describe('a service that says when to come back', () => {
     ['is not left alone for longer than it says', 500, 1_000, 20_000, 500],
   ] as const) {
     it(what, () => {
-      assert.equal(askedWaitMs(askedMs, leftMs, deadlineMs), expectedMs);
+      assert.equal(allowedDelayMs(askedMs, leftMs, deadlineMs), expectedMs);
     });
   }
 
   it('is asked again after a minute where there is no deadline', () => {
-    assert.deepEqual([askedWaitMs(7_000), askedWaitMs(HOUR_MS)], [7_000, 60_000]);
+    assert.deepEqual([allowedDelayMs(7_000), allowedDelayMs(HOUR_MS)], [7_000, 60_000]);
   });
 });

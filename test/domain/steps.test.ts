@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { stepsAfter } from '../../src/domain/steps.js';
-import type { CancelReason } from '../../src/domain/outcome.js';
-import { moneyAtStake } from '../../src/domain/money-at-stake.js';
+import { stepsAfter } from '../../src/saga/common/index.js';
+import type { CancelReason } from '../../src/orders/responses.js';
+import { moneyAtStake } from '../../src/domain/money.js';
 
 describe('the steps of an order whose row was lost', () => {
   for (const [reason, payment, inventory] of [

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { StepRecord } from '../../src/domain/order.js';
+import type { StepRecord } from '../../src/saga/common/index.js';
 import type { PlaceOrderInput } from '../../src/domain/place-order.js';
 import { failTasks } from '../support/fail-tasks.js';
 import { ended, held } from '../support/money.js';

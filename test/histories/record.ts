@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { historyToJSON } from '@temporalio/common/proto-utils';
-import { repairWorkflowId } from '../../src/domain/place-order.js';
+import { repairWorkflowId } from '../../src/saga/common/index.js';
 import type { placeOrder } from '../../src/workflows/place-order.js';
 import packageJson from '../../package.json' with { type: 'json' };
 import { mochaGlobalTeardown } from '../support/global.js';

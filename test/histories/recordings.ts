@@ -1,6 +1,6 @@
 import type { WorkflowHandle } from '@temporalio/client';
 import { ORDER_PROGRESS } from '../../src/domain/place-order.js';
-import type { OrderProgress } from '../../src/domain/place-order.js';
+import type { SagaProgress } from '../../src/saga/common/index.js';
 import type { placeOrder } from '../../src/workflows/place-order.js';
 import { resolveUndo, retryUndo } from '../../src/workflows/undo-step.js';
 import { until } from '../support/until.js';
@@ -23,7 +23,7 @@ const DONE = { payment: 'done', inventory: 'done' } as const;
 const SOLD_OUT = { payment: 'done', inventory: 'refused' } as const;
 const COMMAND = { step: 'payment', who: 'ada', why: 'seen in the ledger' } as const;
 const isStuck = async (handle: Handle): Promise<boolean> =>
-  (await handle.query<OrderProgress>(ORDER_PROGRESS)).status === 'needs_attention';
+  (await handle.query<SagaProgress>(ORDER_PROGRESS)).status === 'needs_attention';
 
 /** Each way that an order can end. */
 const ORDERS = {

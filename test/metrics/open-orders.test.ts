@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createOpenOrderMetrics } from '../../src/api/open-order-metrics.js';
-import { createOpenOrderStore } from '../../src/store/open-orders.js';
+import { createOpenOrderStore } from '../../src/saga/postgres/store.js';
 import { anInput, anOrder, workflowIdOf } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import { repairWorkflowId } from '../../src/domain/place-order.js';
-import { createHealer } from '../../src/orders/heal-order.js';
-import type { OpenOrder, OpenOrderStore } from '../../src/store/open-orders.js';
+import { repairWorkflowId } from '../../src/saga/common/index.js';
+import { createHealer } from '../../src/saga/client/recovery.js';
+import type { OpenOrder, OpenOrderStore } from '../../src/saga/postgres/store.js';
 import type { OrderStore } from '../../src/store/orders.js';
 import { anInput, LIMITS, workflowIdOf } from '../support/orders.js';
 

@@ -5,10 +5,10 @@ import { CancelledFailure, defaultPayloadConverter, mapToPayloads } from '@tempo
 import { msToTs } from '@temporalio/common/time';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import type { Healer } from '../../src/orders/heal-order.js';
-import { createMaintenance } from '../../src/orders/reconcile.js';
-import { Overloaded } from '../../src/platform/overload.js';
-import type { OpenOrderStore } from '../../src/store/open-orders.js';
+import type { Healer } from '../../src/saga/client/recovery.js';
+import { createMaintenance } from '../../src/saga/worker/reconcile.js';
+import { Overloaded } from '../../src/saga/runtime/index.js';
+import type { OpenOrderStore } from '../../src/saga/postgres/store.js';
 import { anInput, anOrder, workflowIdOf } from '../support/orders.js';
 
 const SECOND_MS = 1_000;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
 import { defaultPayloadConverter } from '@temporalio/common';
-import type { Intervention, StepRecord } from '../../src/domain/order.js';
-import { pendingSteps } from '../../src/domain/steps.js';
-import { withUnwrittenWords } from '../../src/orders/unwritten-words.js';
+import type { Intervention, StepRecord } from '../../src/saga/common/index.js';
+import { pendingSteps } from '../../src/saga/common/index.js';
+import { withUnwrittenWords } from '../../src/saga/client/history.js';
 
 const ORDER_ID = `ORD-${'0'.repeat(32)}`;
 const [PENDING] = pendingSteps(ORDER_ID) as [StepRecord];

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { migrate } from '../../src/platform/postgres/migrate.js';
-import { createOpenOrderStore } from '../../src/store/open-orders.js';
+import { createOpenOrderStore } from '../../src/saga/postgres/store.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 

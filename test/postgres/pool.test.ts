@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { Overloaded } from '../../src/platform/overload.js';
+import { Overloaded } from '../../src/saga/runtime/index.js';
 import { createPool, isDatabaseUnavailable } from '../../src/platform/postgres/pool.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type pg from 'pg';
-import type { OrderStatus } from '../../src/domain/order.js';
-import { createOpenOrderStore } from '../../src/store/open-orders.js';
-import type { OpenOrderStore } from '../../src/store/open-orders.js';
+import type { SagaStatus } from '../../src/saga/common/index.js';
+import { createOpenOrderStore } from '../../src/saga/postgres/store.js';
+import type { OpenOrderStore } from '../../src/saga/postgres/store.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { anInput, anOrder, workflowIdOf } from '../support/orders.js';
@@ -111,7 +111,7 @@ describe('the store of open orders', () => {
   });
 
   /** Orders of hours ago, four a page. */
-  async function addUntouched(status: OrderStatus, count: number): Promise<void> {
+  async function addUntouched(status: SagaStatus, count: number): Promise<void> {
     await database.pool.query(
       `insert into orders (order_id, tenant, workflow_id, amount_minor, currency, items, payment_method, status,
          decision, reason, updated_at)

@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict';
-import { stepKeys } from '../../src/domain/keys.js';
-import { answerOf } from '../../src/domain/outcome.js';
-import type { CancelReason, OrderOutcome } from '../../src/domain/outcome.js';
-import { STEP_NAMES } from '../../src/domain/step-table.js';
-import { isUndone } from '../../src/domain/order.js';
-import type { Order, StepRecord, StepState } from '../../src/domain/order.js';
-import { createOpenOrderStore } from '../../src/store/open-orders.js';
-import type { OpenOrderStore } from '../../src/store/open-orders.js';
+import { stepKeys, isCompensated } from '../../src/saga/common/index.js';
+import { responseOf } from '../../src/orders/responses.js';
+import type { CancelReason } from '../../src/orders/responses.js';
+import type { SagaOutcome, StepRecord, StepState, Decision } from '../../src/saga/common/index.js';
+import { STEP_NAMES } from '../../src/workflows/order-saga.js';
+import type { Order } from '../../src/domain/order.js';
+import { createOpenOrderStore } from '../../src/saga/postgres/store.js';
+import type { OpenOrderStore } from '../../src/saga/postgres/store.js';
 import { orderInsert } from '../../src/store/order-rows.js';
 import { createOrderStore } from '../../src/store/orders.js';
-import type { Decision, OrderStore } from '../../src/store/orders.js';
-import { OUTCOME_CHANNEL, textOf, wordOf } from '../../src/store/outcome-feed.js';
+import type { OrderStore } from '../../src/store/orders.js';
+import { OUTCOME_CHANNEL, textOf, wordOf } from '../../src/saga/postgres/outcome-feed.js';
 import { anInput, anOrder, workflowIdOf } from '../support/orders.js';
 import { createDatabase, openPool } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { until } from '../support/until.js';
 
-const CONFIRMED: OrderOutcome = { answerVersion: 1, status: 'confirmed' };
-const cancelled = (reason: CancelReason): OrderOutcome => ({
+const CONFIRMED: SagaOutcome = { answerVersion: 1, status: 'confirmed' };
+const cancelled = (reason: CancelReason): SagaOutcome => ({
   answerVersion: 1,
   status: 'cancelled',
   reason,
@@ -94,7 +94,7 @@ describe('order store', () => {
 
       await save(order, CONFIRMED, 3_600);
 
-      const answer = answerOf(CONFIRMED, order.orderId, workflowIdOf(order));
+      const answer = responseOf(CONFIRMED, order.orderId, workflowIdOf(order));
       const claim = await claimOf(order);
       assert.equal(claim.status, 'completed');
       assert.equal(claim.answer_status, 201);
@@ -136,7 +136,7 @@ describe('order store', () => {
       const [order, next] = [await claimed(), await claimed()];
       const wordFor = (one: Order): string =>
         textOf(
-          wordOf(workflowIdOf(one), undefined, answerOf(CONFIRMED, one.orderId, workflowIdOf(one))),
+          wordOf(workflowIdOf(one), undefined, responseOf(CONFIRMED, one.orderId, workflowIdOf(one))),
         );
       const words = [wordFor(order), wordFor(next)];
       const heard: string[] = [];
@@ -367,7 +367,7 @@ describe('order store', () => {
     assert.equal(open?.status, 'needs_attention');
     assert.deepEqual(open.steps, state.steps);
     assert.equal(ended?.status, 'cancelled');
-    assert.ok(known.every(isUndone), 'a run after a reset would wait for a person for ever');
+    assert.ok(known.every(isCompensated), 'a run after a reset would wait for a person for ever');
   });
 
   it('lets no claim wait for an order that is being changed, as its change may wait for the claim', async () => {
@@ -424,7 +424,7 @@ describe('order store', () => {
 
   async function save(
     order: Order,
-    outcome: OrderOutcome,
+    outcome: SagaOutcome,
     claimTtlSeconds = 86_400,
     hasEnded = false,
     store = orders,

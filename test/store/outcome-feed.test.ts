@@ -1,20 +1,16 @@
 import assert from 'node:assert/strict';
-import { answerOf } from '../../src/domain/outcome.js';
+import { responseOf } from '../../src/orders/responses.js';
 import { freePort } from '../../src/platform/http/free-port.js';
-import {
-  listenForOutcomes,
-  OUTCOME_CHANNEL,
-  tellOfSaved,
-  textOf,
-  wordOf,
-} from '../../src/store/outcome-feed.js';
-import type { OutcomeFeed, Word } from '../../src/store/outcome-feed.js';
+import { listenForOutcomes } from '../../src/saga/postgres/index.js';
+import { OUTCOME_CHANNEL, tellOfSaved, textOf, wordOf } from '../../src/saga/postgres/outcome-feed.js';
+import type { OutcomeFeed } from '../../src/saga/postgres/index.js';
+import type { Notice } from '../../src/saga/postgres/outcome-feed.js';
 import { createDatabase, openPool } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
 import { until } from '../support/until.js';
 
-const ANSWER = answerOf({ answerVersion: 1, status: 'confirmed' }, 'ORD-1', 'w');
+const ANSWER = responseOf({ answerVersion: 1, status: 'confirmed' }, 'ORD-1', 'w');
 
 describe('the feed of outcomes', () => {
   let database: TestDatabase;
@@ -30,8 +26,8 @@ describe('the feed of outcomes', () => {
   afterEach(() => feed.close());
 
   /** Tells it again and again, as nobody may listen yet. @returns what was heard of the workflow. */
-  async function heard(workflowId: string, word: Word): Promise<Word | undefined> {
-    const words: Word[] = [];
+  async function heard(workflowId: string, word: Notice): Promise<Notice | undefined> {
+    const words: Notice[] = [];
     feed.onSaved(workflowId, (one) => words.push(one));
     await until(async () => {
       await database.pool.query('select pg_notify($1, $2)', [OUTCOME_CHANNEL, textOf(word)]);
@@ -54,7 +50,7 @@ describe('the feed of outcomes', () => {
   });
 
   it('needs no Postgres for what is saved in its own process', async () => {
-    const words: Word[] = [];
+    const words: Notice[] = [];
     feed.onSaved('w', (one) => words.push(one));
     const nowhere = openPool(`postgres://127.0.0.1:${await freePort()}/none`);
 

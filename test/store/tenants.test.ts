@@ -4,11 +4,11 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
-import { createClaims } from '../../src/api/idempotency/claims.js';
-import type { Companion, Intent } from '../../src/api/idempotency/claims.js';
+import { createRecords } from '../../src/saga/postgres/records.js';
+import type { RowWrites, KeyedRequest } from '../../src/saga/postgres/index.js';
 import { placeOrderOperation } from '../../src/api/place-order.js';
 import type { Order } from '../../src/domain/order.js';
-import { createOpenOrderStore } from '../../src/store/open-orders.js';
+import { createOpenOrderStore } from '../../src/saga/postgres/store.js';
 import { createOrderEvidence } from '../../src/store/order-evidence.js';
 import { createOrderChanges } from '../../src/store/order-changes.js';
 import { createOrderLists } from '../../src/store/order-lists.js';
@@ -33,8 +33,8 @@ interface Target {
   readonly workflowId: string;
   /** The same order, as the intruder would have it. */
   readonly wanted: Order;
-  readonly intent: Intent;
-  readonly companion: Companion;
+  readonly intent: KeyedRequest;
+  readonly companion: RowWrites;
 }
 
 /** Nothing but the claim remembers a key. */
@@ -272,7 +272,7 @@ describe('every statement on claims and orders', () => {
     const owned = anOrder({ tenant: OWNER });
     const workflowId = workflowIdOf(owned);
     const key = owned.orderId;
-    const intent: Intent = {
+    const intent: KeyedRequest = {
       tenant: INTRUDER,
       scope: SCOPE,
       key,
@@ -323,14 +323,14 @@ describe('statements on claims and orders', () => {
 /** Asks whether the tables are there. */
 const READS_NO_ROW = 'api/health.ts';
 
-const NO_COMPANION: Companion = {
+const NO_COMPANION: RowWrites = {
   insert: () => ({ sql: () => 'select from claim', values: [] }),
   deleteUnused: () => ({ sql: () => 'select from claim', values: [] }),
 };
 
 function storesOn(pool: pg.Pool) {
   return {
-    claims: createClaims(pool),
+    claims: createRecords(pool),
     orders: createOrderStore(pool),
     openOrders: createOpenOrderStore(pool),
     changes: createOrderChanges(pool),
@@ -387,7 +387,7 @@ function rowsOf(plan: Plan): number {
   return (plan.Plans ?? []).map(rowsOf).reduce((sum, rows) => sum + rows, isTable ? own : 0);
 }
 
-function companionOf(intent: Intent): Companion {
+function companionOf(intent: KeyedRequest): RowWrites {
   const unused = {} as never;
   const dependencies = { store: unused, healer: unused, taskQueue: '', limits: unused };
   return placeOrderOperation(dependencies, intent, { userId: 'u1', amount: 1 }).companion;

@@ -1,6 +1,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import type { Order } from '../../src/domain/order.js';
-import type { Limits, PlaceOrderInput } from '../../src/domain/place-order.js';
+import type { Limits } from '../../src/saga/common/index.js';
+import type { PlaceOrderInput } from '../../src/domain/place-order.js';
 
 export const LIMITS: Limits = {
   stepTimeoutMs: 10_000,

@@ -1,5 +1,5 @@
 import { ApplicationFailure } from '@temporalio/workflow';
-import { openSaga } from '../../src/workflows/saga.js';
+import { openSaga } from '../../src/saga/workflow/index.js';
 
 /** Has two steps to undo, and the service of the newer one refuses. @returns what came of it, in turn. */
 export async function undoTwo(): Promise<readonly string[]> {

@@ -1,7 +1,7 @@
 import { Client } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import type { Activities } from '../../src/activities/index.js';
-import { HEARTBEAT_INTERVAL_MS } from '../../src/domain/limits.js';
+import { HEARTBEAT_INTERVAL_MS } from '../../src/saga/common/index.js';
 import { sharedTemporal } from './temporal.js';
 import { timeSkippingConnection } from './time-skipping.js';
 import { workflowBundle } from './workflow-bundle.js';

@@ -6,11 +6,10 @@ import { inTurn } from '../../src/activities/in-turn.js';
 import type { Reservation } from '../../src/activities/inventory.js';
 import { ORDERS_AS_PLANNED } from '../../src/activities/orders.js';
 import type { Charge } from '../../src/activities/payment.js';
-import type { RefusalDetails } from '../../src/activities/step.js';
+import type { RefusalDetails } from '../../src/saga/worker/step-interceptor.js';
 import { FAILURES } from '../../src/domain/failures.js';
-import { isUndone } from '../../src/domain/order.js';
-import type { StepRecord } from '../../src/domain/order.js';
-import type { Decision } from '../../src/store/orders.js';
+import { isCompensated } from '../../src/saga/common/index.js';
+import type { StepRecord, Decision } from '../../src/saga/common/index.js';
 
 /** What a forward step does in one scenario: at the local attempt, or only at the regular activity, or never. */
 export const BEHAVIOURS = [
@@ -104,7 +103,7 @@ export function createWorld() {
     forwardKey: string,
   ) => {
     const before = worldOf(orderId).scenario.dealtWith?.find((step) => step.key === forwardKey);
-    if (before !== undefined && isUndone(before)) return { attempts: 0, before };
+    if (before !== undefined && isCompensated(before)) return { attempts: 0, before };
     const { world, call } = await record(orderId, operation, key);
     const nth = world.calls.filter((one) => one.operation === operation).length;
     const fails = world.scenario.undoFails?.(call, nth);

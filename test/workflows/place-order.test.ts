@@ -4,11 +4,11 @@ import { ApplicationFailure, defaultPayloadConverter } from '@temporalio/common'
 import type { WorkflowHandle } from '@temporalio/client';
 import pLimit from 'p-limit';
 import { FAILURES } from '../../src/domain/failures.js';
-import { stepKeys } from '../../src/domain/keys.js';
-import type { Order, StepRecord } from '../../src/domain/order.js';
-import type { OrderOutcome } from '../../src/domain/outcome.js';
+import { stepKeys } from '../../src/saga/common/index.js';
+import type { Order } from '../../src/domain/order.js';
+import type { StepRecord, SagaOutcome, SagaProgress } from '../../src/saga/common/index.js';
 import { ORDER_PROGRESS } from '../../src/domain/place-order.js';
-import type { OrderProgress, PlaceOrderInput } from '../../src/domain/place-order.js';
+import type { PlaceOrderInput } from '../../src/domain/place-order.js';
 import { placeOrder } from '../../src/workflows/place-order.js';
 import { resolveUndo, retryUndo } from '../../src/workflows/undo-step.js';
 import { failTasks } from '../support/fail-tasks.js';
@@ -41,7 +41,7 @@ interface Case {
 }
 
 interface Run {
-  readonly outcome: OrderOutcome;
+  readonly outcome: SagaOutcome;
   readonly seen: OrderWorld;
   readonly id: string;
 }
@@ -725,8 +725,8 @@ describe('placeOrder', () => {
   });
 });
 
-const progressOf = (handle: WorkflowHandle<typeof placeOrder>): Promise<OrderProgress> =>
-  handle.query<OrderProgress>(ORDER_PROGRESS);
+const progressOf = (handle: WorkflowHandle<typeof placeOrder>): Promise<SagaProgress> =>
+  handle.query<SagaProgress>(ORDER_PROGRESS);
 
 const countOf = ({ calls }: OrderWorld, operation: Operation): number =>
   calls.filter((call) => call.operation === operation).length;
@@ -745,7 +745,7 @@ function isPatient(one: Case, operation: Operation): boolean {
 }
 
 /** Money and goods: both effects stand on a confirmed order, none on a cancelled one. */
-function assertAllOrNothing(outcome: OrderOutcome, { effects }: OrderWorld): void {
+function assertAllOrNothing(outcome: SagaOutcome, { effects }: OrderWorld): void {
   const standing = [...effects.values()].filter((effect) => effect === 'done').length;
   assert.equal(standing, outcome.status === 'confirmed' ? 2 : 0);
 }

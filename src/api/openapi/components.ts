@@ -1,9 +1,9 @@
 import type { OpenAPIV3, OpenAPIV3_1 } from 'openapi-types';
 import { Type } from 'typebox';
 import type { TSchema } from 'typebox';
-import { COMPENSATION_STATES, ORDER_STATUSES, STEP_STATES } from '../../domain/order.js';
-import { STEP_NAMES } from '../../domain/step-table.js';
-import { OUTCOME_PROBLEMS } from '../../domain/outcome.js';
+import { COMPENSATION_STATES, SAGA_STATUSES, STEP_STATES } from '../../saga/common/index.js';
+import { STEP_NAMES } from '../../workflows/order-saga.js';
+import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 
 /** For what stays as it is: a client that is generated from it may throw at any other value. */
 const oneOf = <Value extends string>(values: readonly Value[], description: string) =>
@@ -29,7 +29,12 @@ const ref = (name: string) => Type.Unsafe({ $ref: `#/components/schemas/${name}`
 
 const intervention = Type.Object({
   action: oneOf(['retry', 'resolve'], 'What the operator did about a stuck undo.'),
-  who: Type.String(),
+  who: Type.String({ description: 'The name that the caller gave. Nothing verifies it.' }),
+  operator: Type.Optional(
+    Type.String({
+      description: 'The name of the token. Absent for a signal sent to Temporal directly.',
+    }),
+  ),
   why: Type.String(),
   at: time('When the workflow heard of it.'),
 });
@@ -51,7 +56,7 @@ const step = Type.Object({
 const order = Type.Object({
   orderId,
   sagaId,
-  status: oneOf(ORDER_STATUSES, '`confirmed` and `cancelled` are final.'),
+  status: oneOf(SAGA_STATUSES, '`confirmed` and `cancelled` are final.'),
   userId: orNull(Type.String({ description: 'Null where the row was rebuilt from Temporal.' })),
   amount: Type.Integer({ minimum: 1, description: 'Minor units.' }),
   currency: Type.String({ description: 'ISO 4217.' }),

@@ -1,5 +1,5 @@
 import type { OpenAPIV3_1 } from 'openapi-types';
-import { OUTCOME_PROBLEMS } from '../../domain/outcome.js';
+import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { REQUEST_HEADERS } from './components.js';
 import {
   LINKS_OF_LIST,

@@ -1,6 +1,5 @@
 import type { OpenAPIV3_1 } from 'openapi-types';
-import { OUTCOME_PROBLEMS, answerOf } from '../../domain/outcome.js';
-import type { CancelReason } from '../../domain/outcome.js';
+import { OUTCOME_PROBLEMS, responseOf } from '../../orders/responses.js';
 import { Problem, problemBody } from '../../platform/http/problem.js';
 import type { ProblemType } from '../../platform/http/problem.js';
 import { ALL_PROBLEMS } from '../problems.js';
@@ -43,7 +42,7 @@ export const problemExamples = (): Record<string, OpenAPIV3_1.ExampleObject> =>
 function exampleOf(type: ProblemType): string {
   if (isOutcome(type.slug)) {
     const outcome = { answerVersion: 1, status: 'cancelled', reason: type.slug } as const;
-    return answerOf(outcome, EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID).body;
+    return responseOf(outcome, EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID).body;
   }
   const members = {
     ...(WITH_ORDER.includes(type.slug) && { orderId: EXAMPLE_ORDER_ID }),
@@ -52,4 +51,4 @@ function exampleOf(type: ProblemType): string {
   return problemBody(new Problem(type, { members }), EXAMPLE_REQUEST_ID);
 }
 
-export const isOutcome = (slug: string): slug is CancelReason => slug in OUTCOME_PROBLEMS;
+export const isOutcome = (slug: string): boolean => slug in OUTCOME_PROBLEMS;

@@ -11,7 +11,7 @@ import type {
   RawServerDefault,
 } from 'fastify';
 import { measureRequests } from '../metrics/http.js';
-import { Overloaded } from '../overload.js';
+import { Overloaded } from '../../saga/runtime/index.js';
 import { isDatabaseUnavailable, isNotMigrated } from '../postgres/pool.js';
 import { traceRequests } from '../tracing/requests.js';
 import { endConnectionsWhenClosing, limitConnections, MAX_CONNECTIONS } from './connections.js';

@@ -1,8 +1,9 @@
 import { fileURLToPath } from 'node:url';
 import pg from 'pg';
 import Postgrator from 'postgrator';
-import { reasonOf } from '../reason-of.js';
+import { reasonOf } from '../../saga/common/index.js';
 import { CONNECT_TIMEOUT_MS } from './pool.js';
+import { upgradeWorkflowVersion } from './workflow-version.js';
 
 export const DATABASES = ['orders', 'payment', 'inventory'] as const;
 export type DatabaseName = (typeof DATABASES)[number];
@@ -47,6 +48,8 @@ export async function migrate(
     // The session's, not the transaction's: it is held over all versions.
     await client.query('select pg_advisory_lock($1)', [MIGRATION_LOCK]);
     const applied = await migrationsOf(database, client).migrate();
+    // No older process can be using a new database.
+    if (database === 'orders' && applied[0]?.version === 1) await upgradeWorkflowVersion(client);
     await client.query(`commit; select pg_advisory_unlock(${MIGRATION_LOCK})`);
     return applied.map(({ version }) => version);
   } finally {

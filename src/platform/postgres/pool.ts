@@ -1,6 +1,6 @@
 import type { EventLoopUtilization } from 'node:perf_hooks';
 import pg from 'pg';
-import { Overloaded } from '../overload.js';
+import { Overloaded } from '../../saga/runtime/index.js';
 
 /** Three seconds to get a connection: a client behind an idle pool must hear "503, try again", not hang. */
 export const CONNECT_TIMEOUT_MS = 3_000;

@@ -4,7 +4,7 @@ import type { WorkflowClientInterceptor } from '@temporalio/client';
 import type { ClientConnectConfig } from '@temporalio/envconfig';
 import type { Environment } from '../config.js';
 import { currentTracing } from '../tracing/tracing.js';
-import { callsToEnd } from './time-limit.js';
+import { callsToEnd } from '../../saga/client/index.js';
 
 /** 100 ms, then doubling to one second: a Temporal that is back must be used again at once, not in two minutes. */
 const FIRST_RECONNECT_MS = 100;

@@ -3,8 +3,8 @@ import { isGrpcServiceError } from '@temporalio/client';
 import type { ConnectionLike } from '@temporalio/client';
 import proto from '@temporalio/proto';
 import type { FastifyBaseLogger } from 'fastify';
-import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../../domain/place-order.js';
-import { withinTimeLimit } from './time-limit.js';
+import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../../domain/order.js';
+import { withinTimeLimit } from '../../saga/client/index.js';
 
 /** All that we search for; a start that names one the server does not know is refused. */
 export const SEARCH_ATTRIBUTES = [ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE] as const;

@@ -1,4 +1,5 @@
 import type pg from 'pg';
+import { prepared } from '../../saga/postgres/index.js';
 
 export interface Item {
   readonly sku: string;
@@ -40,26 +41,23 @@ export async function setOnHand(
   return rows[0];
 }
 
-/** Gives all items back, inside a transaction of the caller. */
-export async function returnStock(client: pg.PoolClient, items: readonly Item[]): Promise<void> {
-  const [skus, quantities] = columnsOf(items);
-  await client.query(lockStock('$1'), [skus]);
-  await client.query(RETURN, [skus, quantities]);
+/** Reserves what is available, in the caller's transaction. @returns false if an item is short: roll back then. */
+export async function takeStock(tx: pg.ClientBase, items: readonly Item[]): Promise<boolean> {
+  return (await moveStock(tx, items, 1)) === items.length;
 }
 
-/** As parameters of a statement: their SKUs, and how many of each. */
-export const columnsOf = (items: readonly Item[]): [string[], number[]] => [
-  items.map(({ sku }) => sku),
-  items.map(({ quantity }) => quantity),
-];
+export async function returnStock(tx: pg.ClientBase, items: readonly Item[]): Promise<void> {
+  await moveStock(tx, items, -1);
+}
 
-/**
- * Locks the rows by ascending SKU, whatever order the items are in, so that no two calls can deadlock.
- *
- * @param skus a parameter that holds them.
- */
-export const lockStock = (skus: string): string =>
-  `select ${COLUMNS} from stock where sku = any(${skus}::text[]) order by sku for update`;
+async function moveStock(
+  tx: pg.ClientBase,
+  items: readonly Item[],
+  sign: 1 | -1,
+): Promise<number | null> {
+  const values = [items.map(({ sku }) => sku), items.map(({ quantity }) => sign * quantity)];
+  return (await tx.query(prepared(MOVE, values))).rowCount;
+}
 
 const COLUMNS = `sku, on_hand as "onHand", reserved, greatest(on_hand - reserved, 0) as available`;
 
@@ -74,6 +72,11 @@ const SET_ON_HAND = `
   on conflict (sku) do update set on_hand = excluded.on_hand
   returning ${COLUMNS}`;
 
-const RETURN = `
-  update stock set reserved = reserved - item.quantity
-  from unnest($1::text[], $2::integer[]) as item (sku, quantity) where stock.sku = item.sku`;
+/** Locks the rows by ascending SKU first, so that no two calls can deadlock. */
+const MOVE = `
+  with locked as materialized (
+    select sku, on_hand - reserved as available from stock where sku = any($1::text[]) order by sku for update
+  )
+  update stock set reserved = reserved + quantity
+  from locked join unnest($1::text[], $2::integer[]) as item (sku, quantity) using (sku)
+  where stock.sku = locked.sku and quantity <= greatest(available, 0)`;

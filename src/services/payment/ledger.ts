@@ -1,9 +1,8 @@
 import type pg from 'pg';
 import { Problem } from '../../platform/http/problem.js';
-import { prepared } from '../../platform/postgres/prepared.js';
 import { inTransaction } from '../../platform/postgres/transaction.js';
-import { CLAIM_KEY, claimKey, demandSameRequest } from '../key-claims.js';
-import { SERVICE_PROBLEMS } from '../problems.js';
+import { participant } from '../../saga/participant/index.js';
+import { compensate, KEY_REUSED } from '../compensate.js';
 import { PAYMENT_PROBLEMS } from './problems.js';
 
 /** 100,000 lines, some 20 MB: more than any test run leaves, so that who adds them up has them all. */
@@ -42,11 +41,27 @@ export interface LedgerLine {
   readonly createdAt: Date;
 }
 
-/** The books. Any number of calls may race: one primary key a forward key decides, never a read before. */
+const charges = participant<ChargeRow>({
+  effects: 'charges',
+  appliedKind: 'charge',
+  compensations: 'refunds',
+  key: 'charge_key',
+  owner: 'order_id',
+  compensationKey: 'refund_key',
+  columns: { amount_minor: 0, currency: null },
+});
+
+const STATES = {
+  applied: 'charged',
+  compensated: 'refunded',
+  rejected: 'declined',
+  voided: 'voided',
+} as const;
+
 export function createPaymentLedger(pool: pg.Pool) {
   return {
     /**
-     * Charges once under a key, or remembers the refusal.
+     * Charges once per key, or stores the decline.
      *
      * @returns `first` for the call that charged; a repeat gets the same charge.
      * @throws Problem `payment-declined`, `charge-voided`, `idempotency-key-reused`.
@@ -56,50 +71,30 @@ export function createPaymentLedger(pool: pg.Pool) {
       request: ChargeRequest,
       isDeclined: boolean,
     ): Promise<{ readonly charge: Charge; readonly first: boolean }> {
-      const { orderId, amount, currency } = request;
-      const keyed = { operation: 'charge', ...request };
-      const kind = isDeclined ? 'refusal' : 'charge';
-      const values = [key, JSON.stringify(keyed), kind, orderId, amount, currency];
-      const { rows } = await pool.query<ChargeRow>(prepared(CHARGE, values));
-      const first = rows[0] !== undefined;
-      if (!first) await demandSameRequest(pool, key, keyed);
-      const row = rows[0] ?? (await readRow(pool, key));
-      const state = row === undefined ? 'voided' : stateOf(row);
-      if (state === 'declined') throw new Problem(PAYMENT_PROBLEMS['payment-declined']);
-      if (row === undefined || state !== 'charged') {
-        throw new Problem(PAYMENT_PROBLEMS['charge-voided']);
-      }
-      return { charge: toCharge(row), first };
+      const call = {
+        key,
+        owner: request.orderId,
+        request: { operation: 'charge', ...request },
+        columns: { amount_minor: request.amount, currency: request.currency },
+      };
+      const result = await inTransaction(pool, (tx) =>
+        charges.applyOnce(tx, call, () => !isDeclined),
+      );
+      if (result.status === 'done') return { charge: toCharge(result.row), first: result.isFirst };
+      const { 'payment-declined': rejected, 'charge-voided': voided } = PAYMENT_PROBLEMS;
+      throw new Problem({ rejected, voided, 'key-reused': KEY_REUSED }[result.status]);
     },
 
-    /**
-     * Undoes a forward key, whether its charge came, was declined, or is still to come.
-     *
-     * The void goes first: where it gets in, no charge ever will; where it does not, the row that was there
-     * before tells what to do.
-     *
-     * @returns what this call found; `effect` where it wrote a line.
-     * @throws Problem `order-mismatch`, `idempotency-key-reused`; both leave nothing behind.
-     */
+    /** Refunds a charge once, or blocks it if it has not arrived. */
     refund(key: string, { orderId, chargeKey }: RefundRequest) {
-      return inTransaction(pool, async (client) => {
-        await claimKey(client, key, { operation: 'refund', orderId, chargeKey });
-        const voided = await client.query(VOID, [chargeKey, orderId]);
-        if (voided.rowCount === 1) return { outcome: 'voided', effect: true } as const;
-        const row = await readRow(client, chargeKey);
-        if (row?.order_id !== orderId) throw new Problem(SERVICE_PROBLEMS['order-mismatch']);
-        // A refusal moved nothing and bars its key for ever: it is as good as a void.
-        if (row.kind !== 'charge') return { outcome: 'voided', effect: false } as const;
-        const refund = await client.query(REFUND, [chargeKey, key]);
-        return refund.rowCount === 1
-          ? ({ outcome: 'refunded', effect: true } as const)
-          : ({ outcome: 'already-refunded', effect: false } as const);
-      });
+      const request = { operation: 'refund', orderId, chargeKey };
+      const call = { key, owner: orderId, stepKey: chargeKey, request };
+      return compensate(pool, 'refunded', (tx) => charges.compensateOnce(tx, call));
     },
 
     async read(key: string): Promise<(Charge & { readonly state: ChargeState }) | undefined> {
-      const row = await readRow(pool, key);
-      return row === undefined ? undefined : { ...toCharge(row), state: stateOf(row) };
+      const found = await charges.read(pool, key);
+      return found && { ...toCharge(found.row), state: STATES[found.state] };
     },
 
     /** @returns the newest lines of one order or, undefined, of all; the oldest of them first. */
@@ -112,23 +107,10 @@ export function createPaymentLedger(pool: pg.Pool) {
 
 interface ChargeRow {
   readonly charge_key: string;
-  readonly kind: 'charge' | 'refusal' | 'void';
   readonly order_id: string;
   readonly amount_minor: number;
   readonly currency: string | null;
   readonly created_at: Date;
-  readonly refunded: boolean;
-}
-
-async function readRow(db: pg.Pool | pg.PoolClient, key: string): Promise<ChargeRow | undefined> {
-  const { rows } = await db.query<ChargeRow>(READ, [key]);
-  return rows[0];
-}
-
-function stateOf({ kind, refunded }: ChargeRow): ChargeState {
-  if (kind === 'refusal') return 'declined';
-  if (kind === 'void') return 'voided';
-  return refunded ? 'refunded' : 'charged';
 }
 
 const toCharge = (row: ChargeRow): Charge => ({
@@ -138,29 +120,6 @@ const toCharge = (row: ChargeRow): Charge => ({
   currency: row.currency,
   createdAt: row.created_at,
 });
-
-/** No row comes back where the key is taken already, nor where a void was there first. */
-const CHARGE = `
-  with claimed as (${CLAIM_KEY})
-  insert into charges (charge_key, kind, order_id, amount_minor, currency)
-  select key, $3, $4, $5::integer, $6 from claimed
-  on conflict do nothing
-  returning charge_key, kind, order_id, amount_minor, currency, created_at, false as refunded`;
-
-const VOID = `
-  insert into charges (charge_key, kind, order_id, amount_minor) values ($1, 'void', $2, 0)
-  on conflict do nothing`;
-
-const REFUND = `
-  insert into refunds (charge_key, refund_key, order_id, amount_minor, currency)
-  select charge_key, $2, order_id, amount_minor, currency from charges where charge_key = $1
-  on conflict do nothing`;
-
-const READ = `
-  select c.charge_key, c.kind, c.order_id, c.amount_minor, c.currency, c.created_at,
-    r.charge_key is not null as refunded
-  from charges c left join refunds r using (charge_key)
-  where charge_key = $1`;
 
 const LINES = `
   select kind, key, order_id as "orderId", amount_minor as amount, currency, created_at as "createdAt"

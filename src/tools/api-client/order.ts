@@ -1,14 +1,14 @@
-import { decimalsOf } from '../../domain/currencies.js';
-import { moneyAtStake } from '../../domain/money-at-stake.js';
-import { isFinal } from '../../domain/order.js';
-import { STEP_TABLE } from '../../domain/step-table.js';
-import type { OrderItem, OrderStatus, StepRecord } from '../../domain/order.js';
+import { formatMoney, moneyAtStake } from '../../domain/money.js';
+import { isFinal } from '../../saga/common/index.js';
+import { labelsOf } from '../../workflows/order-saga.js';
+import type { OrderItem } from '../../domain/order.js';
+import type { Intervention, SagaStatus, StepRecord } from '../../saga/common/index.js';
 
 /** An order as `GET /orders/{orderId}` shows it. */
 export interface OrderDocument {
   readonly orderId: string;
   readonly sagaId: string;
-  readonly status: OrderStatus;
+  readonly status: SagaStatus;
   readonly userId: string | null;
   readonly amount: number;
   readonly currency: string;
@@ -20,7 +20,7 @@ export interface OrderDocument {
   readonly temporalUi: string | null;
 }
 
-export const STATUS_WORDS: Readonly<Record<OrderStatus, string>> = {
+export const STATUS_WORDS: Readonly<Record<SagaStatus, string>> = {
   processing: 'processing',
   compensating: 'undoing',
   needs_attention: 'needs a person',
@@ -29,17 +29,15 @@ export const STATUS_WORDS: Readonly<Record<OrderStatus, string>> = {
 };
 
 /** 1999 EUR in minor units → "€19.99", as the reader writes money. */
-export function money(amountMinor: number, currency: string): string {
-  const decimals = decimalsOf(currency);
-  const fraction = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
-  const format = new Intl.NumberFormat(undefined, { style: 'currency', currency, ...fraction });
-  return format.format(amountMinor / 10 ** decimals);
-}
+export const money = (amountMinor: number, currency: string): string =>
+  formatMoney(amountMinor, currency, []);
+
+/** Who acted, with the token's name if they gave another one. */
+export const actorOf = ({ who, operator = who }: Intervention): string =>
+  operator === who ? who : `${who} (token ${operator})`;
 
 export function whereTheMoneyIs({ steps, amount, currency }: OrderDocument): string {
-  const payment = steps.find(({ name }) => name === 'payment');
-  if (payment === undefined) return '';
-  const text = moneyAtStake(money(amount, currency), payment).replaceAll('**', '');
+  const text = moneyAtStake(money(amount, currency), steps).replaceAll('**', '');
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
@@ -60,17 +58,17 @@ export function changes(
   const forward = after.steps.flatMap((step) =>
     step.state === (earlier(step)?.state ?? 'pending')
       ? []
-      : [{ text: `${STEP_TABLE[step.name].does.step} ${step.state}, key ${step.key}` }],
+      : [{ text: `${labelsOf(step.name).run} ${step.state}, key ${step.key}` }],
   );
   // Undos run newest first.
   const back = [...after.steps].reverse().flatMap((step) => {
-    const { undo } = STEP_TABLE[step.name].does;
+    const undo = labelsOf(step.name).compensate;
     const said = step.interventions?.slice(earlier(step)?.interventions?.length ?? 0) ?? [];
     const isChanged = step.compensationState !== (earlier(step)?.compensationState ?? 'none');
     return [
-      ...said.map(({ who, action, why, at }) => ({
-        text: `${who} says ${action} of the ${undo}: ${why}`,
-        at,
+      ...said.map((one) => ({
+        text: `${actorOf(one)} says ${one.action} of the ${undo}: ${one.why}`,
+        at: one.at,
       })),
       ...(isChanged
         ? [{ text: `${undo} ${step.compensationState}, key ${step.compensationKey}` }]

@@ -1,5 +1,4 @@
-import { isFinal } from '../../domain/order.js';
-import { within } from '../../platform/within.js';
+import { isFinal, within } from '../../saga/common/index.js';
 import { CallError } from './http.js';
 import type { OrderDocument } from './order.js';
 

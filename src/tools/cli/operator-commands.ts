@@ -1,15 +1,16 @@
 import { Argument, Option } from 'commander';
 import type { Command } from 'commander';
-import { STEP_NAMES } from '../../domain/step-table.js';
-import type { StepName } from '../../domain/order.js';
+import { STEP_NAMES } from '../../workflows/order-saga.js';
+import type { StepName } from '../../workflows/order-saga.js';
 import { doctor } from './doctor/doctor.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
 import { explain } from './explain/explain.js';
 import type { ExplainOptions } from './explain/explain.js';
 import { retry, settle } from './ops.js';
 import type { OperatorsWord, RetryOptions } from './ops.js';
-import { withJson } from './program.js';
-import type { Run } from './program.js';
+import { upgrade } from './upgrade.js';
+import { withJson } from './command.js';
+import type { Run } from './command.js';
 
 /** What operators run, beside the servers: they see the orders of all tenants. */
 export function addOperatorCommands(program: Command, run: Run): void {
@@ -48,6 +49,16 @@ ${EXIT_CODES_HELP}`,
     )
     .action((options: object) => run(options, doctor));
 
+  withJson(program.command('upgrade'))
+    .description('Start new orders on the newest workflow version. It takes DATABASE_URL.')
+    .addHelpText(
+      'after',
+      `
+Run it after "npm run migrate", once every API and worker runs this release. Older workers cannot run the new
+orders, and the switch is permanent. Open orders finish on their own version. "npm start" switches by itself.`,
+    )
+    .action((options: object) => run(options, upgrade));
+
   const ops = program
     .command('ops')
     .description('Settle an undo that is stuck, or try all again, with an operator’s token.')
@@ -56,7 +67,7 @@ ${EXIT_CODES_HELP}`,
     withJson(ops.command(action))
       .description(description)
       .requiredOption('--why <text>', 'kept on the order, for the auditor')
-      .option('--who <name>', 'kept beside it; left out, the name of the token')
+      .option('--who <name>', 'stored beside the name of the token')
       .addHelpText('after', `\n${examples}`);
 
   word(

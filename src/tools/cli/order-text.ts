@@ -1,10 +1,10 @@
-import { money, STATUS_WORDS, whereTheMoneyIs } from '../api-client/order.js';
+import { actorOf, money, STATUS_WORDS, whereTheMoneyIs } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
-import type { OrderStatus } from '../../domain/order.js';
+import type { SagaStatus } from '../../saga/common/index.js';
 import { table } from './terminal.js';
 import type { Style, Terminal } from './terminal.js';
 
-const COLOURS: Readonly<Record<OrderStatus, Style>> = {
+const COLOURS: Readonly<Record<SagaStatus, Style>> = {
   processing: 'cyan',
   compensating: 'yellow',
   needs_attention: 'red',
@@ -12,7 +12,7 @@ const COLOURS: Readonly<Record<OrderStatus, Style>> = {
   cancelled: 'yellow',
 };
 
-export const paintedStatus = ({ paint }: Terminal, status: OrderStatus): string =>
+export const paintedStatus = ({ paint }: Terminal, status: SagaStatus): string =>
   paint(COLOURS[status], STATUS_WORDS[status]);
 
 /** An order as `status` shows it. */
@@ -31,11 +31,11 @@ export function orderLines(terminal: Terminal, order: OrderDocument): readonly s
   const steps = order.steps.flatMap((step) => [
     [step.name, step.state, step.key, callsOf(step.attempts)],
     ['  undo', step.compensationState, step.compensationKey, ''],
-    ...(step.interventions ?? []).map(({ action, who, why, at }) => [
+    ...(step.interventions ?? []).map((one) => [
       '',
-      action,
-      `${who}: ${why}`,
-      at,
+      one.action,
+      `${actorOf(one)}: ${one.why}`,
+      one.at,
     ]),
   ]);
   return [

@@ -1,20 +1,13 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { ORDER_STATUSES } from '../../domain/order.js';
-import { keyIn } from '../../platform/http/idempotency-key.js';
-import type { Context } from './api.js';
+import { SAGA_STATUSES, keyIn } from '../../saga/common/index.js';
+import { withJson } from './command.js';
+import type { Run } from './command.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
-import type { ExitCode } from './exit-codes.js';
 import { addOperatorCommands } from './operator-commands.js';
 import { cancel, list, status, watch } from './orders.js';
 import type { ListOptions } from './orders.js';
 import { submit } from './submit.js';
 import type { Submission } from './submit.js';
-
-/** Runs a command with what `--json` makes of the terminal. */
-export type Run = (
-  options: object,
-  command: (context: Context) => Promise<ExitCode>,
-) => Promise<void>;
 
 const SERVERS_HELP = `
 The API is ORDER_SAGA_URL, with the token of a tenant in ORDER_SAGA_TOKEN and that of an operator in
@@ -103,7 +96,7 @@ ${EXIT_CODES_HELP}`,
     .description(
       'List orders, newest first; with --operator those of all tenants that need a person.',
     )
-    .addOption(new Option('-s, --status <status>', 'where they stand').choices(ORDER_STATUSES))
+    .addOption(new Option('-s, --status <status>', 'where they stand').choices(SAGA_STATUSES))
     .option('-u, --user <id>', 'who ordered')
     .option('-l, --limit <n>', 'how many', integer(1, 100), 20)
     .option('--cursor <cursor>', 'nextCursor of the page before, with the same filters')
@@ -117,9 +110,6 @@ ${EXIT_CODES_HELP}`,
   addOperatorCommands(program, run);
   return program;
 }
-
-export const withJson = (command: Command): Command =>
-  command.option('--json', 'write JSON, one value; of watch, one a line');
 
 const operatorOption = (): Option =>
   new Option('--operator', 'ask as an operator, who may read the orders of all tenants');

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { reasonOf } from '../../platform/reason-of.js';
+import { reasonOf } from '../../saga/common/index.js';
 import type { Client } from '../../store/clients.js';
 
 export const HELP = `Usage: npm run clients -- <command> [options]

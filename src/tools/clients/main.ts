@@ -3,7 +3,7 @@ import { configOfProcess } from '../../platform/config.js';
 import type { Config } from '../../platform/config.js';
 import { findStack } from '../embedded/stack-file.js';
 import { createPool, isDatabaseUnavailable, isNotMigrated } from '../../platform/postgres/pool.js';
-import { reasonOf } from '../../platform/reason-of.js';
+import { reasonOf } from '../../saga/common/index.js';
 import { createClientStore } from '../../store/clients.js';
 import { HELP, parseCommand, UsageError } from './command-line.js';
 import type { Command } from './command-line.js';

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual, parseArgs } from 'node:util';
-import { reasonOf } from '../../platform/reason-of.js';
+import { reasonOf } from '../../saga/common/index.js';
 import { CONTRACTS } from './contract.js';
 import type { Body, Contract } from './contract.js';
 

@@ -6,7 +6,7 @@ import { createTerminal } from '../cli/terminal.js';
 import type { Terminal } from '../cli/terminal.js';
 import { processEnvironment } from '../../platform/config.js';
 import { stopOnSignal } from '../embedded/stop-on-signal.js';
-import { reasonOf } from '../../platform/reason-of.js';
+import { reasonOf } from '../../saga/common/index.js';
 import { SCENES } from './scenes.js';
 import { openStage } from './stage.js';
 import type { Stage } from './stage.js';

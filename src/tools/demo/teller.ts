@@ -9,7 +9,7 @@ import { prove } from '../cli/explain/explain.js';
 import { ledgerLines } from '../cli/explain/show.js';
 import { credentialOf } from '../cli/surroundings.js';
 import type { Terminal } from '../cli/terminal.js';
-import { isFinal } from '../../domain/order.js';
+import { isFinal } from '../../saga/common/index.js';
 import { until } from './stage.js';
 import type { Stage } from './stage.js';
 

@@ -1,12 +1,11 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { isFinal } from '../../domain/order.js';
+import { isFinal, reasonOf } from '../../saga/common/index.js';
 import type { Tokens } from './access.js';
 import { healFor } from './experiments.js';
 import { need } from '../api-client/http.js';
 import { money, STATUS_WORDS, timeOf, whereTheMoneyIs } from '../api-client/order.js';
-import { reasonOf } from '../../platform/reason-of.js';
 import type { OrderDocument } from '../api-client/order.js';
-import { STEP_TABLE } from '../../domain/step-table.js';
+import { labelsOf } from '../../workflows/order-saga.js';
 import { isForward, Steps } from './steps.js';
 import { UndoForm } from './undo-form.js';
 import { isSettled, useLedgers, useOrder } from './use-order.js';
@@ -68,7 +67,7 @@ export function OrderView({ orderId, tokens, hasFaults }: OrderViewProps) {
               .filter((step) => ledgers?.[step.name]?.some((line) => !isForward(line, step)))
               .map(
                 ({ name }) =>
-                  `The ${name} service has made the ${STEP_TABLE[name].does.undo.toLowerCase()} after all: ` +
+                  `The ${name} service has made the ${labelsOf(name).compensate.toLowerCase()} after all: ` +
                   'what is settled by other means too is settled twice. ',
               )}
           </p>

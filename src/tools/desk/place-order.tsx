@@ -5,7 +5,7 @@ import { Answers } from './answers.js';
 import { EXPERIMENTS, setFault } from './experiments.js';
 import type { Experiment } from './experiments.js';
 import { newKey } from '../api-client/http.js';
-import { reasonOf } from '../../platform/reason-of.js';
+import { reasonOf } from '../../saga/common/index.js';
 import { useKept } from './kept.js';
 import { isOpenAfter, isSame, placeOrder, placingOf, post, postAll } from './placing.js';
 import type { Answered, Placing, Result, Sent } from './placing.js';

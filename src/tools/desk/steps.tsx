@@ -1,7 +1,7 @@
-import type { StepRecord } from '../../domain/order.js';
+import type { StepRecord } from '../../saga/common/index.js';
 import { timeOf } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
-import { STEP_TABLE } from '../../domain/step-table.js';
+import { labelsOf } from '../../workflows/order-saga.js';
 import type { LedgerLine, Ledgers } from './use-order.js';
 
 interface StepsProps {
@@ -26,7 +26,7 @@ export function Steps({ order, ledgers }: StepsProps) {
       {order.steps.map((step) => (
         <Row
           key={step.key}
-          what={`${STEP_TABLE[step.name].does.step} (${step.name})`}
+          what={`${labelsOf(step.name).run} (${step.name})`}
           state={step.state}
           attempts={step.attempts}
           stepKey={step.key}
@@ -36,7 +36,7 @@ export function Steps({ order, ledgers }: StepsProps) {
       {undos.reverse().map((step) => (
         <Row
           key={step.compensationKey}
-          what={`Undo: ${STEP_TABLE[step.name].does.undo} (${step.name})`}
+          what={`Undo: ${labelsOf(step.name).compensate} (${step.name})`}
           state={step.compensationState}
           attempts={undefined}
           stepKey={step.compensationKey}

@@ -1,10 +1,10 @@
 import { useRef, useState } from 'preact/hooks';
-import type { Intervention, StepRecord } from '../../domain/order.js';
+import type { Intervention, StepRecord } from '../../saga/common/index.js';
 import { need } from '../api-client/http.js';
-import { money, timeOf } from '../api-client/order.js';
-import { reasonOf } from '../../platform/reason-of.js';
+import { actorOf, money, timeOf } from '../api-client/order.js';
+import { reasonOf } from '../../saga/common/index.js';
 import type { OrderDocument } from '../api-client/order.js';
-import { STEP_TABLE } from '../../domain/step-table.js';
+import { labelsOf } from '../../workflows/order-saga.js';
 import { pressOnce, SendButton } from './send-button.js';
 
 interface UndoFormProps {
@@ -26,7 +26,7 @@ export function UndoForm({ order, step, token }: UndoFormProps) {
   const [said, setSaid] = useState<Said>();
   const [isSending, setSending] = useState(false);
   const [failure, setFailure] = useState('');
-  const undo = STEP_TABLE[step.name].does.undo;
+  const undo = labelsOf(step.name).compensate;
   const { interventions = [] } = step;
   const last = interventions.at(-1);
 
@@ -51,7 +51,8 @@ export function UndoForm({ order, step, token }: UndoFormProps) {
   const news =
     said?.known === interventions.length
       ? said.text
-      : last && `${last.who} said ${last.action} at ${timeOf(last.at)}: the undo is still stuck.`;
+      : last &&
+        `${actorOf(last)} said ${last.action} at ${timeOf(last.at)}: the undo is still stuck.`;
   return (
     <form ref={form} class="undo" onKeyDown={pressOnce} aria-labelledby={`undo-${step.name}`}>
       <h3 id={`undo-${step.name}`}>

@@ -1,9 +1,10 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { StepName, StepRecord } from '../../domain/order.js';
+import type { StepName } from '../../workflows/order-saga.js';
+import type { StepRecord } from '../../saga/common/index.js';
 import type { Tokens } from './access.js';
 import { need } from '../api-client/http.js';
 import { changes } from '../api-client/order.js';
-import { reasonOf } from '../../platform/reason-of.js';
+import { reasonOf } from '../../saga/common/index.js';
 import type { OrderDocument } from '../api-client/order.js';
 import { watchOrder } from '../api-client/watch-order.js';
 import type { Link } from '../api-client/watch-order.js';

@@ -12,7 +12,7 @@ import { createDatabases, startPostgres } from './postgres.js';
 import type { PostgresServer } from './postgres.js';
 import { startRole, untilAnswering } from './role-server.js';
 import type { RoleName } from './stack-file.js';
-import { seedInventory } from './seed.js';
+import { seedInventory, useNewestWorkflows } from './seed.js';
 import type { OpenStack } from './stack.js';
 import { cacheFolder, findTemporalCli } from './temporal-cli.js';
 import { startTemporal } from './temporal.js';
@@ -112,7 +112,7 @@ async function bringUpDatabases(
     migrate('payment', payment),
     migrate('inventory', inventory),
   ]);
-  await seedInventory(inventory);
+  await Promise.all([seedInventory(inventory), useNewestWorkflows(orders)]);
   return {
     databaseUrl: orders,
     paymentDatabaseUrl: payment,

@@ -1,6 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import type { Environment } from '../../platform/config.js';
-import { reasonOf } from '../../platform/reason-of.js';
+import { reasonOf } from '../../saga/common/index.js';
 import { bringUp } from './bring-up.js';
 import { stackSettings } from './environment.js';
 import type { StackSettings } from './environment.js';

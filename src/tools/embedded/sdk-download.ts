@@ -6,7 +6,7 @@
  */
 import { DefaultLogger, Runtime } from '@temporalio/worker';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
-import { reasonOf } from '../../platform/reason-of.js';
+import { reasonOf } from '../../saga/common/index.js';
 
 const [, , downloadDir = '', version = ''] = process.argv;
 Runtime.install({ logger: new DefaultLogger('ERROR') });

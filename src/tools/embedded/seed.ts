@@ -1,11 +1,23 @@
+import type pg from 'pg';
 import { createPool } from '../../platform/postgres/pool.js';
+import { upgradeWorkflowVersion } from '../../platform/postgres/workflow-version.js';
 import { seedStock } from '../../services/inventory/stock.js';
 
 /** What a newcomer's orders find: plenty, one piece to race for, and none. */
 const STOCK = { DEFAULT: 1_000_000, LOW: 1, 'SOLD-OUT': 0 };
 
 /** Fills the stock of a new inventory; what is there is left alone. */
-export async function seedInventory(connectionString: string): Promise<void> {
+export const seedInventory = (url: string): Promise<void> =>
+  withPool(url, (pool) => seedStock(pool, STOCK));
+
+/** The launcher owns every process, so no older worker is left to wait for. */
+export const useNewestWorkflows = (url: string): Promise<void> =>
+  withPool(url, upgradeWorkflowVersion);
+
+async function withPool(
+  connectionString: string,
+  act: (pool: pg.Pool) => Promise<unknown>,
+): Promise<void> {
   const pool = createPool({
     connectionString,
     max: 1,
@@ -15,7 +27,7 @@ export async function seedInventory(connectionString: string): Promise<void> {
     connectTimeoutMs: 30_000,
   });
   try {
-    await seedStock(pool, STOCK);
+    await act(pool);
   } finally {
     await pool.end();
   }

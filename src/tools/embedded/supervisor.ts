@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { reasonOf } from '../../platform/reason-of.js';
+import { reasonOf } from '../../saga/common/index.js';
 import type { Child, Exit } from './child.js';
 import { lastWords } from './last-words.js';
 import type { RoleName } from './stack-file.js';

@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 import { access, mkdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
-import { reasonOf } from '../../platform/reason-of.js';
+import { reasonOf } from '../../saga/common/index.js';
 import { isExecutable } from './program.js';
 import { CLI_VERSION, cliFromPypi, keptPypiPackage } from './temporal-cli-pypi.js';
 import { cliFromSdk, keptSdkDownload } from './temporal-cli-sdk.js';

@@ -4,7 +4,7 @@
  */
 import { ConfigError, configOfProcess, processEnvironment } from '../../platform/config.js';
 import type { Config } from '../../platform/config.js';
-import { reasonOf } from '../../platform/reason-of.js';
+import { reasonOf } from '../../saga/common/index.js';
 import { connectTemporal, temporalConfig } from '../../platform/temporal/connect.js';
 import {
   SEARCH_ATTRIBUTES,

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createClaims } from '../../../src/api/idempotency/claims.js';
-import type { Claims, ClaimState, Companion, Intent } from '../../../src/api/idempotency/claims.js';
-import { fingerprint } from '../../../src/api/idempotency/fingerprint.js';
-import { digestOf, workflowIdFor } from '../../../src/api/idempotency/key.js';
+import { createRecords } from '../../../src/saga/postgres/records.js';
+import type { Records, RecordState, RowWrites, KeyedRequest } from '../../../src/saga/postgres/index.js';
+import { fingerprint, digestOf, workflowIdFor } from '../../../src/saga/client/index.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 
-function intentFor(key: string, body: unknown = {}, tenant = 'tenant-a'): Intent {
+function intentFor(key: string, body: unknown = {}, tenant = 'tenant-a'): KeyedRequest {
   const scope = 'POST:/things';
   return {
     tenant,
@@ -20,7 +19,7 @@ function intentFor(key: string, body: unknown = {}, tenant = 'tenant-a'): Intent
 }
 
 /** Rows of a table made for this test: the claims must know nothing of orders. */
-function thingsOf({ tenant, workflowId }: Intent): Companion {
+function thingsOf({ tenant, workflowId }: KeyedRequest): RowWrites {
   return {
     insert: (id) => ({
       sql: (first) =>
@@ -38,18 +37,18 @@ function thingsOf({ tenant, workflowId }: Intent): Companion {
 
 describe('claims', () => {
   let database: TestDatabase;
-  let claims: Claims;
+  let claims: Records;
 
   before(async () => {
     database = await createDatabase('orders');
     await database.pool.query(
       'create table things (id text primary key, tenant text, workflow_id text)',
     );
-    claims = createClaims(database.pool);
+    claims = createRecords(database.pool);
   });
   after(() => database.drop());
 
-  const take = (intent: Intent, id: string = randomUUID(), isFree = true): Promise<ClaimState> =>
+  const take = (intent: KeyedRequest, id: string = randomUUID(), isFree = true): Promise<RecordState> =>
     claims.take(intent, id, thingsOf(intent), () => Promise.resolve(isFree));
 
   const things = async (): Promise<string[]> => {
@@ -57,7 +56,7 @@ describe('claims', () => {
     return rows.map(({ id }) => id);
   };
 
-  const finish = async (intent: Intent, expires: string): Promise<void> => {
+  const finish = async (intent: KeyedRequest, expires: string): Promise<void> => {
     const { rowCount } = await database.pool.query(
       `update claims set status = 'completed', answer_status = 201, answer_headers = '{"location":"/x"}',
          answer_body = 'saved', completed_at = now(), expires_at = now() + $2::interval

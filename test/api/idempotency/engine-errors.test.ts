@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { ServiceError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import { callEngine, EngineUnavailable } from '../../../src/api/idempotency/start-once.js';
+import { callEngine } from '../../../src/saga/client/engine.js';
+import { EngineUnavailable } from '../../../src/saga/client/index.js';
 
 const CLIENT = {
   connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },

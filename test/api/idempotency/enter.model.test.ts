@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { Intent } from '../../../src/api/idempotency/claims.js';
-import { createEntry } from '../../../src/api/idempotency/enter.js';
-import type { Entered } from '../../../src/api/idempotency/enter.js';
-import type { Memo } from '../../../src/api/idempotency/start-once.js';
+import type { KeyedRequest } from '../../../src/saga/postgres/index.js';
+import { createEntry } from '../../../src/saga/client/idempotent-start.js';
+import type { Entered } from '../../../src/saga/client/idempotent-start.js';
+import type { Memo } from '../../../src/saga/client/engine.js';
 import { Crashed, EntryWorld } from './entry-world.js';
 import type { Step } from './entry-world.js';
 
@@ -24,7 +24,7 @@ interface Event {
 }
 
 /** One way to let a request in. */
-type Entrance = (world: EntryWorld, step: Step, intent: Intent) => Promise<Entered>;
+type Entrance = (world: EntryWorld, step: Step, intent: KeyedRequest) => Promise<Entered>;
 
 const ours: Entrance = (world, step, intent) =>
   createEntry({ claims: world.claims(step), client: world.client(step) }).enter(
@@ -210,7 +210,7 @@ function stepsOf(scheduler: fc.Scheduler, diesAfter: number | undefined): Step {
 
 const digestOf = (key: string): string => `digest of ${key}`;
 
-const intentOf = ({ key, body }: Pick<Event, 'key' | 'body'>): Intent => ({
+const intentOf = ({ key, body }: Pick<Event, 'key' | 'body'>): KeyedRequest => ({
   tenant: 'tenant',
   scope: 'POST:/things',
   key,
@@ -219,6 +219,6 @@ const intentOf = ({ key, body }: Pick<Event, 'key' | 'body'>): Intent => ({
   workflowId: `thing-${key}`,
 });
 
-function memoOf({ tenant, scope, keyDigest, requestHash }: Intent, resourceId: string): Memo {
+function memoOf({ tenant, scope, keyDigest, requestHash }: KeyedRequest, resourceId: string): Memo {
   return { tenant, scope, keyDigest, requestHash, resourceId };
 }

@@ -1,8 +1,8 @@
 import type { Client } from '@temporalio/client';
 import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client';
-import type { Claims, ClaimState, Intent } from '../../../src/api/idempotency/claims.js';
-import type { Operation } from '../../../src/api/idempotency/enter.js';
-import type { Memo } from '../../../src/api/idempotency/start-once.js';
+import type { Records, RecordState, KeyedRequest } from '../../../src/saga/postgres/index.js';
+import type { Operation } from '../../../src/saga/client/idempotent-start.js';
+import type { Memo } from '../../../src/saga/client/engine.js';
 
 /** The process that made a request has died; nobody hears of its end. */
 export class Crashed extends Error {}
@@ -68,9 +68,9 @@ export class EntryWorld {
     this.rows.delete(keyDigest);
   }
 
-  claims(step: Step): Claims {
+  claims(step: Step): Records {
     const { rows } = this;
-    const insert = (intent: Intent, resourceId: string): boolean => {
+    const insert = (intent: KeyedRequest, resourceId: string): boolean => {
       if (rows.has(intent.keyDigest)) return false;
       rows.set(intent.keyDigest, {
         requestHash: intent.requestHash,
@@ -152,7 +152,7 @@ export class EntryWorld {
   }
 }
 
-function stateOf(row: Row | undefined, { requestHash }: Intent): ClaimState | undefined {
+function stateOf(row: Row | undefined, { requestHash }: KeyedRequest): RecordState | undefined {
   if (row === undefined) return undefined;
   if (row.requestHash !== requestHash) {
     return { kind: 'other-body', finished: row.answer !== undefined };

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { parseJson } from '../../../src/platform/http/json-body.js';
 import vectors from '../../corpus/fingerprints.json' with { type: 'json' };
-import { fingerprint } from '../../../src/api/idempotency/fingerprint.js';
+import { fingerprint } from '../../../src/saga/client/index.js';
 
 const of = (body: unknown): string =>
   fingerprint({ method: 'POST', route: '/orders', query: {}, body });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { digestOf, workflowIdFor } from '../../../src/api/idempotency/key.js';
+import { digestOf, workflowIdFor } from '../../../src/saga/client/index.js';
 
 describe('keys', () => {
   it('gives a key one digest and one workflow ID for ever', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
 import { deleteWorkflow } from '../../../hammer/workflows.js';
-import { lookUp } from '../../../src/api/idempotency/start-once.js';
+import { lookUp } from '../../../src/saga/client/engine.js';
 import { NOTHING, ORDER, SOLD_OUT } from '../../faults/orders.js';
 import { heal } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';

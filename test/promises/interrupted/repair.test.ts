@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { deleteWorkflow } from '../../../hammer/workflows.js';
-import { lookUp } from '../../../src/api/idempotency/start-once.js';
-import type { StepRecord } from '../../../src/domain/order.js';
+import { lookUp } from '../../../src/saga/client/engine.js';
+import type { StepRecord } from '../../../src/saga/common/index.js';
 import { heal } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
 import { resetTo, resetToStart } from '../../support/reset.js';

@@ -1,4 +1,4 @@
-import { reasonOf } from '../../../platform/reason-of.js';
+import { reasonOf } from '../../../saga/common/index.js';
 
 /** How one thing was found: fit, to be looked at, or not fit for orders. */
 export interface Check {

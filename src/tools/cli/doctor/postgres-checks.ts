@@ -2,6 +2,7 @@ import pg from 'pg';
 import type { Config } from '../../../platform/config.js';
 import { schemaVersions } from '../../../platform/postgres/migrate.js';
 import type { DatabaseName } from '../../../platform/postgres/migrate.js';
+import { WORKFLOW_VERSION, workflowVersion } from '../../../platform/postgres/workflow-version.js';
 import { skewFound, skewOf } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Found } from './check.js';
@@ -36,7 +37,15 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
       return skewFound('Postgres', skewMs, MAX_SKEW_MS);
     }),
   );
-  return [...schemas, clock];
+  const version = check('workflow version', 'See "schema of orders".', () =>
+    withClient(config.databaseUrl, async (client) => {
+      const current = await workflowVersion(client);
+      const detail = `new orders start on version ${current}`;
+      if (current >= WORKFLOW_VERSION) return ok(detail);
+      return warn(detail, 'Once every API and worker runs this release: npx order-saga upgrade.');
+    }),
+  );
+  return [...schemas, version, clock];
 }
 
 function schema(name: DatabaseName, url: string | undefined): Promise<Found> {

@@ -2,8 +2,11 @@ import { ScheduleNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import type { Config } from '../../../platform/config.js';
 import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../../platform/temporal/pollers.js';
-import { missingSearchAttributes, registerCommand } from '../../../platform/temporal/search-attributes.js';
-import { withinTimeLimit } from '../../../platform/temporal/time-limit.js';
+import {
+  missingSearchAttributes,
+  registerCommand,
+} from '../../../platform/temporal/search-attributes.js';
+import { withinTimeLimit } from '../../../saga/client/index.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Found } from './check.js';
 

@@ -1,9 +1,7 @@
-import { stepKeys } from '../../../domain/keys.js';
-import { isFinal } from '../../../domain/order.js';
-import type { StepRecord } from '../../../domain/order.js';
-import { answerOf } from '../../../domain/outcome.js';
-import type { OrderOutcome } from '../../../domain/outcome.js';
-import { repairWorkflowId } from '../../../domain/place-order.js';
+import { stepKeys, isFinal, repairWorkflowId } from '../../../saga/common/index.js';
+import { orderSaga } from '../../../workflows/order-saga.js';
+import type { StepRecord, SagaOutcome } from '../../../saga/common/index.js';
+import { responseOf } from '../../../orders/responses.js';
 import type { OrderRow } from '../../../store/order-rows.js';
 import { ledgerContradictions } from './ledger-contradictions.js';
 import type { BookedStep, Evidence, WorkflowEvidence } from './evidence.js';
@@ -23,7 +21,7 @@ export function contradictionsIn(evidence: Evidence): readonly string[] {
 }
 
 /** How an order has ended, by its row; undefined while it goes on. */
-function outcomeOf({ status, reason }: OrderRow): OrderOutcome | undefined {
+function outcomeOf({ status, reason }: OrderRow): SagaOutcome | undefined {
   if (status === 'confirmed') return { answerVersion: 1, status };
   if (status === 'cancelled' && reason !== null) return { answerVersion: 1, status, reason };
   return undefined;
@@ -33,8 +31,8 @@ function claimContradictions({ order, others, claims }: Evidence): readonly stri
   const found: string[] = [];
   if (claims.length > 1) found.push(`${claims.length} claims name this one order`);
   const overlapping = others.filter((other) => livedTogether(order, other));
-  for (const { order: other } of overlapping) {
-    found.push(`the key has a second order in the same life, ${other.orderId}`);
+  for (const other of overlapping) {
+    found.push(`the key has a second order in the same life, ${other.id}`);
   }
   const outcome = outcomeOf(order);
   for (const claim of claims) {
@@ -46,7 +44,7 @@ function claimContradictions({ order, others, claims }: Evidence): readonly stri
       continue;
     }
     if (outcome === undefined) continue;
-    const answer = answerOf(outcome, order.order.orderId, order.workflowId);
+    const answer = responseOf(outcome, order.id, order.workflowId);
     if (claim.answerStatus !== answer.status || claim.answerBody !== answer.body) {
       found.push(
         `the saved answer, ${claim.answerStatus ?? 'none'}, is not that of the order’s end, ${answer.status}`,
@@ -64,14 +62,12 @@ function livedTogether(one: OrderRow, other: OrderRow): boolean {
 
 function workflowContradictions(evidence: Evidence): readonly string[] {
   const { order, claims, workflow, repair } = evidence;
-  const { orderId } = order.order;
+  const { orderId } = order.input;
   const found: string[] = [];
   const [claim] = claims;
   // A key that was used again has one workflow ID for all its orders: Temporal tells of the newest.
   const isOfThisOrder = workflow?.memo['resourceId'] === orderId;
-  const isOfAnother = evidence.others.some(
-    (other) => other.order.orderId === workflow?.memo['resourceId'],
-  );
+  const isOfAnother = evidence.others.some((other) => other.id === workflow?.memo['resourceId']);
   if (workflow !== undefined && !isOfThisOrder && !isOfAnother) {
     found.push(`the workflow was started for ${String(workflow.memo['resourceId'])}`);
   }
@@ -90,9 +86,9 @@ function closeContradictions(order: OrderRow, workflow: WorkflowEvidence): reado
   if (status === 'FAILED')
     return [`the workflow ${workflowId} has failed: a bug, a person must look`];
   if (status !== 'COMPLETED') return [];
-  const { status: end } = (result ?? {}) as Partial<OrderOutcome>;
+  const { status: end } = (result ?? {}) as Partial<SagaOutcome>;
   // A repair of a kept order changes nothing and says so by its own result.
-  const isRepair = workflowId === repairWorkflowId(order.order.orderId);
+  const isRepair = workflowId === repairWorkflowId(order.id);
   if (end === order.status || (isRepair && order.status === 'confirmed')) return [];
   return [`the workflow ${workflowId} ended ${String(end)}, and the order is ${order.status}`];
 }
@@ -112,7 +108,7 @@ function balanceContradictions(evidence: Evidence): readonly string[] {
     const { done, undone } = WORDS[name];
     const { ledger } = evidence[name];
     const dones = ledger.filter(
-      ({ key, kind }) => kind !== 'void' && key === stepKeys(order.order.orderId)[name].key,
+      ({ key, kind }) => kind !== 'void' && key === stepKeys(orderSaga, order.id, name).key,
     );
     const undones = ledger.filter(({ kind }) => kind === 'refund' || kind === 'release');
     const record = steps.find((step) => step.name === name);

@@ -3,7 +3,7 @@ import type { Client } from '@temporalio/client';
 import type { OrderItem } from '../../../domain/order.js';
 import type { ClaimEvidence } from '../../../store/order-evidence.js';
 import type { OrderRow } from '../../../store/order-rows.js';
-import { withinTimeLimit } from '../../../platform/temporal/time-limit.js';
+import { withinTimeLimit } from '../../../saga/client/index.js';
 
 /** What Temporal knows of a workflow. */
 export interface WorkflowEvidence {

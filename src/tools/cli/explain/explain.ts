@@ -1,13 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { digestOf, workflowIdFor } from '../../../api/idempotency/key.js';
-import { isOrderId } from '../../../api/order-id.js';
-import { repairWorkflowId } from '../../../domain/place-order.js';
+import { digestOf, workflowIdFor } from '../../../saga/client/index.js';
+import { isOrderId } from '../../../domain/order-id.js';
+import { repairWorkflowId, reasonOf } from '../../../saga/common/index.js';
 import { digestOfToken } from '../../clients/token.js';
-import { createPool, isDatabaseUnavailable, isNotMigrated } from '../../../platform/postgres/pool.js';
+import {
+  createPool,
+  isDatabaseUnavailable,
+  isNotMigrated,
+} from '../../../platform/postgres/pool.js';
 import { ConfigError, required } from '../../../platform/config.js';
-import { reasonOf } from '../../../platform/reason-of.js';
 import { createClientStore } from '../../../store/clients.js';
-import { createOpenOrderStore } from '../../../store/open-orders.js';
+import { createOrderReader } from '../../../store/orders.js';
 import { createOrderEvidence } from '../../../store/order-evidence.js';
 import type { OrderRow } from '../../../store/order-rows.js';
 import { connectTemporal, temporalConfig } from '../../../platform/temporal/connect.js';
@@ -56,7 +59,8 @@ export async function explain(
   const isSound = contradictions.length === 0;
   if (terminal.json) {
     const counts = countsOf(evidence);
-    terminal.out(JSON.stringify({ ...evidence, counts, contradictions, isSound }));
+    const rows = { order: rowJson(evidence.order), others: evidence.others.map(rowJson) };
+    terminal.out(JSON.stringify({ ...evidence, ...rows, counts, contradictions, isSound }));
   } else {
     const { out, paint } = terminal;
     for (const line of evidenceLines(terminal, evidence)) out(line);
@@ -70,6 +74,11 @@ export async function explain(
     );
   }
   return isSound ? EXIT.done : EXIT.unsound;
+}
+
+/** A row under the field names that `--json` was released with. */
+function rowJson({ input: order, compensatedBy: undoneBy, ...rest }: OrderRow): object {
+  return { order, undoneBy, ...rest };
 }
 
 /** @throws ConfigError, CommandFailure where a server is not named or away, or there is no such order. */
@@ -111,7 +120,7 @@ export async function prove(
   async function readEvidence(): Promise<Evidence> {
     const store = createOrderEvidence(pool);
     const order = await reach('Postgres', findOrder());
-    const { orderId, tenant } = order.order;
+    const { orderId, tenant } = order.input;
     const [orders, claims, workflow, repair, payment, inventory] = await Promise.all([
       reach('Postgres', store.ordersOf(tenant, order.workflowId)),
       reach('Postgres', store.claimsOf(tenant, orderId)),
@@ -126,7 +135,7 @@ export async function prove(
         readService({ baseUrl: config.inventoryUrl, token: config.inventoryToken }, orderId),
       ),
     ]);
-    const others = orders.filter((other) => other.order.orderId !== orderId);
+    const others = orders.filter((other) => other.id !== orderId);
     return { order, others, claims, workflow, repair, payment, inventory };
   }
 
@@ -143,7 +152,7 @@ export async function prove(
 
   async function findOrder(): Promise<OrderRow> {
     if (isOrderId(orderOrKey)) {
-      const order = await createOpenOrderStore(pool).readOfAnyTenant(orderOrKey);
+      const order = await createOrderReader(pool).readOfAnyTenant(orderOrKey);
       if (order !== undefined) return order;
     }
     const tenant = options.tenant ?? (await tenantOfToken());

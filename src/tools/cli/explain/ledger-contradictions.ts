@@ -1,4 +1,5 @@
-import { stepKeys } from '../../../domain/keys.js';
+import { stepKeys } from '../../../saga/common/index.js';
+import { orderSaga } from '../../../workflows/order-saga.js';
 import type { OrderItem } from '../../../domain/order.js';
 import type { BookedStep, Evidence, LedgerLine, SeenCall } from './evidence.js';
 
@@ -16,9 +17,9 @@ export function ledgerContradictions(evidence: Evidence): readonly string[] {
 }
 
 function lineContradictions({ order, ...services }: Evidence, name: BookedStep): readonly string[] {
-  const { orderId, amountMinor, currency, items } = order.order;
+  const { orderId, amountMinor, currency, items } = order.input;
   const { forward, undo } = KINDS[name];
-  const { key, compensationKey } = stepKeys(orderId)[name];
+  const { key, compensationKey } = stepKeys(orderSaga, orderId, name);
   const { ledger } = services[name];
   const found: string[] = [];
   for (const line of ledger) {
@@ -49,7 +50,7 @@ function lineContradictions({ order, ...services }: Evidence, name: BookedStep):
 
 /** A service counts the calls that took effect: each must have left a line. */
 function callContradictions({ order, ...services }: Evidence, name: BookedStep): readonly string[] {
-  const { key, compensationKey } = stepKeys(order.order.orderId)[name];
+  const { key, compensationKey } = stepKeys(orderSaga, order.id, name);
   const { ledger, calls = [] } = services[name];
   const lacksLine = (call: SeenCall): boolean =>
     !ledger.some(

@@ -1,7 +1,7 @@
-import { money } from '../../api-client/order.js';
-import { STEP_TABLE } from '../../../domain/step-table.js';
-import { stepKeys } from '../../../domain/keys.js';
-import { pendingSteps } from '../../../domain/steps.js';
+import { actorOf, money } from '../../api-client/order.js';
+import { stepKeys } from '../../../saga/common/index.js';
+import { stepsOf } from '../../../orders/steps.js';
+import { labelsOf, orderSaga } from '../../../workflows/order-saga.js';
 import { indented, paintedStatus } from '../order-text.js';
 import { table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
@@ -25,14 +25,12 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
     head('Order'),
     ...indented(
       table([
-        [order.order.orderId, paintedStatus(terminal, order.status), order.reason ?? ''],
+        [order.id, paintedStatus(terminal, order.status), order.reason ?? ''],
         ['decision', order.decision ?? 'none yet', ''],
-        ['amount', money(order.order.amountMinor, order.order.currency), ''],
+        ['amount', money(order.input.amountMinor, order.input.currency), ''],
       ]),
     ),
-    ...indented(
-      others.map((other) => `another order of this key: ${other.order.orderId}, ${other.status}`),
-    ),
+    ...indented(others.map((other) => `another order of this key: ${other.id}, ${other.status}`)),
     head('Workflow'),
     ...indented(workflowLines(evidence)),
     ...(['payment', 'inventory'] as const).flatMap((name) => [
@@ -54,7 +52,7 @@ function claimLines({ order, claims }: Evidence): readonly string[] {
     return table([
       ['key', `sha256 ${claim.keyDigest}`],
       ['request', `sha256 ${claim.requestHash}`],
-      ['of', `tenant ${order.order.tenant}, ${claim.scope}`],
+      ['of', `tenant ${order.input.tenant}, ${claim.scope}`],
       ['state', claim.status],
       ['answer', answer],
       [claim.isExpired ? 'expired' : 'expires', expiry],
@@ -77,22 +75,22 @@ function workflowLines({ order, workflow, repair }: Evidence): readonly string[]
 
 /** A step and its undo: state, key, calls, and the lines that these left. */
 function stepLines({ order, ...services }: Evidence, name: BookedStep): readonly string[] {
-  const { orderId } = order.order;
-  const record = (order.steps ?? pendingSteps(orderId)).find((step) => step.name === name);
-  const keys = stepKeys(orderId)[name];
+  const { orderId } = order.input;
+  const record = stepsOf(order).find((step) => step.name === name);
+  const keys = stepKeys(orderSaga, orderId, name);
   const service = services[name];
   return [
     ...table([
-      [STEP_TABLE[name].does.step, record?.state ?? '', keys.key, callsInWords(service, keys.key)],
+      [labelsOf(name).run, record?.state ?? '', keys.key, callsInWords(service, keys.key)],
       [
-        STEP_TABLE[name].does.undo,
+        labelsOf(name).compensate,
         record?.compensationState ?? '',
         keys.compensationKey,
         callsInWords(service, keys.compensationKey),
       ],
     ]),
     ...(record?.interventions ?? []).map(
-      ({ action, who, why, at }) => `${who} says ${action} at ${at}: ${why}`,
+      (one) => `${actorOf(one)} says ${one.action} at ${one.at}: ${one.why}`,
     ),
     ...ledgerLines(service.ledger),
   ];

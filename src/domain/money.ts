@@ -1,0 +1,36 @@
+import type { StepRecord } from '../saga/common/index.js';
+import { decimalsOf } from './currencies.js';
+
+/** 4500 USD is "$45.00". @param locale `[]` is the reader's own. */
+export function formatMoney(
+  amountMinor: number,
+  currency: string,
+  locale: Intl.LocalesArgument = 'en-US',
+): string {
+  const decimals = decimalsOf(currency);
+  const fraction = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
+  const amount = amountMinor / 10 ** decimals;
+  return amount.toLocaleString(locale, { style: 'currency', currency, ...fraction });
+}
+
+/** Says where an order's money is. @param amount formatted, with its currency. */
+export function moneyAtStake(amount: string, steps: readonly StepRecord[]): string {
+  const payment = steps.find(({ name }) => name === 'payment');
+  switch (payment?.compensationState) {
+    case 'done':
+      return payment.state === 'done'
+        ? `${amount} refunded`
+        : `nothing is held; a charge of ${amount} was refunded or blocked`;
+    case 'resolved':
+      return `an operator has settled ${amount}`;
+    case 'stuck':
+      return `**${amount} may be held, and its refund needs an operator**`;
+    case 'pending':
+    case 'running':
+      return `${amount} may be held and is being refunded`;
+    default:
+  }
+  if (payment?.state === 'done') return `${amount} charged`;
+  const isOpen = payment?.state === 'running' || payment?.state === 'unknown';
+  return isOpen ? `${amount} may be charged` : 'nothing is held';
+}

@@ -1,0 +1,65 @@
+import type { Client } from '@temporalio/client';
+import type { FastifyBaseLogger } from 'fastify';
+import type pg from 'pg';
+import { formatMoney } from '../domain/money.js';
+import { mintOrderId } from '../domain/order-id.js';
+import type { Order } from '../domain/order.js';
+import { limitsOf } from '../platform/config.js';
+import type { Config } from '../platform/config.js';
+import { addFacts, inSpan, ORDER_ID_FACT } from '../platform/tracing/tracing.js';
+import { bindSaga } from '../saga/client/index.js';
+import type { BoundSaga } from '../saga/client/index.js';
+import { sagaStore } from '../saga/postgres/index.js';
+import { ORDERS_TABLE } from '../store/order-rows.js';
+import { orderSaga } from '../workflows/order-saga.js';
+import { version1Workflows } from './legacy/input.js';
+import { claims, requestLabel } from './metrics.js';
+import { orderListener } from './order-listener.js';
+import { pendingResponse, responseOf } from './responses.js';
+
+export type Orders = BoundSaga<Order>;
+
+/** The order saga with its table, responses, logs and metrics. The API and the worker each make one. */
+export function bindOrders(
+  config: Config,
+  logger: FastifyBaseLogger,
+  pool: pg.Pool,
+  client: Client,
+): Orders {
+  return bindSaga(orderSaga, {
+    client,
+    store: sagaStore(pool, orderSaga, ORDERS_TABLE, orderListener(logger)),
+    taskQueue: config.taskQueue,
+    limits: limitsOf(config),
+    workflowIdPrefix: 'order-',
+    mintId: mintOrderId,
+    response: (outcome, { id, workflowId }) => responseOf(outcome, id, workflowId),
+    pending: ({ id, workflowId }) => pendingResponse(id, workflowId),
+    describe,
+    legacy: version1Workflows(pool),
+    aroundRecord: (write) => inSpan('claim the key', {}, write),
+    onRequest: (kind, orderId) => {
+      claims.inc({ kind: requestLabel(kind) });
+      addFacts({
+        'order_saga.claim': requestLabel(kind),
+        ...(orderId && { [ORDER_ID_FACT]: orderId }),
+      });
+    },
+  });
+}
+
+/** Temporal allows 20,000 bytes of details. */
+const MAX_ITEM_LINES = 20;
+
+function describe({ orderId, amountMinor, currency, items }: Order) {
+  const amount = formatMoney(amountMinor, currency);
+  const lines = items
+    .slice(0, MAX_ITEM_LINES)
+    // A SKU is the client's text, and must not act as Markdown.
+    .map(({ sku, quantity }) => `- ${quantity} × \`${sku.replaceAll(/[`\s]/g, ' ')}\``);
+  if (items.length > lines.length) lines.push(`- and ${items.length - lines.length} more`);
+  return {
+    staticSummary: `${orderId}: ${amount}`,
+    staticDetails: `**Order \`${orderId}\`** of ${amount}\n\n${lines.join('\n')}`,
+  };
+}

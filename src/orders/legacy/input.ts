@@ -1,0 +1,39 @@
+import type pg from 'pg';
+import type { Order } from '../../domain/order.js';
+import { workflowVersion } from '../../platform/postgres/workflow-version.js';
+import type { LegacyWorkflows } from '../../saga/client/index.js';
+
+/** The steps of an order whose row has no plan. */
+export const VERSION_1_PLAN = ['payment', 'inventory'] as const;
+
+/** Writes and reads the workflow input of de654b5. */
+export function version1Workflows(pool: pg.Pool): LegacyWorkflows<Order> {
+  // The setting only ever rises, so it is read until it has.
+  let isUpgraded = false;
+  return {
+    plan: VERSION_1_PLAN,
+    isRequired: async () => {
+      isUpgraded ||= (await workflowVersion(pool)) > 1;
+      return !isUpgraded;
+    },
+    encode: ({ input, record, limits, isFirstStart, isCancelled, workflowId }, isRepair) => {
+      const { recordTtlSeconds: claimTtlSeconds, ...timeouts } = limits;
+      return {
+        inputVersion: 1,
+        isFirstStart,
+        order: input,
+        claim: record,
+        limits: { ...timeouts, claimTtlSeconds },
+        ...(isRepair ? { workflowId } : { isCancelled }),
+      };
+    },
+    decode: (input, workflowId) => {
+      const start = input as { inputVersion: number; order: Order; workflowId?: string };
+      return start.inputVersion === 1 ? version1Saga({ workflowId, ...start }) : undefined;
+    },
+  };
+}
+
+export function version1Saga({ order, workflowId }: { order: Order; workflowId: string }) {
+  return { tenant: order.tenant, id: order.orderId, workflowId, input: order, plan: null };
+}

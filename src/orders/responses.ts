@@ -1,0 +1,129 @@
+import { mintedAtMs } from '../domain/order-id.js';
+import { unavailableReason } from '../saga/common/index.js';
+import type { SagaOutcome } from '../saga/common/index.js';
+import type { StoredResponse } from '../saga/postgres/index.js';
+import { orderSaga } from '../workflows/order-saga.js';
+
+interface OutcomeProblem {
+  readonly slug: string;
+  readonly status: number;
+  readonly title: string;
+  readonly detail: string;
+  /** `true` on the 502s: a client must not take them for a fault that passes. */
+  readonly final?: true;
+}
+
+const ORDER_CANCELLED: OutcomeProblem = {
+  slug: 'order-cancelled',
+  status: 422,
+  title: 'The order was cancelled',
+  detail:
+    'The order was cancelled and everything done for it was undone. To order again use a new key.',
+};
+
+/** Stored responses contain these texts, so they never change. */
+const PROBLEMS = {
+  'payment-declined': {
+    slug: 'payment-declined',
+    status: 402,
+    title: 'The payment was declined',
+    detail:
+      'The payment service declined the charge; nothing was taken. To try another payment method use a new key.',
+  },
+  'out-of-stock': {
+    slug: 'out-of-stock',
+    status: 422,
+    title: 'An item is out of stock',
+    detail:
+      'The items could not be reserved and the charge was refunded. To order something else use a new key.',
+  },
+  'order-cancelled': ORDER_CANCELLED,
+  'resolved-by-operator': ORDER_CANCELLED,
+  'payment-unavailable': {
+    slug: 'payment-unavailable',
+    status: 502,
+    title: 'The payment service gave no usable answer in time',
+    detail:
+      'The charge could not be confirmed before its deadline and was undone; to try again use a new key.',
+    final: true,
+  },
+  'inventory-unavailable': {
+    slug: 'inventory-unavailable',
+    status: 502,
+    title: 'The inventory service gave no usable answer in time',
+    detail:
+      'The items could not be reserved before the deadline; the charge and the reservation were undone; to try again use a new key.',
+    final: true,
+  },
+} satisfies Readonly<Record<string, OutcomeProblem>>;
+
+const COMPENSATED = 'Everything done for the order was compensated. To try again, use a new key.';
+
+/** A step whose reasons have no text above gets these. */
+const DEFAULT_PROBLEMS = Object.entries(orderSaga.steps).flatMap(
+  ([name, { rejections = {} }]): OutcomeProblem[] => [
+    ...Object.values(rejections).map((slug) => ({
+      slug,
+      status: 422,
+      title: `The ${name} service rejected the order`,
+      detail: COMPENSATED,
+    })),
+    {
+      slug: unavailableReason(name),
+      status: 502,
+      title: `The ${name} service gave no usable response in time`,
+      detail: COMPENSATED,
+      final: true,
+    },
+  ],
+);
+
+/** The problems that an order can end with, by cancel reason. */
+export const OUTCOME_PROBLEMS: Readonly<Record<string, OutcomeProblem>> = {
+  ...PROBLEMS,
+  ...Object.fromEntries(
+    DEFAULT_PROBLEMS.filter(({ slug }) => !(slug in PROBLEMS)).map((one) => [one.slug, one]),
+  ),
+};
+
+/** The 202 of an open order. The client is to look again after a tenth of the order's age, from 1 s to a minute. */
+export function pendingResponse(orderId: string, workflowId: string) {
+  const seconds = Math.floor((Date.now() - mintedAtMs(orderId)) / 10_000);
+  return {
+    headers: {
+      location: `/orders/${orderId}`,
+      'retry-after': String(Math.min(Math.max(1, seconds), 60)),
+    },
+    body: { orderId, sagaId: workflowId, status: 'processing' },
+  };
+}
+
+/** The final response. A change of its bytes needs a new `answerVersion`: any release may end an open order. */
+export function responseOf(
+  outcome: SagaOutcome,
+  orderId: string,
+  workflowId: string,
+): StoredResponse {
+  const location = `/orders/${orderId}`;
+  if (outcome.status === 'confirmed') {
+    return {
+      status: 201,
+      headers: { 'content-type': 'application/json; charset=utf-8', location },
+      body: JSON.stringify({ orderId, sagaId: workflowId, status: 'confirmed' }),
+    };
+  }
+  const known = OUTCOME_PROBLEMS[outcome.reason];
+  if (known === undefined) throw new TypeError(`This build has no reason "${outcome.reason}".`);
+  const { slug, status, title, detail, final } = known;
+  const problem = { type: `/problems/${slug}`, title, status, detail };
+  return {
+    status,
+    headers: { 'content-type': 'application/problem+json; charset=utf-8', location },
+    body: JSON.stringify({
+      ...problem,
+      ...(final === undefined ? {} : { final }),
+      orderId,
+      sagaId: workflowId,
+    }),
+  };
+}

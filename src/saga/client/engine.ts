@@ -1,0 +1,181 @@
+import {
+  NamespaceNotFoundError,
+  WorkflowExecutionAlreadyStartedError,
+  WorkflowNotFoundError,
+} from '@temporalio/client';
+import type { Client, WorkflowExecutionDescription, WorkflowOptions } from '@temporalio/client';
+import type { RecordRef } from '../common/index.js';
+import { Overloaded } from '../runtime/index.js';
+import { boundedCall } from './bounded-call.js';
+import { grpcErrorOf } from './grpc-error.js';
+import { TemporalTimeout } from './time-limit.js';
+
+/** A client must get its 503 while Temporal hangs. The call may still take effect. */
+const CALL_TIMEOUT_MS = 5_000;
+
+/** Half of Temporal's default, so that a killed worker is noticed while the client still waits. */
+const WORKFLOW_TASK_TIMEOUT = '5s';
+
+/** A round is lost only if the workflow is deleted between the start and the describe. */
+const MAX_ROUNDS = 3;
+
+/** A workflow's copy of its idempotency record. It outranks the row, which a restore can lose. */
+export interface Memo extends RecordRef {
+  readonly resourceId: string;
+  /** True if a repeated request started the workflow. That request counts as the first one. */
+  readonly isRepeated?: boolean;
+}
+
+export interface WorkflowStart extends Omit<WorkflowOptions, 'workflowId' | 'memo'> {
+  readonly workflowType: string;
+  readonly args: unknown[];
+  readonly memo: Memo;
+}
+
+export interface Started {
+  readonly kind: 'started';
+  readonly runId: string;
+}
+
+/** A run that Temporal knows. Its ID differs from `firstRunId` after a reset. */
+export type Found = { readonly memo: Memo; readonly runId: string; readonly firstRunId: string } & (
+  | { readonly kind: 'running'; readonly taskAttempt: number }
+  | { readonly kind: 'completed'; readonly result: unknown }
+  /** Failed, terminated, timed out or cancelled. */
+  | { readonly kind: 'closed-without-result' }
+);
+
+export type CompletedRun = Extract<Found, { readonly kind: 'completed' }>;
+export type LookUp = Found | { readonly kind: 'unknown' };
+
+/** Temporal is down or too slow. The same call may succeed later. */
+export class EngineUnavailable extends Error {
+  constructor(cause: unknown) {
+    super('Temporal gave no usable response in time.', { cause });
+    this.name = 'EngineUnavailable';
+  }
+}
+
+export const isEngineUnavailable = (error: unknown): boolean =>
+  error instanceof EngineUnavailable || isTransient(error);
+
+/** Whether Temporal has lost part of this one workflow, so that a retry will not help. */
+export const isDamaged = (error: unknown): boolean =>
+  Number(grpcErrorOf(error instanceof EngineUnavailable ? error.cause : error)?.code) === DATA_LOSS;
+
+/**
+ * Starts a workflow unless Temporal remembers one with this ID.
+ * It has no execution or run timeout, which would close it without compensation.
+ *
+ * @throws EngineUnavailable if it is unknown whether the workflow has started.
+ */
+export async function startOnce(
+  client: Client,
+  workflowId: string,
+  { workflowType, memo, ...options }: WorkflowStart,
+): Promise<Started | Found> {
+  for (let round = 1; round <= MAX_ROUNDS; round += 1) {
+    try {
+      const { firstExecutionRunId: runId } = await callEngine(client, () =>
+        client.workflow.start(workflowType, {
+          ...options,
+          workflowId,
+          memo: { ...memo },
+          workflowIdReusePolicy: 'REJECT_DUPLICATE',
+          workflowIdConflictPolicy: 'FAIL',
+          workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
+        }),
+      );
+      return { kind: 'started', runId };
+    } catch (error) {
+      if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error;
+    }
+    const found = await lookUp(client, workflowId);
+    if (found.kind !== 'unknown') return found;
+  }
+  throw new EngineUnavailable(new Error('the workflow keeps being deleted'));
+}
+
+/**
+ * Returns a workflow's latest run. If that one was closed without a result after a reset, a run that completed
+ * before the reset counts instead.
+ *
+ * @throws EngineUnavailable
+ */
+export async function lookUp(client: Client, workflowId: string): Promise<LookUp> {
+  const latest = await describeRun(client, workflowId);
+  if (latest.kind !== 'closed-without-result') return latest;
+  return (await completedRun(client, workflowId, latest)) ?? latest;
+}
+
+/** Finds a completed run among a workflow's latest run and the runs that it was reset from. */
+export async function completedRun(
+  client: Client,
+  workflowId: string,
+  known?: Found,
+): Promise<CompletedRun | undefined> {
+  const latest = known ?? (await describeRun(client, workflowId));
+  if (latest.kind === 'completed') return latest;
+  if (latest.kind === 'unknown' || latest.runId === latest.firstRunId) return undefined;
+  // Visibility lags, so the first run is always checked.
+  const runIds = new Set([latest.firstRunId]);
+  const query = `WorkflowId = ${JSON.stringify(workflowId)} and ExecutionStatus = 'Completed'`;
+  await callEngine(client, async () => {
+    for await (const { runId } of client.workflow.list({ query })) runIds.add(runId);
+  });
+  for (const runId of runIds) {
+    const run = await describeRun(client, workflowId, runId);
+    if (run.kind === 'completed' && run.memo.resourceId === latest.memo.resourceId) return run;
+  }
+  return undefined;
+}
+
+function describeRun(client: Client, workflowId: string, wanted?: string): Promise<LookUp> {
+  return callEngine(client, async () => {
+    try {
+      const description = await client.workflow.getHandle(workflowId, wanted).describe();
+      const { runId, status, raw } = description;
+      const firstRunId = raw.workflowExecutionInfo?.firstRunId ?? '';
+      const run = { memo: memoOf(description), runId, firstRunId: firstRunId || runId };
+      if (status.name === 'RUNNING' || status.name === 'PAUSED') {
+        return { kind: 'running', ...run, taskAttempt: raw.pendingWorkflowTask?.attempt ?? 0 };
+      }
+      if (status.name !== 'COMPLETED') return { kind: 'closed-without-result', ...run };
+      const result: unknown = await client.workflow.result(workflowId, runId);
+      return { kind: 'completed', ...run, result };
+    } catch (error) {
+      if (error instanceof WorkflowNotFoundError) return { kind: 'unknown' };
+      throw error;
+    }
+  });
+}
+
+/** @throws EngineUnavailable if there was no usable response in time, or what the call threw. */
+export async function callEngine<T>(client: Client, call: () => Promise<T>): Promise<T> {
+  try {
+    return await boundedCall(client.connection, CALL_TIMEOUT_MS, call);
+  } catch (error) {
+    throw error instanceof Overloaded || isTransient(error) ? new EngineUnavailable(error) : error;
+  }
+}
+
+const DATA_LOSS = 15;
+
+/** INVALID_ARGUMENT and OUT_OF_RANGE: the request itself is wrong. */
+const CALLER_ERRORS: ReadonlySet<number> = new Set([3, 11]);
+
+function isTransient(error: unknown): boolean {
+  if (error instanceof TemporalTimeout || error instanceof NamespaceNotFoundError) return true;
+  const cause = grpcErrorOf(error);
+  if (cause === undefined) return false;
+  // The server rejects a new search attribute until its caches have it.
+  return !CALLER_ERRORS.has(cause.code) || /search attribute/i.test(cause.details);
+}
+
+function memoOf({ memo, workflowId }: WorkflowExecutionDescription): Memo {
+  const { tenant, scope, keyDigest, requestHash, resourceId } = memo ?? {};
+  const parts = { tenant, scope, keyDigest, requestHash, resourceId };
+  if (Object.values(parts).every((part) => typeof part === 'string'))
+    return { ...parts, isRepeated: memo?.['isRepeated'] === true } as unknown as Memo;
+  throw new Error(`The memo of the workflow ${workflowId} names no idempotency record.`);
+}

@@ -1,0 +1,166 @@
+import type { Client } from '@temporalio/client';
+import type {
+  KeyedRequest,
+  Records,
+  RecordState,
+  RowWrites,
+  StoredResponse,
+} from '../postgres/index.js';
+import { EngineUnavailable, lookUp, startOnce } from './engine.js';
+import type { CompletedRun, Found, LookUp, Started, WorkflowStart } from './engine.js';
+
+/** What a keyed request creates. */
+export interface Operation {
+  readonly mintId: () => string;
+  readonly rows: RowWrites;
+  /** The rows of a workflow that exists already, built from its input. */
+  readonly rowsOfRun: (run: Found) => Promise<RowWrites>;
+  /** @returns undefined if the resource's outcome is decided, so that it needs a repair instead. */
+  readonly workflowOf: (resourceId: string, isNew: boolean) => Promise<WorkflowStart | undefined>;
+  /** Stores the response of a workflow whose record has lost it. */
+  readonly saveResult: (run: CompletedRun) => Promise<unknown>;
+}
+
+export type StartResult =
+  | { readonly kind: 'other-body' }
+  | ({ readonly resourceId: string } & (
+      | { readonly kind: 'completed'; readonly response: StoredResponse }
+      /** `runId` is undefined if a repeat of the request was faster, and so counts as the first request. */
+      | { readonly kind: 'started'; readonly runId: string | undefined }
+      /** `abandoned`: the workflow closed without an outcome. */
+      | { readonly kind: 'running' | 'abandoned' }
+      /** The record is stored and the workflow may have started. The client repeats the key. */
+      | { readonly kind: 'engine-unavailable'; readonly cause: unknown }
+    ));
+
+export const REQUEST_KINDS = [
+  'new',
+  'replayed',
+  'in-progress',
+  'resumed',
+  'conflict',
+  'engine-unavailable',
+] as const;
+export type RequestKind = (typeof REQUEST_KINDS)[number];
+
+export interface StartHooks {
+  /** Reports what each request found. */
+  onRequest?(kind: RequestKind, resourceId: string | undefined): void;
+  /** Wraps the write of the idempotency record, for example in a span. */
+  aroundRecord?<T>(write: () => Promise<T>): Promise<T>;
+}
+
+/**
+ * Turns a keyed request into one workflow: first the idempotency record, then a start that Temporal rejects if it is
+ * a duplicate. A request that finds the record unfinished tries the start again, which covers a crash in between.
+ */
+export function createIdempotentStart(records: Records, client: Client, hooks: StartHooks = {}) {
+  return async (request: KeyedRequest, operation: Operation): Promise<StartResult> => {
+    const take = (): Promise<RecordState> =>
+      records.take(request, operation.mintId(), operation.rows, (id) => isForgotten(request, id));
+    const record = await (hooks.aroundRecord?.(take) ?? take());
+    const result = await settle(request, operation, record);
+    hooks.onRequest?.(
+      kindOf(record, result),
+      'resourceId' in result ? result.resourceId : undefined,
+    );
+    return result;
+  };
+
+  /** An expired key is free once Temporal has no workflow for its resource. If Temporal is down, it is not. */
+  async function isForgotten({ workflowId }: KeyedRequest, resourceId: string): Promise<boolean> {
+    try {
+      const found = await lookUp(client, workflowId);
+      return found.kind === 'unknown' || found.memo.resourceId !== resourceId;
+    } catch (error) {
+      if (error instanceof EngineUnavailable) return false;
+      throw error;
+    }
+  }
+
+  async function settle(
+    request: KeyedRequest,
+    operation: Operation,
+    record: RecordState,
+  ): Promise<StartResult> {
+    if (record.kind === 'completed') return record;
+    if (record.kind === 'other-body') return record.finished ? record : appeal(request, operation);
+    const { resourceId } = record;
+    const isNew = record.kind === 'new';
+    try {
+      // An unfinished record most likely has a workflow, and a describe is cheaper than a rejected start.
+      const seen: LookUp = isNew ? { kind: 'unknown' } : await lookUp(client, request.workflowId);
+      const run =
+        seen.kind === 'unknown' ? await start(request, operation, isNew, resourceId) : seen;
+      if (!('memo' in run)) return { ...run, resourceId };
+      // The reconciler or a repeated request has started this request's own workflow.
+      if (isNew && run.memo.resourceId === resourceId) {
+        return { kind: 'started', runId: run.memo.isRepeated ? undefined : run.runId, resourceId };
+      }
+      return await follow(request, operation, run, resourceId);
+    } catch (cause) {
+      if (!(cause instanceof EngineUnavailable)) throw cause;
+      return { kind: 'engine-unavailable', resourceId, cause };
+    }
+  }
+
+  async function start(
+    { workflowId }: KeyedRequest,
+    operation: Operation,
+    isNew: boolean,
+    resourceId: string,
+  ): Promise<Started | Found | { readonly kind: 'abandoned' }> {
+    const workflow = await operation.workflowOf(resourceId, isNew);
+    if (workflow === undefined) return { kind: 'abandoned' };
+    const memo = isNew ? workflow.memo : { ...workflow.memo, isRepeated: true };
+    return startOnce(client, workflowId, { ...workflow, memo });
+  }
+
+  /** Follows a workflow that existed before. Its memo outranks the record. */
+  async function follow(
+    request: KeyedRequest,
+    operation: Operation,
+    found: Found,
+    recordedId?: string,
+  ): Promise<StartResult> {
+    const { resourceId, requestHash } = found.memo;
+    if (requestHash !== request.requestHash) {
+      // The record was lost, and this request took a key that is in use.
+      await records.release(request, resourceId, operation.rows);
+      return { kind: 'other-body' };
+    }
+    if (resourceId !== recordedId) {
+      const rows = await operation.rowsOfRun(found);
+      await records.adopt(request, resourceId, rows, found.kind === 'completed');
+    }
+    if (found.kind === 'running') return { kind: 'running', resourceId };
+    if (found.kind === 'closed-without-result') return { kind: 'abandoned', resourceId };
+    const stored = await records.find(request);
+    if (stored?.kind === 'completed') return stored;
+    await operation.saveResult(found);
+    const saved = await records.find(request);
+    return saved?.kind === 'completed' ? saved : { kind: 'abandoned', resourceId };
+  }
+
+  /** An unfinished record of another body may itself be the wrong one. The workflow's memo decides, if there is one. */
+  async function appeal(request: KeyedRequest, operation: Operation): Promise<StartResult> {
+    try {
+      const found = await lookUp(client, request.workflowId);
+      if (found.kind !== 'unknown' && found.memo.requestHash === request.requestHash) {
+        return await follow(request, operation, found);
+      }
+    } catch (error) {
+      if (!(error instanceof EngineUnavailable)) throw error;
+    }
+    return { kind: 'other-body' };
+  }
+}
+
+function kindOf(record: RecordState, { kind }: StartResult): RequestKind {
+  if (record.kind === 'completed') return 'replayed';
+  if (kind === 'other-body') return 'conflict';
+  if (kind === 'running') return 'in-progress';
+  if (kind === 'completed' || kind === 'abandoned') return 'resumed';
+  if (record.kind === 'new') return 'new';
+  return kind === 'started' ? 'resumed' : kind;
+}

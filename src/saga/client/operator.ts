@@ -1,0 +1,77 @@
+import { WorkflowNotFoundError } from '@temporalio/client';
+import { isFinal, OPERATOR_SIGNALS, repairWorkflowId, stepKeys } from '../common/index.js';
+import type {
+  Intervention,
+  OperatorCommand,
+  SagaDefinition,
+  SagaProgress,
+} from '../common/index.js';
+import type { SagaRow } from '../postgres/index.js';
+import { boundedCall } from './bounded-call.js';
+import { callEngine, EngineUnavailable } from './engine.js';
+import type { SagaOptions } from './options.js';
+
+/** The row is the fallback, so a reader does not wait long for a worker. */
+const QUERY_TIMEOUT_MS = 500;
+
+/** Reads the progress of open sagas, and sends operator signals to them. */
+export function createOperatorActions<Input>(
+  definition: SagaDefinition<Input>,
+  { client, store }: SagaOptions<Input>,
+) {
+  return {
+    /** What the workflow or its repair knows beyond the row. Undefined if no worker responds in time. */
+    progressOf: (row: SagaRow<Input>) => query(row.compensatedBy ?? row.workflowId),
+
+    /**
+     * Retries or resolves a stuck compensation.
+     *
+     * @returns false if the compensation is not stuck.
+     * @throws EngineUnavailable if the signal did not arrive. The operator repeats it.
+     */
+    async signalOperator(
+      row: SagaRow<Input>,
+      action: Intervention['action'],
+      command: OperatorCommand,
+    ): Promise<boolean> {
+      const workflowIds = await stuckWorkflows(row, command.step);
+      if (workflowIds.length === 0) return false;
+      const signal = (workflowId: string): Promise<void> =>
+        client.workflow.getHandle(workflowId).signal(OPERATOR_SIGNALS[action], command);
+      try {
+        // A terminated workflow still reports that it is stuck, but takes no signal.
+        await Promise.any(workflowIds.map((id) => callEngine(client, () => signal(id))));
+        return true;
+      } catch (error) {
+        const errors = (error as AggregateError).errors as Error[];
+        const other = errors.find((one) => !(one instanceof WorkflowNotFoundError));
+        if (other !== undefined) throw other;
+        if (isFinal(((await store.read(row.tenant, row.id)) ?? row).status)) return false;
+        // A repair will get stuck in its turn, and can take the signal then.
+        throw new EngineUnavailable(errors[0]);
+      }
+    },
+  };
+
+  /**
+   * Asks the workflows, because the row may come from a backup or predate a reset. If none responds, the row decides.
+   * The step is matched by its key: a later saga under the same idempotency key has the same workflow ID.
+   */
+  async function stuckWorkflows(row: SagaRow<Input>, step: string): Promise<readonly string[]> {
+    const { key } = stepKeys(definition, row.id, step);
+    const isStuck = (state: Pick<SagaRow, 'status' | 'steps'> | undefined): boolean =>
+      state?.status === 'needs_attention' &&
+      state.steps?.find((one) => one.key === key)?.compensationState === 'stuck';
+    const known = row.compensatedBy ?? row.workflowId;
+    const workflowIds = [...new Set([known, row.workflowId, repairWorkflowId(row.id)])];
+    const states = await Promise.all(workflowIds.map(query));
+    if (states.every((state) => state === undefined)) return isStuck(row) ? [known] : [];
+    return workflowIds.filter((_, index) => isStuck(states[index]));
+  }
+
+  function query(workflowId: string): Promise<SagaProgress | undefined> {
+    return boundedCall(client.connection, QUERY_TIMEOUT_MS, () =>
+      client.workflow.getHandle(workflowId).query<SagaProgress>(definition.progressQuery),
+    ).catch(() => undefined);
+  }
+}

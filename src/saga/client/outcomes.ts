@@ -1,0 +1,88 @@
+import { repairWorkflowId, stepsAfter } from '../common/index.js';
+import type {
+  Decision,
+  RecordRef,
+  SagaDefinition,
+  SagaInstance,
+  SagaOutcome,
+  SagaRef,
+  SagaStart,
+  StepRecord,
+} from '../common/index.js';
+import type { OpenSaga } from '../postgres/index.js';
+import { completedRun, lookUp } from './engine.js';
+import type { CompletedRun } from './engine.js';
+import { inputOf } from './history.js';
+import type { SagaOptions } from './options.js';
+
+interface Ending {
+  readonly outcome: SagaOutcome;
+  readonly record: RecordRef;
+  /** Derived from the outcome if they are not known. */
+  readonly steps?: readonly StepRecord[] | null;
+  readonly ttlSeconds?: number;
+  readonly runId?: string | undefined;
+}
+
+export type Outcomes<Input> = ReturnType<typeof createOutcomes<Input>>;
+
+/** Stores outcomes, and copies them from Temporal if Postgres has lost them. */
+export function createOutcomes<Input>(
+  definition: SagaDefinition<Input>,
+  options: SagaOptions<Input>,
+) {
+  const { client, store, limits, legacy } = options;
+  const planOf = ({ plan }: SagaInstance<Input>): readonly string[] => plan ?? legacy?.plan ?? [];
+  return { planOf, saveOutcome, saveResult, sagaOfRun, restoreRows, readAfterReset };
+
+  function saveOutcome(saga: SagaInstance<Input>, ending: Ending): Promise<Decision> {
+    const { outcome } = ending;
+    return store.saveOutcome(saga, {
+      ...ending,
+      steps: ending.steps ?? stepsAfter(definition, saga.id, planOf(saga), outcome),
+      ttlSeconds: ending.ttlSeconds ?? limits.recordTtlSeconds,
+      response: options.response(outcome, saga),
+    });
+  }
+
+  /** Stores the result of a completed run of the saga's workflow or of its repair. */
+  async function saveResult(workflowId: string, run: CompletedRun): Promise<Decision> {
+    const outcome = run.result as SagaOutcome | undefined;
+    if (outcome?.answerVersion !== 1) {
+      throw new Error(`This build cannot read the result of the workflow ${workflowId}.`);
+    }
+    const { tenant, resourceId } = run.memo;
+    const saga = (await store.read(tenant, resourceId)) ?? (await sagaOfRun(workflowId, run.runId));
+    return saveOutcome(saga, { outcome, record: run.memo });
+  }
+
+  /** The saga as a run's input has it, with the plan that it was started with. */
+  async function sagaOfRun(workflowId: string, runId: string): Promise<SagaInstance<Input>> {
+    const input = await inputOf(client, workflowId, runId);
+    return legacy?.decode(input, workflowId) ?? (input as SagaStart<Input>);
+  }
+
+  /** Writes a workflow's lost rows. If it needs a repair, the reconciler's next round finds the row. */
+  async function restoreRows(workflowId: string): Promise<void> {
+    const run = await lookUp(client, workflowId);
+    if (run.kind === 'unknown') return;
+    if (run.kind === 'completed') await saveResult(workflowId, run);
+    else await store.restore(await sagaOfRun(workflowId, run.runId), run.memo);
+  }
+
+  /**
+   * Reads the row for a run that follows a reset. A row without a decision may come from a backup, so the result of
+   * an earlier completed run is stored first. Otherwise this run could decide a second time.
+   */
+  async function readAfterReset(saga: SagaRef): Promise<OpenSaga<Input> | undefined> {
+    const row = await store.read(saga.tenant, saga.id);
+    if (row?.decision) return row;
+    for (const workflowId of [saga.workflowId, repairWorkflowId(saga.id)]) {
+      const run = await completedRun(client, workflowId);
+      if (run?.memo.resourceId !== saga.id) continue;
+      await saveResult(workflowId, run);
+      return store.read(saga.tenant, saga.id);
+    }
+    return row;
+  }
+}

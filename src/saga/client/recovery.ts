@@ -1,0 +1,140 @@
+import { WorkflowNotFoundError } from '@temporalio/client';
+import { cancelled, CONFIRMED, isFinal, repairWorkflowId } from '../common/index.js';
+import type { RecordRef, SagaDefinition, SagaOutcome } from '../common/index.js';
+import type { OpenSaga } from '../postgres/index.js';
+import { callEngine, lookUp, startOnce } from './engine.js';
+import type { LookUp } from './engine.js';
+import { withOperatorSignals } from './history.js';
+import type { SagaOptions } from './options.js';
+import type { Outcomes } from './outcomes.js';
+import { isStuck, MAX_PATIENT_TASK_ATTEMPTS } from './stuck-workflow.js';
+import { workflowOptions } from './workflow-options.js';
+
+export type Recovered =
+  | 'ended'
+  /** Its workflow or its repair is open. A requested cancel was sent again. */
+  | 'running'
+  /** It had ended, and its outcome is stored now. */
+  | 'saved'
+  | 'repairing'
+  /** Temporal had no workflow for it. */
+  | 'started'
+  /** Its key belongs to another saga, so the row was deleted. */
+  | 'unused'
+  /** It has neither an idempotency record nor a workflow, and needs an operator. */
+  | 'orphaned';
+
+/**
+ * Makes the function that resumes or repairs an interrupted saga. A client's retry, a cancel and the reconciler all
+ * call it. Concurrent calls are harmless, because each start is rejected or joined and each compensation has a key.
+ * It throws `EngineUnavailable` if Temporal is down.
+ */
+export function createRecovery<Input>(
+  definition: SagaDefinition<Input>,
+  options: SagaOptions<Input>,
+  outcomes: Outcomes<Input>,
+) {
+  const { client, store } = options;
+
+  return async (saga: OpenSaga<Input>): Promise<Recovered> =>
+    isFinal(saga.status)
+      ? restoreResponse(saga)
+      : follow(saga, await lookUp(client, saga.workflowId));
+
+  async function follow(saga: OpenSaga<Input>, found: LookUp): Promise<Recovered> {
+    const { tenant, id, workflowId } = saga;
+    if (found.kind === 'unknown') return startAgain(saga);
+    if (found.memo.resourceId !== id) {
+      await store.deleteUnused(tenant, id);
+      return 'unused';
+    }
+    if (found.kind === 'closed-without-result') return repair(saga, found.memo);
+    if (found.kind === 'completed') {
+      const { decision } = await outcomes.saveResult(workflowId, found);
+      // A decision to compensate stands, and its repair must finish, even if an earlier run had committed.
+      const isOverruled =
+        decision === 'undo' && (found.result as SagaOutcome).status === 'confirmed';
+      return isOverruled ? repair(saga, found.memo) : 'saved';
+    }
+    if (saga.cancelRequestedAt === null && saga.decision !== 'undo') return 'running';
+    if (await isStuck(client, workflowId, found)) {
+      return (await terminate(workflowId, found.runId)) ? repair(saga, found.memo) : 'running';
+    }
+    if (saga.cancelRequestedAt !== null) {
+      await ifOpen(() => client.workflow.getHandle(workflowId).cancel());
+    }
+    return 'running';
+  }
+
+  /** A purged key was used again, and its terminated workflow has no result. The row has the outcome. */
+  async function restoreResponse(saga: OpenSaga<Input>): Promise<Recovered> {
+    const { record, reason, steps } = saga;
+    if (record === undefined || saga.hasResponse) return 'ended';
+    const outcome = reason === null ? CONFIRMED : cancelled(reason);
+    await outcomes.saveOutcome(saga, { outcome, record, steps });
+    return 'saved';
+  }
+
+  async function startAgain(saga: OpenSaga<Input>): Promise<Recovered> {
+    if (saga.record === undefined) return 'orphaned';
+    if (saga.decision === 'undo') return repair(saga, saga.record);
+    const isCancelled = saga.cancelRequestedAt !== null;
+    const workflow = workflowOptions(definition, options, saga, saga.record, { isCancelled });
+    const run = await startOnce(client, saga.workflowId, workflow);
+    // Whoever was faster may not know of a cancel.
+    return run.kind === 'started' ? 'started' : follow(saga, run);
+  }
+
+  /** Starts a repair, unless one is open or has completed. A second one might find another reason. */
+  async function repair(saga: OpenSaga<Input>, record: RecordRef): Promise<Recovered> {
+    const repairId = repairWorkflowId(saga.id);
+    const earlier = await lookUp(client, repairId);
+    if (earlier.kind === 'running') {
+      const isHopeless = earlier.taskAttempt > MAX_PATIENT_TASK_ATTEMPTS;
+      if (!isHopeless || !(await terminate(repairId, earlier.runId))) return 'running';
+    }
+    if (earlier.kind === 'completed') {
+      await outcomes.saveResult(repairId, earlier);
+      return 'saved';
+    }
+    await storeOperatorSignals(saga, earlier.kind === 'unknown' ? saga.workflowId : repairId);
+    const { workflowType, memo, ...start } = workflowOptions(definition, options, saga, record, {
+      isRepair: true,
+    });
+    await callEngine(client, () =>
+      client.workflow.start(workflowType, {
+        ...start,
+        workflowId: repairId,
+        memo: { ...memo },
+        workflowIdReusePolicy: 'ALLOW_DUPLICATE',
+        workflowIdConflictPolicy: 'USE_EXISTING',
+      }),
+    );
+    return 'repairing';
+  }
+
+  /** The closed workflow may have received a resolve that it could not store. The repair must not pay again. */
+  async function storeOperatorSignals(saga: OpenSaga<Input>, closedId: string): Promise<void> {
+    const row = await store.read(saga.tenant, saga.id);
+    if (row?.status !== 'needs_attention' || row.steps === null) return;
+    const steps = await withOperatorSignals(client, closedId, row.steps);
+    await store.recordStuck(row, steps, row.compensatedBy ?? row.workflowId);
+  }
+
+  /** Names the run, because a later one may have started since the look-up. */
+  function terminate(workflowId: string, runId: string): Promise<boolean> {
+    const reason = 'No worker can continue this workflow. A repair compensates it.';
+    return ifOpen(() => client.workflow.getHandle(workflowId, runId).terminate(reason));
+  }
+
+  /** @returns false if the workflow has closed in the meantime. */
+  async function ifOpen(act: () => Promise<unknown>): Promise<boolean> {
+    try {
+      await callEngine(client, act);
+      return true;
+    } catch (error) {
+      if (error instanceof WorkflowNotFoundError) return false;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,34 @@
+import { defineSearchAttributeKey } from '@temporalio/common';
+import type { RecordRef, SagaDefinition, SagaInstance, SagaStart } from '../common/index.js';
+import type { WorkflowStart } from './engine.js';
+import type { SagaOptions } from './options.js';
+
+/** How to start a saga's workflow, or its repair. */
+export function workflowOptions<Input>(
+  definition: SagaDefinition<Input>,
+  options: SagaOptions<Input>,
+  { tenant, id, workflowId, input, plan }: SagaInstance<Input>,
+  { scope, keyDigest, requestHash }: RecordRef,
+  { isRepair = false, isFirstStart = false, isCancelled = false },
+): WorkflowStart {
+  const { taskQueue, limits, legacy } = options;
+  const record = { tenant, scope, keyDigest, requestHash };
+  const start: SagaStart<Input> = {
+    inputVersion: 2,
+    ...{ tenant, id, workflowId, input, plan: plan ?? [] },
+    ...{ record, limits, isFirstStart, isCancelled },
+  };
+  const names = definition.searchAttributes;
+  const attributes = names && { [names.id]: id, [names.status]: 'processing' };
+  return {
+    workflowType: isRepair ? definition.repair : definition.workflow,
+    taskQueue,
+    args: [plan === null ? legacy?.encode(start, isRepair) : start],
+    memo: { ...record, resourceId: id },
+    typedSearchAttributes: Object.entries(attributes ?? {}).map(([name, value]) => ({
+      key: defineSearchAttributeKey(name, 'KEYWORD'),
+      value,
+    })),
+    ...options.describe?.(input),
+  };
+}

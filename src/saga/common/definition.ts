@@ -1,0 +1,118 @@
+import type { StepRecord } from './state.js';
+
+export interface StepDefinition<Input> {
+  /** Part of both idempotency keys, `{id}:{key}` and `{id}:comp:{key}`. Never change it. */
+  readonly key: string;
+  /** The activity that runs the step. */
+  readonly run: string;
+  /** The activity that compensates it. It must also block a forward call that arrives later. */
+  readonly compensate: string;
+  /** Depends only on the saga's input and the key, because a step that timed out has no result. */
+  compensationInput(input: Input, stepKey: string): object;
+  /** Maps each `ApplicationFailure` type that is a definite rejection to the saga's cancel reason. */
+  readonly rejections?: Readonly<Record<string, string>>;
+  /** Verbs for the two activities, such as "Charge" and "Refund". */
+  readonly labels: { readonly run: string; readonly compensate: string };
+  /** Follows either verb in the Web UI, such as "$45.00". */
+  subject?(input: Input): string;
+}
+
+export interface SagaDefinition<Input = unknown> {
+  /** The types of the saga's workflow and of its repair workflow. */
+  readonly workflow: string;
+  readonly repair: string;
+  /** In the order in which the workflow runs them. */
+  readonly steps: Readonly<Record<string, StepDefinition<Input>>>;
+  /** The reason of a saga that was cancelled or terminated. */
+  readonly cancelReason: string;
+  /** The name of the query that returns a `SagaProgress`. */
+  readonly progressQuery: string;
+  /** Keyword search attributes, which must be registered in the namespace. */
+  readonly searchAttributes?: { readonly id: string; readonly status: string };
+  /** A line of Markdown for the workflow's current details in the Web UI. */
+  describe?(input: Input, steps: readonly StepRecord[]): string;
+}
+
+/** An activity's input without the `key` that the saga adds. */
+export type ActivityInput<F> = F extends (input: infer I, ...rest: never[]) => unknown
+  ? Omit<I, 'key'>
+  : never;
+
+export type TypedSteps<Input, Activities> = Readonly<
+  Record<
+    string,
+    Omit<StepDefinition<Input>, 'compensationInput'> &
+      {
+        [Name in keyof Activities & string]: {
+          readonly run: keyof Activities & string;
+          readonly compensate: Name;
+          compensationInput(input: Input, stepKey: string): ActivityInput<Activities[Name]>;
+        };
+      }[keyof Activities & string]
+  >
+>;
+
+export type TypedSaga<Input, Activities, Steps> = SagaDefinition<Input> & {
+  readonly steps: Steps;
+  /** Never set. It carries the activities' types to `openSaga`. */
+  readonly activities?: Activities;
+};
+
+type Defaults = 'cancelReason' | 'progressQuery';
+
+/**
+ * Declares a saga's steps and their compensations, and checks them against the activities' types.
+ *
+ * @example
+ * const trip = defineSaga<Trip, Activities>()({
+ *   workflow: 'bookTrip',
+ *   repair: 'repairTrip',
+ *   steps: {
+ *     hotel: {
+ *       key: 'hotel',
+ *       run: 'bookHotel',
+ *       compensate: 'cancelHotel',
+ *       compensationInput: (_trip, bookingKey) => ({ bookingKey }),
+ *       labels: { run: 'Book', compensate: 'Cancel' },
+ *     },
+ *   },
+ * });
+ */
+export function defineSaga<Input, Activities>() {
+  return <const Steps extends TypedSteps<Input, Activities>>(
+    options: Omit<SagaDefinition<Input>, Defaults | 'steps'> &
+      Partial<Pick<SagaDefinition, Defaults>> & { readonly steps: Steps },
+  ): TypedSaga<Input, Activities, Steps> => {
+    const keys = Object.values(options.steps).map(({ key }) => key);
+    const shared = keys.find((key, index) => keys.indexOf(key) !== index);
+    if (shared !== undefined) {
+      throw new TypeError(`Two steps of ${options.workflow} have the key "${shared}".`);
+    }
+    return { cancelReason: 'cancelled', progressQuery: 'sagaProgress', ...options };
+  };
+}
+
+/** @throws TypeError if this build does not declare the step. In a workflow, that fails only the task. */
+export function stepOf<Input>(saga: SagaDefinition<Input>, name: string): StepDefinition<Input> {
+  const step = Object.hasOwn(saga.steps, name) ? saga.steps[name] : undefined;
+  if (step !== undefined) return step;
+  throw new TypeError(`This build of ${saga.workflow} has no step "${name}".`);
+}
+
+/**
+ * A step's idempotency keys. They depend on the saga's id alone, never on the run, the attempt or the clock:
+ * a retry, a reset and a repair must all reach the service with the key of the first call.
+ */
+export function stepKeys(
+  saga: SagaDefinition,
+  id: string,
+  name: string,
+): Pick<StepRecord, 'key' | 'compensationKey'> {
+  const { key } = stepOf(saga, name);
+  return { key: `${id}:${key}`, compensationKey: `${id}:comp:${key}` };
+}
+
+/** The cancel reason of a saga whose step had no definite result before its deadline. */
+export const unavailableReason = (step: string): string => `${step}-unavailable`;
+
+export const repairWorkflowId = (id: string): string => `repair-${id}`;

@@ -1,0 +1,9 @@
+/** Saga definitions and state. Pure code that also runs in the workflow sandbox and in a browser. */
+export * from './definition.js';
+export * from './idempotency-key.js';
+export * from './protocol.js';
+export * from './reason-of.js';
+export * from './state.js';
+export * from './steps.js';
+export * from './timeouts.js';
+export * from './within.js';

@@ -1,0 +1,137 @@
+/** What clients, workflows and workers send each other. Histories store it, so fields may only be added. */
+import type { Decision, Intervention, StepRecord } from './state.js';
+
+export interface SagaRef {
+  readonly tenant: string;
+  readonly id: string;
+  /** Of the saga's own workflow, also during a repair. */
+  readonly workflowId: string;
+}
+
+export interface SagaInstance<Input = unknown> extends SagaRef {
+  readonly input: Input;
+  /** The step names at the time of the request. Null for a saga that runs on legacy workflow code. */
+  readonly plan: readonly string[] | null;
+}
+
+/** Identifies an idempotency record without the client's raw key. It is enough to rebuild a lost record. */
+export interface RecordRef {
+  readonly tenant: string;
+  /** The operation that the key belongs to, such as `POST:/orders`. */
+  readonly scope: string;
+  /** Hex SHA-256 of the key, and of the canonical request. */
+  readonly keyDigest: string;
+  readonly requestHash: string;
+}
+
+/** They travel in the input, because the workflow sandbox has no environment. */
+export interface Limits {
+  /** One attempt of a step or a compensation. */
+  readonly stepTimeoutMs: number;
+  /** All attempts of a step together. */
+  readonly stepDeadlineMs: number;
+  /** How long a compensation may fail before it needs an operator. */
+  readonly attentionAfterSeconds: number;
+  /** How long the response is replayed after the saga has ended. */
+  readonly recordTtlSeconds: number;
+}
+
+/** The input of a saga's workflow and of its repair. */
+export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
+  readonly inputVersion: 2;
+  readonly plan: readonly string[];
+  readonly record: RecordRef;
+  readonly limits: Limits;
+  /** True if the id was minted by the request that starts this workflow, so no earlier run can exist. */
+  readonly isFirstStart: boolean;
+  /** True if a cancel came before the start. */
+  readonly isCancelled: boolean;
+}
+
+/** Tells an activity which saga and which run it works for. */
+export interface RunContext extends SagaRef {
+  /** The saga's workflow type. */
+  readonly saga: string;
+  /** Any other run ID means a reset. Only an activity can tell, because a reset keeps the history before it. */
+  readonly firstRunId: string;
+}
+
+/** The `sagaStep` field of a step's input. The worker removes it before the activity runs. */
+export interface StepContext extends RunContext {
+  readonly step: string;
+  readonly direction: 'forward' | 'compensation';
+  readonly timeoutMs: number;
+  /** True if no earlier workflow can have worked on this saga. */
+  readonly isFirstStart: boolean;
+}
+
+/** What the worker makes of a step activity's return value. */
+export interface StepResult {
+  readonly attempts: number;
+  readonly result?: unknown;
+  /** Set if the compensation was skipped, because an earlier run or an operator had completed it. */
+  readonly before?: Pick<StepRecord, 'compensationState' | 'interventions'>;
+}
+
+/** The first detail of a rejection. */
+export interface RejectionDetails {
+  /** False if an earlier call may still arrive, which a service that forgets its rejections would accept. */
+  readonly calledOnce: boolean;
+}
+
+/** The second argument of a step activity. */
+export interface StepAttempt {
+  /** Aborts at the step timeout, and when a forward call is cancelled. */
+  readonly signal: AbortSignal;
+  /** Fits a delay that the service asked for into the deadline. Use the result as `nextRetryDelay`. */
+  readonly retryDelayMs: (requestedMs: number) => number | undefined;
+}
+
+/** The `ApplicationFailure` types that the library throws. */
+export const SAGA_FAILURES = {
+  /** No definite result. The call is retried under the same key. */
+  stepUnknown: 'StepUnknown',
+  /** The step's key is blocked, because the saga is being compensated. */
+  stepVoided: 'StepVoided',
+  /** The step was not called, because an earlier run has committed the saga. */
+  sagaCommitted: 'SagaCommitted',
+} as const;
+
+export interface SagaWrite extends RunContext {
+  readonly start: SagaStart;
+  readonly steps: readonly StepRecord[];
+}
+
+/** The library's own activities. Each is one statement in Postgres, and safe to repeat. */
+export interface StoreActivities {
+  commitSaga(write: SagaWrite & { readonly isCancelled: boolean }): Promise<Decision>;
+  abortSaga(
+    write: SagaWrite & { readonly reason: string },
+  ): Promise<Decision & { readonly isReset: boolean }>;
+  /** @returns the stored steps. An operator may have settled one in an earlier run. */
+  recordStuckCompensation(write: SagaWrite): Promise<readonly StepRecord[]>;
+  finishSaga(write: SagaWrite & { readonly reason: string }): Promise<Decision>;
+}
+
+export interface MaintenanceActivities {
+  /** @returns how many sagas were found in each state. */
+  readonly reconcile: () => Promise<Record<string, number>>;
+  /** @returns how many idempotency records were deleted. */
+  readonly purge: () => Promise<number>;
+}
+
+export const OPERATOR_SIGNALS = { retry: 'retryUndo', resolve: 'resolveUndo' } as const;
+
+/** The payload of an operator's signal. */
+export interface OperatorCommand extends Pick<Intervention, 'who' | 'operator' | 'why'> {
+  readonly step: string;
+}
+
+/** Anyone can signal a workflow with any payload. The result is text that Postgres can store. */
+export function readOperatorCommand(payload: unknown): OperatorCommand {
+  const { step, who, operator, why } = Object(payload) as Record<string, unknown>;
+  const text = (value: unknown): string =>
+    typeof value === 'string' ? value.toWellFormed().replaceAll('\0', '') : '';
+  const authenticated = text(operator) === '' ? {} : { operator: text(operator) };
+  return { step: text(step), who: text(who), ...authenticated, why: text(why) };
+}

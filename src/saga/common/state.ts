@@ -1,0 +1,85 @@
+/** The last two are final. */
+export const SAGA_STATUSES = [
+  'processing',
+  'compensating',
+  'needs_attention',
+  'confirmed',
+  'cancelled',
+] as const;
+export type SagaStatus = (typeof SAGA_STATUSES)[number];
+
+/** `unknown`: called without a definite result, so it may have taken effect. */
+export const STEP_STATES = ['pending', 'running', 'done', 'refused', 'unknown'] as const;
+export type StepState = (typeof STEP_STATES)[number];
+
+/** `stuck`: rejected, or failing for too long. `resolved`: settled by an operator. */
+export const COMPENSATION_STATES = [
+  'none',
+  'pending',
+  'running',
+  'done',
+  'stuck',
+  'resolved',
+] as const;
+export type CompensationState = (typeof COMPENSATION_STATES)[number];
+
+/** The state of one step and its compensation. */
+export interface StepRecord {
+  readonly name: string;
+  readonly key: string;
+  readonly state: StepState;
+  readonly compensationKey: string;
+  readonly compensationState: CompensationState;
+  /** Forward calls made, if known. */
+  readonly attempts?: number;
+  readonly interventions?: readonly Intervention[];
+}
+
+/** The audit record of an operator's action on a stuck compensation. */
+export interface Intervention {
+  readonly action: 'retry' | 'resolve';
+  /** The name that the caller gave. Nothing verifies it. */
+  readonly who: string;
+  /** The authenticated caller. Absent if the signal did not come through the API. */
+  readonly operator?: string;
+  readonly why: string;
+  /** ISO 8601, by the workflow's clock. */
+  readonly at: string;
+}
+
+export interface SagaProgress {
+  readonly status: SagaStatus;
+  readonly steps: readonly StepRecord[];
+}
+
+/** The workflow's result. The stored HTTP response is a pure function of it. */
+export type SagaOutcome =
+  | { readonly answerVersion: 1; readonly status: 'confirmed' }
+  | { readonly answerVersion: 1; readonly status: 'cancelled'; readonly reason: string };
+
+export const CONFIRMED: SagaOutcome = { answerVersion: 1, status: 'confirmed' };
+
+export const cancelled = (reason: string): SagaOutcome => ({
+  answerVersion: 1,
+  status: 'cancelled',
+  reason,
+});
+
+/** The reason of a saga in which an operator settled a compensation. */
+export const RESOLVED_BY_OPERATOR = 'resolved-by-operator';
+
+/** Made once per saga, by a compare-and-set in Postgres. Whoever comes second follows it. */
+export type Decision =
+  | { readonly decision: 'keep' }
+  | {
+      readonly decision: 'undo';
+      readonly reason: string;
+      /** The steps that an operator has acted on. */
+      readonly dealtWith: readonly StepRecord[];
+    };
+
+export const isFinal = (status: SagaStatus): boolean =>
+  status === 'confirmed' || status === 'cancelled';
+
+export const isCompensated = ({ compensationState }: StepRecord): boolean =>
+  compensationState === 'done' || compensationState === 'resolved';

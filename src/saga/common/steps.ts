@@ -1,0 +1,47 @@
+import { stepKeys, stepOf, unavailableReason } from './definition.js';
+import type { SagaDefinition } from './definition.js';
+import { RESOLVED_BY_OPERATOR } from './state.js';
+import type { CompensationState, SagaOutcome, StepRecord, StepState } from './state.js';
+
+type States = readonly [StepState, CompensationState];
+
+/** The steps of a saga that has not begun. */
+export function pendingSteps(
+  saga: SagaDefinition,
+  id: string,
+  plan: readonly string[],
+): readonly StepRecord[] {
+  return plan.map((name) => ({
+    name,
+    ...stepKeys(saga, id, name),
+    state: 'pending',
+    compensationState: 'none',
+  }));
+}
+
+/** The steps as far as the outcome alone tells them, for a row that is rebuilt from Temporal. */
+export function stepsAfter(
+  saga: SagaDefinition,
+  id: string,
+  plan: readonly string[],
+  outcome: SagaOutcome,
+): readonly StepRecord[] {
+  const reason = outcome.status === 'cancelled' ? outcome.reason : '';
+  const rejected = plan.findIndex((name) =>
+    Object.values(stepOf(saga, name).rejections ?? {}).includes(reason),
+  );
+  const failed = rejected >= 0 ? rejected : plan.map(unavailableReason).indexOf(reason);
+
+  function statesAt(index: number): States {
+    if (outcome.status === 'confirmed') return ['done', 'none'];
+    if (failed < 0) return ['unknown', reason === RESOLVED_BY_OPERATOR ? 'resolved' : 'done'];
+    if (index < failed) return ['done', 'done'];
+    if (rejected >= 0) return [index === failed ? 'refused' : 'pending', 'none'];
+    return [index === failed ? 'unknown' : 'pending', 'done'];
+  }
+
+  return pendingSteps(saga, id, plan).map((step, index) => {
+    const [state, compensationState] = statesAt(index);
+    return { ...step, state, compensationState };
+  });
+}

@@ -1,0 +1,32 @@
+/** An activity learns of a cancel at its next heartbeat. */
+export const HEARTBEAT_INTERVAL_MS = 1_000;
+
+/** The time that an attempt has, before its call, to read the saga's row. */
+export const ROW_CHECK_MS = 1_000;
+
+/** The time that an attempt has, after its call, to report why it failed before Temporal times it out. */
+export const REPORT_MARGIN_MS = 500;
+
+/** In a day-long outage, thousands of compensations must not retry every second. */
+const MAX_BACKOFF_MS = 60_000;
+
+/** A delay must leave this much of the deadline for the next attempt. */
+const MIN_ATTEMPT_MS = 1_000;
+
+/** At most a tenth of the deadline: Temporal gives up early if the next delay would pass it. */
+export const maxBackoffMs = (deadlineMs = Infinity): number =>
+  Math.min(MAX_BACKOFF_MS, Math.ceil(deadlineMs / 10));
+
+/**
+ * How long to wait when a service asks for a delay: as requested, up to a minute, if another attempt then fits.
+ * Otherwise half of the time left, but no less than the longest backoff, so that retries do not speed up.
+ */
+export function allowedDelayMs(
+  requestedMs: number,
+  leftMs = Infinity,
+  deadlineMs = leftMs,
+): number {
+  const delayMs = Math.min(requestedMs, MAX_BACKOFF_MS);
+  if (delayMs + MIN_ATTEMPT_MS <= leftMs) return delayMs;
+  return Math.min(delayMs, Math.max(Math.ceil(leftMs / 2), maxBackoffMs(deadlineMs)));
+}

@@ -1,0 +1,104 @@
+/** The Fastify plugin that maps an `Idempotency-Key` to one saga. */
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import fastifyPlugin from 'fastify-plugin';
+import { digestOf, fingerprint, workflowIdFor } from '../client/index.js';
+import type { BoundSaga } from '../client/index.js';
+import { idempotencyKeyOf } from '../common/index.js';
+import type { Columns, KeyedRequest, OutcomeFeed, StoredResponse } from '../postgres/index.js';
+import { readPreference } from './prefer.js';
+import { defaultError } from './problems.js';
+import type { StartProblem } from './problems.js';
+import { createWaiting } from './waiting.js';
+
+export type { StartProblem };
+
+export interface IdempotentStartOptions {
+  /** Keys are unique per tenant. Take it from the credentials, never from the body. */
+  readonly tenantOf: (request: FastifyRequest) => string;
+  readonly outcomes: OutcomeFeed;
+  /** How long a request without `Prefer` waits for the outcome before it gets 202. Default 10. */
+  readonly waitSeconds?: number;
+  /** When it aborts, all waiting requests get 202. */
+  readonly draining?: AbortSignal;
+  /** Makes the error that the route throws. The default has a `statusCode` and `headers`. */
+  readonly toError?: (problem: StartProblem) => Error;
+  readonly onReplay?: () => void;
+}
+
+declare module 'fastify' {
+  interface FastifyReply {
+    /**
+     * Starts the saga of the request's key at most once. Sends its stored response, or 202 while it runs.
+     *
+     * @param inputOf builds the saga's input for a new id.
+     * @param columns values for the saga's row that stay out of the workflow.
+     */
+    startOnce<Input>(
+      saga: BoundSaga<Input>,
+      inputOf: (id: string) => Input,
+      columns?: Columns,
+    ): Promise<FastifyReply>;
+  }
+}
+
+/**
+ * @example
+ * await app.register(idempotentStart, { tenantOf, outcomes });
+ * app.post('/trips', (request, reply) => reply.startOnce(trips, (id) => ({ id, ...request.body })));
+ */
+export const idempotentStart = fastifyPlugin(
+  (app: FastifyInstance, options: IdempotentStartOptions, done: () => void): void => {
+    const { tenantOf, waitSeconds = 10, toError = defaultError } = options;
+    const untilStored = createWaiting(options.outcomes, options.draining);
+
+    app.decorateReply('startOnce', async function (saga, inputOf, columns) {
+      const request = keyedRequest(this.request, saga.options.workflowIdPrefix);
+      const result = await saga.start(request, inputOf, columns);
+      if (result.kind === 'other-body') throw toError({ type: 'idempotency-key-reused' });
+      if (result.kind === 'completed') return send(this, result.response, true);
+
+      const { resourceId: id } = result;
+      const pending = () => saga.options.pending({ id, workflowId: request.workflowId });
+      if (result.kind === 'engine-unavailable') {
+        throw toError({ type: result.kind, id, headers: pending().headers, cause: result.cause });
+      }
+      const preference = readPreference([this.request.headers['prefer'] ?? []].flat().join(', '));
+      if (preference !== undefined) void this.header('preference-applied', preference.applied);
+      else if (result.kind !== 'started') {
+        throw toError({ type: 'request-in-progress', headers: pending().headers });
+      }
+      const runId = result.kind === 'started' ? result.runId : undefined;
+      const seconds = preference?.waitSeconds ?? waitSeconds;
+      const { records } = saga.options.store;
+      const stored = await untilStored(records, request, runId, seconds, this.raw);
+      if (stored !== undefined) return send(this, stored, runId === undefined);
+      const { headers, body } = pending();
+      return this.code(202).headers(headers).send(body);
+    });
+    done();
+
+    function keyedRequest(request: FastifyRequest, prefix: string): KeyedRequest {
+      const { method, body } = request;
+      const route = request.routeOptions.url ?? request.url;
+      const key = idempotencyKeyOf(request.raw.rawHeaders, (type) => toError({ type }));
+      const owner = { tenant: tenantOf(request), scope: `${method}:${route}`, key };
+      const query = { ...(request.query as object), ...(request.params as object) };
+      return {
+        ...owner,
+        keyDigest: digestOf(key),
+        requestHash: fingerprint({ method, route, query, body }),
+        workflowId: workflowIdFor(prefix, owner),
+      };
+    }
+
+    /** @param isReplay whether another request started the workflow. */
+    function send(reply: FastifyReply, response: StoredResponse, isReplay: boolean): FastifyReply {
+      if (isReplay) {
+        options.onReplay?.();
+        void reply.header('idempotent-replayed', 'true');
+      }
+      return reply.code(response.status).headers(response.headers).send(response.body);
+    }
+  },
+  { name: 'idempotent-start', fastify: '5.x' },
+);

@@ -1,0 +1,25 @@
+const PROBLEMS = {
+  'idempotency-key-missing': [400, 'Send an Idempotency-Key header.'],
+  'idempotency-key-invalid': [
+    400,
+    'Send one Idempotency-Key of 1 to 255 visible ASCII characters.',
+  ],
+  'idempotency-key-reused': [409, 'This Idempotency-Key was used for a different request.'],
+  'request-in-progress': [409, 'The request with this Idempotency-Key is still running.'],
+  'engine-unavailable': [503, 'Temporal is unavailable. Repeat the request with the same key.'],
+} as const;
+
+/** Why a keyed request gets no stored response. */
+export interface StartProblem {
+  readonly type: keyof typeof PROBLEMS;
+  /** The saga that may still start. */
+  readonly id?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly cause?: unknown;
+}
+
+/** An error that Fastify's default error handler turns into the right response. */
+export function defaultError({ type, headers = {}, cause }: StartProblem): Error {
+  const [statusCode, message] = PROBLEMS[type];
+  return Object.assign(new Error(message, { cause }), { code: type, statusCode, headers });
+}

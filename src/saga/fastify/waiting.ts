@@ -1,0 +1,66 @@
+import type { ServerResponse } from 'node:http';
+import pLimit from 'p-limit';
+import type { KeyedRequest, OutcomeFeed, Records, StoredResponse } from '../postgres/index.js';
+
+/** The feed misses notices after a lost connection or a failover, so each request also polls its record. */
+const POLL_INTERVAL_MS = 1_000;
+
+/** Polling must not crowd out the writes that it waits for. */
+const MAX_POLLS = 10;
+
+/** About 100 MB. Further requests get 202 at once. */
+const MAX_WAITS = 5_000;
+
+/**
+ * Makes the function that waits for a stored response. That comes before the workflow's result, and costs Temporal
+ * nothing. The wait ends with undefined after `seconds`, in a drain, and when the client disconnects.
+ */
+export function createWaiting(feed: OutcomeFeed, draining?: AbortSignal, maxWaits = MAX_WAITS) {
+  const polls = pLimit(MAX_POLLS);
+  const waits = new Set<() => void>();
+  draining?.addEventListener('abort', () => {
+    for (const end of waits) end();
+  });
+
+  /** @param runId of the workflow, if this request started it. */
+  return (
+    records: Pick<Records, 'find'>,
+    request: KeyedRequest,
+    runId: string | undefined,
+    seconds: number,
+    response: ServerResponse,
+  ): Promise<StoredResponse | undefined> => {
+    const isPointless = seconds === 0 || draining?.aborted === true || response.destroyed;
+    if (isPointless || waits.size >= maxWaits) return Promise.resolve(undefined);
+    return new Promise((resolve) => {
+      let polling = 0;
+      const settle = (stored: StoredResponse | undefined): void => {
+        clearTimeout(timeout);
+        clearInterval(interval);
+        waits.delete(end);
+        response.off('close', end);
+        unsubscribe();
+        resolve(stored);
+      };
+      const end = (): void => settle(undefined);
+      const poll = async (): Promise<void> => {
+        polling += 1;
+        // If Postgres is down, the wait goes on until its timeout.
+        const record = await polls(() =>
+          waits.has(end) ? records.find(request) : undefined,
+        ).catch(() => undefined);
+        polling -= 1;
+        if (record?.kind === 'completed') settle(record.response);
+      };
+      const timeout = setTimeout(end, seconds * 1_000);
+      const interval = setInterval(() => void (polling === 0 && poll()), POLL_INTERVAL_MS);
+      waits.add(end);
+      response.on('close', end);
+      const unsubscribe = feed.onSaved(request.workflowId, ({ said }) => {
+        // Another run's notice may be about an earlier saga under the same key.
+        if (runId !== undefined && said?.runId === runId) settle(said.answer);
+        else void poll();
+      });
+    });
+  };
+}

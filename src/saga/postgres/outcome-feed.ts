@@ -1,0 +1,157 @@
+import { once } from 'node:events';
+import { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import pg from 'pg';
+import { within } from '../common/index.js';
+import { prepared } from './prepared.js';
+import type { StoredResponse } from './records.js';
+
+export const OUTCOME_CHANNEL = 'saved_outcomes';
+
+/** Postgres rejects a longer notification. */
+const MAX_NOTICE_BYTES = 7_999;
+
+/** Says that a workflow's outcome is stored. Processes of different releases exchange it, so the fields are fixed. */
+export interface Notice {
+  readonly workflowId: string;
+  /** Absent if no run wrote the outcome, or if it is too long. Any login can notify, but none can guess the run ID. */
+  readonly said?: { readonly answer: StoredResponse; readonly runId: string };
+}
+
+/** Call it after the commit. Postgres commits notifying transactions one at a time, which would serialize all sagas. */
+export async function announceOutcome(
+  pool: pg.Pool,
+  workflowId: string,
+  runId: string | undefined,
+  answer: StoredResponse,
+): Promise<void> {
+  const notice: Notice = { workflowId, ...(runId !== undefined && { said: { answer, runId } }) };
+  for (const hear of listeners) hear(notice);
+  const text = JSON.stringify(notice);
+  const payload =
+    Buffer.byteLength(text) > MAX_NOTICE_BYTES ? JSON.stringify({ workflowId }) : text;
+  await pool.query(prepared('select pg_notify($1, $2)', [OUTCOME_CHANNEL, payload]));
+}
+
+type Wake = (notice: Notice) => void;
+
+/** The feeds of this process, which need not wait for the round trip through Postgres. */
+const listeners = new Set<Wake>();
+
+const CONNECT_TIMEOUT_MS = 3_000;
+const RECONNECT_MS = 1_000;
+const PING_INTERVAL_MS = 10_000;
+const CLOSE_TIMEOUT_MS = 500;
+
+/** Far longer than the time between a workflow's start and the moment its request begins to wait. */
+const REMEMBER_MS = 10_000;
+
+export interface OutcomeFeed {
+  /**
+   * Calls back when a workflow's outcome is stored, or at once if that happened in the last seconds.
+   * It misses notices while Postgres is down, so callers also poll.
+   *
+   * @returns the function that unsubscribes.
+   */
+  readonly onSaved: (workflowId: string, wake: Wake) => () => void;
+  readonly close: () => Promise<void>;
+}
+
+function read(payload: string): Notice | undefined {
+  try {
+    const notice = JSON.parse(payload) as Partial<Notice> | null;
+    return typeof notice?.workflowId === 'string' ? (notice as Notice) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Listens for stored outcomes on one connection, and reconnects when it is lost. */
+export function listenForOutcomes(
+  connectionString: string,
+  onError: (error: unknown) => void,
+): OutcomeFeed {
+  const waiting = new Map<string, Set<Wake>>();
+  /** Recent notices by workflow ID, oldest first. */
+  const recent = new Map<string, Notice & { readonly heardAt: number }>();
+  const closing = new AbortController();
+
+  const hear = (notice: Notice): void => {
+    const { workflowId } = notice;
+    // Monotonic, because the wall clock can be set back.
+    const now = performance.now();
+    recent.delete(workflowId);
+    recent.set(workflowId, { ...notice, heardAt: now });
+    for (const [id, { heardAt }] of recent) {
+      if (now - heardAt < REMEMBER_MS) break;
+      recent.delete(id);
+    }
+    for (const wake of waiting.get(workflowId) ?? []) wake(notice);
+  };
+
+  const stayConnected = async (): Promise<void> => {
+    while (!closing.signal.aborted) {
+      try {
+        await listenUntilLost();
+      } catch (error) {
+        onError(error);
+      }
+      await sleep(RECONNECT_MS, undefined, { signal: closing.signal }).catch(() => undefined);
+    }
+  };
+
+  async function listenUntilLost(): Promise<void> {
+    const socket = new Socket();
+    const one = new pg.Client({
+      connectionString,
+      application_name: 'order-saga outcomes',
+      connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
+      query_timeout: CONNECT_TIMEOUT_MS,
+      stream: () => socket,
+    });
+    const over = new AbortController();
+    const end = (): void => over.abort();
+    one.on('error', onError);
+    one.on('end', end);
+    closing.signal.addEventListener('abort', end);
+    one.on('notification', ({ payload = '' }) => {
+      const notice = read(payload);
+      if (notice !== undefined) hear(notice);
+    });
+    try {
+      // `pg` 8 never settles a connect that is ended on its way, as by a stop right after the start.
+      await Promise.race([one.connect(), once(over.signal, 'abort')]);
+      // Repeated as a ping, because a dead connection behind a proxy stays silent.
+      while (!over.signal.aborted) {
+        await one.query(`listen ${OUTCOME_CHANNEL}`);
+        await sleep(PING_INTERVAL_MS, undefined, { signal: over.signal }).catch(() => undefined);
+      }
+    } finally {
+      closing.signal.removeEventListener('abort', end);
+      // A dead connection never confirms its end.
+      await within(CLOSE_TIMEOUT_MS, one.end()).catch(() => undefined);
+      socket.destroy();
+    }
+  }
+
+  listeners.add(hear);
+  const connected = stayConnected();
+  return {
+    onSaved: (workflowId, wake) => {
+      // Deferred, so that the caller has the unsubscribe function first.
+      const heard = recent.get(workflowId);
+      if (heard !== undefined) queueMicrotask(() => wake(heard));
+      const wakes = waiting.get(workflowId) ?? new Set();
+      waiting.set(workflowId, wakes.add(wake));
+      return () => {
+        wakes.delete(wake);
+        if (wakes.size === 0) waiting.delete(workflowId);
+      };
+    },
+    close: async () => {
+      listeners.delete(hear);
+      closing.abort();
+      await connected;
+    },
+  };
+}

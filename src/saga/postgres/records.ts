@@ -1,0 +1,183 @@
+import type pg from 'pg';
+import type { RecordRef } from '../common/index.js';
+import { Overloaded } from '../runtime/index.js';
+import { prepared } from './prepared.js';
+
+/** A request with an idempotency key. */
+export interface KeyedRequest extends RecordRef {
+  /** The raw key. It is stored for support queries and goes nowhere else. */
+  readonly key: string;
+  readonly workflowId: string;
+}
+
+/** Replayed byte for byte. Header names are in lower case. */
+export interface StoredResponse {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+}
+
+interface SqlPart {
+  /** @param first the number of its first parameter. */
+  readonly sql: (first: number) => string;
+  readonly values: readonly unknown[];
+}
+
+/** Statements on the resource's table. They take effect only if the CTE `claim` holds the record. */
+export interface RowWrites {
+  readonly insert: (resourceId: string) => SqlPart;
+  /** Deletes the rows that were written for this key and never used. */
+  readonly deleteOthers: (keptId: string) => SqlPart;
+}
+
+export type RecordState =
+  | { readonly kind: 'new' | 'unfinished'; readonly resourceId: string }
+  | { readonly kind: 'completed'; readonly resourceId: string; readonly response: StoredResponse }
+  | { readonly kind: 'other-body'; readonly finished: boolean };
+
+/** A round is lost only if a purge deletes the winner's row between two statements. */
+const MAX_ROUNDS = 5;
+
+export type Records = ReturnType<typeof createRecords>;
+
+/** The idempotency records, in the table `claims`: one row per key, and the first insert wins. */
+export function createRecords(pool: pg.Pool) {
+  return {
+    /**
+     * Inserts the record together with its resource's row, or returns the state of the record that came first.
+     *
+     * @param isFree asked about an expired record, which gives way only if nothing else remembers its key.
+     */
+    async take(
+      request: KeyedRequest,
+      resourceId: string,
+      rows: RowWrites,
+      isFree: (resourceId: string) => Promise<boolean>,
+    ): Promise<RecordState> {
+      for (let round = 1; round <= MAX_ROUNDS; round += 1) {
+        if (await write(INSERT, valuesOf(request, resourceId), rows.insert(resourceId))) {
+          return { kind: 'new', resourceId };
+        }
+        const row = await read(request);
+        if (row !== undefined && !(row.expired && (await isFree(row.resource_id)))) {
+          return toState(row, request);
+        }
+        await pool.query(DELETE_EXPIRED, keyOf(request));
+      }
+      throw new Overloaded('requests with this key');
+    },
+
+    /** The record's state, also after its expiry. */
+    async find(request: KeyedRequest): Promise<RecordState | undefined> {
+      const row = await read(request);
+      return row && toState(row, request);
+    },
+
+    /**
+     * Points a lost or unfinished record at the resource that the key's workflow has, and deletes unused rows.
+     *
+     * @param hasEnded whether the workflow is closed, so that only the caller would complete the record.
+     */
+    async adopt(
+      request: KeyedRequest,
+      resourceId: string,
+      rows: RowWrites,
+      hasEnded = false,
+    ): Promise<void> {
+      const values = [...valuesOf(request, resourceId), hasEnded];
+      await write(ADOPT, values, rows.insert(resourceId), rows.deleteOthers(resourceId));
+    },
+
+    /** Deletes an unfinished record whose key turned out to belong to the resource `keptId`. */
+    async release(request: KeyedRequest, keptId: string, rows: RowWrites): Promise<void> {
+      const values = [...keyOf(request), request.requestHash, keptId];
+      await write(RELEASE, values, rows.deleteOthers(keptId));
+    },
+
+    /** Deletes expired records, by the database's clock. @returns how many. */
+    async purge(limit: number): Promise<number> {
+      return (await pool.query(PURGE, [limit])).rowCount ?? 0;
+    },
+  };
+
+  /** Runs the record's statement and the other parts as one. @returns whether it wrote the record. */
+  async function write(claim: string, values: unknown[], ...parts: SqlPart[]): Promise<boolean> {
+    let sql = `with claim as (${claim})`;
+    for (const [index, part] of parts.entries()) {
+      sql += `, part_${index} as (${part.sql(values.length + 1)})`;
+      values.push(...part.values);
+    }
+    return (await pool.query(prepared(`${sql} select from claim`, values))).rowCount === 1;
+  }
+
+  async function read(request: KeyedRequest): Promise<RecordRow | undefined> {
+    return (await pool.query<RecordRow>(prepared(READ, keyOf(request)))).rows[0];
+  }
+}
+
+interface RecordRow {
+  readonly request_hash: string;
+  readonly resource_id: string;
+  /** Null until the record is completed, like the next two. */
+  readonly answer_status: number | null;
+  readonly answer_headers: Readonly<Record<string, string>> | null;
+  readonly answer_body: string | null;
+  readonly expired: boolean;
+}
+
+function toState(row: RecordRow, { requestHash }: KeyedRequest): RecordState {
+  const { answer_status: status, answer_headers: headers, answer_body: body } = row;
+  const finished = status !== null && headers !== null && body !== null;
+  if (row.request_hash !== requestHash) return { kind: 'other-body', finished };
+  if (!finished) return { kind: 'unfinished', resourceId: row.resource_id };
+  return { kind: 'completed', resourceId: row.resource_id, response: { status, headers, body } };
+}
+
+const keyOf = ({ tenant, scope, keyDigest }: KeyedRequest): unknown[] => [tenant, scope, keyDigest];
+
+const valuesOf = (request: KeyedRequest, resourceId: string): unknown[] => [
+  ...keyOf(request),
+  ...[request.key, request.requestHash, resourceId, request.workflowId],
+];
+
+const INSERT = `
+  insert into claims (tenant, scope, key_digest, idempotency_key, request_hash, resource_id, workflow_id)
+  values ($1, $2, $3, $4, $5, $6, $7)
+  on conflict do nothing
+  returning resource_id`;
+
+const READ = `
+  select request_hash, resource_id, answer_status, answer_headers, answer_body,
+    coalesce(expires_at <= now(), false) as expired
+  from claims where tenant = $1 and scope = $2 and key_digest = $3`;
+
+const DELETE_EXPIRED = `
+  delete from claims where tenant = $1 and scope = $2 and key_digest = $3 and expires_at <= now()`;
+
+/**
+ * An unfinished record normally never expires. One that points at a closed workflow expires after an hour, or it would
+ * block its key permanently if the request's process died.
+ */
+const ADOPT = `
+  insert into claims as c
+    (tenant, scope, key_digest, idempotency_key, request_hash, resource_id, workflow_id, expires_at)
+  values ($1, $2, $3, $4, $5, $6, $7, case when $8 then now() + interval '1 hour' end)
+  on conflict (tenant, scope, key_digest) do update set
+    idempotency_key = excluded.idempotency_key, request_hash = excluded.request_hash,
+    resource_id = excluded.resource_id, workflow_id = excluded.workflow_id,
+    expires_at = case c.status when 'processing' then excluded.expires_at else c.expires_at end
+  where c.status = 'processing' or c.resource_id = excluded.resource_id
+  returning resource_id`;
+
+const RELEASE = `
+  delete from claims
+  where tenant = $1 and scope = $2 and key_digest = $3 and request_hash = $4
+    and resource_id <> $5 and status = 'processing'
+  returning resource_id`;
+
+const PURGE = `
+  delete from claims c using (
+    select tenant, scope, key_digest from claims where expires_at <= now()
+    order by expires_at limit $1 for update skip locked
+  ) as old
+  where c.tenant = old.tenant and c.scope = old.scope and c.key_digest = old.key_digest`;

@@ -1,0 +1,191 @@
+import { columnsOf } from './table.js';
+import type { SagaTable } from './table.js';
+
+/** The SQL for one saga table. Every statement on a single saga checks the tenant. */
+export function statementsFor(table: SagaTable<unknown>) {
+  const { name, id } = table;
+  const own = ['plan', ...table.columns].join(', ');
+  const withRecord = `${columnsOf(table)}, c.scope, c.key_digest, c.request_hash, c.status as record_status`;
+  const joinRecord = `left join claims c on c.tenant = o.tenant and c.resource_id = o.${id}`;
+
+  /** Inserts a saga from four parameters, `$first` and the next three: tenant, id, workflow ID, and columns as JSON. */
+  const insertRow = (first: number, state: Readonly<Record<string, string>> = {}): string => `
+    insert into ${name} as o (tenant, ${id}, workflow_id, ${[own, ...Object.keys(state)].join(', ')})
+    select $${first}, $${first + 1}, $${first + 2}, ${[own, ...Object.values(state)].join(', ')}
+    from jsonb_populate_record(null::${name}, $${first + 3}) as given`;
+
+  /**
+   * Open sagas that nothing has touched or checked lately, in the order of their index. A timestamp in the future
+   * counts as old: the clock was ahead when it was written.
+   */
+  const untouched = (needsAttention: boolean, checkedSeconds: string, limit: string): string => `
+    select tenant, ${id} from ${name}
+    where status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is ${needsAttention}
+      and updated_at not between now() - make_interval(secs => $1::integer) and now()
+      and (checked_at is null
+        or checked_at not between now() - make_interval(secs => ${checkedSeconds}::integer) and now())
+    order by coalesce(checked_at, updated_at)
+    limit ${limit} for update skip locked`;
+
+  return {
+    /**
+     * Runs with the idempotency record's CTE `claim`. It checks for the row first, because "on conflict" would wait
+     * for `saveOutcome`, which holds the row and may be waiting for the record.
+     */
+    insert: (first: number): string => `${insertRow(first)}
+      where exists (select from claim) and not exists (select from ${name} where ${id} = $${first + 1})
+      on conflict (${id}) do nothing`,
+
+    deleteOthers: (first: number): string => `
+      delete from ${name} where tenant = $${first} and workflow_id = $${first + 1}
+        and ${id} <> $${first + 2} and decision is null and exists (select from claim)`,
+
+    read: `select ${withRecord} from ${name} o ${joinRecord} where o.tenant = $1 and o.${id} = $2`,
+
+    /**
+     * "on conflict do update" locks the row first, so the second of two deciders sees the first. A repeated or late
+     * statement does not move the steps back, and a new workflow keeps what operators did.
+     */
+    decideToCompensate: `
+      ${insertRow(1, { steps: '$5', status: "'compensating'", decision: "'undo'", reason: '$6', undone_by: '$7' })}
+      on conflict (${id}) do update set
+        decision = coalesce(o.decision, 'undo'),
+        reason = case when o.decision is null then excluded.reason else o.reason end,
+        status = case when o.decision is null then 'compensating' else o.status end,
+        steps = case
+          when o.status in ('confirmed', 'cancelled') or o.undone_by = excluded.undone_by then o.steps
+          else (
+            select jsonb_agg(
+              case earlier.step ->> 'compensationState' when 'resolved' then earlier.step
+              else asked.step || jsonb_strip_nulls(
+                jsonb_build_object('interventions', earlier.step -> 'interventions')) end
+              order by asked.place)
+            from jsonb_array_elements(excluded.steps) with ordinality as asked (step, place)
+            left join jsonb_array_elements(o.steps) as earlier (step)
+              on earlier.step ->> 'name' = asked.step ->> 'name'
+          ) end,
+        undone_by = case when o.decision = 'keep' then o.undone_by else excluded.undone_by end,
+        updated_at = now()
+      where o.tenant = excluded.tenant
+      returning decision, reason, steps`,
+
+    /** A completed or resolved compensation stays so, however late this lands. A rebuilt row gets the decision too. */
+    recordStuck: `
+      with found as (
+        select ${id}, steps, status, status in ('confirmed', 'cancelled') as has_ended from ${name}
+        where tenant = $1 and ${id} = $2 for update
+      ),
+      updated as (
+        update ${name} o set status = 'needs_attention', undone_by = $4, updated_at = now(),
+          decision = 'undo', reason = coalesce(o.reason, $5), steps = (
+          select jsonb_agg(
+            case when earlier.step ->> 'compensationState' in ('done', 'resolved')
+              or jsonb_array_length(coalesce(earlier.step -> 'interventions', '[]'))
+                > jsonb_array_length(coalesce(asked.step -> 'interventions', '[]'))
+            then earlier.step else asked.step end order by asked.place)
+          from jsonb_array_elements($3::jsonb) with ordinality as asked (step, place)
+          left join jsonb_array_elements(o.steps) as earlier (step)
+            on earlier.step ->> 'name' = asked.step ->> 'name')
+        from found where o.tenant = $1 and o.${id} = found.${id} and not found.has_ended
+        returning o.steps
+      )
+      select has_ended, not has_ended and status <> 'needs_attention' as begins,
+        coalesce(updated.steps, found.steps) as steps
+      from found left join updated on true`,
+
+    /**
+     * The saga's row decides, and the idempotency record is completed only if the decision matches the outcome.
+     * A final row and a completed record never change.
+     *
+     * A saga whose key replays another saga's response is not kept, because its client would never hear of it. That
+     * happens if a slow request hands the key back to an old saga just as Temporal forgets it. The record is locked
+     * first, as everywhere else.
+     */
+    saveOutcome: `
+      with claim as (
+        select resource_id, status, expires_at from claims
+        where tenant = $1 and scope = $8 and key_digest = $9 for update
+      ),
+      wanted as (
+        select case $7 when 'confirmed' then 'keep' else 'undo' end as choice,
+          $15 and $7 = 'confirmed' and exists (
+            select from claim where resource_id <> $2 and status = 'completed' and expires_at > now()) as is_unheard
+      ),
+      ended as (
+        ${insertRow(1, {
+          steps: '$5',
+          status: `case when is_unheard then 'compensating' else $7 end`,
+          decision: `case when is_unheard then 'undo' else choice end`,
+          reason: 'case when is_unheard then $16 else $6 end',
+        })} cross join wanted
+        on conflict (${id}) do update set (decision, reason, status, steps, updated_at) = (
+          select
+            case when is_cancelled then 'undo' else coalesce(o.decision, excluded.decision) end,
+            case when is_cancelled then $16 when kept then o.reason else excluded.reason end,
+            case when is_cancelled then 'compensating' when kept then o.status else excluded.status end,
+            case when kept then o.steps else excluded.steps end,
+            case when kept then o.updated_at else now() end
+          from (select
+            o.status in ('confirmed', 'cancelled')
+              or coalesce(o.decision <> (select choice from wanted), false) as kept,
+            $15 and excluded.decision = 'keep' and o.decision is null and o.cancel_requested_at is not null
+              as is_cancelled) as found
+        )
+        where o.tenant = excluded.tenant
+        returning o.decision, o.reason, o.steps, o.created_at, o.updated_at = now() as ends
+      ),
+      saved as (
+        insert into claims as c (tenant, scope, key_digest, request_hash, resource_id, workflow_id, status,
+          answer_status, answer_headers, answer_body, completed_at, expires_at)
+        select $1, $8, $9, $10, $2, $3, 'completed', $11::integer, $12::jsonb, $13, now(),
+          now() + make_interval(secs => $14::integer)
+        from ended, wanted where ended.decision = wanted.choice
+        on conflict (tenant, scope, key_digest) do update set
+          request_hash = excluded.request_hash, resource_id = excluded.resource_id,
+          workflow_id = excluded.workflow_id, status = excluded.status,
+          answer_status = excluded.answer_status, answer_headers = excluded.answer_headers,
+          answer_body = excluded.answer_body, completed_at = excluded.completed_at,
+          expires_at = excluded.expires_at
+        where c.status = 'processing'
+        returning c.resource_id
+      ),
+      unused as (
+        delete from ${name} where tenant = $1 and workflow_id = $3 and ${id} <> $2
+          and decision is null and exists (select from saved)
+      )
+      select decision, reason, steps, exists (select from saved) as saved, ends,
+        extract(epoch from now() - created_at)::float8 as seconds from ended`,
+
+    requestCancel: `
+      update ${name} set cancel_requested_at = case
+        when status in ('confirmed', 'cancelled') then cancel_requested_at
+        else coalesce(cancel_requested_at, now()) end
+      where tenant = $1 and ${id} = $2
+      returning status`,
+
+    /** Sagas that wait for an operator get a tenth of the batch, and whatever the others leave free. */
+    takeUntouched: `
+      with others as (${untouched(false, '$1', '$3::integer - $3 / 10')}),
+      waiting as (${untouched(true, '$2', '$3 - (select count(*) from others)')}),
+      o as (
+        update ${name} t set checked_at = now() from (table others union all table waiting) as taken
+        where t.tenant = taken.tenant and t.${id} = taken.${id}
+        returning t.*
+      )
+      select ${withRecord} from o ${joinRecord}`,
+
+    missing: `
+      select seen.id from unnest($1::text[], $2::text[]) as seen (tenant, id)
+      where not exists (select from ${name} o where o.tenant = seen.tenant and o.${id} = seen.id)`,
+
+    /** The record goes too: it would never expire, and block its key for every other body. */
+    deleteUnused: `
+      with claim as (
+        delete from claims where tenant = $1 and resource_id = $2 and status = 'processing' and exists (
+          select from ${name} where tenant = $1 and ${id} = $2 and decision is null and status = 'processing')
+        returning 1
+      )
+      delete from ${name} where tenant = $1 and ${id} = $2 and decision is null and status = 'processing'
+        and (select count(*) from claim) >= 0`,
+  };
+}

@@ -1,0 +1,60 @@
+import type { SagaInstance, SagaStatus, StepRecord } from '../common/index.js';
+
+export type Columns = Readonly<Record<string, unknown>>;
+
+/** Maps a saga's input onto its table. The table also needs the columns of `STATE_COLUMNS`. Names are trusted SQL. */
+export interface SagaTable<Input> {
+  readonly name: string;
+  /** The primary key column. */
+  readonly id: string;
+  /** The application's own columns. One without a value is written as null. */
+  readonly columns: readonly string[];
+  toColumns(input: Input): Columns;
+  fromRow(row: Columns): Input;
+}
+
+/** A table with the key column `id` that keeps the input in the jsonb column `input`. */
+export const jsonTable = <Input>(name: string): SagaTable<Input> => ({
+  name,
+  id: 'id',
+  columns: ['input'],
+  toColumns: (input) => ({ input }),
+  fromRow: (row) => row['input'] as Input,
+});
+
+export interface SagaRow<Input = unknown> extends SagaInstance<Input> {
+  readonly status: SagaStatus;
+  readonly decision: 'keep' | 'undo' | null;
+  readonly reason: string | null;
+  /** Null until the decision. */
+  readonly steps: readonly StepRecord[] | null;
+  /** The workflow that runs the compensations: the saga's own, or its repair. */
+  readonly compensatedBy: string | null;
+  readonly cancelRequestedAt: Date | null;
+  readonly createdAt: Date;
+  readonly updatedAt: Date;
+}
+
+const STATE_COLUMNS = {
+  tenant: 'tenant',
+  workflowId: 'workflow_id',
+  plan: 'plan',
+  status: 'status',
+  decision: 'decision',
+  reason: 'reason',
+  steps: 'steps',
+  compensatedBy: 'undone_by',
+  cancelRequestedAt: 'cancel_requested_at',
+  createdAt: 'created_at',
+  updatedAt: 'updated_at',
+} satisfies Record<Exclude<keyof SagaRow, 'id' | 'input'>, string>;
+
+/** The select list that `toSagaRow` needs, for a table with the alias `o`. */
+export const columnsOf = ({ id, columns }: SagaTable<unknown>): string =>
+  [id, ...columns, ...Object.values(STATE_COLUMNS)].map((column) => `o.${column}`).join(', ');
+
+export function toSagaRow<Input>(table: SagaTable<Input>, row: Columns): SagaRow<Input> {
+  const state = Object.entries(STATE_COLUMNS).map(([field, column]) => [field, row[column]]);
+  const fields = { ...Object.fromEntries(state), id: row[table.id] } as SagaRow;
+  return { ...fields, input: table.fromRow(row) };
+}

@@ -1,0 +1,78 @@
+import { Context } from '@temporalio/activity';
+import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
+import {
+  allowedDelayMs,
+  HEARTBEAT_INTERVAL_MS,
+  REPORT_MARGIN_MS,
+  SAGA_FAILURES,
+  reasonOf,
+} from '../common/index.js';
+import type { StepAttempt, StepContext } from '../common/index.js';
+
+/** After this many attempts, a stuck compensation's own backoff is longer than any delay that a service may request. */
+const SHORT_BACKOFFS = 7;
+
+/**
+ * Runs one attempt with heartbeats. `act` calls `begin` right before its call, which starts the step timeout.
+ *
+ * A cancel aborts a forward call, whose result is then unknown. It does not abort a compensation: the operator who
+ * cancels it may pay by other means, and must learn whether the service has paid.
+ *
+ * @throws an `ApplicationFailure` as it is, `CancelledFailure` after a cancel, and otherwise a retryable `StepUnknown`.
+ */
+export async function runAttempt<T>(
+  { direction, timeoutMs }: StepContext,
+  act: (begin: () => StepAttempt) => Promise<T>,
+): Promise<T> {
+  const context = Context.current();
+  const { info, cancellationSignal } = context;
+  const begunMs = performance.now();
+  const elapsedMs = (): number => Math.round(performance.now() - begunMs);
+  const isCancelRequested = (): boolean => context.cancellationDetails?.cancelRequested === true;
+  // Not AbortSignal.any: on Node 20 its timeout can be garbage-collected and never fire.
+  const controller = new AbortController();
+  const onCancel = (): void => {
+    if (direction === 'forward' || !isCancelRequested()) controller.abort();
+  };
+  const beat = setInterval(() => context.heartbeat(), HEARTBEAT_INTERVAL_MS);
+  let timer: NodeJS.Timeout | undefined;
+  let limitMs = timeoutMs;
+  cancellationSignal.addEventListener('abort', onCancel, { once: true });
+  try {
+    return await act(() => {
+      limitMs = Math.min(timeoutMs, info.startToCloseTimeoutMs - REPORT_MARGIN_MS - elapsedMs());
+      timer = setTimeout(() => controller.abort(), limitMs);
+      return { signal: controller.signal, retryDelayMs };
+    });
+  } catch (error) {
+    if (error instanceof ApplicationFailure) throw error;
+    if (isCancelRequested()) throw new CancelledFailure('Cancelled while the call was in flight');
+    throw ApplicationFailure.retryable(whyFailed(error), SAGA_FAILURES.stepUnknown);
+  } finally {
+    clearTimeout(timer);
+    clearInterval(beat);
+    cancellationSignal.removeEventListener('abort', onCancel);
+  }
+
+  function whyFailed(error: unknown): string {
+    const details = context.cancellationDetails;
+    if (details?.paused === true) return 'the activity is paused: unpause it to continue';
+    if (details?.reset === true) return 'the activity was reset';
+    if (details?.workerShutdown === true) return 'the worker is shutting down';
+    if (cancellationSignal.aborted) return 'the activity timed out';
+    return controller.signal.aborted ? `no response within ${limitMs} ms` : reasonOf(error);
+  }
+
+  function retryDelayMs(requestedMs: number): number | undefined {
+    // Temporal reads a delay of 0 as "do not retry".
+    if (!(requestedMs > 0)) return undefined;
+    const deadlineMs = info.isLocal ? Infinity : info.scheduleToCloseTimeoutMs;
+    // 0 means no deadline.
+    if (deadlineMs === 0 && info.attempt > SHORT_BACKOFFS) return undefined;
+    if (deadlineMs === 0) return allowedDelayMs(requestedMs);
+    // By Temporal's clock and a stopwatch, because this machine's clock may be off.
+    const spentMs =
+      info.currentAttemptScheduledTimestampMs - info.scheduledTimestampMs + elapsedMs();
+    return allowedDelayMs(requestedMs, deadlineMs - spentMs, deadlineMs);
+  }
+}

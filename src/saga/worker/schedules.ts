@@ -1,0 +1,80 @@
+import { ScheduleAlreadyRunning } from '@temporalio/client';
+import type { Client, ScheduleOptions } from '@temporalio/client';
+import { TemporalTimeout, withinTimeLimit } from '../client/index.js';
+import { keepDoing } from '../runtime/index.js';
+
+/** Schedules are lost with Temporal's data, and nothing recovers sagas until they are back. */
+const PACE = { intervalMs: 20_000, retryMs: 2_000 };
+
+const CALL_TIMEOUT_MS = 10_000;
+
+/** A busy server may be late, and a long run makes Temporal skip the next one. */
+const MISSED_RUNS = 3;
+
+/** How often each Schedule has run, and since when that has not changed, by a monotonic clock. */
+export type SeenRuns = Map<string, { readonly runs: number; readonly sinceMs: number }>;
+
+export interface ScheduleSettings {
+  /** Seconds between runs, by the name under which `reconcileSagas` and `purgeRecords` are exported. */
+  readonly everySeconds: Readonly<Record<string, number>>;
+  readonly onError?: (error: unknown) => void;
+}
+
+/** Keeps one Schedule per workflow type and task queue, however many workers do the same. */
+export function keepSchedules(
+  client: Client,
+  taskQueue: string,
+  { everySeconds, onError }: ScheduleSettings,
+  isRunning: () => boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  const seen: SeenRuns = new Map();
+  const putAll = async (): Promise<void> => {
+    if (isRunning()) await putSchedules(client, taskQueue, everySeconds, seen);
+  };
+  return keepDoing(
+    () => withinTimeLimit(client.connection, CALL_TIMEOUT_MS, putAll),
+    PACE,
+    (error) => {
+      if (!(error instanceof TemporalTimeout)) onError?.(error);
+    },
+    signal,
+  );
+}
+
+export async function putSchedules(
+  client: Client,
+  taskQueue: string,
+  everySeconds: ScheduleSettings['everySeconds'],
+  seen: SeenRuns,
+): Promise<void> {
+  for (const [workflowType, seconds] of Object.entries(everySeconds)) {
+    const scheduleId = `${workflowType}-${taskQueue}`;
+    const options = {
+      spec: { intervals: [{ every: seconds * 1_000 }] },
+      action: { type: 'startWorkflow', workflowType, workflowId: scheduleId, taskQueue },
+      policies: { overlap: 'SKIP', catchupWindow: '1 minute' },
+    } satisfies Omit<ScheduleOptions, 'scheduleId'>;
+    try {
+      await client.schedule.create({ scheduleId, ...options });
+      continue;
+    } catch (error) {
+      if (!(error instanceof ScheduleAlreadyRunning)) throw error;
+    }
+    const handle = client.schedule.getHandle(scheduleId);
+    const { spec, info, state } = await handle.describe();
+    if (spec.intervals?.[0]?.every !== seconds * 1_000) {
+      // A paused Schedule stays paused.
+      await handle.update((current) => ({ ...options, state: current.state }));
+      continue;
+    }
+    // After Temporal's clock was ahead, no timer fires until the true time catches up (server 1.32). A trigger needs none.
+    const now = performance.now();
+    const last = seen.get(scheduleId);
+    if (last?.runs === info.numActionsTaken && !state.paused) {
+      if (now - last.sinceMs < seconds * 1_000 * MISSED_RUNS) continue;
+      await handle.trigger('SKIP');
+    }
+    seen.set(scheduleId, { runs: info.numActionsTaken, sinceMs: now });
+  }
+}

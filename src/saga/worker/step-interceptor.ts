@@ -1,0 +1,111 @@
+import { activityInfo, cancellationSignal, log } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
+import type { ActivityInterceptorsFactory } from '@temporalio/worker';
+import type { BoundSaga } from '../client/index.js';
+import { isCompensated, ROW_CHECK_MS, SAGA_FAILURES, stepOf, within } from '../common/index.js';
+import type { RejectionDetails, StepAttempt, StepContext, StepResult } from '../common/index.js';
+import type { SagaRow } from '../postgres/index.js';
+import { runAttempt } from './attempt.js';
+import { isReset } from './store-activities.js';
+
+export interface AttemptReport extends Pick<StepContext, 'saga' | 'step' | 'direction'> {
+  readonly seconds: number;
+  readonly result?: unknown;
+  readonly error?: unknown;
+}
+
+export type AttemptListener = (report: AttemptReport) => void;
+
+/** An attempt that was scheduled longer ago may come from a restored backup of Temporal, and have run before. */
+const RESTORED_AFTER_MS = 60_000;
+
+/** Wraps each step and compensation in the row check, heartbeats and the step timeout. Other activities pass through. */
+export function stepInterceptor(
+  sagaNamed: (name: string) => BoundSaga,
+  onAttempt?: AttemptListener,
+): ActivityInterceptorsFactory {
+  return () => ({
+    inbound: {
+      async execute(input, next) {
+        const { sagaStep: context, ...argument } = Object(input.args[0]) as {
+          sagaStep?: StepContext;
+        };
+        if (context === undefined) return next(input);
+        const call = (attempt: StepAttempt) => next({ ...input, args: [argument, attempt] });
+        const begunMs = performance.now();
+        const report = (end: object): void =>
+          onAttempt?.({ ...context, seconds: (performance.now() - begunMs) / 1_000, ...end });
+        try {
+          const result = await runStep(sagaNamed(context.saga), context, call);
+          report({ result: result.result });
+          return result;
+        } catch (error) {
+          report({ error });
+          throw error;
+        }
+      },
+    },
+  });
+}
+
+function runStep(
+  saga: BoundSaga,
+  context: StepContext,
+  call: (attempt: StepAttempt) => Promise<unknown>,
+): Promise<StepResult> {
+  const { step, direction } = context;
+  const { attempt: attempts, scheduledTimestampMs } = activityInfo();
+  const isFirstRun = context.isFirstStart && !isReset(context);
+
+  return runAttempt(context, async (begin) => {
+    const row = await readRow();
+    if (direction === 'forward') rejectIfDecided(row);
+    const before = row?.steps?.find((one) => one.name === step && isCompensated(one));
+    if (before !== undefined) {
+      const { compensationState, interventions } = before;
+      log.info(`compensation skipped (${compensationState} before)`, { step });
+      return {
+        attempts: 0,
+        before: { compensationState, ...(interventions && { interventions }) },
+      };
+    }
+    // An operator may have cancelled the activity during the read, in order to settle it by other means.
+    cancellationSignal().throwIfAborted();
+    try {
+      return { attempts, result: await call(begin()) };
+    } catch (error) {
+      throw direction === 'forward' ? markRejection(error) : error;
+    }
+  });
+
+  /** The first run knows all that the row knows, unless Temporal was restored. So it does not depend on Postgres. */
+  function readRow(): Promise<SagaRow | undefined> {
+    if (isReset(context)) return saga.readAfterReset(context);
+    const reading = saga.options.store.read(context.tenant, context.id);
+    return isFirstRun ? within(ROW_CHECK_MS, reading).catch(() => undefined) : reading;
+  }
+
+  /** Makes a declared rejection final, and says whether the step can go without compensation. */
+  function markRejection(error: unknown): unknown {
+    if (!(error instanceof ApplicationFailure)) return error;
+    const { type, message, details } = error;
+    if (!type || stepOf(saga.definition, step).rejections?.[type] === undefined) return error;
+    const isFresh = Date.now() - scheduledTimestampMs < RESTORED_AFTER_MS;
+    const rejection: RejectionDetails = { calledOnce: isFirstRun && isFresh && attempts === 1 };
+    return expected(type, message, [rejection, ...(details ?? [])]);
+  }
+}
+
+/** A decided saga makes no forward call. The service may have forgotten the key, and a resolve leaves no tombstone. */
+function rejectIfDecided(row: SagaRow | undefined): void {
+  if (row?.decision === 'keep') {
+    throw expected(SAGA_FAILURES.sagaCommitted, 'Not called: an earlier run has committed');
+  }
+  if (row?.decision === 'undo') {
+    throw expected(SAGA_FAILURES.stepVoided, 'Not called: an earlier run has aborted');
+  }
+}
+
+/** A final failure that raises no error metric and no warning. */
+const expected = (type: string, message: string, details: unknown[] = []): ApplicationFailure =>
+  ApplicationFailure.create({ type, message, details, nonRetryable: true, category: 'BENIGN' });

@@ -1,0 +1,144 @@
+import {
+  ActivityCancellationType,
+  ActivityFailure,
+  ApplicationFailure,
+  CancellationScope,
+  proxyActivities,
+  proxyLocalActivities,
+  scheduleActivity,
+  TemporalFailure,
+  workflowInfo,
+} from '@temporalio/workflow';
+import type { ActivityOptions } from '@temporalio/workflow';
+import { maxBackoffMs, REPORT_MARGIN_MS, ROW_CHECK_MS, stepOf } from '../common/index.js';
+import type {
+  SagaDefinition,
+  SagaStart,
+  SagaWrite,
+  StepContext,
+  StepResult,
+  StoreActivities,
+} from '../common/index.js';
+import type { Progress } from './progress.js';
+
+/** About as long as a service takes to restart. */
+const FIRST_BACKOFF_MS = 500;
+
+/** Five missed heartbeats find a dead worker sooner than the step timeout does. */
+const HEARTBEAT_TIMEOUT_MS = 5_000;
+
+/** A long outage leaves thousands of stuck compensations. They retry rarely, behind all other activities. */
+const STUCK_RETRY = { initialInterval: FIRST_BACKOFF_MS, maximumInterval: 600_000 };
+const LOWEST_PRIORITY = { priorityKey: 5 };
+
+/** A workflow whose first task comes later than this may come from a restored backup of Temporal. */
+const RESTORED_AFTER_MS = 60_000;
+
+/** Temporal allows 400 bytes, including the JSON encoding. */
+const MAX_SUMMARY_BYTES = 300;
+
+export type SagaCalls = ReturnType<typeof sagaCalls>;
+
+/** Schedules a saga's activities, with their timeouts, retry policies and summaries. */
+export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress: Progress) {
+  const { tenant, id, workflowId, input, limits } = start;
+  const { firstExecutionRunId: firstRunId, startTime } = workflowInfo();
+  const context = { saga: definition.workflow, tenant, id, workflowId, firstRunId };
+  const isFirstStart = start.isFirstStart && Date.now() - startTime.getTime() < RESTORED_AFTER_MS;
+  const state = (): SagaWrite => ({ ...context, start, steps: progress.steps() });
+
+  return {
+    runStep: (name: string, stepInput: object) =>
+      call(name, 'forward', stepInput, limits.stepDeadlineMs),
+    /** Retries until the compensation would need an operator. */
+    runCompensation: (name: string) =>
+      call(name, 'compensation', compensationInput(name), limits.attentionAfterSeconds * 1_000),
+    /** Retries without a deadline. */
+    runStuckCompensation: (name: string) => call(name, 'compensation', compensationInput(name)),
+    commit: (isCancelled: boolean) =>
+      write('Commit', (store) => store.commitSaga({ ...state(), isCancelled })),
+    abort: (reason: string) =>
+      write(`Abort: ${reason}`, (store) => store.abortSaga({ ...state(), reason })),
+    finish: (reason: string) =>
+      write(`Cancelled: ${reason}`, (store) => store.finishSaga({ ...state(), reason })),
+    /** Never local: an operator may act on the row, so the history must already have the stuck compensation. */
+    recordStuck: (summary: string) => durableStore(summary).recordStuckCompensation(state()),
+  };
+
+  function compensationInput(name: string): object {
+    return stepOf(definition, name).compensationInput(input, progress.of(name).key);
+  }
+
+  function call(
+    name: string,
+    direction: StepContext['direction'],
+    activityInput: object,
+    deadlineMs?: number,
+  ): Promise<StepResult> {
+    const step = stepOf(definition, name);
+    const record = progress.of(name);
+    const isForward = direction === 'forward';
+    const which = isForward ? 'run' : 'compensate';
+    const key = isForward ? record.key : record.compensationKey;
+    const action = `${step.labels[which]} ${step.subject?.(input) ?? name}`;
+    const caveat = isForward || record.state === 'done' ? '' : ', if needed';
+    const timeoutMs = Math.min(limits.stepTimeoutMs, deadlineMs ?? Infinity);
+    const attemptMs = ROW_CHECK_MS + timeoutMs + REPORT_MARGIN_MS;
+    const sagaStep: StepContext = { ...context, step: name, direction, timeoutMs, isFirstStart };
+    return scheduleActivity<StepResult>(step[which], [{ ...activityInput, key, sagaStep }], {
+      activityId: key,
+      summary: shorten(`${action}${caveat} · ${key}`),
+      startToCloseTimeout: attemptMs,
+      heartbeatTimeout: HEARTBEAT_TIMEOUT_MS,
+      // The SDK's actual default is TRY_CANCEL, which lets a compensation overtake its step.
+      cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
+      ...(deadlineMs === undefined
+        ? {
+            retry: STUCK_RETRY,
+            ...(!record.interventions?.length && { priority: LOWEST_PRIORITY }),
+          }
+        : retryUntil(Math.max(deadlineMs, attemptMs))),
+    });
+  }
+}
+
+function retryUntil(deadlineMs: number): ActivityOptions {
+  const maximumInterval = maxBackoffMs(deadlineMs);
+  const initialInterval = Math.min(FIRST_BACKOFF_MS, maximumInterval);
+  return { scheduleToCloseTimeout: deadlineMs, retry: { initialInterval, maximumInterval } };
+}
+
+/** Tries a write once as a local activity. If that fails, a regular activity shows the retries in the Web UI. */
+function write<T>(summary: string, act: (store: StoreActivities) => Promise<T>): Promise<T> {
+  const local = { summary, startToCloseTimeout: 2_000, retry: { maximumAttempts: 1 } };
+  return CancellationScope.nonCancellable(async () => {
+    try {
+      return await act(proxyLocalActivities<StoreActivities>(local));
+    } catch (error) {
+      if (!(error instanceof TemporalFailure)) throw error;
+      return act(durableStore(summary));
+    }
+  });
+}
+
+const durableStore = (summary: string): StoreActivities =>
+  proxyActivities<StoreActivities>({
+    summary: shorten(summary),
+    // Above the statement timeout, so that Postgres gives up first.
+    startToCloseTimeout: 15_000,
+    retry: { initialInterval: FIRST_BACKOFF_MS, maximumInterval: maxBackoffMs() },
+  });
+
+/** Counts each character as JSON encodes it, where a control character takes six bytes. */
+function shorten(summary: string): string {
+  let text = summary.slice(0, MAX_SUMMARY_BYTES);
+  const encoder = new TextEncoder();
+  while (encoder.encode(JSON.stringify(text)).length > MAX_SUMMARY_BYTES) text = text.slice(0, -8);
+  return text.toWellFormed();
+}
+
+/** What the activity itself threw. Undefined after a timeout or a cancel. */
+export function applicationFailureOf(error: unknown): ApplicationFailure | undefined {
+  const cause = error instanceof ActivityFailure ? error.cause : undefined;
+  return cause instanceof ApplicationFailure ? cause : undefined;
+}

@@ -1,0 +1,6 @@
+/** The part of the library that runs in the workflow sandbox. */
+export { defineSaga } from '../common/index.js';
+export type { SagaOutcome, SagaStart } from '../common/index.js';
+export { purgeRecords, reconcileSagas } from './maintenance.js';
+export { openSaga, repairWorkflow } from './saga.js';
+export type { Saga } from './saga.js';

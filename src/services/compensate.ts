@@ -1,0 +1,27 @@
+import type pg from 'pg';
+import { Problem } from '../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
+import { inTransaction } from '../platform/postgres/transaction.js';
+import type { Compensated } from '../saga/participant/index.js';
+import { SERVICE_PROBLEMS } from './problems.js';
+
+export const KEY_REUSED = PROTOCOL_PROBLEMS['idempotency-key-reused'];
+
+/**
+ * Runs a compensation in a transaction, and puts its result in the terms of the downstream contract.
+ *
+ * @param done the outcome of the call that takes effect, such as `refunded`.
+ * @throws Problem `order-mismatch` or `idempotency-key-reused`. Neither leaves anything behind.
+ */
+export function compensate(
+  pool: pg.Pool,
+  done: string,
+  act: (tx: pg.ClientBase) => Promise<Compensated>,
+): Promise<{ readonly outcome: string; readonly effect: boolean }> {
+  return inTransaction(pool, async (tx) => {
+    const { status, isFirst } = await act(tx);
+    if (status === 'key-reused') throw new Problem(KEY_REUSED);
+    if (status === 'owner-mismatch') throw new Problem(SERVICE_PROBLEMS['order-mismatch']);
+    return { outcome: status.replace('compensated', done), effect: isFirst };
+  });
+}

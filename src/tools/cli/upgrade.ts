@@ -1,0 +1,37 @@
+import { required } from '../../platform/config.js';
+import { createPool, isNotMigrated } from '../../platform/postgres/pool.js';
+import {
+  upgradeWorkflowVersion,
+  WORKFLOW_VERSION,
+} from '../../platform/postgres/workflow-version.js';
+import { reasonOf } from '../../saga/common/index.js';
+import type { Context } from './api.js';
+import { CommandFailure, EXIT } from './exit-codes.js';
+import type { ExitCode } from './exit-codes.js';
+import { findSurroundings } from './surroundings.js';
+
+/** `upgrade`: starts new orders on the newest workflow version. */
+export async function upgrade({ env, terminal }: Context): Promise<ExitCode> {
+  const { config } = await findSurroundings(env);
+  const pool = createPool({
+    connectionString: required('DATABASE_URL', config.databaseUrl),
+    max: 1,
+    applicationName: 'order-saga upgrade',
+    onIdleError: () => undefined,
+  });
+  try {
+    const isChanged = await upgradeWorkflowVersion(pool);
+    const text = `New orders ${isChanged ? 'now' : 'already'} start on workflow version ${WORKFLOW_VERSION}.`;
+    terminal.out(
+      terminal.json ? JSON.stringify({ workflowVersion: WORKFLOW_VERSION, isChanged }) : text,
+    );
+    return EXIT.done;
+  } catch (error) {
+    const todo = isNotMigrated(error) ? 'Run "npm run migrate" first.' : 'Check DATABASE_URL.';
+    throw new CommandFailure(EXIT.unreachable, `The version is unchanged: ${reasonOf(error)}`, {
+      todo,
+    });
+  } finally {
+    await pool.end();
+  }
+}
