@@ -26,21 +26,14 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/saga/client/idempotent-start.ts',
-        find: `      case 'new':
-      case 'unfinished':
-        return drive(intent, operation, claim);`,
-        replace: `      case 'unfinished':
-        return { kind: 'running', resourceId: claim.resourceId };
-      case 'new':
-        return drive(intent, operation, claim);`,
+        find: "const isNew = record.kind === 'new';",
+        replace:
+          "const isNew = [record.kind].includes('new');\n    if (!isNew && resourceId) return { kind: 'running', resourceId };",
       },
       {
         file: 'src/saga/client/recovery.ts',
-        find: `      case 'unknown':
-        return startAgain(order);`,
-        replace: `      case 'unknown':
-        void startAgain;
-        return 'orphaned';`,
+        find: 'return startAgain(saga);',
+        replace: "return saga.id ? 'orphaned' : startAgain(saga);",
       },
     ],
   },
@@ -51,27 +44,13 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/saga/postgres/records.ts',
-        find: `        if (await insert(intent, resourceId, companion.insert(resourceId))) {
-          return { kind: 'new', resourceId };
-        }
-        const row = await read(intent);`,
-        replace: `        const row = await read(intent);
-        if (row === undefined) {
-          await insert(intent, resourceId, companion.insert(resourceId));
-          return { kind: 'new', resourceId };
-        }`,
+        find: 'if (await write(INSERT,',
+        replace: 'if (!(await read(request)) && await write(INSERT,',
       },
       {
         file: 'src/saga/postgres/records.ts',
-        find: `  values ($1, $2, $3, $4, $5, $6, $7)
-  on conflict do nothing
-  returning resource_id\`;
-
-const READ`,
-        replace: `  values ($1, $2, $3, $4, $5, $6, $7)
-  returning resource_id\`;
-
-const READ`,
+        find: '  on conflict do nothing\n',
+        replace: '',
       },
     ],
   },
@@ -81,9 +60,9 @@ const READ`,
     faults: ':charge|:reserve',
     edits: [
       {
-        file: 'src/activities/downstream.ts',
-        find: `'idempotency-key': call.key,`,
-        replace: `'idempotency-key': \`\${call.key}:\${Math.random().toString(36).slice(2)}\`,`,
+        file: 'src/activities/http.ts',
+        find: "'idempotency-key': call.key,",
+        replace: "'idempotency-key': `${call.key}:${Math.random().toString(36).slice(2)}`,",
       },
     ],
   },
@@ -93,12 +72,14 @@ const READ`,
     faults: 'reset|terminate',
     edits: [
       {
-        file: 'src/workflows/order-steps.ts',
-        find: `import { stepKeys } from '../domain/keys.js';`,
-        replace: `import { workflowInfo } from '@temporalio/workflow';
-import { stepKeys as keysOf } from '../domain/keys.js';
-const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
-  keysOf(\`\${orderId}:\${workflowInfo().runId.slice(-6)}\`);`,
+        file: 'src/saga/workflow/progress.ts',
+        find: 'pendingSteps(definition, start.id,',
+        replace: 'pendingSteps(definition, `${start.id}:${workflowInfo().runId.slice(-6)}`,',
+      },
+      {
+        file: 'src/saga/workflow/progress.ts',
+        find: '  setHandler,',
+        replace: '  setHandler,\n  workflowInfo,',
       },
     ],
   },
@@ -108,9 +89,10 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     faults: ':refund',
     edits: [
       {
-        file: 'src/activities/downstream.ts',
-        find: `'idempotency-key': call.key,`,
-        replace: `'idempotency-key': call.key.includes(':comp:') ? String(Math.random()) : call.key,`,
+        file: 'src/activities/http.ts',
+        find: "'idempotency-key': call.key,",
+        replace:
+          "'idempotency-key': call.key.includes(':comp:') ? String(Math.random()) : call.key,",
       },
     ],
   },
@@ -120,32 +102,22 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     faults: 'late:|lost-replies',
     edits: [
       {
-        file: 'src/workflows/place-order.ts',
-        find: `      registerUndo(step);
-      const made = local.takeMade(step);
-      if (made === undefined) await attempt(step);
-      else progress.update(step.name, { state: 'done', attempts: made.attempts });`,
-        replace: `      const made = local.takeMade(step);
-      if (made === undefined) await attempt(step);
-      else progress.update(step.name, { state: 'done', attempts: made.attempts });
-      registerUndo(step);`,
-      },
-      {
-        file: 'src/workflows/place-order.ts',
-        find: 'const isMarked = (): boolean => !isRefused && patched(UNDO_EVERY_STEP);',
-        replace: 'const isMarked = (): boolean => false;',
+        file: 'src/saga/workflow/saga.ts',
+        find: 'compensateInReverse(affected)',
+        replace:
+          "compensateInReverse(affected.filter((name) => progress.of(name).state === 'done'))",
       },
     ],
   },
   {
     name: 'undo only what this run came to',
-    mistake: 'a workflow task that is lost has done nothing',
-    faults: 'lost-task',
+    mistake: 'no earlier run has gone further than this one',
+    faults: 'terminate',
     edits: [
       {
-        file: 'src/workflows/place-order.ts',
-        find: 'const isMarked = (): boolean => !isRefused && patched(UNDO_EVERY_STEP);',
-        replace: 'const isMarked = (): boolean => false;',
+        file: 'src/saga/workflow/saga.ts',
+        find: 'compensateInReverse(affected)',
+        replace: 'compensateInReverse(affected.slice(0, lastStep + 1))',
       },
     ],
   },
@@ -155,13 +127,10 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     faults: 'late:charge',
     edits: [
       {
-        file: 'src/services/payment/ledger.ts',
-        find: `        const voided = await client.query(VOID, [chargeKey, orderId]);
-        if (voided.rowCount === 1) return { outcome: 'voided', effect: true } as const;
-        const row = await readRow(client, chargeKey);`,
-        replace: `        void VOID;
-        const row = await readRow(client, chargeKey);
-        if (row === undefined) return { outcome: 'voided', effect: false } as const;`,
+        file: 'src/saga/participant/index.ts',
+        find: '    const tombstone = await insert(',
+        replace:
+          "    if (!(await read(tx, call.stepKey))) return { status: 'voided', isFirst: false };\n    const tombstone = await insert(",
       },
     ],
   },
@@ -171,9 +140,9 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     faults: 'cancel-late',
     edits: [
       {
-        file: 'src/workflows/saga.ts',
-        find: 'for (const undo of undos.toReversed()) {',
-        replace: 'for (const undo of undos) {',
+        file: 'src/saga/workflow/compensations.ts',
+        find: 'of steps.toReversed()',
+        replace: 'of steps',
       },
     ],
   },
@@ -183,14 +152,14 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     faults: 'cancel-late|cancel-workflow',
     edits: [
       {
-        file: 'src/workflows/saga.ts',
-        find: `CancellationScope.nonCancellable(() => runNewestFirst([...undos.values()]))`,
-        replace: `CancellationScope.cancellable(() => runNewestFirst([...undos.values()]))`,
+        file: 'src/saga/workflow/saga.ts',
+        find: 'CancellationScope.nonCancellable(',
+        replace: 'CancellationScope.cancellable(',
       },
       {
-        file: 'src/workflows/saga.ts',
-        find: `if (result.status === 'rejected') throw result.reason;`,
-        replace: `if (result.status === 'rejected') continue;`,
+        file: 'src/saga/workflow/compensations.ts',
+        find: 'if (error instanceof TemporalFailure) return error;',
+        replace: 'if (error instanceof TemporalFailure) return undefined;',
       },
     ],
   },
@@ -200,9 +169,9 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     faults: 'api2-temporal',
     edits: [
       {
-        file: 'src/saga/postgres/store.ts',
-        find: `from claims where expires_at <= now()`,
-        replace: `from claims where coalesce(expires_at, now()) <= now()`,
+        file: 'src/saga/postgres/records.ts',
+        find: 'from claims where expires_at <= now()',
+        replace: 'from claims where coalesce(expires_at, now()) <= now()',
       },
     ],
   },
@@ -212,13 +181,10 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     faults: 'kill:api$',
     edits: [
       {
-        file: 'src/api/idempotency/replay.ts',
-        find: '.send(answer.body);',
-        replace: `.send(
-      replayed
-        ? JSON.stringify(JSON.parse(answer.body), Object.keys(JSON.parse(answer.body) as object).sort())
-        : answer.body,
-    );`,
+        file: 'src/saga/fastify/index.ts',
+        find: '.send(response.body);',
+        replace:
+          '.send(isReplay ? JSON.stringify(JSON.parse(response.body), Object.keys(JSON.parse(response.body) as object).sort()) : response.body);',
       },
     ],
   },
@@ -241,10 +207,8 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     edits: [
       {
         file: 'src/saga/client/recovery.ts',
-        find: `      case 'closed-without-result':
-        return repair(order, found.memo);`,
-        replace: `      case 'closed-without-result':
-        return 'running';`,
+        find: "'closed-without-result') return repair(saga, found.memo);",
+        replace: "'closed-without-result') return 'running';",
       },
     ],
   },
@@ -255,22 +219,28 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     edits: [
       {
         file: 'src/saga/postgres/statements.ts',
-        find: `or coalesce(o.decision <> (select decision from input), false) as kept,`,
-        replace: `and o.decision = (select decision from input) as kept,`,
+        find: 'or coalesce(o.decision <> (select choice from wanted), false) as kept,',
+        replace: 'and o.decision = (select choice from wanted) as kept,',
       },
       {
         file: 'src/saga/postgres/statements.ts',
-        find: `else coalesce(o.decision, excluded.decision) end,`,
-        replace: `else excluded.decision end,`,
+        find: 'else coalesce(o.decision, excluded.decision) end,',
+        replace: 'else excluded.decision end,',
       },
       {
         file: 'src/saga/postgres/statements.ts',
-        find: `    decision = coalesce(o.decision, 'undo'),
-    reason = case when o.decision is null then excluded.reason else o.reason end,
-    status = case when o.decision is null then 'compensating' else o.status end,`,
-        replace: `    decision = 'undo',
-    reason = excluded.reason,
-    status = 'compensating',`,
+        find: "decision = coalesce(o.decision, 'undo'),",
+        replace: "decision = 'undo',",
+      },
+      {
+        file: 'src/saga/postgres/statements.ts',
+        find: 'case when o.decision is null then excluded.reason else o.reason end',
+        replace: 'excluded.reason',
+      },
+      {
+        file: 'src/saga/postgres/statements.ts',
+        find: "case when o.decision is null then 'compensating' else o.status end",
+        replace: "'compensating'",
       },
     ],
   },
@@ -293,9 +263,9 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     faults: 'kill:api$',
     edits: [
       {
-        file: 'src/api/orders.ts',
-        find: `query: {}, body }),`,
-        replace: `query: {}, body: { ...body, amount: 0 } }),`,
+        file: 'src/saga/fastify/index.ts',
+        find: 'query, body }),',
+        replace: 'query, body: { ...(body as object), amount: 0 } }),',
       },
     ],
   },
@@ -305,14 +275,9 @@ const stepKeys = (orderId: string): ReturnType<typeof keysOf> =>
     faults: 'late:|lost-replies',
     edits: [
       {
-        file: 'src/workflows/place-order.ts',
-        find: `if (isRefusedAtOnce(error)) saga.forget(step.name);`,
-        replace: `if (isRefusedAtOnce(error) || (true as boolean)) saga.forget(step.name);`,
-      },
-      {
-        file: 'src/workflows/place-order.ts',
-        find: `const isRefused = REFUSALS.has(failureType(error));`,
-        replace: `const isRefused = true as boolean;`,
+        file: 'src/saga/workflow/saga.ts',
+        find: '{ reason: unavailableReason(name), affected: plan }',
+        replace: '{ reason: unavailableReason(name), affected: plan.slice(0, lastStep) }',
       },
     ],
   },

@@ -14,7 +14,6 @@ const SUITES = {
     'api/outages',
     'api/overload',
     'api/order-events',
-    'eager-start',
     'store/outcome-feed',
     'postgres/pool',
     'postgres/transaction',
@@ -41,7 +40,6 @@ const SUITES = {
   // Slow, dependent on timing, or in need of root or of more programs.
   extended: [
     'conformance/',
-    'docs/parts',
     'embedded/launcher',
     'embedded/launcher-accounts',
     'embedded/temporal-database',

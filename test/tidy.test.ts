@@ -81,9 +81,9 @@ describe('the README agrees with the repository:', () => {
 
   it('every metric has a row', () => {
     const rows = namesIn(read('docs/observability.md'), /^\| `(order_saga_[a-z_]+)`/gm);
-    const metrics = within('src/').filter((file) => file.includes('metrics')).flatMap((file) =>
-      namesIn(read(file), /'(order_saga_[a-z_]+)'/g),
-    );
+    const metrics = within('src/')
+      .filter((file) => file.includes('metrics'))
+      .flatMap((file) => namesIn(read(file), /'(order_saga_[a-z_]+)'/g));
 
     assert.ok(rows.length > 10);
     assert.deepEqual(rows, metrics.sort());

@@ -36,7 +36,7 @@ export function bindOrders(
     response: (outcome, { id, workflowId }) => responseOf(outcome, id, workflowId),
     pending: ({ id, workflowId }) => pendingResponse(id, workflowId),
     describe,
-    legacy: version1Workflows(pool),
+    legacy: version1Workflows(pool, logger),
     aroundRecord: (write) => inSpan('claim the key', {}, write),
     onRequest: (kind, orderId) => {
       claims.inc({ kind: requestLabel(kind) });

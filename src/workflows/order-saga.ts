@@ -33,7 +33,9 @@ export const orderSaga = defineSaga<Order, Activities>()({
   },
   cancelReason: 'order-cancelled',
   progressQuery: 'orderProgress',
+  idField: 'orderId',
   searchAttributes: { id: ORDER_ID_ATTRIBUTE, status: ORDER_STATUS_ATTRIBUTE },
+  atStake: ({ amountMinor, currency }) => ({ amountAtRiskMinor: amountMinor, currency }),
   describe: (order, steps) => moneyAtStake(amountOf(order), steps),
 });
 

@@ -10,10 +10,12 @@ import {
 } from '@temporalio/common';
 import { defaultActivityInfo, MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import { createInventoryActivities } from '../../src/activities/inventory.js';
-import { createPaymentActivities } from '../../src/activities/payment.js';
-import { REPORT_MARGIN_MS } from '../../src/saga/common/index.js';
-import type { StepRecord } from '../../src/saga/common/index.js';
+import { createActivities } from '../../src/activities/index.js';
+import { version1Steps } from '../../src/orders/legacy/activities.js';
+import type { BoundSaga } from '../../src/saga/client/index.js';
+import { stepInterceptor } from '../../src/saga/worker/step-interceptor.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
+import type { StepContext, StepRecord } from '../../src/saga/common/index.js';
 import type { OrderRow } from '../../src/store/order-rows.js';
 
 const CHARGE = {
@@ -29,8 +31,7 @@ const RESERVATION = {
   orderId: 'ORD-1',
   items: [{ sku: 'DEFAULT', quantity: 1 }],
 };
-/** What a call has whose workflow was started by somebody else before. */
-const ASKED = { tenant: 'demo', firstRunId: undefined };
+const RUN_ID = defaultActivityInfo.workflowExecution!.runId;
 const DONE = { status: 201, body: { chargeKey: CHARGE.key, amount: 1_000 } };
 
 interface Scripted {
@@ -219,8 +220,6 @@ describe('step activities', () => {
       [inHalfAMinute, { deadlineMs: 900_000 }, 20_000, 30_000],
       ['3600', { deadlineMs: 300_000 }, 60_000, 60_000],
       ['3600', { deadlineMs: 0 }, 60_000, 60_000],
-      // Its workflow knows the deadline.
-      ['3600', { isLocal: true }, 60_000, 60_000],
     ] as const;
     for (const [header, options, least, most] of cases) {
       answer = script({ status: 503, headers: { 'retry-after': header } });
@@ -229,7 +228,6 @@ describe('step activities', () => {
 
       const delayMs = Number(failure.nextRetryDelay);
       assert.ok(delayMs >= least && delayMs <= most, `${header}: ${delayMs}`);
-      assert.deepEqual(failure.details, [{ retryAfterMs: delayMs, isAsked: true }]);
     }
   });
 
@@ -258,44 +256,80 @@ describe('step activities', () => {
   it('calls nothing for an order whose row says that it is undone', async () => {
     row = { decision: 'undo', steps: null };
 
-    assert.equal(await resultOf(() => run('chargePayment', { ...CHARGE, ...ASKED })), 'StepVoided');
+    assert.equal(await resultOf(() => run('chargePayment', CHARGE)), 'StepVoided');
 
     assert.deepEqual(requests, []);
   });
 
-  it('needs no row in the first run of an order, and looks at none in its first attempts', async () => {
+  it('needs Postgres only if another run may have decided', async () => {
     answer = script(DONE);
-    const first = { ...ASKED, firstRunId: defaultActivityInfo.workflowExecution?.runId };
-    const charge = (isLocal: boolean) =>
-      resultOf(() => run('chargePayment', { ...CHARGE, ...first }, { isLocal }));
-
-    row = { decision: 'undo', steps: null };
-    assert.deepEqual([await charge(true), await charge(false)], ['done', 'StepVoided']);
     row = 'away';
-    assert.equal(await charge(false), 'done');
-    assert.equal(
-      await resultOf(() => run('chargePayment', { ...CHARGE, ...ASKED })),
-      'StepUnknown',
-    );
+    const charge = (context: Partial<StepContext>) =>
+      resultOf(() => run('chargePayment', CHARGE, { context }));
+
+    assert.equal(await charge({}), 'done');
+    assert.equal(await charge({ isFirstStart: false }), 'StepUnknown');
+    assert.equal(await charge({ firstRunId: 'before the reset' }), 'StepUnknown');
   });
 
   it('calls nothing for an order whose row says that it is kept', async () => {
-    answer = script(DONE);
     row = { decision: 'keep', steps: null };
 
-    assert.deepEqual(await run('chargePayment', { ...CHARGE, ...ASKED }), { attempts: 0 });
+    assert.equal(await resultOf(() => run('chargePayment', CHARGE)), 'SagaCommitted');
 
     assert.deepEqual(requests, []);
   });
 
-  it('says of a refusal whether calls before it may have had no answer', async () => {
+  it('says of a rejection whether an earlier call may still arrive', async () => {
     answer = script(problem(402, 'payment-declined'));
-    const first = { ...ASKED, firstRunId: defaultActivityInfo.workflowExecution?.runId };
-    const refused = (isLocal: boolean) =>
-      failureOf(() => run('chargePayment', { ...CHARGE, ...first }, { isLocal }));
+    for (const [options, calledOnce] of [
+      [{}, true],
+      [{ attempt: 2 }, false],
+      [{ context: { isFirstStart: false } }, false],
+      [{ context: { firstRunId: 'before the reset' } }, false],
+      [{ spentMs: 3_600_000 }, false],
+    ] as const) {
+      const { details } = await failureOf(() => run('chargePayment', CHARGE, options));
 
-    assert.deepEqual((await refused(true)).details, [{ isFirstCall: true }]);
-    assert.deepEqual((await refused(false)).details, [{ isFirstCall: false }]);
+      assert.deepEqual(details, [{ calledOnce }]);
+    }
+  });
+
+  describe('serve a version 1 workflow:', () => {
+    const charge = (isLocal: boolean) =>
+      anEnvironment({ isLocal }).run(
+        activities().chargePayment as (...args: unknown[]) => Promise<unknown>,
+        { ...CHARGE, tenant: 'demo', firstRunId: RUN_ID },
+        [{ activity: 'reserveInventory', input: RESERVATION }],
+      );
+
+    it('make only the first of its planned calls', async () => {
+      answer = script(DONE);
+
+      assert.deepEqual(await charge(true), {
+        attempts: 1,
+        result: { chargeKey: CHARGE.key },
+        goesOn: true,
+      });
+      assert.equal(requests.length, 1);
+    });
+
+    it('count only its local attempt as the first call', async () => {
+      answer = script(problem(402, 'payment-declined'));
+      for (const isLocal of [true, false]) {
+        const { details } = await failureOf(() => charge(isLocal));
+
+        assert.deepEqual(details, [{ isFirstCall: isLocal, retryAfterMs: 0, isAsked: true }]);
+      }
+    });
+
+    it('pass on Retry-After, for which it waits by itself', async () => {
+      answer = script({ status: 503, headers: { 'retry-after': '3600' } });
+
+      const { details } = await failureOf(() => charge(true));
+
+      assert.deepEqual(details, [{ isFirstCall: false, retryAfterMs: 60_000, isAsked: true }]);
+    });
   });
 
   it('makes no undo that a person has settled', async () => {
@@ -305,7 +339,7 @@ describe('step activities', () => {
     const payment = { name: 'payment', compensationState: 'resolved', interventions } as const;
     row = { decision: 'undo', steps: [payment as unknown as StepRecord] };
 
-    const undone = await run('refundPayment', { ...REFUND, ...ASKED });
+    const undone = await run('refundPayment', REFUND);
 
     assert.deepEqual(undone, {
       attempts: 0,
@@ -320,7 +354,7 @@ describe('step activities', () => {
     const failure = await failureOf(() => run('chargePayment', CHARGE, { limitMs: 50 }));
 
     assert.equal(failure.type, 'StepUnknown');
-    assert.match(failure.message, /no answer within 50 ms/);
+    assert.match(failure.message, /no response within 50 ms/);
   });
 
   for (const [reason, details, expected] of [
@@ -329,61 +363,52 @@ describe('step activities', () => {
     ['WORKER_SHUTDOWN', { workerShutdown: true }, ApplicationFailure],
   ] as const) {
     it(`aborts the call at ${reason}, and ends with a ${expected.name}`, async () => {
-      const environment = anEnvironment({ startToCloseTimeoutMs: 60_000 });
+      const environment = anEnvironment({});
       let hungUp: Promise<unknown> | undefined;
       answer = (request) => {
         hungUp = once(request.socket, 'close');
         environment.cancel(reason, new ActivityCancellationDetails(details));
       };
 
-      await assert.rejects(
-        () => environment.run(() => activities().chargePayment(CHARGE)),
-        expected,
-      );
+      await assert.rejects(() => run('chargePayment', CHARGE, { environment }), expected);
       await hungUp;
     });
   }
 
   for (const [details, message] of [
     [{ workerShutdown: true }, /worker is shutting down/],
-    [{ paused: true }, /has paused this activity/],
-    [{ reset: true }, /has reset this activity/],
-    [{ timedOut: true }, /time is over/],
+    [{ paused: true }, /activity is paused/],
+    [{ reset: true }, /activity was reset/],
+    [{ timedOut: true }, /activity timed out/],
   ] as const) {
     it(`says why an attempt was ended: ${Object.keys(details).join()}`, async () => {
-      const environment = anEnvironment({ startToCloseTimeoutMs: 60_000 });
+      const environment = anEnvironment({});
       answer = () => environment.cancel('CANCELLED', new ActivityCancellationDetails(details));
 
-      await assert.rejects(
-        () => environment.run(() => activities().refundPayment(REFUND)),
-        message,
-      );
+      await assert.rejects(() => run('refundPayment', REFUND, { environment }), message);
     });
   }
 
   it('asks for no refund that a person has called off before', async () => {
-    const environment = anEnvironment({ startToCloseTimeoutMs: 60_000 });
+    const environment = anEnvironment({});
     onRead = () =>
       environment.cancel('CANCELLED', new ActivityCancellationDetails({ cancelRequested: true }));
 
-    await assert.rejects(
-      () => environment.run(() => activities().refundPayment({ ...REFUND, ...ASKED })),
-      CancelledFailure,
-    );
+    await assert.rejects(() => run('refundPayment', REFUND, { environment }), CancelledFailure);
 
     assert.deepEqual(requests, []);
   });
 
   it('hears out a refund that a person has called off: who pays by other means must know of it', async () => {
-    const environment = anEnvironment({ startToCloseTimeoutMs: 60_000 });
+    const environment = anEnvironment({});
     answer = (request, response) => {
       environment.cancel('CANCELLED', new ActivityCancellationDetails({ cancelRequested: true }));
       script({ status: 201, body: { outcome: 'refunded' } })(request, response);
     };
 
-    const undone = await environment.run(() => activities().refundPayment(REFUND));
+    const undone = await run('refundPayment', REFUND, { environment });
 
-    assert.deepEqual(undone, { attempts: 1 });
+    assert.deepEqual(undone, { attempts: 1, result: { outcome: 'refunded' } });
   });
 
   interface RunOptions {
@@ -395,24 +420,33 @@ describe('step activities', () => {
     readonly deadlineMs?: number;
     /** Before this attempt. */
     readonly spentMs?: number;
-    readonly isLocal?: boolean;
+    readonly context?: Partial<StepContext>;
+    readonly environment?: MockActivityEnvironment;
   }
 
   function activities({ port, token }: RunOptions = {}) {
     const actualPort = port ?? (server.address() as AddressInfo).port;
-    const downstream = { baseUrl: `http://127.0.0.1:${actualPort}/shop/`, token };
-    const rows = {
-      read: () => {
-        onRead();
-        return row === 'away'
-          ? Promise.reject(new Error('Postgres is away'))
-          : Promise.resolve(row as OrderRow | undefined);
+    return createActivities(() => ({ url: `http://127.0.0.1:${actualPort}/shop/`, token }));
+  }
+
+  function anEnvironment(info: ConstructorParameters<typeof MockActivityEnvironment>[0]) {
+    const read = () => {
+      onRead();
+      return row === 'away' ? Promise.reject(new Error('Postgres is down')) : Promise.resolve(row);
+    };
+    const saga = { definition: orderSaga, options: { store: { read } }, readAfterReset: read };
+    return new MockActivityEnvironment(
+      {
+        activityType: 'chargePayment',
+        scheduledTimestampMs: Date.now(),
+        startToCloseTimeoutMs: 60_000,
+        ...info,
       },
-    };
-    return {
-      ...createPaymentActivities(downstream, rows),
-      ...createInventoryActivities(downstream, rows),
-    };
+      {
+        logger: new DefaultLogger('ERROR', () => undefined),
+        interceptors: [version1Steps, stepInterceptor(() => saga as unknown as BoundSaga)],
+      },
+    );
   }
 
   function run(
@@ -420,21 +454,28 @@ describe('step activities', () => {
     input: typeof CHARGE | typeof REFUND | typeof RESERVATION,
     options: RunOptions = {},
   ): Promise<unknown> {
-    const environment = anEnvironment({
-      attempt: options.attempt ?? 1,
-      isLocal: options.isLocal ?? false,
-      startToCloseTimeoutMs: (options.limitMs ?? 5_000) + REPORT_MARGIN_MS,
-      scheduleToCloseTimeoutMs: options.deadlineMs ?? 300_000,
-      scheduledTimestampMs: 0,
-      currentAttemptScheduledTimestampMs: options.spentMs ?? 0,
-    });
+    const now = Date.now();
+    const environment =
+      options.environment ??
+      anEnvironment({
+        attempt: options.attempt ?? 1,
+        scheduleToCloseTimeoutMs: options.deadlineMs ?? 300_000,
+        scheduledTimestampMs: now - (options.spentMs ?? 0),
+        currentAttemptScheduledTimestampMs: now,
+      });
+    const sagaStep: StepContext = {
+      ...{ saga: 'placeOrder', tenant: 'demo', id: 'ORD-1', workflowId: 'order-1' },
+      step: name === 'reserveInventory' ? 'inventory' : 'payment',
+      direction: name === 'refundPayment' ? 'compensation' : 'forward',
+      timeoutMs: options.limitMs ?? 50_000,
+      firstRunId: RUN_ID,
+      isFirstStart: true,
+      ...options.context,
+    };
     const activity = activities(options)[name] as (input: unknown) => Promise<unknown>;
-    return environment.run(activity, input);
+    return environment.run(activity, { ...input, sagaStep });
   }
 });
-
-const anEnvironment = (info: ConstructorParameters<typeof MockActivityEnvironment>[0]) =>
-  new MockActivityEnvironment(info, { logger: new DefaultLogger('ERROR', () => undefined) });
 
 function script({ status, body, headers }: Scripted) {
   return (_request: IncomingMessage, response: ServerResponse): void => {

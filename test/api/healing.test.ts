@@ -4,10 +4,8 @@ import { mintOrderId } from '../../src/domain/order-id.js';
 import { digestOf, workflowIdFor } from '../../src/saga/client/index.js';
 import { lookUp } from '../../src/saga/client/engine.js';
 import type { RecordRef } from '../../src/saga/common/index.js';
-import { createOpenOrderStore } from '../../src/saga/postgres/store.js';
-import { createOrderStore } from '../../src/store/orders.js';
 import { failTasks } from '../support/fail-tasks.js';
-import { anOrder } from '../support/orders.js';
+import { anInput, anOrder, boundOrders, orderStore } from '../support/orders.js';
 import { resetToStart } from '../support/reset.js';
 import { whileRowIsLocked } from '../support/row-lock.js';
 import { until } from '../support/until.js';
@@ -348,16 +346,9 @@ describe('a claim that lost its way', () => {
         'select tenant, scope, key_digest as "keyDigest", request_hash as "requestHash" from claims',
       );
       const order = anOrder({ tenant: 'tenant-a' });
-      await createOrderStore(pool).saveOutcome(
-        {
-          order,
-          workflowId: workflowIdOf(key),
-          steps: [],
-          claim: rows[0]!,
-          claimTtlSeconds: 3_600,
-          outcome: { answerVersion: 1, status: 'confirmed' },
-        },
-        true,
+      await boundOrders(pool, stack.client, 'unused').saveOutcome(
+        { ...anInput(order), workflowId: workflowIdOf(key) },
+        { record: rows[0]!, outcome: { answerVersion: 1, status: 'confirmed' } },
       );
 
       await stack.startWorker();
@@ -393,7 +384,7 @@ describe('a claim that lost its way', () => {
       `update claims set expires_at = expires_at - interval '1 hour' where key_digest = $1`,
       [digestOf(key)],
     );
-    await createOpenOrderStore(pool).purgeClaims(1_000);
+    await orderStore(pool).records.purge(1_000);
 
     assert.deepEqual(await rowsOf(api, key), [{ claim: null, order: orderId }]);
   });

@@ -61,11 +61,10 @@ describe('requests that wait for their orders', () => {
     const find = async () => {
       state.looks += 1;
       await held;
-      return { kind: 'answered', answer: { status: 201, headers: {}, body: '{}' } } as const;
+      return { kind: 'completed', response: { status: 201, headers: {}, body: '{}' } } as const;
     };
     const wakes: ((word: Notice) => void)[] = [];
-    const waiting = createWaiting(
-      { find } as unknown as Records,
+    const untilStored = createWaiting(
       {
         onSaved: (_, wake) => {
           wakes.push(wake);
@@ -76,14 +75,14 @@ describe('requests that wait for their orders', () => {
       new AbortController().signal,
       maxWaits,
     );
-    return { state, wakes, waiting };
+    return { state, wakes, waiting: untilStored.bind(null, { find } as unknown as Records) };
   }
 
   it('are answered at once where too many wait already', async () => {
     const { state, wakes, waiting } = world(1);
 
-    const first = waiting.untilAnswered(intent, 'run', 60, response());
-    assert.equal(await waiting.untilAnswered(intent, 'run', 60, response()), undefined);
+    const first = waiting(intent, 'run', 60, response());
+    assert.equal(await waiting(intent, 'run', 60, response()), undefined);
     for (const wake of wakes) wake({ workflowId: 'w' });
     state.end();
 
@@ -97,8 +96,8 @@ describe('requests that wait for their orders', () => {
       said: { runId, answer: { status: 402, headers: {}, body: runId } },
     });
 
-    const first = waiting.untilAnswered(intent, 'run', 60, response());
-    const second = waiting.untilAnswered(intent, undefined, 60, response());
+    const first = waiting(intent, 'run', 60, response());
+    const second = waiting(intent, undefined, 60, response());
     for (const wake of wakes) wake(wordFrom('another run'));
     await new Promise((resolve) => setImmediate(resolve));
     assert.equal(state.looks, 2);
@@ -112,7 +111,7 @@ describe('requests that wait for their orders', () => {
   it('find their answer also where nobody tells of it', async () => {
     const { state, waiting } = world(1);
 
-    const waited = waiting.untilAnswered(intent, 'run', 10, response());
+    const waited = waiting(intent, 'run', 10, response());
     state.end();
 
     assert.equal((await waited)?.status, 201);
@@ -121,9 +120,7 @@ describe('requests that wait for their orders', () => {
   it('look at their rows a few at a time, and all get there', async () => {
     const { state, wakes, waiting } = world(1_000);
 
-    const all = Array.from({ length: 500 }, () =>
-      waiting.untilAnswered(intent, 'run', 60, response()),
-    );
+    const all = Array.from({ length: 500 }, () => waiting(intent, 'run', 60, response()));
     for (const wake of wakes) wake({ workflowId: 'w' });
     await new Promise((resolve) => setImmediate(resolve));
     assert.equal(state.looks, 10);

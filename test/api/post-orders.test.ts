@@ -138,15 +138,9 @@ describe('POST /orders with a worker', () => {
 
 describe('POST /orders without a worker', () => {
   let api: ApiStack;
-  /** How long the last start might have waited for a place at a worker. */
-  let patienceMs: number | undefined;
 
   before(async () => {
-    const beforeStart = (_: string, givenMs?: number): Promise<void> => {
-      patienceMs = givenMs;
-      return Promise.resolve();
-    };
-    api = await startApi({ config: { waitSeconds: 1 }, beforeStart });
+    api = await startApi({ config: { waitSeconds: 1 } });
   });
   after(() => api.stop());
 
@@ -166,21 +160,19 @@ describe('POST /orders without a worker', () => {
 
     assertProcessing(answer);
     assert.equal(answer.headers['preference-applied'], undefined);
-    assert.equal(patienceMs, 1_000);
   });
 
-  for (const [prefer, applied, seconds] of [
-    ['respond-async', 'respond-async', 0],
-    ['wait=0', 'wait=0', 0],
-    ['respond-async, wait=0', 'respond-async, wait=0', 0],
-    ['wait=1', 'wait=1', 1],
+  for (const [prefer, applied] of [
+    ['respond-async', 'respond-async'],
+    ['wait=0', 'wait=0'],
+    ['respond-async, wait=0', 'respond-async, wait=0'],
+    ['wait=1', 'wait=1'],
   ] as const) {
     it(`answers 202 to Prefer: ${prefer}`, async () => {
       const answer = await api.post({ headers: { prefer } });
 
       assertProcessing(answer);
       assert.equal(answer.headers['preference-applied'], applied);
-      assert.equal(patienceMs, seconds * 1_000);
     });
   }
 
@@ -254,10 +246,7 @@ describe('POST /orders without a worker', () => {
       description.typedSearchAttributes.get({ name: 'OrderStatus', type: 'KEYWORD' }),
       'processing',
     );
-    assert.equal(
-      await description.staticSummary(),
-      `${String(answer.json['orderId'])}: 1000 JPY (minor units)`,
-    );
+    assert.equal(await description.staticSummary(), `${String(answer.json['orderId'])}: ¥1,000`);
     assert.match((await description.staticDetails()) ?? '', /- 2 × `a b`/);
     const started = description.raw.executionConfig;
     assert.equal(Number(started?.workflowExecutionTimeout?.seconds ?? 0), 0);

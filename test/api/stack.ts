@@ -2,27 +2,25 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import type { Client } from '@temporalio/client';
+import { Client } from '@temporalio/client';
+import type { WorkflowClientInterceptor } from '@temporalio/client';
 import type { InjectOptions } from 'fastify';
 import type { OpenAPIV3_1 } from 'openapi-types';
 import type pg from 'pg';
 import type { Activities } from '../../src/activities/index.js';
-import { createOrderActivities } from '../../src/activities/orders.js';
 import { buildApp } from '../../src/api/app.js';
-import { limitsOf, parseConfig } from '../../src/platform/config.js';
+import { parseConfig } from '../../src/platform/config.js';
 import type { Config } from '../../src/platform/config.js';
 import { FAILURES } from '../../src/domain/failures.js';
 import type { HttpApp } from '../../src/platform/http/app.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { createLogger } from '../../src/platform/logger.js';
-import { createHealer } from '../../src/saga/client/recovery.js';
-import { createOpenOrderStore } from '../../src/saga/postgres/store.js';
-import { createOrderStore } from '../../src/store/orders.js';
 import { listenForOutcomes } from '../../src/saga/postgres/index.js';
 import { connectTemporal } from '../../src/platform/temporal/connect.js';
 import { registerSearchAttributes } from '../../src/platform/temporal/search-attributes.js';
 import { conformanceTo } from '../support/conformance.js';
 import type { Conformance } from '../support/conformance.js';
+import { boundOrders } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { sharedTemporal } from '../support/temporal.js';
@@ -56,7 +54,7 @@ export interface StackOptions {
   /** Postgres as the API sees it. */
   readonly pool?: (database: TestDatabase) => Promise<pg.Pool>;
   /** Awaited by each request that has a claim and is about to start its workflow. */
-  readonly beforeStart?: (workflowId: string, patienceMs?: number) => Promise<void>;
+  readonly beforeStart?: (workflowId: string) => Promise<void>;
 }
 
 export const A_BODY = { userId: 'u1', amount: 1000 };
@@ -83,7 +81,18 @@ export async function startApi(options: StackOptions = {}) {
   });
   const logLines: string[] = [];
   const logger = createLogger('api', 'debug', { write: (line) => void logLines.push(line) });
-  const { client, namespace } = temporal;
+  const { namespace } = temporal;
+  const beforeStart: WorkflowClientInterceptor = {
+    startWithDetails: async (input, next) => {
+      if (input.workflowType === 'placeOrder')
+        await options.beforeStart?.(input.options.workflowId);
+      return next(input);
+    },
+  };
+  const client = new Client({
+    connection: temporal.client.connection,
+    interceptors: { workflow: [beforeStart] },
+  });
   const outcomes = listenForOutcomes(database.url, () => undefined);
   const app = buildApp({
     config,
@@ -91,10 +100,6 @@ export async function startApi(options: StackOptions = {}) {
     pool,
     outcomes,
     client,
-    eagerClient: async (workflowId, patienceMs) => {
-      await options.beforeStart?.(workflowId, patienceMs);
-      return undefined;
-    },
     namespace,
     draining: draining.signal,
   });
@@ -120,17 +125,12 @@ export async function startApi(options: StackOptions = {}) {
         'select order_id as id from orders where workflow_id = $1',
         [workflowId],
       );
-      const orders = createOrderStore(database.pool);
-      const openOrders = createOpenOrderStore(database.pool);
-      const order = await openOrders.read('tenant-a', rows[0]!.id);
-      const { taskQueue } = config;
-      const limits = limitsOf(config);
-      const healer = createHealer({ client: direct.client, orders, openOrders, taskQueue, limits });
-      return healer.heal(order!);
+      const orders = boundOrders(database.pool, direct.client, config.taskQueue);
+      return orders.recover((await orders.options.store.read('tenant-a', rows[0]!.id))!);
     },
     startWorker: async () => {
-      const activities = activitiesOn(database.pool);
-      ({ stop: stopWorker } = await startWorkflowWorker(config.taskQueue, activities));
+      const surroundings = { pool: database.pool, activities: fakeServices() };
+      ({ stop: stopWorker } = await startWorkflowWorker(config.taskQueue, surroundings));
     },
     rows: async (): Promise<Rows> => {
       const { rows } = await database.pool.query<Rows>(
@@ -170,14 +170,13 @@ function configFor(taskQueue: string, change: Partial<Config>): Config {
 }
 
 /** The world as the body asks for it: by the payment method and the SKU; the rows are real. */
-function activitiesOn(pool: pg.Pool): Activities {
+function fakeServices(): Activities {
   const lost = (): Error => ApplicationFailure.nonRetryable('no answer', FAILURES.stepUnknown);
   const refused = (type: string): Error => ApplicationFailure.nonRetryable('no', type);
-  const done = { attempts: 1 };
+  const done = { chargeKey: '', reservationKey: '', outcome: '' };
   const untilCancelled = (): Promise<never> => Context.current().cancelled;
   /* eslint-disable @typescript-eslint/require-await -- activities are asynchronous by contract */
   return {
-    ...createOrderActivities(createOrderStore(pool)),
     chargePayment: async ({ paymentMethod }) => {
       if (paymentMethod === 'pm_declined') throw refused(FAILURES.paymentDeclined);
       if (paymentMethod === 'pm_lost') throw lost();
@@ -191,8 +190,6 @@ function activitiesOn(pool: pg.Pool): Activities {
     },
     refundPayment: async () => done,
     releaseInventory: async () => done,
-    reconcile: async () => ({}),
-    purge: async () => 0,
   };
   /* eslint-enable @typescript-eslint/require-await */
 }

@@ -4,14 +4,16 @@ import type { Evidence, LedgerLine } from '../../src/tools/cli/explain/evidence.
 import { stepKeys, stepsAfter } from '../../src/saga/common/index.js';
 import { responseOf } from '../../src/orders/responses.js';
 import type { SagaOutcome } from '../../src/saga/common/index.js';
-import { anOrder, workflowIdOf } from '../support/orders.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
+import { PLAN, anOrder, workflowIdOf } from '../support/orders.js';
 
 const PLACED = new Date('2026-01-01T00:00:00Z');
 const AT = PLACED.toISOString();
 
 const ORDER = anOrder();
 const WORKFLOW = workflowIdOf(ORDER);
-const { payment, inventory } = stepKeys(ORDER.orderId);
+const payment = stepKeys(orderSaga, ORDER.orderId, 'payment');
+const inventory = stepKeys(orderSaga, ORDER.orderId, 'inventory');
 
 const { orderId, amountMinor: amount, currency, items } = ORDER;
 const CHARGE: LedgerLine = {
@@ -35,14 +37,14 @@ function evidenceOf(outcome: SagaOutcome): Evidence {
   const answer = responseOf(outcome, orderId, WORKFLOW);
   return {
     order: {
-      order: ORDER,
+      ...{ input: ORDER, id: orderId, tenant: ORDER.tenant, plan: PLAN },
       workflowId: WORKFLOW,
       userId: 'u',
       status: outcome.status,
       decision: isKept ? 'keep' : 'undo',
       reason: isKept ? null : outcome.reason,
-      steps: stepsAfter(outcome, orderId),
-      undoneBy: isKept ? null : WORKFLOW,
+      steps: stepsAfter(orderSaga, orderId, PLAN, outcome),
+      compensatedBy: isKept ? null : WORKFLOW,
       cancelRequestedAt: null,
       createdAt: PLACED,
       updatedAt: PLACED,
@@ -137,7 +139,7 @@ const CASES: readonly (readonly [string, Evidence, RegExp])[] = [
   ['another answer', { ...kept, claims: [{ ...claim, answerBody: '{}' }] }, /saved answer, 201/],
   [
     'a second order of the key in one life',
-    { ...kept, others: [{ ...kept.order, order: anOrder(), status: 'processing' }] },
+    { ...kept, others: [{ ...kept.order, id: anOrder().orderId, status: 'processing' }] },
     /second order in the same life/,
   ],
   [
@@ -177,7 +179,7 @@ describe('the records of an order', () => {
 
   it('are not contradicted by an order of the same key whose life was over', () => {
     const before = new Date(PLACED.getTime() - 1);
-    const earlier = { ...kept.order, order: anOrder(), createdAt: before, updatedAt: before };
+    const earlier = { ...kept.order, id: anOrder().orderId, createdAt: before, updatedAt: before };
 
     assert.deepEqual(contradictionsIn({ ...kept, others: [earlier] }), []);
   });

@@ -63,7 +63,10 @@ describe('the documents:', () => {
 
     assert.ok(programs.length >= 3);
     assert.deepEqual(
-      programs.filter((file) => !(file in ENTRY_POINTS) && !existsSync(join(root, 'src', file.replace(/js$/, 'ts')))),
+      programs.filter(
+        (file) =>
+          !(file in ENTRY_POINTS) && !existsSync(join(root, 'src', file.replace(/js$/, 'ts'))),
+      ),
       [],
     );
   });

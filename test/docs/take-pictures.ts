@@ -13,7 +13,7 @@ import { savedViews } from './saved-views.js';
 type Clip = NonNullable<PageScreenshotOptions['clip']>;
 
 const FOLDER = fileURLToPath(new URL('../../docs/pictures/', import.meta.url));
-const ORDER = { userId: 'ada', amount: 1000 };
+const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 /** Tall enough for the timeline of an order that was undone. */
 const VIEWPORT = { width: 1280, height: 1150 };
@@ -27,6 +27,8 @@ try {
   const page = await browser.newPage({ viewport: VIEWPORT });
   await placeOrders();
   await takeConfirmed(page);
+  await takeSoldOut(page);
+  await takeRetrying(page);
   await takeStuck(page);
   await takeSavedView(page);
   await takeDesk(page);
@@ -42,21 +44,37 @@ async function placeOrders(): Promise<void> {
 }
 
 async function takeConfirmed(page: Page): Promise<void> {
-  const answer = await stack.post({ ...ORDER, amount: 1999, currency: 'EUR' });
+  const answer = await stack.post(ORDER);
   await page.goto(await linkOf(orderIdOf(answer)));
   await page.getByText('confirmed').first().waitFor();
   await picture(page, 'temporal-confirmed', { ...BESIDE_MENU, height: 1030 });
 }
 
+async function takeSoldOut(page: Page): Promise<void> {
+  await page.goto(await linkOf(orderIdOf(await stack.post(SOLD_OUT))));
+  await page.getByText('Refund $45.00').first().waitFor();
+  await picture(page, 'temporal-sold-out', { ...BESIDE_MENU, height: 1100 });
+}
+
+async function takeRetrying(page: Page): Promise<void> {
+  await stack.inventory.faults([{ operation: 'reserve', fault: 'error-before', status: 500 }]);
+  const orderId = orderIdOf(await stack.post(ORDER, { headers: { prefer: 'respond-async' } }));
+  await until(async () => (await stack.inventory.calls(orderId)).length >= 3);
+  await page.goto(await linkOf(orderId));
+  await page.getByText('Reserve 1').first().waitFor();
+  await picture(page, 'temporal-retrying', { ...BESIDE_MENU, height: 1080 });
+  await heal(stack);
+}
+
 async function takeStuck(page: Page): Promise<void> {
   await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
-  const answer = await stack.post({ ...SOLD_OUT, amount: 4200 }, { headers: { prefer: 'wait=1' } });
+  const answer = await stack.post(SOLD_OUT, { headers: { prefer: 'wait=1' } });
   await until(
     async () =>
       (await stack.get(`/orders/${orderIdOf(answer)}`)).json['status'] === 'needs_attention',
   );
   await page.goto(await linkOf(orderIdOf(answer)));
-  await page.getByText('recordAttention').first().waitFor();
+  await page.getByText('Needs an operator').first().waitFor();
   await picture(page, 'temporal-stuck', { ...BESIDE_MENU, height: 1080 });
   await page.getByText('User Metadata').click();
   // The Markdown of a workflow is shown in a frame of its own.

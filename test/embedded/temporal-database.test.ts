@@ -37,9 +37,7 @@ describe("the database of Temporal's server", () => {
     );
   });
 
-  async function startAndStop(
-    dbFilename: string,
-  ): Promise<void> {
+  async function startAndStop(dbFilename: string): Promise<void> {
     const server = await startTemporal({
       cliPath: (await temporalCli()).path,
       port: await freePort(),

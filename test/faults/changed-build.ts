@@ -7,12 +7,12 @@ import type { Rig } from './rig.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** A change of `placeOrder`: a pause before each step. Made with a patch, as must be, or without. */
+/** A change of `placeOrder`: a pause before its first step. Made with a patch, as must be, or without. */
 export type Change = 'patched' | 'unpatched';
 
-const LOOP = 'for (const step of steps) {';
+const FIRST_STEP = "await saga.step('payment'";
 const PAUSE: Readonly<Record<Change, string>> = {
-  patched: 'if (patchedAs(`pause-before-${step.name}`)) await pause(10);',
+  patched: "if (patchedAs('pause-first')) await pause(10);",
   unpatched: 'await pause(10);',
 };
 
@@ -25,10 +25,12 @@ export async function changedBuild(rig: Pick<Rig, 'folder'>, change: Change): Pr
   await cp(join(ROOT, 'package.json'), join(folder, 'package.json'));
   const file = join(folder, 'dist/workflows/place-order.js');
   const text = await readFile(file, 'utf8');
-  if (!text.includes(LOOP)) throw new Error('placeOrder has no loop over its steps any more.');
+  if (!text.includes(FIRST_STEP)) throw new Error('placeOrder has another first step.');
   const imports = `import { patched as patchedAs, sleep as pause } from '@temporalio/workflow';\n`;
-  await writeFile(file, imports + text.replace(LOOP, `${LOOP} ${PAUSE[change]}`));
+  await writeFile(file, imports + text.replace(FIRST_STEP, `${PAUSE[change]} ${FIRST_STEP}`));
   await rm(join(folder, 'dist/workflow-bundle.js'));
-  await promisify(execFile)(process.execPath, [join(folder, 'dist/tools/build/workflow-bundle.js')]);
+  await promisify(execFile)(process.execPath, [
+    join(folder, 'dist/tools/build/workflow-bundle.js'),
+  ]);
   return folder;
 }

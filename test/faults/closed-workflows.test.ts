@@ -1,15 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { StepRecord } from '../../src/saga/common/index.js';
-import type { PlaceOrderInput } from '../../src/domain/place-order.js';
 import { failTasks } from '../support/fail-tasks.js';
 import { ended, held } from '../support/money.js';
 import { until } from '../support/until.js';
-import { anInput, anOrder, workflowIdOf } from '../support/orders.js';
+import { anInput, anOrder, memoOf } from '../support/orders.js';
 import { whileRowIsLocked } from '../support/row-lock.js';
-import { startWorkflowWorker } from '../support/workflow-worker.js';
-import { createWorld } from '../support/world.js';
-import { placeOrder } from '../../src/workflows/place-order.js';
+import { startOrderRuns } from '../support/order-runs.js';
 import { claimed, NOTHING, ORDER, SOLD_OUT } from './orders.js';
 import { sharedRig } from './rig.js';
 import type { Rig } from './rig.js';
@@ -39,7 +36,7 @@ describe('faults: a workflow ends before its order, or goes on for very long', (
       await rig.temporal.workflow.start('placeOrder', {
         workflowId,
         taskQueue: 'orders',
-        ...(await startOf(key, orderId)),
+        ...(await startOf(key, orderId, workflowId)),
         // Long enough to charge, on a machine that is busy as well.
         workflowExecutionTimeout: '20s',
       });
@@ -94,19 +91,12 @@ describe('faults: a workflow ends before its order, or goes on for very long', (
 
   it('F57 keeps a history short through a hundred attempts of an undo', async () => {
     const failures = 100;
-    const world = createWorld();
-    const worker = await startWorkflowWorker('long-failures', world.activities);
+    const runs = await startOrderRuns();
     try {
-      const order = anOrder();
-      world.prepare(order.orderId, {
+      const { handle } = await runs.start({
         payment: 'done',
         inventory: 'refused',
-        undoFails: (_call, nth) => (nth <= failures ? 'pass' : undefined),
-      });
-      const handle = await worker.client.workflow.start(placeOrder, {
-        workflowId: workflowIdOf(order),
-        taskQueue: 'long-failures',
-        args: [anInput(order)],
+        undoFails: ({ nth }) => (nth <= failures ? 'pass' : undefined),
       });
 
       const outcome = await handle.result();
@@ -119,12 +109,12 @@ describe('faults: a workflow ends before its order, or goes on for very long', (
       );
       assert.ok(written.length < 50, `${written.length} events`);
     } finally {
-      await worker.stop();
+      await runs.stop();
     }
   }).timeout(240_000);
 
   /** The input and memo that the API would have started the workflow of a claim with. */
-  async function startOf(key: string, orderId: string) {
+  async function startOf(key: string, orderId: string, workflowId: string) {
     const { rows } = await rig.ordersPool.query<{
       tenant: string;
       scope: string;
@@ -141,10 +131,12 @@ describe('faults: a workflow ends before its order, or goes on for very long', (
       keyDigest: row.key_digest,
       requestHash: row.request_hash,
     };
-    const input: PlaceOrderInput = {
-      ...anInput(anOrder({ orderId }), { stepTimeoutMs: 1_000, stepDeadlineMs: 60_000 }),
-      claim,
+    const order = anOrder({ orderId });
+    const input = {
+      ...anInput(order, { stepTimeoutMs: 1_000, stepDeadlineMs: 60_000 }),
+      workflowId,
+      record: claim,
     };
-    return { args: [input], memo: { ...claim, resourceId: orderId } };
+    return { args: [input], memo: memoOf(input) };
   }
 });

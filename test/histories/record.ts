@@ -1,12 +1,10 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { historyToJSON } from '@temporalio/common/proto-utils';
 import { repairWorkflowId } from '../../src/saga/common/index.js';
-import type { placeOrder } from '../../src/workflows/place-order.js';
 import packageJson from '../../package.json' with { type: 'json' };
 import { mochaGlobalTeardown } from '../support/global.js';
-import { anInput, workflowIdOf } from '../support/orders.js';
-import { startWorkflowWorker } from '../support/workflow-worker.js';
-import { createWorld } from '../support/world.js';
+import { startOrderRuns } from '../support/order-runs.js';
+import { anInput } from '../support/orders.js';
 import { RECORDINGS } from './recordings.js';
 import type { Recording } from './recordings.js';
 
@@ -18,9 +16,8 @@ import type { Recording } from './recordings.js';
  */
 const folder = new URL(`./${process.argv[2] ?? packageJson.version}/`, import.meta.url);
 await mkdir(folder); // fails where it has its histories already
-const world = createWorld();
-const taskQueue = 'record-histories';
-const workflows = await startWorkflowWorker(taskQueue, world.activities);
+const workflows = await startOrderRuns();
+const { world, taskQueue } = workflows;
 try {
   for (const [name, recording] of Object.entries(RECORDINGS)) {
     const history = await record(recording);
@@ -42,21 +39,20 @@ function withoutMachine(name: string, value: unknown): unknown {
 async function record({ workflow, cancelAt, operator, poison, ...scenario }: Recording) {
   const input = anInput();
 const type = workflow ?? 'placeOrder';
-const sagaId = workflowIdOf(input.order);
 const { workflowId, args } = {
-placeOrder: { workflowId: sagaId, args: [input] },
-repairOrder: { workflowId: repairWorkflowId(input.order.orderId), args: [{ ...input, isFirstStart: false, workflowId: sagaId }] },
+placeOrder: { workflowId: input.workflowId, args: [input] },
+repairOrder: { workflowId: repairWorkflowId(input.id), args: [{ ...input, isFirstStart: false }] },
 reconcileOrders: { workflowId: type, args: [] },
 purgeClaims: { workflowId: type, args: [] },
 }[type];
-  const handle = workflows.client.workflow.getHandle<typeof placeOrder>(workflowId);
+  const handle = workflows.handleOf(workflowId);
   let healed = false;
   let cancelled = false;
-  world.prepare(input.order.orderId, {
+  await world.prepare(input, {
     undoFails: ({ operation }) => (poison && !healed && operation === 'refund' ? 'never' : undefined),
     ...scenario,
-    onCall: async ({ operation, isLocal }) => {
-      if (operation !== cancelAt || isLocal || cancelled) return;
+    onCall: async ({ operation }) => {
+      if (operation !== cancelAt || cancelled) return;
       cancelled = true;
       await handle.cancel();
     },

@@ -1,12 +1,6 @@
-import type { WorkflowHandle } from '@temporalio/client';
-import { ORDER_PROGRESS } from '../../src/domain/place-order.js';
-import type { SagaProgress } from '../../src/saga/common/index.js';
-import type { placeOrder } from '../../src/workflows/place-order.js';
-import { resolveUndo, retryUndo } from '../../src/workflows/undo-step.js';
-import { until } from '../support/until.js';
+import { DONE, SOLD_OUT, untilStuck } from '../support/order-runs.js';
+import type { OrderHandle } from '../support/order-runs.js';
 import type { Call, Operation, Scenario } from '../support/world.js';
-
-type Handle = WorkflowHandle<typeof placeOrder>;
 
 export interface Recording extends Scenario {
 /** The workflow type, if it is not `placeOrder`. */
@@ -14,16 +8,12 @@ readonly workflow?: 'repairOrder' | 'reconcileOrders' | 'purgeClaims';
   /** Cancels the order at the first call of this operation. */
   readonly cancelAt?: Operation;
   /** Plays the operator. */
-  readonly operator?: (handle: Handle, heal: () => void) => Promise<void>;
+  readonly operator?: (handle: OrderHandle, heal: () => void) => Promise<void>;
   /** Whether the refund is rejected until healed. */
   readonly poison?: true;
 }
 
-const DONE = { payment: 'done', inventory: 'done' } as const;
-const SOLD_OUT = { payment: 'done', inventory: 'refused' } as const;
 const COMMAND = { step: 'payment', who: 'ada', why: 'seen in the ledger' } as const;
-const isStuck = async (handle: Handle): Promise<boolean> =>
-  (await handle.query<SagaProgress>(ORDER_PROGRESS)).status === 'needs_attention';
 
 /** Each way that an order can end. */
 const ORDERS = {
@@ -40,27 +30,27 @@ const ORDERS = {
   'cancelled-at-undo': { ...DONE, inventory: 'refused-later', cancelAt: 'refund' },
   'undone-after-failures': {
     ...SOLD_OUT,
-    undoFails: (_call: Call, nth: number) => (nth <= 5 ? 'pass' : undefined),
+    undoFails: ({ nth }: Call) => (nth <= 5 ? 'pass' : undefined),
   },
   'undone-after-attention': {
     ...SOLD_OUT,
-    undoFails: (_call: Call, nth: number) => (nth <= 40 ? 'pass' : undefined),
+    undoFails: ({ nth }: Call) => (nth <= 40 ? 'pass' : undefined),
   },
   'undone-by-operator-retry': {
     ...SOLD_OUT,
     poison: true,
     operator: async (handle, heal) => {
-      await until(() => isStuck(handle));
+      await untilStuck(handle);
       heal();
-      await handle.signal(retryUndo, COMMAND);
+      await handle.signal('retryUndo', COMMAND);
     },
   },
   'resolved-by-operator': {
     ...SOLD_OUT,
     poison: true,
     operator: async (handle) => {
-      await until(() => isStuck(handle));
-      await handle.signal(resolveUndo, COMMAND);
+      await untilStuck(handle);
+      await handle.signal('resolveUndo', COMMAND);
     },
   },
 } satisfies Record<string, Recording>;
@@ -71,8 +61,8 @@ const REPAIR = { ...DONE, workflow: 'repairOrder' } as const;
 export const RECORDINGS: Readonly<Record<string, Recording>> = {
   ...ORDERS,
   repair: REPAIR,
-  'repair-of-confirmed': { ...REPAIR, decided: { decision: 'keep' } },
-  'repair-of-compensating': { ...REPAIR, decided: { decision: 'undo', reason: 'out-of-stock' } },
+  'repair-of-confirmed': { ...REPAIR, decided: 'keep' },
+  'repair-of-compensating': { ...REPAIR, decided: 'out-of-stock' },
   'repair-cancelled': { ...REPAIR, cancelAt: 'release' },
   'repair-after-attention': { ...ORDERS['undone-after-attention'], ...REPAIR },
   'repair-retried-by-operator': { ...ORDERS['undone-by-operator-retry'], ...REPAIR },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createOpenOrderMetrics } from '../../src/api/open-order-metrics.js';
-import { createOpenOrderStore } from '../../src/saga/postgres/store.js';
-import { anInput, anOrder, workflowIdOf } from '../support/orders.js';
+import { createOrderReader } from '../../src/store/orders.js';
+import { anInput, anOrder, orderStore } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 
@@ -14,14 +14,14 @@ describe('the metrics of open orders', () => {
   after(() => database.drop());
 
   it('tell the age of the oldest, and the money of those alone that need a person', async () => {
-    const openOrders = createOpenOrderStore(database.pool);
+    const openOrders = createOrderReader(database.pool);
     for (const [hours, status, amountMinor] of [
       [1, 'processing', 10],
       [3, 'processing', 20],
       [2, 'needs_attention', 500],
     ] as const) {
       const order = anOrder({ amountMinor });
-      await openOrders.restore(order, workflowIdOf(order), anInput(order).claim);
+      await orderStore(database.pool).restore(anInput(order), anInput(order).record);
       await database.pool.query(
         `update orders set created_at = now() - make_interval(hours => $2), status = $3::text,
            decision = case $3::text when 'processing' then null else 'undo' end,

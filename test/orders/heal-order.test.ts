@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { WorkflowNotFoundError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
 import { repairWorkflowId } from '../../src/saga/common/index.js';
-import { createHealer } from '../../src/saga/client/recovery.js';
-import type { OpenOrder, OpenOrderStore } from '../../src/saga/postgres/store.js';
-import type { OrderStore } from '../../src/store/orders.js';
-import { anInput, LIMITS, workflowIdOf } from '../support/orders.js';
+import { bindSaga } from '../../src/saga/client/index.js';
+import type { SagaOptions } from '../../src/saga/client/index.js';
+import type { OpenSaga } from '../../src/saga/postgres/index.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
+import { anInput, LIMITS, memoOf } from '../support/orders.js';
 
 describe('an order that is being undone, and no worker gets on with its workflow,', () => {
   it('is repaired, though no client has called it off', async () => {
@@ -51,8 +51,8 @@ async function healed({
   repairAttempt,
 }: Attempts): Promise<readonly string[]> {
   const acts: string[] = [];
-  const { order, claim } = anInput();
-  const repairId = repairWorkflowId(order.orderId);
+  const saga = anInput();
+  const repairId = repairWorkflowId(saga.id);
   const getHandle = (workflowId: string) => {
     const [name, attempt] =
       workflowId === repairId ? ['the repair', repairAttempt] : ['the order', orderAttempt];
@@ -61,7 +61,7 @@ async function healed({
         if (workflowId === repairId && attempt === undefined)
           return Promise.reject(new WorkflowNotFoundError('none', workflowId, undefined));
         const status = { name: attempt === undefined ? 'TERMINATED' : 'RUNNING' };
-        const memo = { ...claim, resourceId: order.orderId };
+        const memo = memoOf(saga);
         return Promise.resolve({ status, memo, raw: { pendingWorkflowTask: { attempt } } });
       },
       terminate: () => Promise.resolve(acts.push(`terminate ${name}`)),
@@ -80,16 +80,16 @@ async function healed({
     connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },
     workflow: { getHandle, start: () => Promise.resolve(acts.push('start the repair')) },
   };
-  const row = { order, workflowId: workflowIdOf(order), status: 'needs_attention', steps: [] };
-  const orders = { read: () => Promise.resolve(row), recordAttention: () => Promise.resolve([]) };
-  const healer = createHealer({
-    client: client as unknown as Client,
-    orders: orders as unknown as OrderStore,
-    openOrders: {} as OpenOrderStore,
-    taskQueue: 'orders',
-    limits: LIMITS,
-  });
-  const open = { ...row, claim, decision: 'undo', cancelRequestedAt: null };
-  const said = await healer.heal(open as unknown as OpenOrder);
+  const row = {
+    ...saga,
+    status: 'needs_attention',
+    steps: [],
+    decision: 'undo',
+    cancelRequestedAt: null,
+  };
+  const store = { read: () => Promise.resolve(row), recordStuck: () => Promise.resolve([]) };
+  const options = { client, store, taskQueue: 'orders', limits: LIMITS };
+  const orders = bindSaga<unknown>(orderSaga, options as unknown as SagaOptions<unknown>);
+  const said = await orders.recover(row as unknown as OpenSaga);
   return [...acts, said];
 }

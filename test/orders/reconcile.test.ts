@@ -1,15 +1,21 @@
 import assert from 'node:assert/strict';
 import { ServiceError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import { CancelledFailure, defaultPayloadConverter, mapToPayloads } from '@temporalio/common';
+import {
+  CancelledFailure,
+  defaultDataConverter,
+  defaultPayloadConverter,
+  mapToPayloads,
+} from '@temporalio/common';
 import { msToTs } from '@temporalio/common/time';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import type { Healer } from '../../src/saga/client/recovery.js';
+import { bindSaga } from '../../src/saga/client/index.js';
+import type { BoundSaga, SagaOptions } from '../../src/saga/client/index.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
 import { createMaintenance } from '../../src/saga/worker/reconcile.js';
 import { Overloaded } from '../../src/saga/runtime/index.js';
-import type { OpenOrderStore } from '../../src/saga/postgres/store.js';
-import { anInput, anOrder, workflowIdOf } from '../support/orders.js';
+import { anInput, anOrder, LIMITS, memoOf } from '../support/orders.js';
 
 const SECOND_MS = 1_000;
 
@@ -40,7 +46,7 @@ describe('rows that Postgres has lost', () => {
 
   it('are all there though Temporal has lost the history of one of the orders', async () => {
     const orders = ordersEvery(SECOND_MS, 100);
-    const damaged = orders[50]?.input.order.orderId ?? '';
+    const damaged = orders[50]?.input.id ?? '';
     const { rows, round } = database(orders, { damaged });
 
     const counts = await round();
@@ -55,7 +61,7 @@ describe('rows that Postgres has lost', () => {
     await round();
     restoreBackup({ atMs: orders[8_000]?.closedMs ?? NaN });
     // Orders went on before this round, for longer than the first one would have looked back.
-    for (const { input } of orders.slice(0, 7_000)) rows.add(input.order.orderId);
+    for (const { input } of orders.slice(0, 7_000)) rows.add(input.id);
 
     await round();
 
@@ -65,7 +71,7 @@ describe('rows that Postgres has lost', () => {
   it('are looked for among new orders only, however many there were in the last minutes', async () => {
     const orders = ordersEvery(10, 10_000);
     const { rows, round, compared } = database(orders);
-    for (const { input } of orders) rows.add(input.order.orderId);
+    for (const { input } of orders) rows.add(input.id);
     await round();
     const before = compared();
 
@@ -80,7 +86,7 @@ describe('rows that Postgres has lost', () => {
 describe('the purge', () => {
   it('goes on until no expired claim is left', async () => {
     const batches = [1_000, 1_000, 3];
-    const { purge } = maintenanceWith({ purgeClaims: () => batches.shift() ?? 0 });
+    const { purge } = maintenanceWith({ records: { purge: () => batches.shift() ?? 0 } });
 
     assert.equal(await new MockActivityEnvironment().run(purge), 2_003);
   });
@@ -106,18 +112,21 @@ describe('a run that Temporal has given up', () => {
       return done < 100 ? 1_000 : 0;
     };
 
-    await assert.rejects(temporal.run(maintenanceWith({ purgeClaims }).purge), CancelledFailure);
+    await assert.rejects(
+      temporal.run(maintenanceWith({ records: { purge: purgeClaims } }).purge),
+      CancelledFailure,
+    );
 
     assert.equal(done, 3);
   });
 
   it('looks at no further open order', async () => {
-    const untouched = Array.from({ length: 100 }, () => ({ order: anOrder() }));
+    const untouched = Array.from({ length: 100 }, () => anInput());
     const heal = () => {
       work();
       return 'running';
     };
-    const { reconcile } = maintenanceWith({ takeUntouched: () => untouched }, { heal });
+    const { reconcile } = maintenanceWith({ takeUntouched: () => untouched }, { recover: heal });
 
     await assert.rejects(temporal.run(reconcile), CancelledFailure);
 
@@ -133,18 +142,12 @@ describe('a run that Temporal has given up', () => {
   });
 });
 
-/** The maintenance with these methods, and no others, of its store and its healer. */
-function maintenanceWith(
-  openOrders: Partial<Record<keyof OpenOrderStore, () => unknown>>,
-  healer: Partial<Record<keyof Healer, () => unknown>> = {},
-) {
-  return createMaintenance({
-    client: {} as unknown as Client,
-    openOrders: openOrders as unknown as OpenOrderStore,
-    healer: healer as unknown as Healer,
-    taskQueue: 'orders',
-    intervalSeconds: 1,
-  });
+/** The maintenance of a saga that has only these methods. */
+function maintenanceWith(store: object, saga: object = {}) {
+  return createMaintenance(
+    [{ definition: orderSaga, options: { store }, ...saga } as unknown as BoundSaga],
+    {},
+  );
 }
 
 interface ClosedOrder {
@@ -179,25 +182,26 @@ function database(orders: readonly ClosedOrder[], { damaged = '', beforeSave }: 
       comparedUntil = until;
       return Promise.resolve();
     },
-    missing: (asked: readonly { readonly orderId: string }[]) => {
+    missing: (asked: readonly { readonly id: string }[]) => {
       compared += asked.length;
-      return Promise.resolve(
-        new Set(asked.map(({ orderId }) => orderId).filter((id) => !rows.has(id))),
-      );
+      return Promise.resolve(new Set(asked.map(({ id }) => id).filter((id) => !rows.has(id))));
     },
   };
-  const saveOutcome = async ({ order }: { readonly order: { readonly orderId: string } }) => {
+  const saveOutcome = async ({ id }: { readonly id: string }) => {
     await Promise.resolve();
     beforeSave?.();
-    rows.add(order.orderId);
+    rows.add(id);
   };
-  const { reconcile } = createMaintenance({
+  const store = { ...openOrders, saveOutcome, read: () => Promise.resolve(undefined) };
+  const options = {
     client: temporalWith(orders, damaged),
-    openOrders: openOrders as unknown as OpenOrderStore,
-    healer: { saveOutcome } as unknown as Healer,
+    store,
     taskQueue: 'orders',
-    intervalSeconds: 1,
-  });
+    limits: LIMITS,
+    response: () => ({}),
+  };
+  const saga = bindSaga<unknown>(orderSaga, options as unknown as SagaOptions<unknown>);
+  const { reconcile } = createMaintenance([saga], {});
   return {
     rows,
     compared: () => compared,
@@ -206,7 +210,7 @@ function database(orders: readonly ClosedOrder[], { damaged = '', beforeSave }: 
     restoreBackup: ({ atMs }: { readonly atMs: number }) => {
       comparedUntil = new Date(atMs);
       for (const { input, closedMs } of orders) {
-        if (closedMs > atMs) rows.delete(input.order.orderId);
+        if (closedMs > atMs) rows.delete(input.id);
       }
     },
   };
@@ -222,15 +226,18 @@ interface ListRequest {
 function temporalWith(orders: readonly ClosedOrder[], damaged: string): Client {
   const known = new Map(
     orders.map(({ input, closedMs }) => {
-      const workflowId = workflowIdOf(input.order);
-      const memo = { ...input.claim, resourceId: input.order.orderId };
+      const workflowId = input.workflowId;
+      const memo = memoOf(input);
       const closeTime = new Date(closedMs);
       const status = { name: 'COMPLETED' };
-      return [workflowId, { input, workflowId, memo, status, startTime: closeTime, closeTime }];
+      return [
+        workflowId,
+        { input, workflowId, memo, status, raw: {}, startTime: closeTime, closeTime },
+      ];
     }),
   );
   return {
-    options: { namespace: 'default' },
+    options: { namespace: 'default', loadedDataConverter: defaultDataConverter },
     connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },
     workflow: {
       getHandle: (workflowId: string) => ({

@@ -21,12 +21,13 @@ describe('the schedules', () => {
 
     for (const seconds of [3_600, 1_800]) {
       const stopping = new AbortController();
-      const intervals = { reconcileIntervalSeconds: seconds, purgeIntervalSeconds: 3_600 };
+      const everySeconds = { reconcileOrders: seconds, purgeClaims: 3_600 };
       const errors: unknown[] = [];
       const keeping = keepSchedules(
         client,
-        { taskQueue, ...intervals },
-        (error) => errors.push(error),
+        taskQueue,
+        { everySeconds, onError: (error) => errors.push(error) },
+        () => true,
         stopping.signal,
       );
       const isThere = async () =>
@@ -63,11 +64,11 @@ describe('the schedules', () => {
       },
     } as unknown as Client;
     const seconds = everyMs / 1_000;
-    const intervals = { reconcileIntervalSeconds: seconds, purgeIntervalSeconds: seconds };
+    const intervals = { reconcileOrders: seconds, purgeClaims: seconds };
     const seen: SeenRuns = new Map();
 
     for (; nowMs <= 7 * everyMs; nowMs += everyMs) {
-      await putSchedules(client, { taskQueue: 'orders', ...intervals }, seen);
+      await putSchedules(client, 'orders', intervals, seen);
     }
 
     assert.deepEqual(runs, [

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
-import { defaultPayloadConverter } from '@temporalio/common';
+import { defaultDataConverter, defaultPayloadConverter } from '@temporalio/common';
 import type { Intervention, StepRecord } from '../../src/saga/common/index.js';
 import { pendingSteps } from '../../src/saga/common/index.js';
-import { withUnwrittenWords } from '../../src/saga/client/history.js';
+import { withOperatorSignals } from '../../src/saga/client/history.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
 
 const ORDER_ID = `ORD-${'0'.repeat(32)}`;
-const [PENDING] = pendingSteps(ORDER_ID) as [StepRecord];
+const [PENDING] = pendingSteps(orderSaga, ORDER_ID, ['payment']) as [StepRecord];
 const STUCK: StepRecord = { ...PENDING, state: 'done', compensationState: 'stuck' };
 const ADA = { step: 'payment', who: 'ada', why: 'paid back by hand' };
 
@@ -31,10 +32,11 @@ const SHOWN_AS_STUCK = {
 /** What becomes of a stuck undo whose workflow was closed with this history. */
 async function left(events: readonly object[], step = STUCK) {
   const client = {
+    options: { loadedDataConverter: defaultDataConverter },
     connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },
     workflow: { getHandle: () => ({ fetchHistory: () => Promise.resolve({ events }) }) },
   };
-  const [after] = await withUnwrittenWords(client as unknown as Client, 'order-1', [step]);
+  const [after] = await withOperatorSignals(client as unknown as Client, 'order-1', [step]);
   const { compensationState, interventions = [] } = after!;
   return [compensationState, ...interventions.map(({ action }) => action)];
 }

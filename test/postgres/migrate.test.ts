@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { migrate } from '../../src/platform/postgres/migrate.js';
-import { createOpenOrderStore } from '../../src/saga/postgres/store.js';
+import { workflowVersion } from '../../src/platform/postgres/workflow-version.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 
@@ -73,12 +73,23 @@ describe('a migration', () => {
     });
     afterEach(() => database.drop());
 
+    it('keep starting workflow version 1, while a new database starts with version 2', async () => {
+      await migrate('orders', database.url);
+      assert.equal(await workflowVersion(database.pool), 1);
+
+      await database.pool.query('drop schema public cascade; create schema public');
+      await migrate('orders', database.url);
+      assert.equal(await workflowVersion(database.pool), 2);
+    });
+
     it('and the rounds of the reconciler let each other through', async () => {
       await onCommand(database, 'CREATE INDEX', 'pg_sleep(0.2)');
-      const openOrders = createOpenOrderStore(database.pool);
+      // The locks of a round, on any version of the schema.
+      const round = `with taken as (select order_id from orders limit 10 for update skip locked)
+        update orders set checked_at = now() where order_id in (table taken)`;
       const migrated = new AbortController();
       const rounds = (async () => {
-        while (!migrated.signal.aborted) await openOrders.takeUntouched(20, 10);
+        while (!migrated.signal.aborted) await database.pool.query(round);
       })();
 
       const [next] = await migrate('orders', database.url).finally(() => migrated.abort());

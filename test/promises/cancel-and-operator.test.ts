@@ -17,6 +17,7 @@ interface StepView {
   readonly interventions?: readonly {
     readonly action: string;
     readonly who: string;
+    readonly operator?: string;
     readonly why: string;
   }[];
 }
@@ -108,7 +109,7 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
       .find((one) => one.includes('an undo needs a person') && one.includes(orderId));
     const said = JSON.parse(line ?? '{}') as Record<string, unknown>;
     assert.deepEqual([said['step'], said['amountAtRiskMinor']], ['payment', 1_000]);
-    assert.match(String(said['cause']), /answered 400/);
+    assert.match(String(said['cause']), /returned 400/);
 
     await stack.payment.faults([]);
     const answer = await stack.send(`/orders/${orderId}/undo/retry`, { token: OPS, body: command });
@@ -121,8 +122,8 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
     const [payment] = json['steps'] as readonly StepView[];
     assert.equal(payment?.compensationState, 'done');
     assert.deepEqual(
-      payment.interventions?.map(({ action, who, why }) => [action, who, why]),
-      [['retry', 'ada', command.why]],
+      payment.interventions?.map(({ action, who, operator, why }) => [action, who, operator, why]),
+      [['retry', 'ada', 'ops', command.why]],
     );
   });
 

@@ -29,15 +29,20 @@ describe('promise: one order a key', () => {
     assert.deepEqual(await stack.inventory.kinds(String(orderId)), ['reserve']);
   });
 
-  it('starts the workflow eagerly on the worker in its own process', async () => {
-    const { json } = await stack.post(ORDER);
+  it('sends a slow call once if it responds within the step timeout', async () => {
+    await stack.payment.faults([
+      { operation: 'charge', fault: 'delay-after', delayMs: 1_500, times: 1 },
+    ]);
+    await stack.inventory.faults([
+      { operation: 'reserve', fault: 'delay-after', delayMs: 1_100, times: 1 },
+    ]);
 
-    const { events } = await stack.temporal.workflow
-      .getHandle(String(json['sagaId']))
-      .fetchHistory();
-    assert.equal(
-      events?.[0]?.workflowExecutionStartedEventAttributes?.eagerExecutionAccepted,
-      true,
+    const { status, json } = await stack.post(ORDER, { headers: { prefer: 'wait=60' } });
+
+    const calls = [stack.payment, stack.inventory].map((one) => one.calls(String(json['orderId'])));
+    assert.deepEqual(
+      [status, ...(await Promise.all(calls)).map(({ length }) => length)],
+      [201, 1, 1],
     );
   });
 

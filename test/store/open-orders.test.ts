@@ -1,21 +1,22 @@
 import assert from 'node:assert/strict';
 import type pg from 'pg';
 import type { SagaStatus } from '../../src/saga/common/index.js';
-import { createOpenOrderStore } from '../../src/saga/postgres/store.js';
-import type { OpenOrderStore } from '../../src/saga/postgres/store.js';
+import type { SagaStore } from '../../src/saga/postgres/index.js';
+import type { Order } from '../../src/domain/order.js';
+import { createOrderReader } from '../../src/store/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
-import { anInput, anOrder, workflowIdOf } from '../support/orders.js';
+import { anInput, anOrder, orderStore } from '../support/orders.js';
 
 const [OLD, NEW, NEWEST] = [1, 2, 3].map((day) => new Date(Date.UTC(2026, 0, day, 12, 0, 0, 123)));
 
 describe('the store of open orders', () => {
   let database: TestDatabase;
-  let openOrders: OpenOrderStore;
+  let openOrders: SagaStore<Order>;
 
   before(async () => {
     database = await createDatabase('orders');
-    openOrders = createOpenOrderStore(database.pool);
+    openOrders = orderStore(database.pool);
   });
   after(() => database.drop());
 
@@ -44,7 +45,7 @@ describe('the store of open orders', () => {
         [newer, 1],
         [older, 2],
       ] as const) {
-        await openOrders.restore(order, workflowIdOf(order), anInput(order).claim);
+        await openOrders.restore(anInput(order), anInput(order).record);
         await database.pool.query(
           'update orders set updated_at = now() - make_interval(hours => $2) where order_id = $1',
           [order.orderId, hours],
@@ -56,7 +57,7 @@ describe('the store of open orders', () => {
         [stuck.orderId],
       );
       const take = async (limit: number) =>
-        (await openOrders.takeUntouched(20, limit)).map(({ order }) => order.orderId);
+        (await openOrders.takeUntouched(20, limit)).map(({ id }) => id);
       const passed = (seconds: number) =>
         database.pool.query(
           'update orders set checked_at = checked_at - make_interval(secs => $1)',
@@ -87,7 +88,7 @@ describe('the store of open orders', () => {
         const taken = new Set<string>();
 
         for (let round = 0; round < 5; round += 1) {
-          for (const { order } of await openOrders.takeUntouched(20, 10)) taken.add(order.orderId);
+          for (const { id } of await openOrders.takeUntouched(20, 10)) taken.add(id);
           await database.pool.query(`update orders set checked_at = checked_at - interval '61 s'`);
         }
 
@@ -102,8 +103,8 @@ describe('the store of open orders', () => {
       await database.pool.query('vacuum analyze orders');
 
       // Counted first, as what is taken changes the rows. All of them have 1,250 pages.
-      const toCount = await pagesRead((store) => store.countByStatus());
-      const toTake = await pagesRead((store) => store.takeUntouched(20, 10));
+      const toCount = await pagesRead((pool) => createOrderReader(pool).countByStatus());
+      const toTake = await pagesRead((pool) => orderStore(pool).takeUntouched(20, 10));
 
       assert.ok(toCount < 200, `${toCount} pages`);
       assert.ok(toTake < 600, `${toTake} pages, most of them to mark ten orders in each index`);
@@ -124,7 +125,7 @@ describe('the store of open orders', () => {
   }
 
   /** What Postgres says that the statement behind a method has read. */
-  async function pagesRead(act: (store: OpenOrderStore) => Promise<unknown>): Promise<number> {
+  async function pagesRead(act: (pool: pg.Pool) => Promise<unknown>): Promise<number> {
     let pages = NaN;
     const explaining = {
       query: async (statement: string, values?: unknown[]) => {
@@ -137,7 +138,7 @@ describe('the store of open orders', () => {
         return { rows: [] };
       },
     };
-    await act(createOpenOrderStore(explaining as unknown as pg.Pool));
+    await act(explaining as unknown as pg.Pool);
     return pages;
   }
 });

@@ -1,37 +1,24 @@
 import assert from 'node:assert/strict';
-import { stepKeys, isCompensated } from '../../src/saga/common/index.js';
-import { responseOf } from '../../src/orders/responses.js';
-import type { CancelReason } from '../../src/orders/responses.js';
-import type { SagaOutcome, StepRecord, StepState, Decision } from '../../src/saga/common/index.js';
-import { STEP_NAMES } from '../../src/workflows/order-saga.js';
 import type { Order } from '../../src/domain/order.js';
-import { createOpenOrderStore } from '../../src/saga/postgres/store.js';
-import type { OpenOrderStore } from '../../src/saga/postgres/store.js';
-import { orderInsert } from '../../src/store/order-rows.js';
-import { createOrderStore } from '../../src/store/orders.js';
-import type { OrderStore } from '../../src/store/orders.js';
-import { OUTCOME_CHANNEL, textOf, wordOf } from '../../src/saga/postgres/outcome-feed.js';
-import { anInput, anOrder, workflowIdOf } from '../support/orders.js';
+import { responseOf } from '../../src/orders/responses.js';
+import { cancelled, CONFIRMED, isCompensated, pendingSteps } from '../../src/saga/common/index.js';
+import type { Decision, SagaOutcome, StepRecord, StepState } from '../../src/saga/common/index.js';
+import type { SagaStore } from '../../src/saga/postgres/index.js';
+import { OUTCOME_CHANNEL } from '../../src/saga/postgres/outcome-feed.js';
+import { createOrderReader } from '../../src/store/orders.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
+import { anInput, anOrder, orderStore, PLAN, workflowIdOf } from '../support/orders.js';
 import { createDatabase, openPool } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { until } from '../support/until.js';
 
-const CONFIRMED: SagaOutcome = { answerVersion: 1, status: 'confirmed' };
-const cancelled = (reason: CancelReason): SagaOutcome => ({
-  answerVersion: 1,
-  status: 'cancelled',
-  reason,
-});
-
 describe('order store', () => {
   let database: TestDatabase;
-  let orders: OrderStore;
-  let openOrders: OpenOrderStore;
+  let orders: SagaStore<Order>;
 
   before(async () => {
     database = await createDatabase('orders');
-    orders = createOrderStore(database.pool);
-    openOrders = createOpenOrderStore(database.pool);
+    orders = orderStore(database.pool);
   });
   after(() => database.drop());
 
@@ -117,10 +104,8 @@ describe('order store', () => {
 
     it('tells once that an order has ended, also where its key is used again past its expiry', async () => {
       const told: string[] = [];
-      const listened = createOrderStore(database.pool, {
-        onEnded: ({ order }) => void told.push(order.orderId),
-        onAttention: () => undefined,
-        onUntold: () => undefined,
+      const listened = orderStore(database.pool, {
+        onEnded: ({ orderId }) => void told.push(orderId),
       });
       const order = await claimed();
       await save(order, CONFIRMED, 3_600, false, listened);
@@ -135,9 +120,10 @@ describe('order store', () => {
     it('tells those who wait for the answer, once, after it is saved', async () => {
       const [order, next] = [await claimed(), await claimed()];
       const wordFor = (one: Order): string =>
-        textOf(
-          wordOf(workflowIdOf(one), undefined, responseOf(CONFIRMED, one.orderId, workflowIdOf(one))),
-        );
+        JSON.stringify({
+          workflowId: workflowIdOf(one),
+          said: { answer: responseOf(CONFIRMED, one.orderId, workflowIdOf(one)), runId: 'run' },
+        });
       const words = [wordFor(order), wordFor(next)];
       const heard: string[] = [];
       const listening = await database.pool.connect();
@@ -160,7 +146,7 @@ describe('order store', () => {
       const slow = new URL(database.url);
       slow.searchParams.set('options', '-c commit_delay=100000 -c commit_siblings=0');
       const pool = openPool(slow.href);
-      const store = createOrderStore(pool);
+      const store = orderStore(pool);
       const waiting: { readonly pid: number }[] = [];
       let isSaved = false;
 
@@ -199,7 +185,10 @@ describe('order store', () => {
 
       await save(order, CONFIRMED);
 
-      assert.equal((await orders.read('demo', order.orderId))?.userId, null);
+      assert.equal(
+        (await createOrderReader(database.pool).read('demo', order.orderId))?.userId,
+        null,
+      );
       assert.equal((await claimOf(order)).idempotency_key, null);
     });
 
@@ -218,7 +207,7 @@ describe('order store', () => {
     const [open, ended] = [await claimed(), await claimed()];
     const undo = { decision: 'undo', reason: 'order-cancelled' };
     for (const { tenant, orderId } of [open, ended]) {
-      assert.equal(await openOrders.requestCancel(tenant, orderId), 'processing');
+      assert.equal(await orders.requestCancel(tenant, orderId), 'processing');
     }
 
     assert.deepEqual(await save(open, CONFIRMED), undo);
@@ -234,13 +223,12 @@ describe('order store', () => {
     const saveUnderKeyOf = async (first: Order, ttlSeconds: number) => {
       await save(first, CONFIRMED, ttlSeconds);
       const order = anOrder();
-      const saving = () => save(order, CONFIRMED, 3_600, false, orders, anInput(first).claim);
+      const saving = () => save(order, CONFIRMED, 3_600, false, orders, anInput(first).record);
       const { decision } = await saving();
       if (decision === 'undo') {
         const stuck = { compensationState: 'stuck' } as const;
         const steps = stepsOf(order, 'done').map((step) => ({ ...step, ...stuck }));
-        const workflowId = workflowIdOf(order);
-        await orders.recordAttention({ order, workflowId, steps, undoneBy: workflowId });
+        await recordStuck(order, steps);
         await saving();
         assert.deepEqual((await orders.read('demo', order.orderId))?.steps, steps);
       }
@@ -257,7 +245,7 @@ describe('order store', () => {
 
   it('keeps a confirmed order that was called off too late, also when a run after a reset saves it again', async () => {
     const order = await claimed();
-    await openOrders.requestCancel(order.tenant, order.orderId);
+    await orders.requestCancel(order.tenant, order.orderId);
     await save(order, CONFIRMED, 3_600, true);
 
     assert.deepEqual(await save(order, CONFIRMED), { decision: 'keep' });
@@ -268,15 +256,13 @@ describe('order store', () => {
   it('forgets no word of a person when an older state of the undos lands late', async () => {
     const order = await claimed();
     await decideToUndo(order, 'out-of-stock');
-    const workflowId = workflowIdOf(order);
     const [payment, inventory] = stepsOf(order, 'done') as [StepRecord, StepRecord];
     const stuck: StepRecord = { ...payment, compensationState: 'stuck' };
     const why = { who: 'ada', why: 'repaired', at: new Date().toISOString() };
     const asked: StepRecord = { ...stuck, interventions: [{ action: 'retry', ...why }] };
-    const state = { order, workflowId, undoneBy: workflowId };
-    await orders.recordAttention({ ...state, steps: [asked, inventory] });
+    await recordStuck(order, [asked, inventory]);
 
-    const known = await orders.recordAttention({ ...state, steps: [stuck, inventory] });
+    const known = await recordStuck(order, [stuck, inventory]);
 
     assert.deepEqual(known, [asked, inventory]);
   });
@@ -284,7 +270,6 @@ describe('order store', () => {
   it('tells who undoes an order next what persons said, and which undos they have settled', async () => {
     const order = await claimed();
     await decideToUndo(order, 'out-of-stock');
-    const workflowId = workflowIdOf(order);
     const at = new Date().toISOString();
     const said = (action: 'retry' | 'resolve') => [{ action, who: 'ada', why: 'because', at }];
     const [payment, inventory] = stepsOf(order, 'done') as [StepRecord, StepRecord];
@@ -292,10 +277,14 @@ describe('order store', () => {
       { ...payment, compensationState: 'resolved', interventions: said('resolve') },
       { ...inventory, compensationState: 'stuck', interventions: said('retry') },
     ];
-    await orders.recordAttention({ order, workflowId, steps, undoneBy: workflowId });
+    await recordStuck(order, steps);
 
-    const repair = { order, workflowId, steps: stepsOf(order, 'unknown'), undoneBy: 'repair' };
-    const decision = await orders.decideToUndo(repair, 'order-cancelled');
+    const decision = await orders.decideToCompensate(
+      anInput(order),
+      stepsOf(order, 'unknown'),
+      'order-cancelled',
+      'repair',
+    );
 
     const dealtWith = decision.decision === 'undo' ? decision.dealtWith : undefined;
     const blank = { ...inventory, state: 'unknown', interventions: said('retry') };
@@ -307,9 +296,8 @@ describe('order store', () => {
   it('puts no undo back that has come further, when the decision is repeated', async () => {
     const order = await claimed();
     await decideToUndo(order, 'out-of-stock');
-    const workflowId = workflowIdOf(order);
     const steps = stepsOf(order, 'refused');
-    await orders.recordAttention({ order, workflowId, steps, undoneBy: workflowId });
+    await recordStuck(order, steps);
 
     await decideToUndo(order, 'out-of-stock');
 
@@ -320,8 +308,7 @@ describe('order store', () => {
     const [unused, used] = [await claimed(), await claimed()];
     await decideToUndo(used, 'order-cancelled');
 
-    for (const { tenant, orderId } of [unused, used])
-      await openOrders.deleteUnused(tenant, orderId);
+    for (const { tenant, orderId } of [unused, used]) await orders.deleteUnused(tenant, orderId);
 
     assert.equal(await orders.read('demo', unused.orderId), undefined);
     const { rowCount } = await database.pool.query('select from claims where resource_id = $1', [
@@ -334,18 +321,16 @@ describe('order store', () => {
   it('keeps what was settled when another undo of the order comes to need a person', async () => {
     const order = await claimed();
     await decideToUndo(order, 'out-of-stock');
-    const workflowId = workflowIdOf(order);
     const [payment, inventory] = stepsOf(order, 'done') as [StepRecord, StepRecord];
     const why = { who: 'ada', why: 'paid back', at: new Date().toISOString() };
     const interventions = [{ action: 'resolve', ...why }] as const;
     const settled: StepRecord = { ...payment, compensationState: 'resolved', interventions };
     const stuck: StepRecord = { ...inventory, compensationState: 'stuck' };
-    const state = { order, workflowId, undoneBy: workflowId };
-    await orders.recordAttention({ ...state, steps: [settled, stuck] });
+    await recordStuck(order, [settled, stuck]);
 
     // As a repair knows them, which has not come to the payment yet.
     const pending: StepRecord = { ...payment, compensationState: 'pending', interventions };
-    const known = await orders.recordAttention({ ...state, steps: [pending, stuck] });
+    const known = await recordStuck(order, [pending, stuck]);
 
     assert.deepEqual(known, [settled, stuck]);
     assert.deepEqual((await orders.read('demo', order.orderId))?.steps, known);
@@ -354,18 +339,16 @@ describe('order store', () => {
   it('shows that a person is needed, but not once the order has ended', async () => {
     const order = await claimed();
     await decideToUndo(order, 'out-of-stock');
-    const workflowId = workflowIdOf(order);
     const steps = stepsOf(order, 'unknown');
-    const state = { order, workflowId, steps, undoneBy: workflowId };
 
-    await orders.recordAttention(state);
+    await recordStuck(order, steps);
     const open = await orders.read('demo', order.orderId);
     await save(order, cancelled('out-of-stock'));
-    const known = await orders.recordAttention(state);
+    const known = await recordStuck(order, steps);
     const ended = await orders.read('demo', order.orderId);
 
     assert.equal(open?.status, 'needs_attention');
-    assert.deepEqual(open.steps, state.steps);
+    assert.deepEqual(open.steps, steps);
     assert.equal(ended?.status, 'cancelled');
     assert.ok(known.every(isCompensated), 'a run after a reset would wait for a person for ever');
   });
@@ -379,7 +362,7 @@ describe('order store', () => {
         order.orderId,
       ]);
 
-      await openOrders.restore(order, workflowIdOf(order), anInput(order).claim);
+      await orders.restore(anInput(order), anInput(order).record);
     } finally {
       await changing.query('rollback');
       changing.release();
@@ -390,55 +373,48 @@ describe('order store', () => {
     const order = await claimed();
 
     assert.equal(await orders.read('other', order.orderId), undefined);
-    assert.deepEqual((await orders.read('demo', order.orderId))?.order, order);
+    assert.deepEqual((await orders.read('demo', order.orderId))?.input, order);
   });
 
   /** Writes claim and order as the API does; the claim belongs to the workflow of `workflowOf`. */
   async function claimed(order = anOrder(), workflowOf = order): Promise<Order> {
-    const { claim } = anInput(workflowOf);
-    const workflowId = workflowIdOf(workflowOf);
-    const companion = orderInsert(order, workflowId, 'u1');
-    await database.pool.query(
-      `with claim as (insert into claims (tenant, scope, key_digest, request_hash, resource_id, workflow_id)
-         values ($1, $2, $3, $4, $5, $6) returning 1)
-       ${companion.sql(7)}`,
-      [
-        order.tenant,
-        claim.scope,
-        claim.keyDigest,
-        claim.requestHash,
-        order.orderId,
-        workflowId,
-        ...companion.values,
-      ],
-    );
+    const { record, workflowId } = anInput(workflowOf);
+    const request = { ...record, key: order.orderId, workflowId };
+    const rows = orders.rowWrites(request, () => ({ ...anInput(order), workflowId }), {
+      user_id: 'u1',
+    });
+    await orders.records.take(request, order.orderId, rows, () => Promise.resolve(false));
     return order;
   }
 
-  async function decideToUndo(order: Order, reason: CancelReason) {
-    const steps = stepsOf(order, 'unknown');
-    const workflowId = workflowIdOf(order);
-    const state = { order, workflowId, steps, undoneBy: workflowId };
-    return bare(await orders.decideToUndo(state, reason));
+  async function decideToUndo(order: Order, reason: string) {
+    return bare(
+      await orders.decideToCompensate(
+        anInput(order),
+        stepsOf(order, 'unknown'),
+        reason,
+        workflowIdOf(order),
+      ),
+    );
+  }
+
+  function recordStuck(order: Order, steps: readonly StepRecord[]) {
+    return orders.recordStuck(anInput(order), steps, workflowIdOf(order));
   }
 
   async function save(
     order: Order,
     outcome: SagaOutcome,
-    claimTtlSeconds = 86_400,
+    ttlSeconds = 86_400,
     hasEnded = false,
     store = orders,
-    claim = anInput(order).claim,
+    record = anInput(order).record,
   ) {
-    const record = {
-      order,
-      workflowId: workflowIdOf(order),
-      steps: stepsOf(order, 'done'),
-      claim,
-      claimTtlSeconds,
-      outcome,
-    };
-    return bare(await store.saveOutcome(record, hasEnded));
+    const response = responseOf(outcome, order.orderId, workflowIdOf(order));
+    const write = { steps: stepsOf(order, 'done'), record, ttlSeconds, outcome, response };
+    return bare(
+      await store.saveOutcome(anInput(order), { ...write, runId: hasEnded ? undefined : 'run' }),
+    );
   }
 
   interface ClaimRow {
@@ -455,7 +431,7 @@ describe('order store', () => {
   async function claimOf(order: Order): Promise<ClaimRow> {
     const { rows } = await database.pool.query<ClaimRow>(
       'select * from claims where key_digest = $1',
-      [anInput(order).claim.keyDigest],
+      [anInput(order).record.keyDigest],
     );
     assert.equal(rows.length, 1);
     return rows[0]!;
@@ -463,12 +439,11 @@ describe('order store', () => {
 });
 
 function stepsOf(order: Order, state: StepState): StepRecord[] {
-  const keys = stepKeys(order.orderId);
-  return STEP_NAMES.map((name) => ({ name, ...keys[name], state, compensationState: 'none' }));
+  return pendingSteps(orderSaga, order.orderId, PLAN).map((step) => ({ ...step, state }));
 }
 
 /** Without what persons said of the undos. */
-function bare(decision: Decision): Decision {
+function bare(decision: Decision) {
   if (decision.decision === 'keep') return decision;
   return { decision: 'undo', reason: decision.reason };
 }

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
+import type pg from 'pg';
 import { responseOf } from '../../src/orders/responses.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { listenForOutcomes } from '../../src/saga/postgres/index.js';
-import { OUTCOME_CHANNEL, tellOfSaved, textOf, wordOf } from '../../src/saga/postgres/outcome-feed.js';
+import { announceOutcome, OUTCOME_CHANNEL } from '../../src/saga/postgres/outcome-feed.js';
 import type { OutcomeFeed } from '../../src/saga/postgres/index.js';
 import type { Notice } from '../../src/saga/postgres/outcome-feed.js';
 import { createDatabase, openPool } from '../support/postgres.js';
@@ -26,18 +27,27 @@ describe('the feed of outcomes', () => {
   afterEach(() => feed.close());
 
   /** Tells it again and again, as nobody may listen yet. @returns what was heard of the workflow. */
-  async function heard(workflowId: string, word: Notice): Promise<Notice | undefined> {
+  async function heard(
+    workflowId: string,
+    runId?: string,
+    answer = ANSWER,
+  ): Promise<Notice | undefined> {
+    // Announced under another ID, so that only the way through Postgres counts.
+    let notification = { text: '', values: [''] };
+    const recorder = { query: (query: typeof notification) => (notification = query) };
+    await announceOutcome(recorder as unknown as pg.Pool, 'other', runId, answer);
+    notification.values = notification.values.map((value) => value.replace('other', workflowId));
     const words: Notice[] = [];
     feed.onSaved(workflowId, (one) => words.push(one));
     await until(async () => {
-      await database.pool.query('select pg_notify($1, $2)', [OUTCOME_CHANNEL, textOf(word)]);
+      await database.pool.query(notification);
       return words.length > 0;
     });
     return words[0];
   }
 
   it('brings the answer along, and the run that made it', async () => {
-    const word = await heard('w', wordOf('w', 'run', ANSWER));
+    const word = await heard('w', 'run');
 
     assert.deepEqual(word, { workflowId: 'w', said: { runId: 'run', answer: ANSWER } });
   });
@@ -46,7 +56,7 @@ describe('the feed of outcomes', () => {
     // Of two bytes each.
     const answer = { ...ANSWER, body: 'é'.repeat(4_000) };
 
-    assert.deepEqual(await heard('w', wordOf('w', 'run', answer)), { workflowId: 'w' });
+    assert.deepEqual(await heard('w', 'run', answer), { workflowId: 'w' });
   });
 
   it('needs no Postgres for what is saved in its own process', async () => {
@@ -54,20 +64,20 @@ describe('the feed of outcomes', () => {
     feed.onSaved('w', (one) => words.push(one));
     const nowhere = openPool(`postgres://127.0.0.1:${await freePort()}/none`);
 
-    await assert.rejects(tellOfSaved(nowhere, wordOf('w', undefined, ANSWER)));
+    await assert.rejects(announceOutcome(nowhere, 'w', undefined, ANSWER));
 
     assert.deepEqual(words, [{ workflowId: 'w' }]);
     await nowhere.end();
   });
 
   it('passes over what is no word of ours', async () => {
-    await heard('v', wordOf('v', undefined, ANSWER));
+    await heard('v');
 
     for (const word of ['', 'null', '{}', '{"workflowId":1}', 'w']) {
       await database.pool.query('select pg_notify($1, $2)', [OUTCOME_CHANNEL, word]);
     }
 
-    assert.deepEqual(await heard('w', wordOf('w', undefined, ANSWER)), { workflowId: 'w' });
+    assert.deepEqual(await heard('w'), { workflowId: 'w' });
   });
 
   it('hears on where its line fell silent, with a proxy at the other end that lives', async () => {
@@ -76,11 +86,11 @@ describe('the feed of outcomes', () => {
     server.port = String(proxy.port);
     await feed.close();
     feed = listenForOutcomes(server.href, () => undefined);
-    await heard('v', wordOf('v', undefined, ANSWER));
+    await heard('v');
 
     proxy.silence();
 
-    assert.deepEqual(await heard('w', wordOf('w', undefined, ANSWER)), { workflowId: 'w' });
+    assert.deepEqual(await heard('w'), { workflowId: 'w' });
     await feed.close();
     await proxy.close();
   });

@@ -6,14 +6,13 @@ import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import { createRecords } from '../../src/saga/postgres/records.js';
 import type { RowWrites, KeyedRequest } from '../../src/saga/postgres/index.js';
-import { placeOrderOperation } from '../../src/api/place-order.js';
 import type { Order } from '../../src/domain/order.js';
-import { createOpenOrderStore } from '../../src/saga/postgres/store.js';
 import { createOrderEvidence } from '../../src/store/order-evidence.js';
 import { createOrderChanges } from '../../src/store/order-changes.js';
 import { createOrderLists } from '../../src/store/order-lists.js';
-import { createOrderStore } from '../../src/store/orders.js';
-import { anOrder, workflowIdOf } from '../support/orders.js';
+import { createOrderReader } from '../../src/store/orders.js';
+import { CONFIRMED } from '../../src/saga/common/index.js';
+import { anInput, anOrder, orderStore, workflowIdOf } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 
@@ -60,59 +59,47 @@ const NOTHING: {
       claims.adopt(intent, owned.orderId, companion),
     release: ({ claims }, { intent, companion }) =>
       claims.release(intent, ORDER_OF_INTRUDER, companion),
+    purge: () => Promise.resolve(),
+  },
+  sagas: {
+    read: async ({ sagas }, { owned }) => {
+      assert.equal(await sagas.read(INTRUDER, owned.orderId), undefined);
+    },
+    decideToCompensate: ({ sagas }, { wanted, workflowId }) =>
+      assert.rejects(sagas.decideToCompensate(anInput(wanted), [], 'order-cancelled', workflowId)),
+    recordStuck: async ({ sagas }, { wanted, workflowId }) => {
+      assert.deepEqual(await sagas.recordStuck(anInput(wanted), [], workflowId), []);
+    },
+    saveOutcome: ({ sagas }, { wanted, intent }) =>
+      assert.rejects(sagas.saveOutcome(anInput(wanted), confirming(intent, 1))),
+    requestCancel: async ({ sagas }, { owned }) => {
+      assert.equal(await sagas.requestCancel(INTRUDER, owned.orderId), undefined);
+    },
+    missing: async ({ sagas }, { owned: { orderId } }) => {
+      assert.deepEqual([...(await sagas.missing([{ tenant: INTRUDER, id: orderId }]))], [orderId]);
+    },
+    restore: ({ sagas }, { wanted, intent }) => sagas.restore(anInput(wanted), intent),
+    deleteUnused: ({ sagas }, { owned }) => sagas.deleteUnused(INTRUDER, owned.orderId),
+    // For all tenants: the reconciler. See below.
+    takeUntouched: () => Promise.resolve(),
+    comparedUntil: () => Promise.resolve(),
+    setComparedUntil: () => Promise.resolve(),
   },
   orders: {
     read: async ({ orders }, { owned }) => {
       assert.equal(await orders.read(INTRUDER, owned.orderId), undefined);
     },
-    decideToUndo: async ({ orders }, { wanted, workflowId }) => {
-      const state = { order: wanted, workflowId, steps: [], undoneBy: workflowId };
-      await assert.rejects(orders.decideToUndo(state, 'order-cancelled'));
-    },
-    recordAttention: async ({ orders }, { wanted, workflowId }) => {
-      const state = { order: wanted, workflowId, steps: [], undoneBy: workflowId };
-      assert.deepEqual(await orders.recordAttention(state), []);
-    },
-    saveOutcome: async ({ orders }, { wanted, workflowId, intent }) => {
-      await assert.rejects(
-        orders.saveOutcome({
-          order: wanted,
-          workflowId,
-          steps: [],
-          claim: intent,
-          claimTtlSeconds: 1,
-          outcome: { answerVersion: 1, status: 'confirmed' },
-        }),
-      );
-    },
-  },
-  openOrders: {
-    read: async ({ openOrders }, { owned }) => {
-      assert.equal(await openOrders.read(INTRUDER, owned.orderId), undefined);
-    },
-    requestCancel: async ({ openOrders }, { owned }) => {
-      assert.equal(await openOrders.requestCancel(INTRUDER, owned.orderId), undefined);
-    },
-    missing: async ({ openOrders }, { owned: { orderId } }) => {
-      const missing = await openOrders.missing([{ tenant: INTRUDER, orderId }]);
-      assert.deepEqual([...missing], [orderId]);
-    },
-    restore: ({ openOrders }, { wanted, workflowId, intent }) =>
-      openOrders.restore(wanted, workflowId, intent),
-    deleteUnused: ({ openOrders }, { owned }) => openOrders.deleteUnused(INTRUDER, owned.orderId),
-    // For all tenants: by an operator's token, the reconciler and the purge. See below.
+    // For all tenants: an operator's token and the metrics.
     readOfAnyTenant: () => Promise.resolve(),
-    takeUntouched: () => Promise.resolve(),
-    purgeClaims: () => Promise.resolve(),
     countByStatus: () => Promise.resolve(),
-    comparedUntil: () => Promise.resolve(),
-    setComparedUntil: () => Promise.resolve(),
   },
   changes: {
     since: async ({ orders, changes }, { owned, wanted }) => {
       const row = await orders.read(OWNER, owned.orderId);
       assert.ok(row !== undefined);
-      const changed = await changes.since([{ ...row, order: wanted, updatedAt: new Date(0) }]);
+      const changed = await changes.since([
+        { ...row, tenant: wanted.tenant, updatedAt: new Date(0) },
+      ]);
       assert.deepEqual([...changed], [[owned.orderId, null]]);
     },
   },
@@ -120,7 +107,7 @@ const NOTHING: {
     page: async ({ lists }, { owned }) => {
       const filter = { tenant: INTRUDER, status: undefined, userId: undefined };
       const { orders } = await lists.page(filter, undefined, PAGE);
-      assert.ok(orders.every(({ order }) => order.orderId !== owned.orderId));
+      assert.ok(orders.every(({ id }) => id !== owned.orderId));
     },
   },
   evidence: {
@@ -137,7 +124,7 @@ const NOTHING: {
 const OF_ALL_TENANTS = [
   'readOfAnyTenant',
   'takeUntouched',
-  'purgeClaims',
+  'purge',
   'countByStatus',
   'comparedUntil',
   'setComparedUntil',
@@ -194,12 +181,12 @@ describe('every statement on claims and orders', () => {
     await stores.claims.adopt(target.intent, orderId, NO_COMPANION);
     await database.pool.query("update orders set updated_at = now() - interval '1 hour'");
 
-    const read = await stores.openOrders.readOfAnyTenant(orderId);
-    const taken = await stores.openOrders.takeUntouched(1, 1_000);
+    const read = await stores.orders.readOfAnyTenant(orderId);
+    const taken = await stores.sagas.takeUntouched(1, 1_000);
 
-    assert.equal(read?.order.tenant, OWNER);
-    const [order, ...others] = taken.filter((one) => one.order.orderId === orderId);
-    assert.deepEqual([order?.order.tenant, order?.claim?.tenant, others], [OWNER, OWNER, []]);
+    assert.equal(read?.tenant, OWNER);
+    const [order, ...others] = taken.filter((one) => one.id === orderId);
+    assert.deepEqual([order?.tenant, order?.record?.tenant, others], [OWNER, OWNER, []]);
     await database.pool.query('delete from claims where tenant = $1', [INTRUDER]);
   });
 
@@ -207,7 +194,7 @@ describe('every statement on claims and orders', () => {
     const target = await anOwnersOrder(true);
     await stores.claims.adopt(target.intent, ORDER_OF_INTRUDER, NO_COMPANION);
 
-    while ((await stores.openOrders.purgeClaims(1)) > 0);
+    while ((await stores.claims.purge(1)) > 0);
 
     assert.equal(await stores.claims.find({ ...target.intent, tenant: OWNER }), undefined);
     assert.equal((await stores.claims.find(target.intent))?.kind, 'unfinished');
@@ -243,10 +230,10 @@ describe('every statement on claims and orders', () => {
     // A second look at a key whose claim of one's own has expired deletes that claim first.
     const { intent, companion } = await anOwnersOrder(true);
     await stores.claims.take({ ...intent, tenant: OWNER }, ORDER_OF_INTRUDER, companion, isFree);
-    await stores.openOrders.readOfAnyTenant('');
-    await stores.openOrders.takeUntouched(1, 1);
-    await stores.openOrders.countByStatus();
-    await stores.openOrders.purgeClaims(1);
+    await stores.orders.readOfAnyTenant('');
+    await stores.sagas.takeUntouched(1, 1);
+    await stores.orders.countByStatus();
+    await stores.claims.purge(1);
   }
 
   /** Finished orders with their claims. */
@@ -283,9 +270,7 @@ describe('every statement on claims and orders', () => {
     const ownersIntent = { ...intent, tenant: OWNER };
     await stores.claims.take(ownersIntent, owned.orderId, companionOf(ownersIntent), isFree);
     if (expired) {
-      const outcome = { answerVersion: 1, status: 'confirmed' } as const;
-      const record = { order: owned, workflowId, steps: [], claim: ownersIntent, outcome };
-      await stores.orders.saveOutcome({ ...record, claimTtlSeconds: 0 });
+      await stores.sagas.saveOutcome(anInput(owned), confirming(ownersIntent, 0));
     }
     const wanted = { ...owned, tenant: INTRUDER };
     return { owned, workflowId, wanted, intent, companion: companionOf(intent) };
@@ -307,14 +292,12 @@ describe('every statement on claims and orders', () => {
 describe('statements on claims and orders', () => {
   it('are in the stores only, where the tests above find them', () => {
     assert.deepEqual([...new Set(statementsInSources().map(({ file }) => file))].sort(), [
-      'api/idempotency/claims.ts',
-      'api/place-order.ts',
-      'store/open-orders.ts',
+      'saga/postgres/records.ts',
+      'saga/postgres/statements.ts',
+      'saga/postgres/store.ts',
       'store/order-changes.ts',
       'store/order-evidence.ts',
       'store/order-lists.ts',
-      'store/order-rows.ts',
-      'store/order-statements.ts',
       'store/orders.ts',
     ]);
   });
@@ -325,14 +308,14 @@ const READS_NO_ROW = 'api/health.ts';
 
 const NO_COMPANION: RowWrites = {
   insert: () => ({ sql: () => 'select from claim', values: [] }),
-  deleteUnused: () => ({ sql: () => 'select from claim', values: [] }),
+  deleteOthers: () => ({ sql: () => 'select from claim', values: [] }),
 };
 
 function storesOn(pool: pg.Pool) {
   return {
     claims: createRecords(pool),
-    orders: createOrderStore(pool),
-    openOrders: createOpenOrderStore(pool),
+    sagas: orderStore(pool) as Omit<ReturnType<typeof orderStore>, 'records' | 'rowWrites'>,
+    orders: createOrderReader(pool),
     changes: createOrderChanges(pool),
     lists: createOrderLists(pool),
     evidence: createOrderEvidence(pool),
@@ -388,9 +371,21 @@ function rowsOf(plan: Plan): number {
 }
 
 function companionOf(intent: KeyedRequest): RowWrites {
-  const unused = {} as never;
-  const dependencies = { store: unused, healer: unused, taskQueue: '', limits: unused };
-  return placeOrderOperation(dependencies, intent, { userId: 'u1', amount: 1 }).companion;
+  const sagaOf = (orderId: string) => ({
+    ...anInput(anOrder({ orderId, tenant: intent.tenant })),
+    workflowId: intent.workflowId,
+  });
+  return orderStore({} as pg.Pool).rowWrites(intent, sagaOf);
+}
+
+function confirming(record: KeyedRequest, ttlSeconds: number) {
+  return {
+    outcome: CONFIRMED,
+    steps: [],
+    record,
+    ttlSeconds,
+    response: { status: 201, headers: {}, body: '' },
+  };
 }
 
 /** Every piece of SQL in the sources that names one of the two tables, to the end of its line. */
@@ -401,9 +396,9 @@ function statementsInSources(): readonly { readonly file: string; readonly text:
     .filter((file) => file.endsWith('.ts') && file !== READS_NO_ROW)
     .flatMap((file) =>
       [
-        ...readFileSync(join(root, file), 'utf8').matchAll(
-          /\b(?:from|into|update|join|using) (?:claims|orders)\b[^\n`$]*/g,
-        ),
+        ...readFileSync(join(root, file), 'utf8')
+          .replaceAll('${name}', 'orders')
+          .matchAll(/\b(?:from|into|update|join|using) (?:claims|orders)\b[^\n`$]*/g),
       ].map(([text]) => ({ file, text: text.trim() })),
     );
 }

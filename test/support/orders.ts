@@ -1,14 +1,28 @@
 import { createHash, randomUUID } from 'node:crypto';
+import type { Client } from '@temporalio/client';
+import type pg from 'pg';
 import type { Order } from '../../src/domain/order.js';
-import type { Limits } from '../../src/saga/common/index.js';
-import type { PlaceOrderInput } from '../../src/domain/place-order.js';
+import { bindOrders } from '../../src/orders/bind-orders.js';
+import type { Orders } from '../../src/orders/bind-orders.js';
+import { version1Workflows } from '../../src/orders/legacy/input.js';
+import { parseConfig } from '../../src/platform/config.js';
+import { createLogger } from '../../src/platform/logger.js';
+import type { Limits, SagaStart } from '../../src/saga/common/index.js';
+import { sagaStore } from '../../src/saga/postgres/index.js';
+import type { SagaStore, StoreListener } from '../../src/saga/postgres/index.js';
+import { ORDERS_TABLE } from '../../src/store/order-rows.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
 
 export const LIMITS: Limits = {
   stepTimeoutMs: 10_000,
   stepDeadlineMs: 300_000,
   attentionAfterSeconds: 900,
-  claimTtlSeconds: 86_400,
+  recordTtlSeconds: 86_400,
 };
+
+const SILENT = createLogger('test', 'silent', { write: () => undefined });
+
+export const PLAN = ['payment', 'inventory'];
 
 /** A new order that nobody has seen. */
 export function anOrder(change: Partial<Order> = {}): Order {
@@ -23,21 +37,37 @@ export function anOrder(change: Partial<Order> = {}): Order {
   };
 }
 
-export function anInput(order: Order = anOrder(), limits: Partial<Limits> = {}): PlaceOrderInput {
+/** The workflow input of an order. It also serves as the order's saga in calls to the store. */
+export function anInput(order: Order = anOrder(), limits: Partial<Limits> = {}): SagaStart<Order> {
+  const { tenant, orderId: id } = order;
   return {
-    inputVersion: 1,
-    isFirstStart: true,
-    order,
-    claim: {
-      tenant: order.tenant,
+    inputVersion: 2,
+    ...{ tenant, id, workflowId: workflowIdOf(order), input: order, plan: PLAN },
+    record: {
+      tenant,
       scope: 'POST:/orders',
-      keyDigest: hex(`key of ${order.orderId}`),
-      requestHash: hex(`request of ${order.orderId}`),
+      keyDigest: hex(`key of ${id}`),
+      requestHash: hex(`request of ${id}`),
     },
     limits: { ...LIMITS, ...limits },
+    isFirstStart: true,
+    isCancelled: false,
   };
 }
 
+/** The same start as de654b5 would send it. */
+export const asVersion1 = (start: SagaStart<Order>, isRepair = false): unknown =>
+  version1Workflows({} as pg.Pool, SILENT).encode(start, isRepair);
+
+export const memoOf = ({ record, id }: SagaStart<Order>) => ({ ...record, resourceId: id });
+
 export const workflowIdOf = (order: Order): string => `order-${hex(order.orderId).slice(0, 32)}`;
+
+export const orderStore = (pool: pg.Pool, listener?: StoreListener<Order>): SagaStore<Order> =>
+  sagaStore(pool, orderSaga, ORDERS_TABLE, listener);
+
+/** The order saga as the product binds it, without logs. */
+export const boundOrders = (pool: pg.Pool, client: Client, taskQueue: string): Orders =>
+  bindOrders({ ...parseConfig({}), taskQueue }, SILENT, pool, client);
 
 const hex = (text: string): string => createHash('sha256').update(text).digest('hex');

@@ -1,35 +1,58 @@
 import { Client } from '@temporalio/client';
+import type { DataConverter } from '@temporalio/common';
 import { NativeConnection, Worker } from '@temporalio/worker';
+import type { ActivityInterceptorsFactory } from '@temporalio/worker';
+import type pg from 'pg';
 import type { Activities } from '../../src/activities/index.js';
-import { HEARTBEAT_INTERVAL_MS } from '../../src/saga/common/index.js';
+import type { Orders } from '../../src/orders/bind-orders.js';
+import { version1Activities, version1Steps } from '../../src/orders/legacy/activities.js';
+import { sagaPlugin } from '../../src/saga/worker/index.js';
+import { boundOrders } from './orders.js';
 import { sharedTemporal } from './temporal.js';
 import { timeSkippingConnection } from './time-skipping.js';
 import { workflowBundle } from './workflow-bundle.js';
 
+/** A real orders database, and stand-ins for the calls to the services. */
+export interface Surroundings {
+  readonly pool: pg.Pool;
+  readonly activities: Activities;
+  readonly interceptor?: ActivityInterceptorsFactory;
+}
+
 export interface WorkflowWorker {
   /** Starts workflows that skip time. */
   readonly client: Client;
+  readonly orders: Orders;
   readonly stop: () => Promise<void>;
 }
 
-/** A worker of the product's workflows on a task queue of its own, with the given activities. */
+/** The options of a worker that runs both workflow versions with the product's plugin and store. */
+export async function workerOptions(orders: Orders, { activities, interceptor }: Surroundings) {
+  return {
+    taskQueue: orders.options.taskQueue,
+    workflowBundle: await workflowBundle(),
+    activities: { ...activities, ...version1Activities(orders) },
+    interceptors: { activity: [...(interceptor ? [interceptor] : []), version1Steps] },
+    plugins: [sagaPlugin({ sagas: [orders], untouchedSeconds: 0 })],
+  };
+}
+
 export async function startWorkflowWorker(
   taskQueue: string,
-  activities: Activities,
+  surroundings: Surroundings,
+  dataConverter: DataConverter = {},
 ): Promise<WorkflowWorker> {
   const { address } = await sharedTemporal();
   const connection = await timeSkippingConnection(address);
   const native = await NativeConnection.connect({ address });
-  const worker = await Worker.create({
-    connection: native,
-    taskQueue,
-    workflowBundle: await workflowBundle(),
-    activities,
-    maxHeartbeatThrottleInterval: HEARTBEAT_INTERVAL_MS,
-  });
+  const client = new Client({ connection, dataConverter });
+  const orders = boundOrders(surroundings.pool, client, taskQueue);
+  const options = await workerOptions(orders, surroundings);
+  const worker = await Worker.create({ ...options, connection: native, dataConverter });
   const running = worker.run();
   return {
-    client: new Client({ connection }),
+    client,
+    orders,
     stop: async () => {
       worker.shutdown();
       await running;

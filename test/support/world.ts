@@ -1,17 +1,16 @@
-import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { refusal } from '../../src/activities/downstream.js';
+import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import type { Activities } from '../../src/activities/index.js';
-import { inTurn } from '../../src/activities/in-turn.js';
-import type { Reservation } from '../../src/activities/inventory.js';
-import { ORDERS_AS_PLANNED } from '../../src/activities/orders.js';
-import type { Charge } from '../../src/activities/payment.js';
-import type { RefusalDetails } from '../../src/saga/worker/step-interceptor.js';
 import { FAILURES } from '../../src/domain/failures.js';
-import { isCompensated } from '../../src/saga/common/index.js';
-import type { StepRecord, Decision } from '../../src/saga/common/index.js';
+import type { Order } from '../../src/domain/order.js';
+import { responseOf } from '../../src/orders/responses.js';
+import { CONFIRMED, pendingSteps } from '../../src/saga/common/index.js';
+import type { SagaStart, StepRecord } from '../../src/saga/common/index.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
+import { orderStore } from './orders.js';
+import { createDatabase } from './postgres.js';
 
-/** What a forward step does in one scenario: at the local attempt, or only at the regular activity, or never. */
+/** What a service does with a step: at the first call, at the second one, or without ever responding. */
 export const BEHAVIOURS = [
   'done',
   'refused',
@@ -22,165 +21,160 @@ export const BEHAVIOURS = [
 ] as const;
 export type Behaviour = (typeof BEHAVIOURS)[number];
 
-/** The calls a workflow makes, as its history and the ledgers know them. */
 export type Operation =
   'charge' | 'reserve' | 'release' | 'refund' | 'decide' | 'attention' | 'save';
 
 export interface Call {
   readonly operation: Operation;
+  /** Empty for a write to the store. */
   readonly key: string;
-  readonly isLocal: boolean;
+  /** Counts the calls of this operation, from 1. */
+  readonly nth: number;
 }
 
-/** How the world behaves towards one order. */
 export interface Scenario {
-  /** By an earlier run. */
-  readonly decided?: Decision;
-  /** What that run knew of its undos. */
-  readonly dealtWith?: readonly StepRecord[];
+  /** What an earlier run decided: `keep`, or the reason to compensate. */
+  readonly decided?: string;
+  /** The steps that it stored. */
+  readonly storedSteps?: readonly StepRecord[];
   readonly payment: Behaviour;
   readonly inventory: Behaviour;
-  /** Called at the beginning of each call, before it takes effect; a test cancels the order here. */
+  /** Runs before each call takes effect. */
   readonly onCall?: (call: Call) => Promise<void>;
-  /** Decides whether an undo fails: 'pass' may pass, 'never' will not. Called before it takes effect. */
-  readonly undoFails?: (call: Call, nth: number) => 'pass' | 'never' | undefined;
+  /** `pass` is a failure that may pass, and `never` a rejection. */
+  readonly undoFails?: (call: Call) => 'pass' | 'never' | undefined;
 }
 
-/** What happened to one order in this world. */
 export interface OrderWorld {
   readonly scenario: Scenario;
   readonly calls: Call[];
-  /** Forward keys by what became of them: first one wins, as in the services' ledgers. */
+  /** By forward key. The first one wins, as in the services' ledgers. */
   readonly effects: Map<string, 'done' | 'refused' | 'voided' | 'undone'>;
-  decision: Decision | undefined;
-  saved: string | undefined;
 }
 
-/**
- * A world in memory behind the workflow's activities, with the ledgers' rules: first effect of a key wins, an
- * undo bars its key, an undo repeated moves nothing. Scenarios are set by order id, so that hundreds of orders
- * can run side by side on one worker.
- */
-export function createWorld() {
+/** The store activities of both workflow versions. */
+const WRITES: Readonly<Record<string, Operation>> = {
+  commitSaga: 'save',
+  finishSaga: 'save',
+  abortSaga: 'decide',
+  recordStuckCompensation: 'attention',
+  recordOutcome: 'save',
+  decideToUndo: 'decide',
+  recordAttention: 'attention',
+};
+
+export type World = Awaited<ReturnType<typeof createWorld>>;
+
+/** A real orders database, and two services in memory with the ledgers' rules. Each order has its own scenario. */
+export async function createWorld() {
+  const database = await createDatabase('orders');
+  const store = orderStore(database.pool);
   const orders = new Map<string, OrderWorld>();
-  const worldOf = (orderId: string): OrderWorld => {
-    const world = orders.get(orderId);
-    if (world === undefined) throw new Error(`no scenario for ${orderId}`);
-    return world;
-  };
-  const record = async (orderId: string, operation: Operation, key: string) => {
-    const world = worldOf(orderId);
-    const call = { operation, key, isLocal: activityInfo().isLocal };
+
+  async function record(orderId: string, operation: Operation, key: string) {
+    const world = orders.get(orderId)!;
+    const nth = world.calls.filter((one) => one.operation === operation).length + 1;
+    const call = { operation, key, nth };
     world.calls.push(call);
     await world.scenario.onCall?.(call);
     return { world, call };
-  };
-  const forward = async (
-    { orderId, key, firstRunId }: Charge | Reservation,
-    operation: 'charge' | 'reserve',
-    behaviour: (scenario: Scenario) => Behaviour,
-    type: string,
-  ) => {
-    const { world, call } = await record(orderId, operation, key);
-    const does = answerTo(call, behaviour(world.scenario));
+  }
+
+  async function forward(orderId: string, key: string, step: 'payment' | 'inventory') {
+    const { world, call } = await record(orderId, step === 'payment' ? 'charge' : 'reserve', key);
+    const behaviour = world.scenario[step];
+    const isLost = behaviour.endsWith('-later') && call.nth === 1;
+    const does = isLost ? 'unknown-not-happened' : behaviour.replace('-later', '');
     const earlier = world.effects.get(key);
     if (earlier === 'voided' || earlier === 'undone') {
-      throw ApplicationFailure.nonRetryable('barred', FAILURES.stepVoided);
+      throw ApplicationFailure.nonRetryable('blocked', FAILURES.stepVoided);
     }
     if (does === 'refused') {
       if (earlier === undefined) world.effects.set(key, 'refused');
-      const isFirstCall = call.isLocal && firstRunId !== undefined;
-      throw refusal(type, 'no', { isFirstCall } satisfies RefusalDetails);
+      throw ApplicationFailure.nonRetryable(
+        'no',
+        step === 'payment' ? FAILURES.paymentDeclined : FAILURES.outOfStock,
+      );
     }
     if (does !== 'unknown-not-happened' && earlier === undefined) world.effects.set(key, 'done');
-    if (does !== 'done') throw ApplicationFailure.retryable('no answer', FAILURES.stepUnknown);
-    return { attempts: activityInfo().attempt };
-  };
-  const undo = async (
-    orderId: string,
-    operation: 'release' | 'refund',
-    key: string,
-    forwardKey: string,
-  ) => {
-    const before = worldOf(orderId).scenario.dealtWith?.find((step) => step.key === forwardKey);
-    if (before !== undefined && isCompensated(before)) return { attempts: 0, before };
+    if (does !== 'done') throw ApplicationFailure.retryable('no response', FAILURES.stepUnknown);
+    return { chargeKey: key, reservationKey: key };
+  }
+
+  async function compensate(orderId: string, operation: Operation, key: string, stepKey: string) {
     const { world, call } = await record(orderId, operation, key);
-    const nth = world.calls.filter((one) => one.operation === operation).length;
-    const fails = world.scenario.undoFails?.(call, nth);
-    if (fails === 'pass') throw ApplicationFailure.retryable('away', FAILURES.stepUnknown);
+    const fails = world.scenario.undoFails?.(call);
+    if (fails === 'pass') throw ApplicationFailure.retryable('down', FAILURES.stepUnknown);
     if (fails === 'never') throw ApplicationFailure.nonRetryable('never', FAILURES.undoRefused);
-    const earlier = world.effects.get(forwardKey);
-    world.effects.set(forwardKey, earlier === 'done' || earlier === 'undone' ? 'undone' : 'voided');
-    return { attempts: activityInfo().attempt };
-  };
+    const earlier = world.effects.get(stepKey);
+    const outcome = earlier === 'done' || earlier === 'undone' ? 'undone' : 'voided';
+    world.effects.set(stepKey, outcome);
+    return { outcome };
+  }
 
   const activities: Activities = {
-    chargePayment: (charge) =>
-      forward(charge, 'charge', ({ payment }) => payment, FAILURES.paymentDeclined),
-    reserveInventory: (reservation) =>
-      forward(reservation, 'reserve', ({ inventory }) => inventory, FAILURES.outOfStock),
-    refundPayment: ({ key, orderId, chargeKey }) => undo(orderId, 'refund', key, chargeKey),
-    releaseInventory: ({ key, orderId, reservationKey }) =>
-      undo(orderId, 'release', key, reservationKey),
-    decideToUndo: async ({ order, reason, firstRunId }) => {
-      const { world } = await record(order.orderId, 'decide', reason);
-      world.decision ??= { decision: 'undo', reason };
-      return {
-        decision: toldOf(world),
-        isReset: activityInfo().workflowExecution?.runId !== firstRunId,
-      };
-    },
-    recordAttention: async ({ order }) => {
-      await record(order.orderId, 'attention', '');
-      return [];
-    },
-    recordOutcome: async ({ order, outcome }) => {
-      const what = outcome.status === 'confirmed' ? 'confirmed' : outcome.reason;
-      const { world } = await record(order.orderId, 'save', what);
-      const wanted: Decision =
-        outcome.status === 'confirmed'
-          ? { decision: 'keep' }
-          : { decision: 'undo', reason: outcome.reason };
-      world.decision ??= wanted;
-      if (world.decision.decision === wanted.decision) world.saved ??= what;
-      return toldOf(world);
-    },
-    reconcile: () => Promise.resolve({}),
-    purge: () => Promise.resolve(0),
+    chargePayment: ({ orderId, key }) => forward(orderId, key, 'payment'),
+    reserveInventory: ({ orderId, key }) => forward(orderId, key, 'inventory'),
+    refundPayment: ({ orderId, key, chargeKey }) => compensate(orderId, 'refund', key, chargeKey),
+    releaseInventory: ({ orderId, key, reservationKey }) =>
+      compensate(orderId, 'release', key, reservationKey),
   };
+
+  const interceptor: ActivityInterceptorsFactory = ({ info }) => ({
+    inbound: {
+      execute: async (input, next) => {
+        const operation = WRITES[info.activityType];
+        const write = input.args[0] as { id?: string; order: Order };
+        if (operation !== undefined) await record(write.id ?? write.order.orderId, operation, '');
+        return next(input);
+      },
+    },
+  });
 
   return {
-    activities: inTurn(activities, ORDERS_AS_PLANNED),
+    pool: database.pool,
+    store,
+    activities,
+    interceptor,
+    drop: () => database.drop(),
+
     /** Sets the scene for an order that is about to start. */
-    prepare(orderId: string, scenario: Scenario): OrderWorld {
-      const world: OrderWorld = {
-        scenario,
-        calls: [],
-        effects: new Map(),
-        decision: scenario.decided,
-        saved: undefined,
-      };
-      orders.set(orderId, world);
+    async prepare(start: SagaStart<Order>, scenario: Scenario): Promise<OrderWorld> {
+      const { id, workflowId, record } = start;
+      const world: OrderWorld = { scenario, calls: [], effects: new Map() };
+      orders.set(id, world);
+      await store.restore(start, record);
+      const steps = scenario.storedSteps ?? pendingSteps(orderSaga, id, ['payment', 'inventory']);
+      if (scenario.decided === 'keep') {
+        const response = responseOf(CONFIRMED, id, workflowId);
+        await store.saveOutcome(start, {
+          outcome: CONFIRMED,
+          steps,
+          record,
+          response,
+          ttlSeconds: 60,
+        });
+      } else if (scenario.decided !== undefined) {
+        await store.decideToCompensate(start, steps, scenario.decided, 'an earlier run');
+      }
       return world;
+    },
+
+    /** `confirmed` or the cancel reason, once the order has ended and its response is stored. */
+    async stored(orderId: string): Promise<string | undefined> {
+      const row = await store.read('demo', orderId);
+      return row?.hasResponse ? (row.reason ?? row.status) : undefined;
     },
   };
 }
 
-/** As the store tells it, with what became of the undos in an earlier run. */
-function toldOf({ decision, scenario }: OrderWorld): Decision {
-  if (decision?.decision === 'undo') return { ...decision, dealtWith: scenario.dealtWith ?? [] };
-  return { decision: 'keep' };
-}
+/** The operations in the order of their first call. */
+export const operationsOf = ({ calls }: OrderWorld): string =>
+  [...new Set(calls.map(({ operation }) => operation))].join(' ');
 
-/** A step that answers later is silent at the local attempt, and nothing has happened yet. */
-function answerTo({ isLocal }: Call, behaviour: Behaviour) {
-  if (behaviour === 'done-later') return isLocal ? 'unknown-not-happened' : 'done';
-  if (behaviour === 'refused-later') return isLocal ? 'unknown-not-happened' : 'refused';
-  return behaviour;
-}
+export const countOf = ({ calls }: OrderWorld, operation: Operation): number =>
+  calls.filter((call) => call.operation === operation).length;
 
-/** `charge ORD-1:pay`: what was called under which key, each repeated call once. */
-export function distinctCalls(calls: readonly Call[]): string[] {
-  const lines = calls.map(({ operation, key }) => `${operation} ${key}`);
-  return lines.filter((line, index) => line !== lines[index - 1]);
-}
+/** How many charges and reservations stand. */
+export const effectsHeld = ({ effects }: OrderWorld): number =>
+  [...effects.values()].filter((effect) => effect === 'done').length;

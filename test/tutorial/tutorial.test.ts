@@ -10,13 +10,18 @@ import { fileURLToPath } from 'node:url';
 import { Client } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { freePort } from '../../src/platform/http/free-port.js';
-import type { OutcomeRecord } from '../../src/store/orders.js';
+import { bindSaga } from '../../src/saga/client/index.js';
+import type { SagaDefinition } from '../../src/saga/common/index.js';
 import { removeFolders, stackEnvironment } from '../support/launched-stack.js';
-import { anInput, workflowIdOf } from '../support/orders.js';
+import { DONE, taskFailureOf } from '../support/order-runs.js';
+import { anInput, boundOrders, PLAN } from '../support/orders.js';
 import { blocksOf, moved, openShell } from '../support/shell.js';
 import type { Shell } from '../support/shell.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
+import { workerOptions } from '../support/workflow-worker.js';
+import { createWorld, operationsOf } from '../support/world.js';
+import type { World } from '../support/world.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -50,7 +55,6 @@ describe('the tutorial, pasted into an empty folder,', function () {
       HOME: folder,
       ORDER_SAGA: join(folder, 'origin'),
       POINTS_PORT: pointsPort,
-      POINTS_URL: `http://127.0.0.1:${pointsPort}`,
     };
     directory = folder;
     shell = openShell(env, env);
@@ -110,16 +114,13 @@ describe('the tutorial, pasted into an empty folder,', function () {
   });
 
   it('takes the third step, and replays the histories of earlier orders', async () => {
-    for (const patch of [/step-table/, /outcome\.ts/, /activities\/points\.ts/, /index\.ts/]) {
-      await paste(patch);
-    }
-    await paste(/src\/config\.ts/);
-    await paste(/order-steps\.ts/);
+    for (const block of [/activities\/points\.ts/, /order-saga\.ts/, /place-order\.ts/])
+      await paste(block);
     assert.match(await paste(/replay\.test\.ts/), /[0-9]+ passing/);
   });
 
   it('makes the third step once', async () => {
-    stack = await begin(/^npm start\n$/, 'Order Saga runs.');
+    stack = await begin(/^POINTS_URL=\S+ npm start\n$/, 'Order Saga runs.');
     const [ledger = '', order = ''] = documentsOf(await paste(/tutorial-3/));
 
     assert.deepEqual(valuesOf(ledger, 'kind'), ['award']);
@@ -132,53 +133,6 @@ describe('the tutorial, pasted into an empty folder,', function () {
         ['points', `${shell.orderId}:points`, 'done'],
         ['inventory', `${shell.orderId}:inv`, 'done'],
       ],
-    );
-  });
-
-  it('ends an order that was open when the third step came without it, and says so', async () => {
-    const connection = await NativeConnection.connect(await sharedTemporal());
-    const client = new Client({ connection });
-    const input = anInput();
-    const taskQueue = input.order.orderId;
-    const calls: string[] = [];
-    let saved: OutcomeRecord | undefined;
-    let isAway = true;
-    const step = (name: string) => () => {
-      calls.push(name);
-      return isAway ? Promise.reject(new Error('away')) : Promise.resolve({ attempts: 1 });
-    };
-    const activities = {
-      chargePayment: step('payment'),
-      awardPoints: step('points'),
-      reserveInventory: step('inventory'),
-      recordOutcome: (record: OutcomeRecord) => {
-        saved = record;
-        return Promise.resolve({ decision: 'keep' });
-      },
-    };
-    const runUntil = async (root: string, isOver: () => Promise<unknown>): Promise<void> => {
-      const codePath = join(root, 'dist/workflow-bundle.js');
-      const workflowBundle = { codePath };
-      const worker = await Worker.create({ connection, taskQueue, workflowBundle, activities });
-      await worker.runUntil(isOver);
-    };
-
-    const order = await client.workflow.start('placeOrder', {
-      taskQueue,
-      workflowId: workflowIdOf(input.order),
-      args: [input],
-    });
-    // The second is a regular activity: the first task, which planned the steps, is in the history.
-    await runUntil(ROOT, () => until(() => calls.length > 1));
-    isAway = false;
-    await runUntil(directory, () => order.result());
-    await connection.close();
-
-    const names = ['payment', 'inventory'];
-    assert.deepEqual([...new Set(calls)], names);
-    assert.deepEqual(
-      saved?.steps.map(({ name, state }) => [name, state]),
-      names.map((name) => [name, 'done']),
     );
   });
 
@@ -202,6 +156,79 @@ describe('the tutorial, pasted into an empty folder,', function () {
     assert.equal(next, BLOCKS.length);
   });
 
+  describe('in a rolling deploy', () => {
+    let world: World;
+    let connection: NativeConnection;
+    let client: Client;
+    const points: string[] = [];
+
+    before(async () => {
+      world = await createWorld();
+      connection = await NativeConnection.connect(await sharedTemporal());
+      client = new Client({ connection });
+    });
+    after(() => connection.close().then(world.drop));
+
+    /** Runs a worker with the workflows and the saga definition of a build. */
+    async function runUntil<T>(root: string, taskQueue: string, act: () => Promise<T>): Promise<T> {
+      const { orderSaga } = (await import(join(root, 'dist/workflows/order-saga.js'))) as {
+        orderSaga: SagaDefinition<never>;
+      };
+      const orders = bindSaga(
+        orderSaga as never,
+        boundOrders(world.pool, client, taskQueue).options,
+      );
+      const options = await workerOptions(orders, world);
+      const call = ({ key }: { key: string }) => Promise.resolve(points.push(key));
+      const worker = await Worker.create({
+        ...options,
+        connection,
+        workflowBundle: { codePath: join(root, 'dist/workflow-bundle.js') },
+        activities: { ...options.activities, awardPoints: call, revokePoints: call },
+      });
+      return worker.runUntil(act);
+    }
+
+    it('ends an order that was open when the third step came without it, and says so', async () => {
+      const input = anInput();
+      const { id, workflowId } = input;
+      let isDown = true;
+      const onCall = () => (isDown ? Promise.reject(new Error('down')) : Promise.resolve());
+      const seen = await world.prepare(input, { ...DONE, onCall });
+      const order = await client.workflow.start('placeOrder', {
+        taskQueue: id,
+        workflowId,
+        args: [input],
+      });
+
+      await runUntil(ROOT, id, () => until(() => seen.calls.length > 0));
+      isDown = false;
+      await runUntil(directory, id, () => order.result());
+
+      const { status, steps } = (await world.store.read('demo', id))!;
+      assert.deepEqual([status, steps?.map(({ name }) => name), points], ['confirmed', PLAN, []]);
+    });
+
+    it('leaves the repair of an order with the third step to a worker that has it', async () => {
+      const input = { ...anInput(), plan: ['payment', 'points', 'inventory'], isFirstStart: false };
+      const { id } = input;
+      const seen = await world.prepare(input, DONE);
+      const repair = await client.workflow.start('repairOrder', {
+        taskQueue: id,
+        workflowId: `repair-${id}`,
+        args: [input],
+      });
+
+      assert.match(await runUntil(ROOT, id, () => taskFailureOf(repair)), /no step "points"/);
+      await runUntil(directory, id, () => repair.result());
+
+      assert.deepEqual(
+        [operationsOf(seen), points],
+        ['decide release refund save', [`${id}:comp:points`]],
+      );
+    });
+  });
+
   /** The next block of the page, which must be the one that is meant. */
   function take(expected: RegExp): string {
     const block = BLOCKS[next++] ?? '';
@@ -216,7 +243,7 @@ describe('the tutorial, pasted into an empty folder,', function () {
   const run = (block: string): Promise<string> => shell.paste(block, { cwd: directory });
 
   async function begin(expected: RegExp, says: string): Promise<ChildProcess> {
-    const begun = start(take(expected));
+    const begun = start(moved(take(expected), env));
     await begun.says(says);
     return begun.child;
   }

@@ -9,7 +9,7 @@ import type { RunningStack, WireAnswer } from '../support/stack.js';
 import { bytesOf } from '../support/wire.js';
 import { RELEASE, releasedBuild } from './released-build.js';
 import { SCENARIOS, SETTINGS } from './scenarios.js';
-import { assertEndsCorrectly, stageOrders } from './staged-orders.js';
+import { assertEndsCorrectly, inputVersionOf, stageOrders } from './staged-orders.js';
 
 describe(`the current build, on a data folder of ${RELEASE},`, () => {
   let stack: RunningStack;
@@ -62,8 +62,10 @@ describe(`the current build, on a data folder of ${RELEASE},`, () => {
     assert.equal((await stack.inventory.json('/stock/DEFAULT'))['reserved'], confirmed + 1);
   });
 
-  it('takes new orders', async () => {
-    assert.equal((await stack.post(ORDER)).status, 201);
+  it('takes new orders, on workflow version 2', async () => {
+    const response = await stack.post(ORDER);
+
+    assert.deepEqual([response.status, await inputVersionOf(stack, response)], [201, 2]);
     assert.equal((await stack.post(SOLD_OUT)).status, 422);
   });
 

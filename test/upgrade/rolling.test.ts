@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { command } from '../cli/command.js';
 import { load } from '../faults/load.js';
 import { assertBoughtOnce, ORDER, SOLD_OUT } from '../faults/orders.js';
 import { startRig } from '../faults/rig.js';
@@ -9,7 +10,7 @@ import { unreplayable } from '../support/replay.js';
 import { bytesOf, get, post, probe, retried, send } from '../support/wire.js';
 import { RELEASE, releasedBuild } from './released-build.js';
 import { SCENARIOS, SETTINGS } from './scenarios.js';
-import { assertEndsCorrectly, stageOrders } from './staged-orders.js';
+import { assertEndsCorrectly, inputVersionOf, stageOrders } from './staged-orders.js';
 
 // One upgrade, in the order of docs/operations.md. Each test is a phase and builds on the one before.
 describe(`a rolling upgrade from ${RELEASE}`, function () {
@@ -67,6 +68,22 @@ describe(`a rolling upgrade from ${RELEASE}`, function () {
   it('runs without the old processes', () =>
     underLoad(upgraded, async () => {
       for (const name of ['api', 'payment', 'inventory'] as const) await old.roles[name].stop();
+      await assertOneOrderPerKey([upgraded]);
+    }));
+
+  it('starts version 1 until the switch, and version 2 after it', () =>
+    underLoad(upgraded, async () => {
+      const env = old.environment('worker');
+      const cli = async (name: string) => (await command(env, [name])).out;
+      const nextVersion = async () => inputVersionOf(upgraded, await upgraded.post(ORDER));
+      assert.equal(await nextVersion(), 1);
+      assert.match(await cli('doctor'), /warn +workflow version.*\n.*order-saga upgrade/);
+
+      assert.match(await cli('upgrade'), /now start on workflow version 2/);
+
+      assert.equal(await nextVersion(), 2);
+      assert.match(await cli('upgrade'), /already/);
+      assert.match(await cli('doctor'), /ok +workflow version/);
       await assertOneOrderPerKey([upgraded]);
     }));
 

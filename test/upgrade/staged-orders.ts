@@ -1,3 +1,5 @@
+import type { Client } from '@temporalio/client';
+import { inputOf } from '../../src/saga/client/history.js';
 import assert from 'node:assert/strict';
 import type { ServiceFault } from '../../hammer/downstream.js';
 import { ended } from '../support/money.js';
@@ -95,3 +97,12 @@ async function setFaults(system: System, faults: readonly ServiceFault[]): Promi
 
 const serviceOf = ({ operation }: ServiceFault) =>
   operation === 'charge' || operation === 'refund' ? 'payment' : 'inventory';
+
+/** The `inputVersion` of the workflow that a response names. */
+export async function inputVersionOf(
+  { temporal }: { temporal: Client },
+  { json }: { json: Readonly<Record<string, unknown>> },
+): Promise<number> {
+  return ((await inputOf(temporal, String(json['sagaId']), '')) as { inputVersion: number })
+    .inputVersion;
+}

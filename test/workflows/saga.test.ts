@@ -1,14 +1,86 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { ApplicationFailure } from '@temporalio/common';
+import type { BoundSaga } from '../../src/saga/client/index.js';
+import { defineSaga } from '../../src/saga/common/index.js';
+import { sagaPlugin } from '../../src/saga/worker/index.js';
+import { taskFailureOf } from '../support/order-runs.js';
+import { anInput } from '../support/orders.js';
 import { withOwnWorkflows } from '../support/own-workflows.js';
-import { undoTwo } from '../support/undoer.js';
+import { twoSteps } from '../support/saga-mistakes.js';
+import type { Activities } from '../support/saga-mistakes.js';
 
-describe('the list of undos', () => {
-  it('goes on where one fails, and tells of it at the end', async () => {
-    const seen = await withOwnWorkflows('undoer.ts', {}, ({ workflow }, taskQueue) =>
-      workflow.execute(undoTwo, { taskQueue, workflowId: randomUUID() }),
+describe('a saga of one’s own', () => {
+  const results = new Map<string, string>();
+  const calls: string[] = [];
+  const MISTAKES = {
+    repeated: /"first" is repeated or out of order/,
+    'out of order': /"first" is repeated or out of order/,
+    parallel: /called step\("second"\) while the saga's phase is "in a step"/,
+    unknown: /has no step "third"/,
+    uncommitted: /called compensate\(\) while the saga's phase is "running"/,
+    'swallowed failure': /called commit\(\) while the saga's phase is "failed"/,
+    bug: /our own bug/,
+  };
+  const note = (call: string, result?: unknown) =>
+    Promise.resolve(calls.push(call)).then(() => result);
+
+  before(async () => {
+    // Without the plugin, a step's activity returns the envelope itself.
+    const activities = {
+      double: ({ key, value }: { key: string; value: number }) =>
+        value < 0
+          ? Promise.reject(ApplicationFailure.nonRetryable('negative'))
+          : note(`${key} ${value}`, { result: 2 * value }),
+      reverse: () => note('reverse'),
+      abortSaga: () => note('abort'),
+      commitSaga: () => Promise.resolve({ decision: 'keep' }),
+    };
+    await withOwnWorkflows('saga-mistakes.ts', { activities }, async ({ workflow }, taskQueue) => {
+      const start = (id: string) =>
+        workflow.start('runBody', {
+          taskQueue,
+          workflowId: randomUUID(),
+          args: [{ ...anInput(), id, input: id, plan: ['first', 'second'] }],
+        });
+      await (await start('chained')).result();
+      for (const name of Object.keys(MISTAKES)) {
+        const handle = await start(name);
+        results.set(name, await taskFailureOf(handle));
+        await handle.terminate('the test is over');
+      }
+    });
+  });
+
+  it('passes a step’s result to the next step', () => {
+    assert.deepEqual(calls.slice(0, 2), ['chained:1 1', 'chained:2 2']);
+  });
+
+  for (const [name, message] of Object.entries(MISTAKES)) {
+    it(`fails only its workflow task, and says why: ${name}`, () => {
+      assert.match(results.get(name)!, message);
+      assert.deepEqual(
+        calls.filter((call) => call === 'abort' || call === 'reverse'),
+        [],
+      );
+    });
+  }
+
+  it('cannot give two steps the same key', () => {
+    const { first } = twoSteps.steps;
+
+    assert.throws(
+      () => defineSaga<string, Activities>()({ ...twoSteps, steps: { a: first, b: first } }),
+      /Two steps of runBody have the key "1"/,
     );
+  });
 
-    assert.deepEqual(seen, ['undid the older', 'refused']);
+  it('cannot run on a worker that lacks a compensation', () => {
+    const plugin = sagaPlugin({ sagas: [{ definition: twoSteps } as unknown as BoundSaga] });
+
+    assert.throws(
+      () => plugin.configureWorker?.({ taskQueue: 'q', activities: { double: () => 0 } }),
+      /"first" of runBody needs the activity reverse/,
+    );
   });
 });

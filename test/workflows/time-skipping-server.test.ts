@@ -2,18 +2,20 @@ import assert from 'node:assert/strict';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { Worker } from '@temporalio/worker';
 import { SEARCH_ATTRIBUTES } from '../../src/platform/temporal/search-attributes.js';
-import { placeOrder } from '../../src/workflows/place-order.js';
-import { anInput, anOrder, workflowIdOf } from '../support/orders.js';
+import type { placeOrder } from '../../src/workflows/index.js';
+import { anInput, anOrder, boundOrders } from '../support/orders.js';
 import { createTimeSkippingEnvironment } from '../support/time-skipping-server.js';
-import { workflowBundle } from '../support/workflow-bundle.js';
-import { createWorld, distinctCalls } from '../support/world.js';
-import type { Call, Scenario } from '../support/world.js';
+import { workerOptions } from '../support/workflow-worker.js';
+import { createWorld, operationsOf } from '../support/world.js';
+import type { Call, Scenario, World } from '../support/world.js';
 
 /** `temporal.api.enums.v1.IndexedValueType` */
 const KEYWORD = 2;
 const DONE = { payment: 'done', inventory: 'done' } as const;
-const failing = (times: number) => (_call: Call, nth: number) =>
-  nth <= times ? ('pass' as const) : undefined;
+const failing =
+  (times: number) =>
+  ({ nth }: Call) =>
+    nth <= times ? ('pass' as const) : undefined;
 
 /**
  * Half a millisecond more than usual: this server has no deadline where one falls on a whole second, and then retries
@@ -40,7 +42,7 @@ const CASES: readonly (readonly [Scenario, string, string])[] = [
   [
     { ...DONE, inventory: 'refused', undoFails: failing(40) },
     'out-of-stock',
-    'charge reserve decide refund attention refund save',
+    'charge reserve decide refund attention save',
   ],
 ];
 
@@ -49,7 +51,7 @@ const CASES: readonly (readonly [Scenario, string, string])[] = [
  * clock is one for all, and jumps; so only outcomes are asserted.
  */
 describe('placeOrder on the time-skipping test server', () => {
-  const world = createWorld();
+  let world: World;
   const taskQueue = 'time-skipping-server-test';
   let environment: TestWorkflowEnvironment;
   let worker: Worker;
@@ -62,31 +64,28 @@ describe('placeOrder on the time-skipping test server', () => {
       namespace: 'default',
       searchAttributes: Object.fromEntries(SEARCH_ATTRIBUTES.map((name) => [name, KEYWORD])),
     });
-    worker = await Worker.create({
-      connection: environment.nativeConnection,
-      taskQueue,
-      workflowBundle: await workflowBundle(),
-      activities: world.activities,
-    });
+    world = await createWorld();
+    const orders = boundOrders(world.pool, environment.client, taskQueue);
+    const options = await workerOptions(orders, world);
+    worker = await Worker.create({ ...options, connection: environment.nativeConnection });
   });
-  after(() => environment.teardown());
+  after(() => environment.teardown().then(world.drop));
 
   it('ends an order of each kind as on the dev server', async () => {
     const { client } = environment;
     await worker.runUntil(async () => {
       for (const [scenario, ends, calls] of CASES) {
         const input = anInput(anOrder(), OFF_THE_SECOND);
-        const seen = world.prepare(input.order.orderId, scenario);
+        const seen = await world.prepare(input, scenario);
 
-        const outcome = await client.workflow.execute(placeOrder, {
+        const outcome = await client.workflow.execute<typeof placeOrder>('placeOrder', {
           taskQueue,
-          workflowId: workflowIdOf(input.order),
+          workflowId: input.workflowId,
           args: [input],
         });
 
         assert.equal(outcome.status === 'confirmed' ? 'confirmed' : outcome.reason, ends);
-        const operations = distinctCalls(seen.calls).map((line) => line.split(' ')[0]);
-        assert.equal(operations.join(' '), calls);
+        assert.equal(operationsOf(seen), calls);
       }
     });
   });

@@ -1,19 +1,28 @@
+import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import type { Order } from '../../domain/order.js';
 import { workflowVersion } from '../../platform/postgres/workflow-version.js';
 import type { LegacyWorkflows } from '../../saga/client/index.js';
+import { STEP_NAMES } from '../../workflows/order-saga.js';
 
 /** The steps of an order whose row has no plan. */
-export const VERSION_1_PLAN = ['payment', 'inventory'] as const;
+export const VERSION_1_PLAN: readonly string[] = ['payment', 'inventory'];
 
 /** Writes and reads the workflow input of de654b5. */
-export function version1Workflows(pool: pg.Pool): LegacyWorkflows<Order> {
+export function version1Workflows(
+  pool: pg.Pool,
+  logger: FastifyBaseLogger,
+): LegacyWorkflows<Order> {
   // The setting only ever rises, so it is read until it has.
   let isUpgraded = false;
+  const added = STEP_NAMES.filter((name) => !VERSION_1_PLAN.includes(name));
   return {
     plan: VERSION_1_PLAN,
     isRequired: async () => {
       isUpgraded ||= (await workflowVersion(pool)) > 1;
+      if (!isUpgraded && added.length > 0) {
+        logger.error({ steps: added }, 'new orders skip steps until you run "order-saga upgrade"');
+      }
       return !isUpgraded;
     },
     encode: ({ input, record, limits, isFirstStart, isCancelled, workflowId }, isRepair) => {

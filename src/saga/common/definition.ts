@@ -27,8 +27,12 @@ export interface SagaDefinition<Input = unknown> {
   readonly cancelReason: string;
   /** The name of the query that returns a `SagaProgress`. */
   readonly progressQuery: string;
+  /** The field that has the saga's id in log entries. */
+  readonly idField: string;
   /** Keyword search attributes, which must be registered in the namespace. */
   readonly searchAttributes?: { readonly id: string; readonly status: string };
+  /** Further fields for the log entry of a stuck compensation. */
+  atStake?(input: Input): object;
   /** A line of Markdown for the workflow's current details in the Web UI. */
   describe?(input: Input, steps: readonly StepRecord[]): string;
 }
@@ -58,7 +62,7 @@ export type TypedSaga<Input, Activities, Steps> = SagaDefinition<Input> & {
   readonly activities?: Activities;
 };
 
-type Defaults = 'cancelReason' | 'progressQuery';
+type Defaults = 'cancelReason' | 'progressQuery' | 'idField';
 
 /**
  * Declares a saga's steps and their compensations, and checks them against the activities' types.
@@ -88,7 +92,7 @@ export function defineSaga<Input, Activities>() {
     if (shared !== undefined) {
       throw new TypeError(`Two steps of ${options.workflow} have the key "${shared}".`);
     }
-    return { cancelReason: 'cancelled', progressQuery: 'sagaProgress', ...options };
+    return { cancelReason: 'cancelled', progressQuery: 'sagaProgress', idField: 'id', ...options };
   };
 }
 

@@ -71,14 +71,15 @@ export function createMaintenance(
 
   /** @throws only if a server is down. One unreadable workflow does not hold up the others. */
   async function restoreOne(saga: BoundSaga, { workflowId, id }: SagaRef): Promise<string> {
+    const ids = { [saga.definition.idField]: id };
     try {
       await saga.restoreRows(workflowId);
-      log.warn('restored the lost rows of a saga', { id });
+      log.warn('restored the lost rows of a saga', ids);
       return 'restored';
     } catch (error) {
       const isEngineDown = isEngineUnavailable(error) && !isDamaged(error);
       if (isEngineDown || isStoreDown?.(error) || error instanceof Overloaded) throw error;
-      log.error('cannot restore the lost rows of a saga', { id, error });
+      log.error('cannot restore the lost rows of a saga', { ...ids, error });
       return 'failed';
     }
   }
@@ -86,18 +87,16 @@ export function createMaintenance(
 
 async function recoverOne(saga: BoundSaga, row: OpenSaga): Promise<string> {
   checkIn();
-  const { id } = row;
+  const ids = { [saga.definition.idField]: row.id };
   try {
     const state = await saga.recover(row);
     if (state === 'orphaned') {
-      log.error('an open saga has no idempotency record and no workflow: check its ledgers', {
-        id,
-      });
+      log.error('an open saga has no idempotency record and no workflow: check its ledgers', ids);
     } else if (state !== 'running' && state !== 'ended')
-      log.warn('recovered a saga', { id, state });
+      log.warn('recovered a saga', { ...ids, state });
     return state;
   } catch (error) {
-    log.warn('could not recover a saga; the next round tries again', { id, error });
+    log.warn('could not recover a saga; the next round tries again', { ...ids, error });
     return 'failed';
   }
 }

@@ -8,17 +8,19 @@ import {
   TemporalFailure,
 } from '@temporalio/workflow';
 import { isCompensated, OPERATOR_SIGNALS, readOperatorCommand } from '../common/index.js';
-import type { Intervention, SagaStart, StepResult } from '../common/index.js';
+import type { Intervention, SagaDefinition, SagaStart, StepResult } from '../common/index.js';
 import { applicationFailureOf } from './calls.js';
 import type { SagaCalls } from './calls.js';
 import type { Progress } from './progress.js';
 
 /** Accepts operator signals, and returns the function that compensates steps. */
 export function openCompensations(
-  { id, plan }: SagaStart,
+  definition: SagaDefinition,
+  { id, input, plan }: SagaStart,
   progress: Progress,
   calls: SagaCalls,
 ): (steps: readonly string[]) => Promise<void> {
+  const ids = { [definition.idField]: id };
   /** By step, the operator actions that are not handled yet. */
   const inbox = new Map<string, Intervention[]>(plan.map((name) => [name, []]));
   const hasAction = (name: string): boolean => Boolean(inbox.get(name)?.length);
@@ -29,7 +31,11 @@ export function openCompensations(
       if (inbox.has(step) && progress.of(step).compensationState === 'stuck') {
         inbox.get(step)?.push({ action, ...command, at: new Date().toISOString() });
       } else {
-        log.warn('ignored an operator action: the compensation is not stuck', { id, step, action });
+        log.warn('ignored an operator action: the compensation is not stuck', {
+          ...ids,
+          step,
+          action,
+        });
       }
     });
   }
@@ -66,7 +72,13 @@ export function openCompensations(
     const cause = rootCause(failure) ?? failure.message;
     progress.update(name, { compensationState: 'stuck' }, cause);
     progress.enter('needs_attention');
-    log.error('a compensation needs an operator', { id, step: name, cause });
+    // Alerts match this released message.
+    log.error('an undo needs a person', {
+      ...ids,
+      step: name,
+      ...definition.atStake?.(input),
+      cause,
+    });
     const stored = await calls.recordStuck(`Needs an operator: ${name}: ${cause}`);
     const settled = stored.find((step) => step.name === name && isCompensated(step));
     if (settled !== undefined) progress.update(name, settled);

@@ -91,7 +91,7 @@ export function repairWorkflow<Input>(
 function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progress) {
   const { plan } = start;
   const calls = sagaCalls(definition, start, progress);
-  const compensateInReverse = openCompensations(start, progress, calls);
+  const compensateInReverse = openCompensations(definition, start, progress, calls);
   const cancellation: Failure = { reason: definition.cancelReason, affected: plan };
   const isCancelled = (): boolean =>
     start.isCancelled || CancellationScope.current().consideredCancelled;

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { createRecords } from '../../../src/saga/postgres/records.js';
-import type { Records, RecordState, RowWrites, KeyedRequest } from '../../../src/saga/postgres/index.js';
+import type {
+  Records,
+  RecordState,
+  RowWrites,
+  KeyedRequest,
+} from '../../../src/saga/postgres/index.js';
 import { fingerprint, digestOf, workflowIdFor } from '../../../src/saga/client/index.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
@@ -26,7 +31,7 @@ function thingsOf({ tenant, workflowId }: KeyedRequest): RowWrites {
         `insert into things select $${first}, $${first + 1}, $${first + 2} from claim on conflict do nothing`,
       values: [id, tenant, workflowId],
     }),
-    deleteUnused: (kept) => ({
+    deleteOthers: (kept) => ({
       sql: (first) =>
         `delete from things where tenant = $${first} and workflow_id = $${first + 1} and id <> $${first + 2}
            and exists (select from claim)`,
@@ -48,7 +53,11 @@ describe('claims', () => {
   });
   after(() => database.drop());
 
-  const take = (intent: KeyedRequest, id: string = randomUUID(), isFree = true): Promise<RecordState> =>
+  const take = (
+    intent: KeyedRequest,
+    id: string = randomUUID(),
+    isFree = true,
+  ): Promise<RecordState> =>
     claims.take(intent, id, thingsOf(intent), () => Promise.resolve(isFree));
 
   const things = async (): Promise<string[]> => {
@@ -78,7 +87,11 @@ describe('claims', () => {
       { kind: 'new', resourceId: 'first' },
       { kind: 'unfinished', resourceId: 'first' },
       { kind: 'other-body', finished: false },
-      { kind: 'answered', answer: { status: 201, headers: { location: '/x' }, body: 'saved' } },
+      {
+        kind: 'completed',
+        resourceId: 'first',
+        response: { status: 201, headers: { location: '/x' }, body: 'saved' },
+      },
       { kind: 'other-body', finished: true },
     ]);
     const written = await things();
@@ -124,7 +137,7 @@ describe('claims', () => {
     const intent = intentFor(randomUUID());
     await take(intent, 'old');
     await finish(intent, '1 hour');
-    assert.equal((await take(intent)).kind, 'answered');
+    assert.equal((await take(intent)).kind, 'completed');
     await finish(intent, '-1 second');
 
     const states = [await take(intent, 'newer'), await take(intent)];
@@ -140,7 +153,7 @@ describe('claims', () => {
     await take(intent, 'old');
     await finish(intent, '-1 second');
 
-    assert.equal((await take(intent, 'newer', false)).kind, 'answered');
+    assert.equal((await take(intent, 'newer', false)).kind, 'completed');
   });
 
   it('never takes an unfinished claim for expired', async () => {
@@ -159,7 +172,7 @@ describe('claims', () => {
     await take(intent);
     await finish(intent, '-1 second');
 
-    assert.equal((await claims.find(intent))?.kind, 'answered');
+    assert.equal((await claims.find(intent))?.kind, 'completed');
   });
 
   it('takes the claim itself where a purge takes the row it was about to read', async () => {
@@ -224,7 +237,7 @@ describe('claims', () => {
 
     await claims.adopt(intent, `rightful-${intent.key}`, thingsOf(intent));
 
-    assert.equal((await take(intent)).kind, 'answered');
+    assert.equal((await take(intent)).kind, 'completed');
     assert.ok(!(await things()).includes(`unused-${intent.key}`));
   });
 
@@ -236,7 +249,7 @@ describe('claims', () => {
     await claims.adopt(intent, 'another', thingsOf(intent));
     await claims.release(intent, 'another', thingsOf(intent));
 
-    assert.equal((await take(intent)).kind, 'answered');
+    assert.equal((await take(intent)).kind, 'completed');
     const written = await things();
     assert.ok(written.includes(`kept-${intent.key}`) && !written.includes('another'));
   });

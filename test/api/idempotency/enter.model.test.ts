@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { KeyedRequest } from '../../../src/saga/postgres/index.js';
-import { createEntry } from '../../../src/saga/client/idempotent-start.js';
-import type { Entered } from '../../../src/saga/client/idempotent-start.js';
+import { createIdempotentStart } from '../../../src/saga/client/idempotent-start.js';
+import type { StartResult } from '../../../src/saga/client/idempotent-start.js';
 import type { Memo } from '../../../src/saga/client/engine.js';
 import { Crashed, EntryWorld } from './entry-world.js';
 import type { Step } from './entry-world.js';
@@ -24,18 +24,18 @@ interface Event {
 }
 
 /** One way to let a request in. */
-type Entrance = (world: EntryWorld, step: Step, intent: KeyedRequest) => Promise<Entered>;
+type Entrance = (world: EntryWorld, step: Step, intent: KeyedRequest) => Promise<StartResult>;
 
 const ours: Entrance = (world, step, intent) =>
-  createEntry({ claims: world.claims(step), client: world.client(step) }).enter(
+  createIdempotentStart(world.claims(step), world.client(step))(
     intent,
-    world.operation(step),
+    world.operation(step, intent),
   );
 
 /** Answers 409 to every duplicate of what is not finished: one crash, and the key is stuck for ever. */
 const refusesUnfinished: Entrance = async (world, step, intent) => {
   const claim = await world.claims(step).take(intent, world.mintId(), NONE, IS_FREE);
-  if (claim.kind === 'answered' || claim.kind === 'other-body') return claim;
+  if (claim.kind === 'completed' || claim.kind === 'other-body') return claim;
   if (claim.kind === 'unfinished') return { kind: 'running', resourceId: claim.resourceId };
   await step('start', () => world.start(intent.workflowId, memoOf(intent, claim.resourceId)));
   return { kind: 'started', runId: '', resourceId: claim.resourceId };
@@ -44,7 +44,7 @@ const refusesUnfinished: Entrance = async (world, step, intent) => {
 /** Looks before it writes, and names the workflow after what it wrote: two that look at once both find nothing. */
 const selectsThenInserts: Entrance = async (world, step, intent) => {
   const found = await world.claims(step).find(intent);
-  if (found?.kind === 'answered' || found?.kind === 'other-body') return found;
+  if (found?.kind === 'completed' || found?.kind === 'other-body') return found;
   const resourceId = found?.resourceId ?? world.mintId();
   if (found === undefined) {
     await step('insert', () =>
@@ -65,7 +65,7 @@ const IS_FREE = () => Promise.resolve(true);
 
 const NONE = {
   insert: () => ({ sql: () => '', values: [] }),
-  deleteUnused: () => ({ sql: () => '', values: [] }),
+  deleteOthers: () => ({ sql: () => '', values: [] }),
 };
 
 describe('the entry under all interleavings and crashes', () => {
@@ -112,8 +112,10 @@ function holds(entrance: Entrance, { isAlone }: { readonly isAlone: boolean }) {
         await scheduler.schedule(Promise.resolve(), 'workflow closes');
         workflow.closed = true;
       };
-      const answers: { readonly event: Pick<Event, 'key' | 'body'>; readonly entered: Entered }[] =
-        [];
+      const answers: {
+        readonly event: Pick<Event, 'key' | 'body'>;
+        readonly entered: StartResult;
+      }[] = [];
       const request = async (what: Event): Promise<void> => {
         if (what.isRowLost) {
           await scheduler.schedule(Promise.resolve(), 'row lost');
@@ -159,7 +161,10 @@ function holds(entrance: Entrance, { isAlone }: { readonly isAlone: boolean }) {
 function check(
   world: EntryWorld,
   events: readonly Event[],
-  answers: readonly { readonly event: Pick<Event, 'key' | 'body'>; readonly entered: Entered }[],
+  answers: readonly {
+    readonly event: Pick<Event, 'key' | 'body'>;
+    readonly entered: StartResult;
+  }[],
 ): void {
   for (const key of new Set(events.map((event) => event.key))) {
     assert.equal(world.startsOf.get(digestOf(key)), 1, 'one workflow a key');
@@ -177,8 +182,8 @@ function check(
       assert.equal(first[0], ofKey[0], 'the only request of a key is answered as the first');
     }
     for (const { event, entered } of ofKey) {
-      if (entered.kind === 'answered')
-        assert.equal(entered.answer.body, wanted, 'one answer a key');
+      if (entered.kind === 'completed')
+        assert.equal(entered.response.body, wanted, 'one answer a key');
       if (entered.kind === 'started' || entered.kind === 'running') {
         assert.equal(entered.resourceId, memo.resourceId, 'one resource a key');
       }
@@ -186,7 +191,7 @@ function check(
         assert.equal(memo.requestHash, event.body, 'one body a key');
     }
     const last = ofKey.filter(({ event }) => event.body === memo.requestHash).at(-1);
-    assert.equal(last?.entered.kind, 'answered', 'never stuck');
+    assert.equal(last?.entered.kind, 'completed', 'never stuck');
   }
 }
 

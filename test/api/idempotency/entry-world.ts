@@ -89,6 +89,7 @@ export class EntryWorld {
           if (row !== undefined) return row;
         }
       },
+      purge: () => Promise.resolve(0),
       find: (intent) => step('find', () => stateOf(rows.get(intent.keyDigest), intent)),
       adopt: (intent, resourceId) =>
         step('adopt', () => {
@@ -133,21 +134,21 @@ export class EntryWorld {
     return client as unknown as Client;
   }
 
-  operation(step: Step): Operation {
+  operation(step: Step, { tenant, scope, keyDigest, requestHash }: KeyedRequest): Operation {
     const unused = { sql: () => '', values: [] };
+    const rows = { insert: () => unused, deleteOthers: () => unused };
     return {
-      companion: { insert: () => unused, deleteUnused: () => unused },
+      rows,
+      rowsOfRun: () => step('rowsOfRun', () => rows),
       mintId: () => this.mintId(),
-      startOf: (resourceId) =>
-        step('startOf', () => ({
+      workflowOf: (resourceId) =>
+        step('workflowOf', () => ({
           workflowType: 'thing',
           taskQueue: 'things',
           args: [resourceId],
-          typedSearchAttributes: [],
-          staticSummary: '',
-          staticDetails: '',
+          memo: { tenant, scope, keyDigest, requestHash, resourceId },
         })),
-      saveResult: (memo) => step('save', () => this.saveOutcome(memo)),
+      saveResult: ({ memo }) => step('save', () => this.saveOutcome(memo)),
     };
   }
 }
@@ -158,5 +159,9 @@ function stateOf(row: Row | undefined, { requestHash }: KeyedRequest): RecordSta
     return { kind: 'other-body', finished: row.answer !== undefined };
   }
   if (row.answer === undefined) return { kind: 'unfinished', resourceId: row.resourceId };
-  return { kind: 'answered', answer: { status: 201, headers: {}, body: row.answer } };
+  return {
+    kind: 'completed',
+    resourceId: row.resourceId,
+    response: { status: 201, headers: {}, body: row.answer },
+  };
 }

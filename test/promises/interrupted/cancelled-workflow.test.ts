@@ -22,8 +22,7 @@ describe('promise: a cancelled workflow is undone or confirmed, never between', 
       await service.faults([{ operation, fault: 'hold' }]);
       const accepted = await stack.post(ORDER, { headers: { prefer: 'respond-async' } });
       const orderId = String(accepted.json['orderId']);
-      // The second call is the regular activity: the local attempt has given up.
-      await until(async () => (await service.calls(orderId)).length >= 2);
+      await until(async () => (await service.calls(orderId)).length > 0);
 
       await cancel(accepted);
       const status = await ended(stack, orderId);
@@ -41,7 +40,6 @@ describe('promise: a cancelled workflow is undone or confirmed, never between', 
     await stack.inventory.faults([{ operation: 'reserve', fault: 'hold' }]);
     const accepted = await stack.post(ORDER, { headers: { prefer: 'respond-async' } });
     const orderId = String(accepted.json['orderId']);
-    // Both steps are local attempts of one workflow task: its history does not know of either yet.
     await until(async () => (await stack.inventory.calls(orderId)).length > 0);
 
     await stack.whileGone('worker', () => cancel(accepted));

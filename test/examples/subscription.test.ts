@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { copyFile, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { Client, Connection } from '@temporalio/client';
+import { workflowIdFor } from '../../src/saga/client/index.js';
+import { resetToStart } from '../support/reset.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
@@ -15,25 +15,17 @@ import { blocksOf, openShell } from '../support/shell.js';
 import { sharedTemporal } from '../support/temporal.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const [COPY = '', START = '', CURL = ''] = blocksOf(
-  readFileSync(join(ROOT, 'docs/parts.md'), 'utf8'),
-);
+const [START = '', CURL = ''] = blocksOf(readFileSync(join(ROOT, 'docs/library.md'), 'utf8'));
 
-describe('the parts, taken into another project,', function () {
+describe('the subscription example', function () {
   this.timeout(120_000);
-  let folder: string;
   let database: TestDatabase;
   let server: ChildProcess | undefined;
   let url: string;
   let log = '';
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'order-saga-parts-'));
     database = await createDatabase('payment');
-    await openShell({}, { PATH: process.env['PATH'], YOURS: folder }).paste(COPY, { cwd: ROOT });
-    await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-    await writeFile(join(folder, 'package.json'), '{"type":"module"}');
-    await copyFile(join(ROOT, 'tsconfig.json'), join(folder, 'tsconfig.json'));
   });
   afterEach(function () {
     if (this.currentTest?.state === 'failed') process.stderr.write(log);
@@ -45,20 +37,15 @@ describe('the parts, taken into another project,', function () {
       await once(server, 'close');
     }
     await database.drop();
-    await rm(folder, { recursive: true, force: true });
   });
 
-  it('are whole', async () => {
-    await promisify(execFile)('npx', ['tsc', '-p', '.'], { cwd: folder });
-  });
-
-  it('start as the page says', async () => {
+  it('starts as the page says', async () => {
     const { address } = await sharedTemporal();
     const port = String(await freePort());
     const command = START.replace(/DATABASE_URL=\S+ TEMPORAL_ADDRESS=\S+ /, 'exec ');
     assert.notEqual(command, START);
     server = spawn('sh', ['-c', command], {
-      cwd: folder,
+      cwd: ROOT,
       env: {
         PATH: process.env['PATH'],
         HOME: process.env['HOME'],
@@ -77,7 +64,7 @@ describe('the parts, taken into another project,', function () {
     assert.equal(line.toString(), `listening on ${port}\n`);
   });
 
-  it('answer as the page says', async () => {
+  it('responds as the page says', async () => {
     const said = await openShell({}).paste(CURL.replace(/http:\S+/, url));
     const again = await openShell({}).paste(CURL.replace(/http:\S+/, url));
 
@@ -86,7 +73,7 @@ describe('the parts, taken into another project,', function () {
     assert.equal((await post('first', 'basic')).status, 409);
   });
 
-  it('make one subscription of a crowd under a key', async () => {
+  it('makes one subscription of a crowd under a key', async () => {
     const answers = await Promise.all(Array.from({ length: 20 }, () => post('crowd', 'pro')));
 
     assert.deepEqual([...new Set(answers.map(({ status }) => status))], [201]);
@@ -97,18 +84,49 @@ describe('the parts, taken into another project,', function () {
     ]);
   });
 
-  it('undo what was refused', async () => {
+  it('compensates a rejected subscription', async () => {
     const { status, body } = await post('refused', 'gone');
 
     assert.equal(status, 422);
-    assert.deepEqual(await effectsOf(body), [
-      ['account', true],
-      ['charge', true],
+    assert.deepEqual(await effectsOf(body), [['charge', true]]);
+  });
+
+  it('keeps a subscription whose workflow is reset and cancelled', async () => {
+    const first = await post('reset', 'pro');
+    const connection = await Connection.connect(await sharedTemporal());
+    const client = new Client({ connection });
+    const workflowId = workflowIdFor('subscription-', {
+      tenant: 'me',
+      scope: 'POST:/subscriptions',
+      key: 'reset',
+    });
+    await client.workflow.result(workflowId);
+
+    // While the worker is stopped, so that the new run begins with the cancel.
+    process.kill(-server!.pid!, 'SIGSTOP');
+    try {
+      await resetToStart(client, workflowId);
+      await client.workflow.getHandle(workflowId).cancel();
+    } finally {
+      process.kill(-server!.pid!, 'SIGCONT');
+    }
+    const outcome: unknown = await client.workflow.result(workflowId);
+    await connection.close();
+
+    assert.deepEqual(outcome, { answerVersion: 1, status: 'confirmed' });
+    assert.deepEqual(await post('reset', 'pro'), first);
+    assert.deepEqual(await effectsOf(first.body), [
+      ['account', false],
+      ['charge', false],
     ]);
   });
 
   async function post(key: string, plan: string) {
-    const headers = { 'idempotency-key': key, 'content-type': 'application/json' };
+    const headers = {
+      'idempotency-key': key,
+      'content-type': 'application/json',
+      prefer: 'wait=60',
+    };
     const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify({ plan }) });
     return { status: response.status, body: await response.text() };
   }
@@ -117,7 +135,8 @@ describe('the parts, taken into another project,', function () {
   async function effectsOf(body: string) {
     const { id } = JSON.parse(body) as { id: string };
     const { rows } = await database.pool.query<{ key: string; is_undone: boolean }>(
-      'select key, is_undone from effects where key like $1 order by key',
+      `select key, reversal_key is not null as is_undone from effects left join reversals using (key)
+       where key like $1 and kind = 'applied' order by key`,
       [`${id}:%`],
     );
     return rows.map(({ key, is_undone: isUndone }) => [key.slice(id.length + 1), isUndone]);

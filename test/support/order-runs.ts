@@ -1,0 +1,72 @@
+import { randomUUID } from 'node:crypto';
+import type { WorkflowHandle } from '@temporalio/client';
+import type { DataConverter } from '@temporalio/common';
+import type { Order } from '../../src/domain/order.js';
+import type { SagaOutcome, SagaProgress, SagaStart } from '../../src/saga/common/index.js';
+import { anInput, asVersion1, memoOf } from './orders.js';
+import { until } from './until.js';
+import { startWorkflowWorker } from './workflow-worker.js';
+import { createWorld } from './world.js';
+import type { Scenario } from './world.js';
+
+export type OrderHandle = WorkflowHandle<() => Promise<SagaOutcome>>;
+export type OrderRuns = Awaited<ReturnType<typeof startOrderRuns>>;
+
+export const DONE = { payment: 'done', inventory: 'done' } as const;
+export const SOLD_OUT = { payment: 'done', inventory: 'refused' } as const;
+
+/** A world, and a worker that runs its orders with time skipping. */
+export async function startOrderRuns(dataConverter?: DataConverter) {
+  const world = await createWorld();
+  const taskQueue = randomUUID();
+  const { client, orders, stop } = await startWorkflowWorker(taskQueue, world, dataConverter);
+  // Without a run ID, because a reset continues in another run.
+  const handleOf = (workflowId: string): OrderHandle => client.workflow.getHandle(workflowId);
+
+  async function start(scenario: Scenario, input: SagaStart<Order> = anInput(), version = 2) {
+    const seen = await world.prepare(input, scenario);
+    const { id, workflowId } = input;
+    const args = [version === 1 ? asVersion1(input) : input];
+    await client.workflow.start('placeOrder', { taskQueue, workflowId, args, memo: memoOf(input) });
+    return { handle: handleOf(workflowId), seen, id, input };
+  }
+
+  async function run(...args: Parameters<typeof start>) {
+    const started = await start(...args);
+    return { ...started, ends: await endOf(started.handle) };
+  }
+
+  return {
+    world,
+    taskQueue,
+    client,
+    orders,
+    handleOf,
+    start,
+    run,
+    stop: () => stop().then(world.drop),
+  };
+}
+
+/** `confirmed`, or the cancel reason. */
+export async function endOf(handle: OrderHandle): Promise<string> {
+  const outcome = await handle.result();
+  return outcome.status === 'confirmed' ? outcome.status : outcome.reason;
+}
+
+export const progressOf = (handle: OrderHandle) => handle.query<SagaProgress>('orderProgress');
+
+export const untilStuck = (handle: OrderHandle) =>
+  until(async () => (await progressOf(handle)).status === 'needs_attention');
+
+export const eventsOf = async (handle: WorkflowHandle) =>
+  (await handle.fetchHistory()).events ?? [];
+
+/** The message with which a workflow's task fails. */
+export async function taskFailureOf(handle: WorkflowHandle): Promise<string> {
+  const failure = async () =>
+    (await eventsOf(handle)).find((event) => event.workflowTaskFailedEventAttributes)
+      ?.workflowTaskFailedEventAttributes?.failure?.message ?? '';
+  await until(async () => (await failure()) !== '');
+  return failure();
+}
