@@ -90,7 +90,7 @@ describe('explain and doctor', () => {
 
       await agrees(orderId, { ...NONE, charges: 1, refunds: action === 'retry' ? 1 : 0 });
       const { out } = await run('explain', orderId);
-      assert.match(out, new RegExp(`ada says ${action} at .*: by bank transfer\n`));
+      assert.match(out, new RegExp(`ada \\(token ops\\) says ${action} at .*: by bank transfer\n`));
     });
   }
 
@@ -212,7 +212,7 @@ describe('explain and doctor', () => {
     const json = await run('doctor', '--json');
 
     assert.equal(text.exitCode, 0, text.out);
-    assert.match(text.out, /\n14 ok, 0 to look at, 0 failed\n$/);
+    assert.match(text.out, /\n15 ok, 0 to look at, 0 failed\n$/);
     const { isSound, checks } = jsonOf(json) as {
       isSound: boolean;
       checks: { name: string; state: string }[];

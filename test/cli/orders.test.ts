@@ -260,7 +260,7 @@ describe('the command line', () => {
     assert.equal(ran.exitCode, 0);
     assert.match(ran.out, /is tried again at once/);
     const shown = await run(['status', orderId, '--operator']);
-    assert.match(shown.out, /retry +ada: healed/);
+    assert.match(shown.out, /retry +ada \(token ops\): healed/);
     const { error } = jsonOf(again) as { error: { type: string } };
     assert.deepEqual([again.exitCode, error.type], [3, '/problems/undo-not-stuck']);
   });

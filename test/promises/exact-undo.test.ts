@@ -66,10 +66,9 @@ describe('promise: a step that fails is undone exactly', () => {
     assert.deepEqual(new Set(calls), new Set(expected));
     assert.ok(calls.filter((one) => one === 'refund').length >= 2);
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
-    await until(async () => (await stack.log('worker')).includes(`${orderId}:comp:pay`));
-    const log = await stack.log('worker');
-    const line = log.split('\n').find((one) => one.includes(`${orderId}:comp:pay`));
-    assert.match(line ?? '', /refund skipped \(already compensated\)/);
+    const isSkip = (line: string) =>
+      line.includes(`${orderId}:comp:pay`) && line.includes('refund skipped (already compensated)');
+    await until(async () => (await stack.log('worker')).split('\n').some(isSkip));
   });
 });
 

@@ -375,7 +375,7 @@ function companionOf(intent: KeyedRequest): RowWrites {
     ...anInput(anOrder({ orderId, tenant: intent.tenant })),
     workflowId: intent.workflowId,
   });
-  return orderStore({} as pg.Pool).rowWrites(intent, sagaOf);
+  return orderStore(undefined as never).rowWrites(intent, sagaOf);
 }
 
 function confirming(record: KeyedRequest, ttlSeconds: number) {

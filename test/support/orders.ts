@@ -57,7 +57,7 @@ export function anInput(order: Order = anOrder(), limits: Partial<Limits> = {}):
 
 /** The same start as de654b5 would send it. */
 export const asVersion1 = (start: SagaStart<Order>, isRepair = false): unknown =>
-  version1Workflows({} as pg.Pool, SILENT).encode(start, isRepair);
+  version1Workflows(undefined as never, SILENT).encode(start, isRepair);
 
 export const memoOf = ({ record, id }: SagaStart<Order>) => ({ ...record, resourceId: id });
 
