@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import pg from 'pg';
-import { createDatabases, startPostgres } from '../src/tools/embedded/postgres.js';
 import { freePort } from '../src/platform/http/free-port.js';
+import { createDatabases, startPostgres } from '../src/tools/embedded/postgres.js';
 import { anOrder, drive, speedOf } from './load.js';
 import type { Limit } from './results.js';
 import { FULL, measure } from './scenarios.js';

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import { seedInventory } from '../../src/tools/embedded/seed.js';
-import { createDatabases, startPostgres } from '../../src/tools/embedded/postgres.js';
-import { startTemporal } from '../../src/tools/embedded/temporal.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { migrate } from '../../src/platform/postgres/migrate.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Connection } from '@temporalio/client';
+import { freePort } from '../../src/platform/http/free-port.js';
+import { migrate } from '../../src/platform/postgres/migrate.js';
 import type { Child } from '../../src/tools/embedded/child.js';
+import { createDatabases, startPostgres } from '../../src/tools/embedded/postgres.js';
+import { seedInventory } from '../../src/tools/embedded/seed.js';
+import { startTemporal } from '../../src/tools/embedded/temporal.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
 import type { Ground, System } from './system.js';
 

@@ -1,14 +1,15 @@
+import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import { ConfigError, processEnvironment, required } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
-import { SHUTDOWN_DELAY_MS, serve } from '../platform/http/serve.js';
+import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
 import { createPool, isDatabaseUnavailable, isNotMigrated } from '../platform/postgres/pool.js';
-import { createClientStore } from '../store/clients.js';
-import { listenForOutcomes } from '../saga/postgres/index.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
 import { keepRegistering } from '../platform/temporal/search-attributes.js';
+import { listenForOutcomes } from '../saga/postgres/index.js';
+import { createClientStore } from '../store/clients.js';
 import { buildApp } from './app.js';
 
 /** 20 connections: a request holds one for two short statements, never while it waits for an order. */
@@ -16,6 +17,7 @@ const POOL_SIZE = 20;
 
 /** A worker in this process. */
 export interface CompanionWorker {
+  readonly eagerClient: () => Client | undefined;
   readonly metrics: MetricsSource;
   readonly stop: () => Promise<void>;
   readonly graceMs: number;
@@ -51,6 +53,7 @@ export async function serveApi(
     pool,
     outcomes,
     client,
+    eagerClient: worker?.eagerClient,
     metrics: worker?.metrics,
     namespace,
     draining: stopping.signal,

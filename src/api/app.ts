@@ -2,25 +2,25 @@ import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import { bindOrders } from '../orders/bind-orders.js';
-import { idempotentStart } from '../saga/fastify/index.js';
-import { createOrderReader } from '../store/orders.js';
-import { replays } from '../platform/metrics/http.js';
 import type { Config } from '../platform/config.js';
 import { createHttpApp } from '../platform/http/app.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { addProblemRoutes } from '../platform/http/problem-routes.js';
-import { createOpenOrderMetrics } from './open-order-metrics.js';
+import { replays } from '../platform/metrics/http.js';
 import { addMetricsRoute } from '../platform/metrics/route.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
+import { idempotentStart } from '../saga/fastify/index.js';
+import type { OutcomeFeed } from '../saga/postgres/index.js';
 import { createClientStore } from '../store/clients.js';
 import { createOrderChanges } from '../store/order-changes.js';
 import { createOrderEvidence } from '../store/order-evidence.js';
 import { createOrderLists } from '../store/order-lists.js';
-import type { OutcomeFeed } from '../saga/postgres/index.js';
+import { createOrderReader } from '../store/orders.js';
 import { createAuthentication } from './auth.js';
 import { addDeskServiceRoutes } from './desk-services.js';
 import { addDeskRoutes } from './desk.js';
 import { addHealthRoutes } from './health.js';
+import { createOpenOrderMetrics } from './open-order-metrics.js';
 import { documented } from './openapi/document.js';
 import { addOrderActionRoutes } from './order-actions.js';
 import { addOrderEventRoutes } from './order-events.js';
@@ -40,6 +40,7 @@ export interface ApiDependencies {
   readonly pool: pg.Pool;
   readonly outcomes: OutcomeFeed;
   readonly client: Client;
+  readonly eagerClient?: (() => Client | undefined) | undefined;
   /** What a worker in this process adds to the metrics. */
   readonly metrics?: MetricsSource | undefined;
   readonly namespace: string;
@@ -55,7 +56,7 @@ export interface ApiDependencies {
 export function buildApp(dependencies: ApiDependencies): HttpApp {
   const { config, logger, pool, outcomes, client, namespace, draining } = dependencies;
   const { taskQueue, waitSeconds, temporalUiUrl } = config;
-  const orders = bindOrders(config, logger, pool, client);
+  const orders = bindOrders(config, logger, pool, client, dependencies.eagerClient);
   const reader = createOrderReader(pool);
   const storedTokens = createStoredTokens(createClientStore(pool));
   const documents = { orders, namespace, temporalUiUrl };

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import type { FastifyBaseLogger } from 'fastify';
-import type { SagaProgress } from '../saga/common/index.js';
 import { isFinal } from '../saga/common/index.js';
+import type { SagaProgress } from '../saga/common/index.js';
+import type { OutcomeFeed } from '../saga/postgres/index.js';
 import type { OrderChanges } from '../store/order-changes.js';
 import type { OrderRow } from '../store/order-rows.js';
-import type { OutcomeFeed } from '../saga/postgres/index.js';
 import { documentOfRow } from './order-document.js';
 import type { OrderDocuments } from './order-document.js';
 

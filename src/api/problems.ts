@@ -1,8 +1,8 @@
 import { OUTCOME_PROBLEMS } from '../orders/responses.js';
-import type { StartProblem } from '../saga/fastify/index.js';
 import { Problem } from '../platform/http/problem.js';
 import type { ProblemType } from '../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS, problemTypes } from '../platform/http/protocol-problems.js';
+import { problemTypes, PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
+import type { StartProblem } from '../saga/fastify/index.js';
 
 /** The problems of this API that are neither the protocol's nor the end of an order. */
 export const API_PROBLEMS = problemTypes({

@@ -1,11 +1,11 @@
 import type { FastifyRequest } from 'fastify';
+import { isOrderId } from '../domain/order-id.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { PROBES } from '../platform/http/connections.js';
 import { readIdempotencyKey } from '../platform/http/idempotency-key.js';
+import { digestOf } from '../saga/client/index.js';
 import type { Authentication } from './auth.js';
 import { holdsCardNumber } from './card-data.js';
-import { digestOf } from '../saga/client/index.js';
-import { isOrderId } from '../domain/order-id.js';
 
 /**
  * Logs a line a request: who, what, under which key, and what came of it. Of what the client sent it has

@@ -3,8 +3,8 @@ import type { Static, TStringOptions } from 'typebox';
 import { CURRENCIES } from '../domain/currencies.js';
 import { SAGA_STATUSES } from '../saga/common/index.js';
 import type { SagaStatus } from '../saga/common/index.js';
-import type { StepName } from '../workflows/order-saga.js';
 import { STEP_NAMES } from '../workflows/order-saga.js';
+import type { StepName } from '../workflows/order-saga.js';
 import { CURSOR_PATTERN } from './list-cursor.js';
 
 /** An unknown member is refused, never dropped: it may be the one that matters to its sender. */

@@ -1,4 +1,4 @@
-/** Process: API and worker in one, which saves memory and the notification's trip through Postgres. */
+/** Process: API and worker in one, so that orders use eager workflow start. */
 import { serveApi } from '../api/api-role.js';
 import { runRole } from '../platform/run-role.js';
 import { createWorkerRole } from '../worker/worker.js';

@@ -25,9 +25,11 @@ export function bindOrders(
   logger: FastifyBaseLogger,
   pool: pg.Pool,
   client: Client,
+  eagerClient?: () => Client | undefined,
 ): Orders {
   return bindSaga(orderSaga, {
     client,
+    eagerClient,
     store: sagaStore(pool, orderSaga, ORDERS_TABLE, orderListener(logger)),
     taskQueue: config.taskQueue,
     limits: limitsOf(config),

@@ -1,8 +1,8 @@
 import { Counter, Histogram } from 'prom-client';
+import { DURATION_BUCKETS_SECONDS, registry } from '../platform/metrics/registry.js';
 import { REQUEST_KINDS } from '../saga/client/index.js';
 import type { RequestKind } from '../saga/client/index.js';
 import { OUTCOME_PROBLEMS } from './responses.js';
-import { DURATION_BUCKETS_SECONDS, registry } from '../platform/metrics/registry.js';
 
 /** The released label for `resumed` is `driven-on`. */
 export const requestLabel = (kind: RequestKind): string =>

@@ -1,8 +1,8 @@
 import type { FastifyBaseLogger } from 'fastify';
+import { reasonOf } from '../saga/common/index.js';
 import { configOfProcess } from './config.js';
 import type { Config } from './config.js';
 import { createLogger } from './logger.js';
-import { reasonOf } from '../saga/common/index.js';
 import { startTracing } from './tracing/start.js';
 
 /** Runs a role as this process. What it throws ends it with one readable line, not a stack: its cause is outside. */

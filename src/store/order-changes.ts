@@ -1,7 +1,7 @@
 import type pg from 'pg';
+import type { Columns } from '../saga/postgres/index.js';
 import { ORDER_COLUMNS, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
-import type { Columns } from '../saga/postgres/index.js';
 
 export type OrderChanges = ReturnType<typeof createOrderChanges>;
 

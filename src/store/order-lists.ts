@@ -1,8 +1,8 @@
 import type pg from 'pg';
 import type { SagaStatus } from '../saga/common/index.js';
+import type { Columns } from '../saga/postgres/index.js';
 import { ORDER_COLUMNS, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
-import type { Columns } from '../saga/postgres/index.js';
 
 /** A place in a list of orders, between two of them. It stays there, whatever is added to the list. */
 export interface ListPosition {

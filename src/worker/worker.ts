@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import type { Client } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import type { WorkerOptions } from '@temporalio/worker';
 import type { FastifyBaseLogger } from 'fastify';
@@ -8,9 +9,6 @@ import { createActivities } from '../activities/index.js';
 import { bindOrders } from '../orders/bind-orders.js';
 import { version1Activities, version1Steps } from '../orders/legacy/activities.js';
 import { healedOrders } from '../orders/metrics.js';
-import { REPORT_MARGIN_MS, ROW_CHECK_MS } from '../saga/common/index.js';
-import { sagaPlugin } from '../saga/worker/index.js';
-import { measureAttempt } from './step-metrics.js';
 import { processEnvironment, required, serviceOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
@@ -21,6 +19,10 @@ import { watchRetention } from '../platform/temporal/retention.js';
 import { installRuntime } from '../platform/temporal/runtime.js';
 import { keepRegistering } from '../platform/temporal/search-attributes.js';
 import { currentTracing } from '../platform/tracing/tracing.js';
+import { REPORT_MARGIN_MS, ROW_CHECK_MS } from '../saga/common/index.js';
+import { sagaPlugin } from '../saga/worker/index.js';
+import { eagerClientOn } from './eager-start.js';
+import { measureAttempt } from './step-metrics.js';
 
 /** At a stop, a running call has time to end instead of being cut and sent again. */
 const GRACE_MARGIN_MS = ROW_CHECK_MS + REPORT_MARGIN_MS + 1_000;
@@ -57,6 +59,8 @@ const CONNECT_RETRY_MS = 2_000;
 export interface WorkerRole {
   /** Runs until `stop`; waits for a Temporal that is not there yet. */
   readonly run: () => Promise<void>;
+  /** For eager workflow start. Undefined unless the worker runs. */
+  readonly eagerClient: () => Client | undefined;
   /** What the SDK counts; empty until it runs. */
   readonly metrics: MetricsSource;
   /** Whether it polls for work. */
@@ -83,18 +87,22 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
   const activities = createActivities((name) => serviceOf(config, name));
   /** Empty until Temporal is reached; a stop may come before. */
   let worker: Worker | undefined;
+  let eagerClient: WorkerRole['eagerClient'] | undefined;
   let metrics: MetricsSource | undefined;
   let running: Promise<void> | undefined;
   let upkeep: Promise<unknown> | undefined;
 
   return {
     graceMs,
+    eagerClient: () => (stopping.signal.aborted ? undefined : eagerClient?.()),
     metrics: () => metrics?.() ?? Promise.resolve(''),
     isRunning: () => worker?.getState() === 'RUNNING',
     run: async () => {
       metrics = await sdkMetrics((telemetryOptions) => installRuntime(logger, telemetryOptions));
       const connection = await connect();
       worker = await createWorker(connection);
+      // Eager start ignores worker versioning (server 1.32), so it could hand an order to a build that is not current.
+      if (config.workerVersion === undefined) eagerClient = eagerClientOn(connection, namespace);
       running = worker.run().finally(() => connection.close());
       upkeep = Promise.all([
         keepRegistering(client.connection, namespace, logger, stopping.signal),

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { digestOfToken, mintToken } from '../../src/tools/clients/token.js';
 import { createClientStore } from '../../src/store/clients.js';
 import type { Client, ClientStore } from '../../src/store/clients.js';
+import { digestOfToken, mintToken } from '../../src/tools/clients/token.js';
 import { until } from '../support/until.js';
 import { startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';

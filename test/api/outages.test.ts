@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import type { TcpProxy } from '../../hammer/tcp-proxy.js';
 import { digestOf } from '../../src/saga/client/index.js';
 import { openPool } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
-import type { TcpProxy } from '../../hammer/tcp-proxy.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
 import { A_BODY, startApi } from './stack.js';

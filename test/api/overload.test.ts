@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { ServerResponse, IncomingMessage } from 'node:http';
+import { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
-import type { Records, KeyedRequest } from '../../src/saga/postgres/index.js';
 import { createWaiting } from '../../src/saga/fastify/waiting.js';
+import type { KeyedRequest, Records } from '../../src/saga/postgres/index.js';
 import type { Notice } from '../../src/saga/postgres/outcome-feed.js';
 import { openPool } from '../support/postgres.js';
 import { startApi } from './stack.js';

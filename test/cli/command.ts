@@ -1,5 +1,5 @@
-import { runCommandLine } from '../../src/tools/cli/run.js';
 import type { Environment } from '../../src/platform/config.js';
+import { runCommandLine } from '../../src/tools/cli/run.js';
 
 /** What a command has said, and how it ended. */
 export interface Ran {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
+import { responseOf } from '../../src/orders/responses.js';
+import { stepKeys, stepsAfter } from '../../src/saga/common/index.js';
+import type { SagaOutcome } from '../../src/saga/common/index.js';
 import { contradictionsIn } from '../../src/tools/cli/explain/contradictions.js';
 import type { Evidence, LedgerLine } from '../../src/tools/cli/explain/evidence.js';
-import { stepKeys, stepsAfter } from '../../src/saga/common/index.js';
-import { responseOf } from '../../src/orders/responses.js';
-import type { SagaOutcome } from '../../src/saga/common/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
-import { PLAN, anOrder, workflowIdOf } from '../support/orders.js';
+import { anOrder, PLAN, workflowIdOf } from '../support/orders.js';
 
 const PLACED = new Date('2026-01-01T00:00:00Z');
 const AT = PLACED.toISOString();

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseEnv } from 'node:util';
+import { freePort } from '../../src/platform/http/free-port.js';
 import { startChild } from '../../src/tools/embedded/child.js';
 import { answers } from '../../src/tools/embedded/ports.js';
 import { startPostgres } from '../../src/tools/embedded/postgres.js';
-import { freePort } from '../../src/platform/http/free-port.js';
 import { ROOT, runStep } from './deploy-step.js';
 import { goProgram } from './go-program.js';
 

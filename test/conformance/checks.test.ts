@@ -3,6 +3,11 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FastifyRequest } from 'fastify';
+import type { HttpApp } from '../../src/platform/http/app.js';
+import { Problem } from '../../src/platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../../src/platform/http/protocol-problems.js';
+import { buildInventoryApp } from '../../src/services/inventory/app.js';
+import { buildPaymentApp } from '../../src/services/payment/app.js';
 import { checksOf } from '../../src/tools/conformance/checks.js';
 import { HELP, parseCommand, UsageError } from '../../src/tools/conformance/command-line.js';
 import { CONTRACTS } from '../../src/tools/conformance/contract.js';
@@ -10,11 +15,6 @@ import type { Contract } from '../../src/tools/conformance/contract.js';
 import { runChecks } from '../../src/tools/conformance/run-checks.js';
 import type { Finding } from '../../src/tools/conformance/run-checks.js';
 import { callerOf } from '../../src/tools/conformance/service.js';
-import type { HttpApp } from '../../src/platform/http/app.js';
-import { Problem } from '../../src/platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../src/platform/http/protocol-problems.js';
-import { buildInventoryApp } from '../../src/services/inventory/app.js';
-import { buildPaymentApp } from '../../src/services/payment/app.js';
 import { startService } from '../services/service-harness.js';
 
 /** A service that forgets nothing, but for the flaws that a test gives it. */

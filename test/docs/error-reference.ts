@@ -1,5 +1,5 @@
-import { fileURLToPath } from 'node:url';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { format, resolveConfig } from 'prettier';
 import { API_PROBLEMS } from '../../src/api/problems.js';
 import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { formatMoney, moneyAtStake } from '../../src/domain/money.js';
 import { cancelled, stepsAfter } from '../../src/saga/common/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
-import { formatMoney, moneyAtStake } from '../../src/domain/money.js';
 
 describe('the steps of an order whose row was lost', () => {
   for (const [reason, payment, inventory] of [

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startTemporal } from '../../src/tools/embedded/temporal.js';
 import { freePort } from '../../src/platform/http/free-port.js';
+import { startTemporal } from '../../src/tools/embedded/temporal.js';
 import { temporalCli } from '../support/temporal.js';
 
 describe("the database of Temporal's server", () => {

@@ -6,11 +6,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client, Connection } from '@temporalio/client';
-import { workflowIdFor } from '../../src/saga/client/index.js';
-import { resetToStart } from '../support/reset.js';
 import { freePort } from '../../src/platform/http/free-port.js';
+import { workflowIdFor } from '../../src/saga/client/index.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
+import { resetToStart } from '../support/reset.js';
 import { blocksOf, openShell } from '../support/shell.js';
 import { sharedTemporal } from '../support/temporal.js';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
+import { Agent, request as httpRequest } from 'node:http';
 import { connect } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
-import { Agent, request as httpRequest } from 'node:http';
-import { Type } from 'typebox';
 import { pino } from 'pino';
+import { Type } from 'typebox';
 import { createHttpApp } from '../../src/platform/http/app.js';
 import type { HttpApp } from '../../src/platform/http/app.js';
 import { readIdempotencyKey } from '../../src/platform/http/idempotency-key.js';

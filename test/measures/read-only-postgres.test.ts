@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
+import { freePort } from '../../src/platform/http/free-port.js';
 import { command } from '../cli/command.js';
 import type { Ran } from '../cli/command.js';
 import { alertRules } from '../support/alerts.js';
-import { freePort } from '../../src/platform/http/free-port.js';
 import { stackOf } from '../support/launched-stack.js';
 import { parseQuery, seriesOf, takes } from '../support/promql.js';
 import type { Series } from '../support/promql.js';

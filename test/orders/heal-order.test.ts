@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { WorkflowNotFoundError } from '@temporalio/client';
-import { repairWorkflowId } from '../../src/saga/common/index.js';
 import { bindSaga } from '../../src/saga/client/index.js';
 import type { SagaOptions } from '../../src/saga/client/index.js';
+import { repairWorkflowId } from '../../src/saga/common/index.js';
 import type { OpenSaga } from '../../src/saga/postgres/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anInput, LIMITS, memoOf } from '../support/orders.js';

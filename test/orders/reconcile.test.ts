@@ -12,9 +12,9 @@ import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { bindSaga } from '../../src/saga/client/index.js';
 import type { BoundSaga, SagaOptions } from '../../src/saga/client/index.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { createMaintenance } from '../../src/saga/worker/reconcile.js';
 import { Overloaded } from '../../src/saga/runtime/index.js';
+import { createMaintenance } from '../../src/saga/worker/reconcile.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anInput, anOrder, LIMITS, memoOf } from '../support/orders.js';
 
 const SECOND_MS = 1_000;

@@ -3,9 +3,9 @@ import { randomUUID } from 'node:crypto';
 import { mock } from 'node:test';
 import { ScheduleAlreadyRunning } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
+import { connectTemporal } from '../../src/platform/temporal/connect.js';
 import { keepSchedules, putSchedules } from '../../src/saga/worker/schedules.js';
 import type { SeenRuns } from '../../src/saga/worker/schedules.js';
-import { connectTemporal } from '../../src/platform/temporal/connect.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
 import { defaultDataConverter, defaultPayloadConverter } from '@temporalio/common';
-import type { Intervention, StepRecord } from '../../src/saga/common/index.js';
-import { pendingSteps } from '../../src/saga/common/index.js';
 import { withOperatorSignals } from '../../src/saga/client/history.js';
+import { pendingSteps } from '../../src/saga/common/index.js';
+import type { Intervention, StepRecord } from '../../src/saga/common/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 
 const ORDER_ID = `ORD-${'0'.repeat(32)}`;

@@ -29,6 +29,18 @@ describe('promise: one order a key', () => {
     assert.deepEqual(await stack.inventory.kinds(String(orderId)), ['reserve']);
   });
 
+  it('starts the workflow eagerly on the worker in its own process', async () => {
+    const { json } = await stack.post(ORDER);
+
+    const { events } = await stack.temporal.workflow
+      .getHandle(String(json['sagaId']))
+      .fetchHistory();
+    assert.equal(
+      events?.[0]?.workflowExecutionStartedEventAttributes?.eagerExecutionAccepted,
+      true,
+    );
+  });
+
   it('sends a slow call once if it responds within the step timeout', async () => {
     await stack.payment.faults([
       { operation: 'charge', fault: 'delay-after', delayMs: 1_500, times: 1 },

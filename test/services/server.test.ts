@@ -5,10 +5,10 @@ import { once } from 'node:events';
 import { Agent, request } from 'node:http';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
+import { freePort } from '../../src/platform/http/free-port.js';
 import { built } from '../support/build.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
-import { freePort } from '../../src/platform/http/free-port.js';
 import { until } from '../support/until.js';
 
 /** The payment server as a process of its own; the inventory's differs in names only. */

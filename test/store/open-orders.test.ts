@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type pg from 'pg';
+import type { Order } from '../../src/domain/order.js';
 import type { SagaStatus } from '../../src/saga/common/index.js';
 import type { SagaStore } from '../../src/saga/postgres/index.js';
-import type { Order } from '../../src/domain/order.js';
 import { createOrderReader } from '../../src/store/orders.js';
+import { anInput, anOrder, orderStore } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
-import { anInput, anOrder, orderStore } from '../support/orders.js';
 
 const [OLD, NEW, NEWEST] = [1, 2, 3].map((day) => new Date(Date.UTC(2026, 0, day, 12, 0, 0, 123)));
 

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
-import { answers } from '../../src/tools/embedded/ports.js';
 import { freePort } from '../../src/platform/http/free-port.js';
+import { answers } from '../../src/tools/embedded/ports.js';
 import { classPathOf } from './class-path.js';
 import { until } from './until.js';
 

@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { temporalChecks } from '../../src/tools/cli/doctor/temporal-checks.js';
 import { parseConfig, processEnvironment } from '../../src/platform/config.js';
 import { connectTemporal } from '../../src/platform/temporal/connect.js';
 import type { Temporal } from '../../src/platform/temporal/connect.js';
@@ -13,6 +12,7 @@ import {
   missingSearchAttributes,
   SEARCH_ATTRIBUTES,
 } from '../../src/platform/temporal/search-attributes.js';
+import { temporalChecks } from '../../src/tools/cli/doctor/temporal-checks.js';
 import { startApi } from '../api/stack.js';
 import type { ApiStack } from '../api/stack.js';
 import { built } from '../support/build.js';

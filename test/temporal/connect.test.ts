@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { writeTemporalProfile } from '../../src/tools/embedded/data-folder.js';
 import { temporalConfig } from '../../src/platform/temporal/connect.js';
+import { writeTemporalProfile } from '../../src/tools/embedded/data-folder.js';
 
 describe('the way to Temporal', () => {
   it('is that of the other variables where some are set to nothing', async () => {

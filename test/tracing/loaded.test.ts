@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { built } from '../support/build.js';
 import { freePort } from '../../src/platform/http/free-port.js';
+import { built } from '../support/build.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 

@@ -1,7 +1,7 @@
-import type { Client } from '@temporalio/client';
-import { inputOf } from '../../src/saga/client/history.js';
 import assert from 'node:assert/strict';
+import type { Client } from '@temporalio/client';
 import type { ServiceFault } from '../../hammer/downstream.js';
+import { inputOf } from '../../src/saga/client/history.js';
 import { ended } from '../support/money.js';
 import { ask, place } from '../support/placed.js';
 import type { Placed } from '../support/placed.js';

@@ -1,9 +1,9 @@
 import type { OpenAPIV3, OpenAPIV3_1 } from 'openapi-types';
 import { Type } from 'typebox';
 import type { TSchema } from 'typebox';
+import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { COMPENSATION_STATES, SAGA_STATUSES, STEP_STATES } from '../../saga/common/index.js';
 import { STEP_NAMES } from '../../workflows/order-saga.js';
-import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 
 /** For what stays as it is: a client that is generated from it may throw at any other value. */
 const oneOf = <Value extends string>(values: readonly Value[], description: string) =>

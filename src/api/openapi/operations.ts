@@ -2,11 +2,11 @@ import type { OpenAPIV3_1 } from 'openapi-types';
 import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { REQUEST_HEADERS } from './components.js';
 import {
-  LINKS_OF_LIST,
-  LINKS_OF_ORDER,
   answer,
   emptyAnswer,
   eventAnswer,
+  LINKS_OF_LIST,
+  LINKS_OF_ORDER,
   orderAnswer,
   problems,
   textAnswer,

@@ -1,7 +1,7 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { createTokenCheck, unauthorized } from '../http/bearer-token.js';
-import type { HttpApp } from '../http/app.js';
 import { within } from '../../saga/common/index.js';
+import type { HttpApp } from '../http/app.js';
+import { createTokenCheck, unauthorized } from '../http/bearer-token.js';
 import { metricsText, registry } from './registry.js';
 
 /** 2 s for each source: a scrape is given up after ten, and must not fail for one that hangs. */

@@ -1,10 +1,10 @@
 import { Client, Connection } from '@temporalio/client';
-import { loadClientConnectConfig } from '@temporalio/envconfig';
 import type { WorkflowClientInterceptor } from '@temporalio/client';
+import { loadClientConnectConfig } from '@temporalio/envconfig';
 import type { ClientConnectConfig } from '@temporalio/envconfig';
+import { callsToEnd } from '../../saga/client/index.js';
 import type { Environment } from '../config.js';
 import { currentTracing } from '../tracing/tracing.js';
-import { callsToEnd } from '../../saga/client/index.js';
 
 /** 100 ms, then doubling to one second: a Temporal that is back must be used again at once, not in two minutes. */
 const FIRST_RECONNECT_MS = 100;

@@ -1,8 +1,8 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
-import { historyRetention, keyTtl } from '../metrics/retention.js';
-import { keepDoing } from '../../saga/runtime/index.js';
 import { withinTimeLimit } from '../../saga/client/index.js';
+import { keepDoing } from '../../saga/runtime/index.js';
+import { historyRetention, keyTtl } from '../metrics/retention.js';
 
 /** 10 s: one call. */
 const CALL_TIMEOUT_MS = 10_000;

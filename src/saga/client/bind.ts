@@ -1,8 +1,8 @@
 import type { SagaDefinition, SagaInstance } from '../common/index.js';
 import type { Columns, KeyedRequest } from '../postgres/index.js';
+import { isEngineUnavailable } from './engine.js';
 import { createIdempotentStart } from './idempotent-start.js';
 import type { Operation, StartResult } from './idempotent-start.js';
-import { isEngineUnavailable } from './engine.js';
 import { createOperatorActions } from './operator.js';
 import type { SagaOptions } from './options.js';
 import { createOutcomes } from './outcomes.js';

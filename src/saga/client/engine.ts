@@ -73,17 +73,20 @@ export async function startOnce(
   client: Client,
   workflowId: string,
   { workflowType, memo, ...options }: WorkflowStart,
+  eagerClient?: Client,
 ): Promise<Started | Found> {
+  const starter = eagerClient ?? client;
   for (let round = 1; round <= MAX_ROUNDS; round += 1) {
     try {
-      const { firstExecutionRunId: runId } = await callEngine(client, () =>
-        client.workflow.start(workflowType, {
+      const { firstExecutionRunId: runId } = await callEngine(starter, () =>
+        starter.workflow.start(workflowType, {
           ...options,
           workflowId,
           memo: { ...memo },
           workflowIdReusePolicy: 'REJECT_DUPLICATE',
           workflowIdConflictPolicy: 'FAIL',
           workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
+          requestEagerStart: eagerClient !== undefined,
         }),
       );
       return { kind: 'started', runId };

@@ -44,6 +44,8 @@ export const REQUEST_KINDS = [
 export type RequestKind = (typeof REQUEST_KINDS)[number];
 
 export interface StartHooks {
+  /** A client on the connection of a worker in this process, which then gets the first task with the start. */
+  readonly eagerClient?: (() => Client | undefined) | undefined;
   /** Reports what each request found. */
   onRequest?(kind: RequestKind, resourceId: string | undefined): void;
   /** Wraps the write of the idempotency record, for example in a span. */
@@ -113,7 +115,7 @@ export function createIdempotentStart(records: Records, client: Client, hooks: S
     const workflow = await operation.workflowOf(resourceId, isNew);
     if (workflow === undefined) return { kind: 'abandoned' };
     const memo = isNew ? workflow.memo : { ...workflow.memo, isRepeated: true };
-    return startOnce(client, workflowId, { ...workflow, memo });
+    return startOnce(client, workflowId, { ...workflow, memo }, hooks.eagerClient?.());
   }
 
   /** Follows a workflow that existed before. Its memo outranks the record. */

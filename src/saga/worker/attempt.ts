@@ -3,9 +3,9 @@ import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
 import {
   allowedDelayMs,
   HEARTBEAT_INTERVAL_MS,
+  reasonOf,
   REPORT_MARGIN_MS,
   SAGA_FAILURES,
-  reasonOf,
 } from '../common/index.js';
 import type { StepAttempt, StepContext } from '../common/index.js';
 

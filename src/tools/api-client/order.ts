@@ -1,8 +1,8 @@
 import { formatMoney, moneyAtStake } from '../../domain/money.js';
-import { isFinal } from '../../saga/common/index.js';
-import { labelsOf } from '../../workflows/order-saga.js';
 import type { OrderItem } from '../../domain/order.js';
+import { isFinal } from '../../saga/common/index.js';
 import type { Intervention, SagaStatus, StepRecord } from '../../saga/common/index.js';
+import { labelsOf } from '../../workflows/order-saga.js';
 
 /** An order as `GET /orders/{orderId}` shows it. */
 export interface OrderDocument {

@@ -1,6 +1,6 @@
+import type { Environment } from '../../platform/config.js';
 import { call, CallError, slugOf } from '../api-client/http.js';
 import type { Answer, Call } from '../api-client/http.js';
-import type { Environment } from '../../platform/config.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import { credentialOf, findSurroundings } from './surroundings.js';
 import type { Caller } from './surroundings.js';

@@ -2,6 +2,8 @@ import { Argument, Option } from 'commander';
 import type { Command } from 'commander';
 import { STEP_NAMES } from '../../workflows/order-saga.js';
 import type { StepName } from '../../workflows/order-saga.js';
+import { withJson } from './command.js';
+import type { Run } from './command.js';
 import { doctor } from './doctor/doctor.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
 import { explain } from './explain/explain.js';
@@ -9,8 +11,6 @@ import type { ExplainOptions } from './explain/explain.js';
 import { retry, settle } from './ops.js';
 import type { OperatorsWord, RetryOptions } from './ops.js';
 import { upgrade } from './upgrade.js';
-import { withJson } from './command.js';
-import type { Run } from './command.js';
 
 /** What operators run, beside the servers: they see the orders of all tenants. */
 export function addOperatorCommands(program: Command, run: Run): void {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { StepName } from '../../workflows/order-saga.js';
 import { slugOf } from '../api-client/http.js';
 import type { Answer } from '../api-client/http.js';
-import type { StepName } from '../../workflows/order-saga.js';
 import { apiFor, ask, refused } from './api.js';
 import type { Api, Context } from './api.js';
 import { CommandFailure, EXIT } from './exit-codes.js';

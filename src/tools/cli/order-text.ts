@@ -1,6 +1,6 @@
+import type { SagaStatus } from '../../saga/common/index.js';
 import { actorOf, money, STATUS_WORDS, whereTheMoneyIs } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
-import type { SagaStatus } from '../../saga/common/index.js';
 import { table } from './terminal.js';
 import type { Style, Terminal } from './terminal.js';
 

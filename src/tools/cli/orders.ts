@@ -1,8 +1,8 @@
+import { isFinal } from '../../saga/common/index.js';
+import { CallError } from '../api-client/http.js';
 import { changes, timeOf } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
-import { CallError } from '../api-client/http.js';
 import { watchOrder } from '../api-client/watch-order.js';
-import { isFinal } from '../../saga/common/index.js';
 import { apiFor, ask, demand } from './api.js';
 import type { Api, Context } from './api.js';
 import { CommandFailure, EXIT } from './exit-codes.js';

@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { SAGA_STATUSES, keyIn } from '../../saga/common/index.js';
+import { keyIn, SAGA_STATUSES } from '../../saga/common/index.js';
 import { withJson } from './command.js';
 import type { Run } from './command.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
+import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { slugOf } from '../api-client/http.js';
 import type { Answer } from '../api-client/http.js';
-import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { apiFor, ask, refused } from './api.js';
 import type { Context } from './api.js';
 import { EXIT } from './exit-codes.js';

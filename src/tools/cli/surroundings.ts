@@ -1,8 +1,8 @@
 import { parseConfig } from '../../platform/config.js';
 import type { Config, Credential, Environment } from '../../platform/config.js';
+import { temporalConfig } from '../../platform/temporal/connect.js';
 import { roleEnvironment } from '../embedded/environment.js';
 import { findStack } from '../embedded/stack-file.js';
-import { temporalConfig } from '../../platform/temporal/connect.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 
 /** Where the servers are that a command is about. */

@@ -1,10 +1,10 @@
 /** Process: `npm run clients`. Keeps the clients of the API in Postgres; see `command-line.ts`. */
 import { configOfProcess } from '../../platform/config.js';
 import type { Config } from '../../platform/config.js';
-import { findStack } from '../embedded/stack-file.js';
 import { createPool, isDatabaseUnavailable, isNotMigrated } from '../../platform/postgres/pool.js';
 import { reasonOf } from '../../saga/common/index.js';
 import { createClientStore } from '../../store/clients.js';
+import { findStack } from '../embedded/stack-file.js';
 import { HELP, parseCommand, UsageError } from './command-line.js';
 import type { Command } from './command-line.js';
 import { runCommand } from './run-command.js';

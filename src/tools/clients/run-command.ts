@@ -1,8 +1,8 @@
-import { table } from '../cli/terminal.js';
-import type { Client, ClientStore, ClientToken } from '../../store/clients.js';
 import { TOKEN_ID_DIGITS } from '../../store/clients.js';
-import type { Command } from './command-line.js';
+import type { Client, ClientStore, ClientToken } from '../../store/clients.js';
+import { table } from '../cli/terminal.js';
 import { HELP } from './command-line.js';
+import type { Command } from './command-line.js';
 import { digestOfToken, mintToken } from './token.js';
 
 /** What a command has to say. */

@@ -1,12 +1,12 @@
 /** Process: `npm run demo`. Tells in the terminal what Order Saga promises, on a stack that it starts and stops. */
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
+import { processEnvironment } from '../../platform/config.js';
+import { reasonOf } from '../../saga/common/index.js';
 import { countsInWords } from '../cli/explain/counts.js';
 import { createTerminal } from '../cli/terminal.js';
 import type { Terminal } from '../cli/terminal.js';
-import { processEnvironment } from '../../platform/config.js';
 import { stopOnSignal } from '../embedded/stop-on-signal.js';
-import { reasonOf } from '../../saga/common/index.js';
 import { SCENES } from './scenes.js';
 import { openStage } from './stage.js';
 import type { Stage } from './stage.js';

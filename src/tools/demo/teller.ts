@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isFinal } from '../../saga/common/index.js';
 import { call } from '../api-client/http.js';
 import type { Answer } from '../api-client/http.js';
 import type { OrderDocument } from '../api-client/order.js';
@@ -9,7 +10,6 @@ import { prove } from '../cli/explain/explain.js';
 import { ledgerLines } from '../cli/explain/show.js';
 import { credentialOf } from '../cli/surroundings.js';
 import type { Terminal } from '../cli/terminal.js';
-import { isFinal } from '../../saga/common/index.js';
 import { until } from './stage.js';
 import type { Stage } from './stage.js';
 

@@ -1,11 +1,11 @@
 import { render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { need } from '../api-client/http.js';
+import type { OrderDocument } from '../api-client/order.js';
 import { Access, useTokens } from './access.js';
 import type { Tokens } from './access.js';
 import { readFaults } from './experiments.js';
-import { need } from '../api-client/http.js';
 import { NEWEST, OrderList } from './order-list.js';
-import type { OrderDocument } from '../api-client/order.js';
 import { OrderView } from './order-view.js';
 import { PlaceOrder } from './place-order.js';
 import { repeat, useWhileVisible } from './while-visible.js';

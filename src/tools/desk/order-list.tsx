@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
-import type { Tokens } from './access.js';
+import { reasonOf } from '../../saga/common/index.js';
 import { need } from '../api-client/http.js';
 import { money, STATUS_WORDS, timeOf } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
-import { reasonOf } from '../../saga/common/index.js';
+import type { Tokens } from './access.js';
 import { repeat, useWhileVisible } from './while-visible.js';
 
 /** 3 s between looks at the list: one statement each. The order that is shown comes by itself. */

@@ -1,11 +1,11 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { isFinal, reasonOf } from '../../saga/common/index.js';
-import type { Tokens } from './access.js';
-import { healFor } from './experiments.js';
+import { labelsOf } from '../../workflows/order-saga.js';
 import { need } from '../api-client/http.js';
 import { money, STATUS_WORDS, timeOf, whereTheMoneyIs } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
-import { labelsOf } from '../../workflows/order-saga.js';
+import type { Tokens } from './access.js';
+import { healFor } from './experiments.js';
 import { isForward, Steps } from './steps.js';
 import { UndoForm } from './undo-form.js';
 import { isSettled, useLedgers, useOrder } from './use-order.js';

@@ -1,11 +1,11 @@
 import type { TargetedEvent } from 'preact';
 import { useRef, useState } from 'preact/hooks';
+import { reasonOf } from '../../saga/common/index.js';
+import { newKey } from '../api-client/http.js';
 import type { Tokens } from './access.js';
 import { Answers } from './answers.js';
 import { EXPERIMENTS, setFault } from './experiments.js';
 import type { Experiment } from './experiments.js';
-import { newKey } from '../api-client/http.js';
-import { reasonOf } from '../../saga/common/index.js';
 import { useKept } from './kept.js';
 import { isOpenAfter, isSame, placeOrder, placingOf, post, postAll } from './placing.js';
 import type { Answered, Placing, Result, Sent } from './placing.js';

@@ -1,6 +1,6 @@
+import { call, CallError, newKey, problemText, slugOf } from '../api-client/http.js';
 import { keepFor } from './experiments.js';
 import type { Experiment } from './experiments.js';
-import { call, CallError, newKey, problemText, slugOf } from '../api-client/http.js';
 
 /** 10 s, what the API waits by itself: an order that takes longer is watched. */
 const WAIT_SECONDS = 10;

@@ -1,7 +1,7 @@
 import type { StepRecord } from '../../saga/common/index.js';
+import { labelsOf } from '../../workflows/order-saga.js';
 import { timeOf } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
-import { labelsOf } from '../../workflows/order-saga.js';
 import type { LedgerLine, Ledgers } from './use-order.js';
 
 interface StepsProps {

@@ -1,10 +1,10 @@
 import { useRef, useState } from 'preact/hooks';
+import { reasonOf } from '../../saga/common/index.js';
 import type { Intervention, StepRecord } from '../../saga/common/index.js';
+import { labelsOf } from '../../workflows/order-saga.js';
 import { need } from '../api-client/http.js';
 import { actorOf, money, timeOf } from '../api-client/order.js';
-import { reasonOf } from '../../saga/common/index.js';
 import type { OrderDocument } from '../api-client/order.js';
-import { labelsOf } from '../../workflows/order-saga.js';
 import { pressOnce, SendButton } from './send-button.js';
 
 interface UndoFormProps {

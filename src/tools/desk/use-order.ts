@@ -1,13 +1,13 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { StepName } from '../../workflows/order-saga.js';
+import { reasonOf } from '../../saga/common/index.js';
 import type { StepRecord } from '../../saga/common/index.js';
-import type { Tokens } from './access.js';
+import type { StepName } from '../../workflows/order-saga.js';
 import { need } from '../api-client/http.js';
 import { changes } from '../api-client/order.js';
-import { reasonOf } from '../../saga/common/index.js';
 import type { OrderDocument } from '../api-client/order.js';
 import { watchOrder } from '../api-client/watch-order.js';
 import type { Link } from '../api-client/watch-order.js';
+import type { Tokens } from './access.js';
 import { repeat, useWhileVisible } from './while-visible.js';
 
 /** 5 s between looks at the books of a service that may still carry out what a person has settled. */

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
-import { mintToken } from '../clients/token.js';
 import { ConfigError, parseConfig } from '../../platform/config.js';
 import type { Config, Environment } from '../../platform/config.js';
 import { isLoopback } from '../../platform/http/local-host.js';
+import { mintToken } from '../clients/token.js';
 
 /** What the embedded stack sets where the user doesn't: it is for one machine, and for trying things out. */
 const DEFAULTS = {

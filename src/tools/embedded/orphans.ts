@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasArguments, startOf } from './process-identity.js';
-import { ROLES, readStack, removeStack } from './stack-file.js';
+import { readStack, removeStack, ROLES } from './stack-file.js';
 import type { RoleName, Stack } from './stack-file.js';
 
 /** Twenty seconds for an orphan to drain, as for a role that is stopped by its launcher. */

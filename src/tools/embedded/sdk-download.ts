@@ -4,8 +4,8 @@
  * The SDK offers no download without a start, so a dev server runs for a moment.
  * Arguments: folder, version. Exit code 0 means that `<folder>/temporal-<version>` is there.
  */
-import { DefaultLogger, Runtime } from '@temporalio/worker';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
+import { DefaultLogger, Runtime } from '@temporalio/worker';
 import { reasonOf } from '../../saga/common/index.js';
 
 const [, , downloadDir = '', version = ''] = process.argv;

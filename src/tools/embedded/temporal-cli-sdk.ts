@@ -5,8 +5,8 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { exists } from './exists.js';
-import { withProgress } from './progress.js';
 import { ended, isExecutable } from './program.js';
+import { withProgress } from './progress.js';
 import { CLI_VERSION } from './temporal-cli-pypi.js';
 import type { TemporalCliOptions } from './temporal-cli.js';
 

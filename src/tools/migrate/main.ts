@@ -4,14 +4,14 @@
  */
 import { ConfigError, configOfProcess, processEnvironment } from '../../platform/config.js';
 import type { Config } from '../../platform/config.js';
-import { reasonOf } from '../../saga/common/index.js';
+import { migrate } from '../../platform/postgres/migrate.js';
 import { connectTemporal, temporalConfig } from '../../platform/temporal/connect.js';
 import {
-  SEARCH_ATTRIBUTES,
   registerCommand,
   registerSearchAttributes,
+  SEARCH_ATTRIBUTES,
 } from '../../platform/temporal/search-attributes.js';
-import { migrate } from '../../platform/postgres/migrate.js';
+import { reasonOf } from '../../saga/common/index.js';
 
 const config = configOfProcess();
 try {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createRecords } from '../../../src/saga/postgres/records.js';
+import { digestOf, fingerprint, workflowIdFor } from '../../../src/saga/client/index.js';
 import type {
+  KeyedRequest,
   Records,
   RecordState,
   RowWrites,
-  KeyedRequest,
 } from '../../../src/saga/postgres/index.js';
-import { fingerprint, digestOf, workflowIdFor } from '../../../src/saga/client/index.js';
+import { createRecords } from '../../../src/saga/postgres/records.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 

@@ -1,8 +1,8 @@
-import type { Client } from '@temporalio/client';
 import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client';
-import type { Records, RecordState, KeyedRequest } from '../../../src/saga/postgres/index.js';
-import type { Operation } from '../../../src/saga/client/idempotent-start.js';
+import type { Client } from '@temporalio/client';
 import type { Memo } from '../../../src/saga/client/engine.js';
+import type { Operation } from '../../../src/saga/client/idempotent-start.js';
+import type { KeyedRequest, Records, RecordState } from '../../../src/saga/postgres/index.js';
 
 /** The process that made a request has died; nobody hears of its end. */
 export class Crashed extends Error {}

@@ -1,6 +1,6 @@
+import { CommandFailure } from '../exit-codes.js';
 import { credentialOf } from '../surroundings.js';
 import type { Surroundings } from '../surroundings.js';
-import { CommandFailure } from '../exit-codes.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Found } from './check.js';
 

@@ -1,10 +1,10 @@
-import { stepKeys, isFinal, repairWorkflowId } from '../../../saga/common/index.js';
-import { orderSaga } from '../../../workflows/order-saga.js';
-import type { StepRecord, SagaOutcome } from '../../../saga/common/index.js';
 import { responseOf } from '../../../orders/responses.js';
+import { isFinal, repairWorkflowId, stepKeys } from '../../../saga/common/index.js';
+import type { SagaOutcome, StepRecord } from '../../../saga/common/index.js';
 import type { OrderRow } from '../../../store/order-rows.js';
-import { ledgerContradictions } from './ledger-contradictions.js';
+import { orderSaga } from '../../../workflows/order-saga.js';
 import type { BookedStep, Evidence, WorkflowEvidence } from './evidence.js';
+import { ledgerContradictions } from './ledger-contradictions.js';
 
 /**
  * Everything in which the records of an order disagree, a line each; none where all is well.

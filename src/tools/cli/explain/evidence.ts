@@ -1,9 +1,9 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import type { OrderItem } from '../../../domain/order.js';
+import { withinTimeLimit } from '../../../saga/client/index.js';
 import type { ClaimEvidence } from '../../../store/order-evidence.js';
 import type { OrderRow } from '../../../store/order-rows.js';
-import { withinTimeLimit } from '../../../saga/client/index.js';
 
 /** What Temporal knows of a workflow. */
 export interface WorkflowEvidence {

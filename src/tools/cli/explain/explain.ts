@@ -1,19 +1,19 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { digestOf, workflowIdFor } from '../../../saga/client/index.js';
 import { isOrderId } from '../../../domain/order-id.js';
-import { repairWorkflowId, reasonOf } from '../../../saga/common/index.js';
-import { digestOfToken } from '../../clients/token.js';
+import { ConfigError, required } from '../../../platform/config.js';
 import {
   createPool,
   isDatabaseUnavailable,
   isNotMigrated,
 } from '../../../platform/postgres/pool.js';
-import { ConfigError, required } from '../../../platform/config.js';
+import { connectTemporal, temporalConfig } from '../../../platform/temporal/connect.js';
+import { digestOf, workflowIdFor } from '../../../saga/client/index.js';
+import { reasonOf, repairWorkflowId } from '../../../saga/common/index.js';
 import { createClientStore } from '../../../store/clients.js';
-import { createOrderReader } from '../../../store/orders.js';
 import { createOrderEvidence } from '../../../store/order-evidence.js';
 import type { OrderRow } from '../../../store/order-rows.js';
-import { connectTemporal, temporalConfig } from '../../../platform/temporal/connect.js';
+import { createOrderReader } from '../../../store/orders.js';
+import { digestOfToken } from '../../clients/token.js';
 import type { Context } from '../api.js';
 import { CommandFailure, EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';

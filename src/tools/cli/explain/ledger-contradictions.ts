@@ -1,6 +1,6 @@
+import type { OrderItem } from '../../../domain/order.js';
 import { stepKeys } from '../../../saga/common/index.js';
 import { orderSaga } from '../../../workflows/order-saga.js';
-import type { OrderItem } from '../../../domain/order.js';
 import type { BookedStep, Evidence, LedgerLine, SeenCall } from './evidence.js';
 
 const KINDS = {

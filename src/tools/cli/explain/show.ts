@@ -1,7 +1,7 @@
-import { actorOf, money } from '../../api-client/order.js';
-import { stepKeys } from '../../../saga/common/index.js';
 import { stepsOf } from '../../../orders/steps.js';
+import { stepKeys } from '../../../saga/common/index.js';
 import { labelsOf, orderSaga } from '../../../workflows/order-saga.js';
+import { actorOf, money } from '../../api-client/order.js';
 import { indented, paintedStatus } from '../order-text.js';
 import { table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';

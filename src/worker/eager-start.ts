@@ -1,0 +1,34 @@
+import { Client } from '@temporalio/client';
+import type { WorkflowClientInterceptor } from '@temporalio/client';
+import type { NativeConnection } from '@temporalio/worker';
+import { clientInterceptors } from '../platform/temporal/connect.js';
+
+/**
+ * A start that fails after this long most likely met a silent connection, which the SDK notices only after 45 s.
+ * Orders then use the API's own connection for a minute.
+ */
+const SILENT_AFTER_MS = 4_000;
+const AVOID_MS = 60_000;
+
+/** Returns the client for eager workflow start, or undefined while the worker's connection is suspect. */
+export function eagerClientOn(
+  connection: NativeConnection,
+  namespace: string,
+): () => Client | undefined {
+  let avoidedUntilMs = 0;
+  const watch: WorkflowClientInterceptor = {
+    startWithDetails: async (input, next) => {
+      const begunMs = performance.now();
+      try {
+        return await next(input);
+      } catch (error) {
+        const nowMs = performance.now();
+        if (nowMs - begunMs > SILENT_AFTER_MS) avoidedUntilMs = nowMs + AVOID_MS;
+        throw error;
+      }
+    },
+  };
+  const interceptors = { workflow: [watch, ...clientInterceptors()] };
+  const client = new Client({ connection, namespace, interceptors });
+  return () => (performance.now() < avoidedUntilMs ? undefined : client);
+}
