@@ -1,5 +1,5 @@
-# The queues of a history shard are polled 20 times a second by default, which holds an order up at each of its steps:
-# 250 ms instead of 42 ms, measured on one shard. The same tuning as the embedded server's.
+# The queues of a history shard are polled 20 times a second by default, which holds an order up at each of its steps.
+# The same tuning as the embedded server's.
 history.transferProcessorMaxPollRPS:
   - value: 2000
 history.timerProcessorMaxPollRPS:

@@ -186,7 +186,6 @@ describe('faults: a deploy in the middle of orders', () => {
     const { json } = await rig.post(ORDER, { headers: ASYNC });
     const orderId = String(json['orderId']);
     const workflowId = String(json['sagaId']);
-    // Its regular activity: a local attempt may be repeated, and then has called twice as well.
     await until(async () => {
       const { raw } = await rig.temporal.workflow.getHandle(workflowId).describe();
       const { PENDING_ACTIVITY_STATE_STARTED: started } = PendingActivityState;

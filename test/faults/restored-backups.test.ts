@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { ended, held } from '../support/money.js';
+import { resetToStart } from '../support/reset.js';
 import { until } from '../support/until.js';
 import { retried } from '../support/wire.js';
 import { assertBoughtOnce, assertHolds, ASYNC, NOTHING, ORDER, WAIT } from './orders.js';
@@ -45,6 +46,25 @@ describe('faults: a backup is restored', () => {
       await assertBoughtOnce(rig, orderId);
     }
     await assertSameAnswers([...early, ...late, ...open]);
+  }).timeout(240_000);
+
+  it('keeps a confirmed order that is reset and terminated before Postgres is restored', async () => {
+    await backup(rig.databases.orders, 'orders', FAST);
+    const [order] = await finished(1);
+    const workflowId = String((await rig.get(`/orders/${order!.orderId}`)).json['sagaId']);
+    await rig.temporal.workflow.result(workflowId);
+    await rig.roles.worker.stop();
+    // Twice, so that the completed run is not the one that the last reset came from.
+    await resetToStart(rig.temporal, workflowId);
+    await resetToStart(rig.temporal, workflowId);
+    await rig.temporal.workflow.getHandle(workflowId).terminate('by an operator');
+
+    await restore(rig.databases.orders, 'orders', FAST);
+    await rig.roles.worker.start();
+
+    assert.equal(await ended(rig, order!.orderId), 'confirmed');
+    await assertBoughtOnce(rig, order!.orderId);
+    await assertSameAnswers([order!]);
   }).timeout(240_000);
 
   it('restores Temporal with Postgres ahead: what was finished stays, what was open ends once', async () => {

@@ -16,8 +16,7 @@ const STOP_GRACE_MS = 10_000;
 const POLL_INTERVAL_MS = 50;
 
 /**
- * The dev server's queues poll 20 times a second by default, one shard for all, which makes it six times
- * slower than it need be. Measured: p50 of an order 250 ms with the default, 42 ms with these.
+ * The dev server's queues poll 20 times a second by default, one shard for all, which delays each step of an order.
  *
  * The queue that feeds the Web UI and lists is read each second only, up to 1,000 tasks at a time: an order that has
  * ended by then is written there once instead of twice, and each writing is a fifth of the server's CPU an order. With

@@ -95,7 +95,7 @@ describe('promise: a call has one effect, whatever becomes of its answers', () =
 
       const released = await service.release();
 
-      assert.ok(released >= 2, 'the local attempt and the regular one were held');
+      assert.ok(released >= 2, 'a call and its retry were held');
       const late = (await service.calls(orderId)).filter((call) => call.operation === operation);
       assert.deepEqual(
         new Set(late.map(({ status, effect }) => `${status} ${effect}`)),

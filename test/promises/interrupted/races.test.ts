@@ -20,7 +20,7 @@ describe('promise: a cancel may race any step', () => {
   afterEach(() => takeFaultsBack(stack));
 
   it('keeps money, goods and answer together whenever the cancel comes', async () => {
-    // Late answers stretch the orders out, half of them beyond the local attempt, so that cancels meet every part.
+    // Late answers stretch the orders out, so that cancels meet every part.
     const late = { fault: 'delay-after', delayMs: 100 };
     const later = { fault: 'delay-after', delayMs: 1_100, times: 20 };
     await stack.payment.faults([
