@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ALL_PROBLEMS } from '../src/api/problems.js';
 import { DOCUMENTS, namedTests } from './support/named-tests.js';
@@ -55,6 +55,24 @@ describe('the house is tidy:', () => {
 
     assert.ok(others.length > 50);
     assert.deepEqual(linesWith(/process\.env\b/, others), []);
+  });
+
+  // ESLint's rule against cycles passes over imports of types.
+  it('no source file imports itself through others, not even for a type', () => {
+    const finished = new Set<string>();
+    const visit = (file: string, path: readonly string[]): void => {
+      assert.ok(!path.includes(file), [...path, file].join(' → '));
+      if (finished.has(file)) return;
+      for (const target of namesIn(read(file), /from '(\.[^']*)\.js'/g)) {
+        const name = join(dirname(file), target);
+        visit(files.includes(`${name}.tsx`) ? `${name}.tsx` : `${name}.ts`, [...path, file]);
+      }
+      finished.add(file);
+    };
+
+    for (const file of within('src/')) visit(file, []);
+
+    assert.ok(finished.size > 100);
   });
 
   it('every problem has a title, a detail and the status of an error', () => {

@@ -5,7 +5,8 @@ import {
   OpenTelemetryInternalsInterceptor,
   OpenTelemetryOutboundInterceptor,
 } from '@temporalio/interceptors-opentelemetry/lib/workflow/index.js';
-import type { Headers, WorkflowInterceptors } from '@temporalio/workflow';
+import { ActivityFailure, ApplicationFailure } from '@temporalio/workflow';
+import type { ActivityInput, Headers, WorkflowInterceptors } from '@temporalio/workflow';
 
 /**
  * Gives the spans of a workflow that was started with a trace; part of the traced bundle only. They change no command,
@@ -27,7 +28,7 @@ export function interceptors(): WorkflowInterceptors {
     outbound: [
       {
         scheduleActivity: (input, next) =>
-          isInSpan() ? outbound.scheduleActivity(input, next) : next(input),
+          isInSpan() ? traceActivity(outbound, input, next) : next(input),
         scheduleLocalActivity: (input, next) =>
           isInSpan() ? outbound.scheduleLocalActivity(input, next) : next(input),
         getLogAttributes: (input, next) => outbound.getLogAttributes(input, next),
@@ -35,6 +36,23 @@ export function interceptors(): WorkflowInterceptors {
     ],
     internals: [new OpenTelemetryInternalsInterceptor()],
   };
+}
+
+/** The SDK marks a span as failed unless its error is benign, but does not look inside an `ActivityFailure`. */
+async function traceActivity(
+  outbound: OpenTelemetryOutboundInterceptor,
+  input: ActivityInput,
+  next: (input: ActivityInput) => Promise<unknown>,
+): Promise<unknown> {
+  const result = await outbound.scheduleActivity(input, (traced) =>
+    next(traced).catch((error: unknown) => {
+      const cause = error instanceof ActivityFailure ? error.cause : undefined;
+      if (cause instanceof ApplicationFailure && cause.category === 'BENIGN') return error;
+      throw error;
+    }),
+  );
+  if (result instanceof ActivityFailure) throw result;
+  return result;
 }
 
 const isTraced = (headers: Headers): boolean => TRACE_HEADER in headers;

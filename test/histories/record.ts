@@ -4,7 +4,7 @@ import { repairWorkflowId } from '../../src/saga/common/index.js';
 import packageJson from '../../package.json' with { type: 'json' };
 import { mochaGlobalTeardown } from '../support/global.js';
 import { startOrderRuns } from '../support/order-runs.js';
-import { anInput } from '../support/orders.js';
+import { anInput, memoOf } from '../support/orders.js';
 import { RECORDINGS } from './recordings.js';
 import type { Recording } from './recordings.js';
 
@@ -57,7 +57,7 @@ purgeClaims: { workflowId: type, args: [] },
       await handle.cancel();
     },
   });
-  await workflows.client.workflow.start(type, { taskQueue, workflowId, args });
+  await workflows.client.workflow.start(type, { taskQueue, workflowId, args, memo: memoOf(input) });
   await operator?.(handle, () => {
     healed = true;
   });

@@ -14,7 +14,7 @@ import { bindSaga } from '../../src/saga/client/index.js';
 import type { SagaDefinition } from '../../src/saga/common/index.js';
 import { removeFolders, stackEnvironment } from '../support/launched-stack.js';
 import { DONE, taskFailureOf } from '../support/order-runs.js';
-import { anInput, boundOrders, PLAN } from '../support/orders.js';
+import { anInput, boundOrders, memoOf, PLAN } from '../support/orders.js';
 import { blocksOf, moved, openShell } from '../support/shell.js';
 import type { Shell } from '../support/shell.js';
 import { sharedTemporal } from '../support/temporal.js';
@@ -216,6 +216,7 @@ describe('the tutorial, pasted into an empty folder,', function () {
       const repair = await client.workflow.start('repairOrder', {
         taskQueue: id,
         workflowId: `repair-${id}`,
+        memo: memoOf(input),
         args: [input],
       });
 

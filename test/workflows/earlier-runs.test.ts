@@ -12,7 +12,7 @@ import {
   untilStuck,
 } from '../support/order-runs.js';
 import type { OrderRuns } from '../support/order-runs.js';
-import { anInput, memoOf, PLAN } from '../support/orders.js';
+import { anInput, asVersion1, memoOf, PLAN } from '../support/orders.js';
 import { resetTo, resetToStart } from '../support/reset.js';
 import { until } from '../support/until.js';
 import { startWorkflowWorker } from '../support/workflow-worker.js';
@@ -166,6 +166,25 @@ describe('an order that an earlier run may have worked on', () => {
         ['saved', 'confirmed', 2],
       );
     });
+
+    for (const version of [1, 2]) {
+      it(`stays confirmed if a repair starts all the same: version ${version}`, async () => {
+        const { input, seen } = await confirmed();
+        await restoreBackup(input, 'open');
+        const start = { ...input, isFirstStart: false };
+        const args = [version === 1 ? asVersion1(start, true) : start];
+        const workflowId = `repair-${input.id}`;
+
+        await runs.client.workflow.execute('repairOrder', {
+          taskQueue: runs.taskQueue,
+          workflowId,
+          args,
+          memo: memoOf(input),
+        });
+
+        assert.deepEqual([await runs.world.stored(input.id), effectsHeld(seen)], ['confirmed', 2]);
+      });
+    }
 
     it('stays confirmed after a reset and a cancel', async () => {
       const { input, seen, handle } = await confirmed();

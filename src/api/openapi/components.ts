@@ -216,3 +216,6 @@ export const REQUEST_HEADERS = {
     examples: { wait: { value: 'wait=20' }, async: { value: 'respond-async' } },
   },
 } as const satisfies Record<string, OpenAPIV3_1.ParameterObject>;
+
+/** A header that is always there, or, with a question mark, one that may be. */
+export type Header = HeaderName | `${HeaderName}?`;

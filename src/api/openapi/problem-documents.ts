@@ -4,7 +4,7 @@ import { Problem, problemBody } from '../../platform/http/problem.js';
 import type { ProblemType } from '../../platform/http/problem.js';
 import { ALL_PROBLEMS } from '../problems.js';
 import { EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID } from './components.js';
-import type { Header } from './responses.js';
+import type { Header } from './components.js';
 
 const EXAMPLE_CHECK = { name: 'postgres', ok: false, detail: 'not reachable' };
 const EXAMPLE_REQUEST_ID = '0b8f6d1e-3c57-4f0a-9d24-7e5a1c2b3d4f';

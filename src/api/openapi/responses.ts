@@ -1,14 +1,11 @@
 import type { OpenAPIV3_1 } from 'openapi-types';
 import { ALL_PROBLEMS } from '../problems.js';
 import { EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID, HEADERS } from './components.js';
-import type { AnswerName, HeaderName } from './components.js';
+import type { AnswerName, Header, HeaderName } from './components.js';
 import { headersOfProblem, isOutcome } from './problem-documents.js';
 
 type Response = OpenAPIV3_1.ResponseObject;
 export type Responses = Readonly<Record<string, Response>>;
-
-/** A header that is always there, or, with a question mark, one that may be. */
-export type Header = HeaderName | `${HeaderName}?`;
 
 /** What can be done next with an order that an answer names. */
 const linksTo = (

@@ -28,7 +28,7 @@ export function version1Activities(orders: BoundSaga<Order>) {
       const saga = version1Saga(state);
       const { workflowId, runId } = execution();
       const isReset = runId !== state.firstRunId;
-      if (isReset) await orders.readAfterReset(saga);
+      if (isReset || workflowId !== state.workflowId) await orders.readAfterReset(saga);
       const decision = await store.decideToCompensate(saga, state.steps, state.reason, workflowId);
       return { decision, isReset };
     },

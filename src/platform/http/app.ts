@@ -3,13 +3,8 @@ import { METHODS } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { TypeBoxTypeProvider } from '@fastify/type-provider-typebox';
 import fastify, { LogController } from 'fastify';
-import type {
-  FastifyBaseLogger,
-  FastifyError,
-  FastifyInstance,
-  FastifyRequest,
-  RawServerDefault,
-} from 'fastify';
+import type { FastifyBaseLogger, FastifyError, FastifyInstance, FastifyRequest } from 'fastify';
+import type { HttpApp } from './app-type.js';
 import { measureRequests } from '../metrics/http.js';
 import { Overloaded } from '../../saga/runtime/index.js';
 import { isDatabaseUnavailable, isNotMigrated } from '../postgres/pool.js';
@@ -45,13 +40,7 @@ const MAX_PARAM_LENGTH = 765;
 /** What a client does while something of ours is away: come back soon, as the fault may pass in a second. */
 export const RETRY_AFTER_SECONDS = 1;
 
-export type HttpApp = FastifyInstance<
-  RawServerDefault,
-  IncomingMessage,
-  ServerResponse,
-  FastifyBaseLogger,
-  TypeBoxTypeProvider
->;
+export type { HttpApp };
 
 export interface HttpAppOptions {
   /** Addresses and subnets of proxies whose `X-Forwarded-For` is believed. */

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import type { HttpApp } from './app.js';
+import type { HttpApp } from './app-type.js';
 import type { Problem } from './problem.js';
 
 /** 10,000 open connections, some 200 MB where all have sent a request. One more than these is told to come back. */

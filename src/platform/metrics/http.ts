@@ -1,6 +1,5 @@
 import { Counter, Histogram } from 'prom-client';
-import type { HttpApp } from '../http/app.js';
-import type { ProblemType } from '../http/problem.js';
+import type { HttpApp } from '../http/app-type.js';
 import { DURATION_BUCKETS_SECONDS, registry } from './registry.js';
 
 const requestSeconds = new Histogram({
@@ -45,6 +44,12 @@ export function measureRequests(app: HttpApp): void {
   });
 }
 
-export function countProblem({ slug, status }: ProblemType): void {
+export function countProblem({
+  slug,
+  status,
+}: {
+  readonly slug: string;
+  readonly status: number;
+}): void {
   problems.inc({ slug, status });
 }

@@ -1,5 +1,5 @@
 import type { FastifyRequest } from 'fastify';
-import type { HttpApp } from '../http/app.js';
+import type { HttpApp } from '../http/app-type.js';
 import { PROBES } from '../http/connections.js';
 import { currentTracing } from './tracing.js';
 import type { RequestSpan } from './tracing.js';

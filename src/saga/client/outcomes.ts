@@ -71,7 +71,7 @@ export function createOutcomes<Input>(
   }
 
   /**
-   * Reads the row for a run that follows a reset. A row without a decision may come from a backup, so the result of
+   * Reads the row for a repair, or for a run that follows a reset. A row without a decision may come from a backup, so the result of
    * an earlier completed run is stored first. Otherwise this run could decide a second time.
    */
   async function readAfterReset(saga: SagaRef): Promise<OpenSaga<Input> | undefined> {

@@ -3,7 +3,7 @@ const MAX_WAIT_SECONDS = 60;
 
 /** What a client asked for with `Prefer` (RFC 7240), as far as we know it. */
 export interface Preference {
-  /** How long to wait for the final answer; 0 answers as soon as the order is durably started. */
+  /** How long to wait for the final response. 0 responds as soon as the saga is durably started. */
   readonly waitSeconds: number;
   /** The value of `Preference-Applied`. */
   readonly applied: string;

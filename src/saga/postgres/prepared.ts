@@ -5,7 +5,7 @@ const names = new Map<string, string>();
 
 /**
  * A statement that Postgres parses and plans once a connection instead of at each call, which is a good part of what
- * a short one costs: for those that each order needs.
+ * a short one costs: use it for frequent statements.
  *
  * @param text a constant: every connection keeps what it was ever given.
  */

@@ -31,7 +31,8 @@ export function createStoreActivities(sagaNamed: (name: string) => BoundSaga): S
 
   async function beforeDecision(write: SagaWrite): Promise<BoundSaga> {
     const saga = sagaNamed(write.saga);
-    if (isReset(write)) await saga.readAfterReset(write);
+    const isRepair = execution().workflowId !== write.workflowId;
+    if (isReset(write) || isRepair) await saga.readAfterReset(write);
     return saga;
   }
 

@@ -3,7 +3,8 @@ import { configOfProcess } from '../../platform/config.js';
 import { checksOf } from './checks.js';
 import { HELP, parseCommand, UsageError } from './command-line.js';
 import type { Command } from './command-line.js';
-import { messageOf, runChecks } from './run-checks.js';
+import { messageOf } from './message-of.js';
+import { runChecks } from './run-checks.js';
 import type { Finding } from './run-checks.js';
 import { callerOf } from './service.js';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { messageOf } from './run-checks.js';
+import { messageOf } from './message-of.js';
 import type { Answer, ServiceUnderCheck } from './service.js';
 
 /** One clause of the contract, tried on orders of its own. */

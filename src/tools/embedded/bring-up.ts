@@ -6,7 +6,7 @@ import { logFile, writeTemporalProfile } from './data-folder.js';
 import { joiningEnvironment, roleEnvironment } from './environment.js';
 import type { ServerAddresses, StackSettings } from './environment.js';
 import type { Addresses } from './greeting.js';
-import type { LaunchOptions, ServedRole } from './launcher.js';
+import type { LaunchOptions, ServedRole } from './launch-options.js';
 import { temporalDatabase } from './orphans.js';
 import { createDatabases, startPostgres } from './postgres.js';
 import type { PostgresServer } from './postgres.js';

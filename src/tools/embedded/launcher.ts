@@ -1,31 +1,17 @@
 import { mkdir } from 'node:fs/promises';
-import type { Environment } from '../../platform/config.js';
 import { reasonOf } from '../../saga/common/index.js';
 import { bringUp } from './bring-up.js';
 import { resolvedFolder } from './data-folder.js';
 import { stackSettings } from './environment.js';
 import type { StackSettings } from './environment.js';
 import { greeting, runningAlready } from './greeting.js';
+import type { LaunchOptions } from './launch-options.js';
 import { livingLauncher, releaseLock, takeLock } from './launcher-lock.js';
 import { stopOrphans } from './orphans.js';
 import { portProblems } from './ports.js';
 import type { WantedPort } from './ports.js';
-import type { Program } from './role-server.js';
 import { readStack, removeStack } from './stack-file.js';
-import type { RoleName } from './stack-file.js';
 import { openStack } from './stack.js';
-
-export interface LaunchOptions {
-  readonly env: Environment;
-  /** What a role runs; replaced in tests. */
-  readonly programOf: (role: ServedRole) => Program;
-  readonly say: (line: string) => void;
-  /** Aborted when the stack is to stop. */
-  readonly signal: AbortSignal;
-}
-
-/** A program of ours; `app` is API and worker in one process. */
-export type ServedRole = 'app' | Exclude<RoleName, 'temporal' | 'postgres'>;
 
 /**
  * Runs the whole stack until it is told to stop, and leaves nothing running.

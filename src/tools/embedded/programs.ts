@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import type { ServedRole } from './launcher.js';
+import type { ServedRole } from './launch-options.js';
 import type { Program } from './role-server.js';
 
 const SCRIPTS: Readonly<Record<ServedRole, string>> = {

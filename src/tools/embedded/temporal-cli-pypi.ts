@@ -3,8 +3,8 @@ import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ended, isExecutable } from './program.js';
 import { withProgress } from './progress.js';
+import type { TemporalCliOptions } from './temporal-cli-options.js';
 import { versionOf } from './temporal-cli-version.js';
-import type { TemporalCliOptions } from './temporal-cli.js';
 
 /** The one release that is tried and pinned: server 1.32.0, Web UI 2.54.1. */
 export const CLI_VERSION = '1.9.1';

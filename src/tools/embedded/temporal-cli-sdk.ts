@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { exists } from './exists.js';
 import { ended, isExecutable } from './program.js';
 import { withProgress } from './progress.js';
+import type { TemporalCliOptions } from './temporal-cli-options.js';
 import { CLI_VERSION } from './temporal-cli-pypi.js';
-import type { TemporalCliOptions } from './temporal-cli.js';
 
 /**
  * Ten seconds until the SDK's download has begun. Where it is blocked it mostly fails at once, but a

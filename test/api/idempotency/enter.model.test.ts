@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { Memo } from '../../../src/saga/client/engine.js';
 import { createIdempotentStart } from '../../../src/saga/client/idempotent-start.js';
-import type { StartResult } from '../../../src/saga/client/idempotent-start.js';
+import type { StartResult } from '../../../src/saga/client/index.js';
 import type { KeyedRequest } from '../../../src/saga/postgres/index.js';
 import { Crashed, EntryWorld } from './entry-world.js';
 import type { Step } from './entry-world.js';
