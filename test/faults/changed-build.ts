@@ -7,13 +7,13 @@ import type { Rig } from './rig.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** A change of `placeOrder`: a pause before its first step. Made with a patch, as must be, or without. */
+/** A change of `placeOrder`: a pause before each step. Made with a patch, as must be, or without. */
 export type Change = 'patched' | 'unpatched';
 
-const FIRST_STEP = "await saga.step('payment'";
+const STEP = /await saga\.step\('(\w+)'/g;
 const PAUSE: Readonly<Record<Change, string>> = {
-  patched: "if (patchedAs('pause-first')) await pause(10);",
-  unpatched: 'await pause(10);',
+  patched: "if (patchedAs('pause-before-$1')) await pause(10); $&",
+  unpatched: 'await pause(10); $&',
 };
 
 /** Builds the product with a change of its workflow beside the real build. @returns its folder. */
@@ -25,9 +25,9 @@ export async function changedBuild(rig: Pick<Rig, 'folder'>, change: Change): Pr
   await cp(join(ROOT, 'package.json'), join(folder, 'package.json'));
   const file = join(folder, 'dist/workflows/place-order.js');
   const text = await readFile(file, 'utf8');
-  if (!text.includes(FIRST_STEP)) throw new Error('placeOrder has another first step.');
+  if (text.search(STEP) < 0) throw new Error('placeOrder has no step to pause before.');
   const imports = `import { patched as patchedAs, sleep as pause } from '@temporalio/workflow';\n`;
-  await writeFile(file, imports + text.replace(FIRST_STEP, `${PAUSE[change]} ${FIRST_STEP}`));
+  await writeFile(file, imports + text.replaceAll(STEP, PAUSE[change]));
   await rm(join(folder, 'dist/workflow-bundle.js'));
   await promisify(execFile)(process.execPath, [
     join(folder, 'dist/tools/build/workflow-bundle.js'),
