@@ -1,8 +1,8 @@
 import { mintedAtMs } from '../domain/order-id.js';
-import { unavailableReason } from '../saga/common/index.js';
+import { stepOf, unavailableReason } from '../saga/common/index.js';
 import type { SagaOutcome } from '../saga/common/index.js';
 import type { StoredResponse } from '../saga/postgres/index.js';
-import { orderSaga } from '../workflows/order-saga.js';
+import { orderSaga, STEP_NAMES } from '../workflows/order-saga.js';
 
 interface OutcomeProblem {
   readonly slug: string;
@@ -60,23 +60,21 @@ const PROBLEMS = {
 const COMPENSATED = 'Everything done for the order was compensated. To try again, use a new key.';
 
 /** A step whose reasons have no text above gets these. */
-const DEFAULT_PROBLEMS = Object.entries(orderSaga.steps).flatMap(
-  ([name, { rejections = {} }]): OutcomeProblem[] => [
-    ...Object.values(rejections).map((slug) => ({
-      slug,
-      status: 422,
-      title: `The ${name} service rejected the order`,
-      detail: COMPENSATED,
-    })),
-    {
-      slug: unavailableReason(name),
-      status: 502,
-      title: `The ${name} service gave no usable response in time`,
-      detail: COMPENSATED,
-      final: true,
-    },
-  ],
-);
+const DEFAULT_PROBLEMS = STEP_NAMES.flatMap((name): OutcomeProblem[] => [
+  ...Object.values(stepOf(orderSaga, name).rejections ?? {}).map((slug) => ({
+    slug,
+    status: 422,
+    title: `The ${name} service rejected the order`,
+    detail: COMPENSATED,
+  })),
+  {
+    slug: unavailableReason(name),
+    status: 502,
+    title: `The ${name} service gave no usable response in time`,
+    detail: COMPENSATED,
+    final: true,
+  },
+]);
 
 /** The problems that an order can end with, by cancel reason. */
 export const OUTCOME_PROBLEMS: Readonly<Record<string, OutcomeProblem>> = {

@@ -2,6 +2,7 @@ import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
 import { Counter, Histogram } from 'prom-client';
 import { FAILURES } from '../domain/failures.js';
 import { DURATION_BUCKETS_SECONDS, registry } from '../platform/metrics/registry.js';
+import { stepOf } from '../saga/common/index.js';
 import type { AttemptReport } from '../saga/worker/index.js';
 import { orderSaga, STEP_NAMES } from '../workflows/order-saga.js';
 
@@ -21,9 +22,9 @@ const compensations = new Counter({
 });
 
 const RESULTS: ReadonlyMap<unknown, string> = new Map([
-  ...Object.values(orderSaga.steps)
-    .flatMap(({ rejections = {} }) => Object.keys(rejections))
-    .map((type) => [type, 'refused'] as const),
+  ...STEP_NAMES.flatMap((name) => Object.keys(stepOf(orderSaga, name).rejections ?? {})).map(
+    (type) => [type, 'refused'] as const,
+  ),
   [FAILURES.sagaCommitted, 'done'],
   [FAILURES.stepVoided, 'voided'],
   [FAILURES.stepRejected, 'rejected'],
