@@ -7,7 +7,7 @@ import Fastify from 'fastify';
 import { v7 as uuidv7 } from 'uuid';
 import { fingerprint } from '../../dist/saga/client/fingerprint.js';
 import { workflowIdFor } from '../../dist/saga/client/key.js';
-import { answerOf } from '../../dist/orders/responses.js';
+import { responseOf } from '../../dist/orders/responses.js';
 
 const SCOPE = 'POST:/orders';
 
@@ -66,7 +66,7 @@ export async function serve({ port, token }, place, close) {
     const placed = await place(id, { order, hash });
     if (placed.hash !== hash)
       return reply.code(409).send({ type: '/problems/idempotency-key-reused' });
-    const answer = answerOf(placed.outcome, placed.order.orderId, id);
+    const answer = responseOf(placed.outcome, placed.order.orderId, id);
     // Another order id than the one minted here: an earlier request made it.
     if (placed.order.orderId !== order.orderId) void reply.header('idempotent-replayed', 'true');
     return reply.code(answer.status).headers(answer.headers).send(answer.body);

@@ -13,7 +13,7 @@ import {
   Worker,
 } from '@temporalio/worker';
 import Fastify from 'fastify';
-import { mintOrderId } from '../../dist/api/order-id.js';
+import { mintOrderId } from '../../dist/domain/order-id.js';
 import { settings } from './entry.js';
 import { createSteps } from './steps.js';
 

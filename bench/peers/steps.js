@@ -1,6 +1,7 @@
 /** The keyed calls of an order, to the same services and under the same keys as ours. */
 import { request } from 'undici';
-import { stepKeys } from '../../dist/domain/keys.js';
+import { stepKeys } from '../../dist/saga/common/index.js';
+import { orderSaga } from '../../dist/workflows/order-saga.js';
 
 /** A definite no of a service: not to be retried. */
 export class Refused extends Error {
@@ -17,18 +18,21 @@ export const cancelled = (reason) => ({ answerVersion: 1, status: 'cancelled', r
 export function createSteps({ paymentUrl, inventoryUrl }) {
   return {
     charge: ({ orderId, amount, currency, paymentMethod }) =>
-      post(`${paymentUrl}/charges`, stepKeys(orderId).payment.key, {
+      post(`${paymentUrl}/charges`, stepKeys(orderSaga, orderId, 'payment').key, {
         orderId,
         amount,
         currency,
         paymentMethod,
       }),
     refund: ({ orderId }) => {
-      const { key, compensationKey } = stepKeys(orderId).payment;
+      const { key, compensationKey } = stepKeys(orderSaga, orderId, 'payment');
       return post(`${paymentUrl}/refunds`, compensationKey, { orderId, chargeKey: key });
     },
     reserve: ({ orderId, items }) =>
-      post(`${inventoryUrl}/reservations`, stepKeys(orderId).inventory.key, { orderId, items }),
+      post(`${inventoryUrl}/reservations`, stepKeys(orderSaga, orderId, 'inventory').key, {
+        orderId,
+        items,
+      }),
   };
 }
 

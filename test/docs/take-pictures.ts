@@ -15,10 +15,11 @@ type Clip = NonNullable<PageScreenshotOptions['clip']>;
 const FOLDER = fileURLToPath(new URL('../../docs/pictures/', import.meta.url));
 const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
-/** Tall enough for the timeline of an order that was undone. */
-const VIEWPORT = { width: 1280, height: 1150 };
+/** Large enough for the timeline of a compensated order, with each activity's key. */
+const VIEWPORT = { width: 1680, height: 1150 };
+const DESK = { width: 1280, height: 760 };
 /** What the Web UI shows of a workflow, without its menu. */
-const BESIDE_MENU = { x: 257, y: 48, width: 1023 };
+const BESIDE_MENU = { x: 257, y: 48, width: 1423 };
 
 await mkdir(FOLDER, { recursive: true });
 const stack = await startStack({ ATTENTION_AFTER_SECONDS: '60' });
@@ -47,13 +48,13 @@ async function takeConfirmed(page: Page): Promise<void> {
   const answer = await stack.post(ORDER);
   await page.goto(await linkOf(orderIdOf(answer)));
   await page.getByText('confirmed').first().waitFor();
-  await picture(page, 'temporal-confirmed', { ...BESIDE_MENU, height: 1030 });
+  await picture(page, 'temporal-confirmed', { ...BESIDE_MENU, height: 860 });
 }
 
 async function takeSoldOut(page: Page): Promise<void> {
   await page.goto(await linkOf(orderIdOf(await stack.post(SOLD_OUT))));
   await page.getByText('Refund $45.00').first().waitFor();
-  await picture(page, 'temporal-sold-out', { ...BESIDE_MENU, height: 1100 });
+  await picture(page, 'temporal-sold-out', { ...BESIDE_MENU, height: 940 });
 }
 
 async function takeRetrying(page: Page): Promise<void> {
@@ -62,7 +63,7 @@ async function takeRetrying(page: Page): Promise<void> {
   await until(async () => (await stack.inventory.calls(orderId)).length >= 3);
   await page.goto(await linkOf(orderId));
   await page.getByText('Reserve 1').first().waitFor();
-  await picture(page, 'temporal-retrying', { ...BESIDE_MENU, height: 1080 });
+  await picture(page, 'temporal-retrying', { ...BESIDE_MENU, height: 940 });
   await heal(stack);
 }
 
@@ -75,11 +76,11 @@ async function takeStuck(page: Page): Promise<void> {
   );
   await page.goto(await linkOf(orderIdOf(answer)));
   await page.getByText('Needs an operator').first().waitFor();
-  await picture(page, 'temporal-stuck', { ...BESIDE_MENU, height: 1080 });
+  await picture(page, 'temporal-stuck', { ...BESIDE_MENU, height: 940 });
   await page.getByText('User Metadata').click();
   // The Markdown of a workflow is shown in a frame of its own.
   await page.locator('iframe').last().contentFrame().getByText('needs_attention').waitFor();
-  await picture(page, 'temporal-money', { ...BESIDE_MENU, height: 830 });
+  await picture(page, 'temporal-money', { ...BESIDE_MENU, height: 680 });
 }
 
 async function takeSavedView(page: Page): Promise<void> {
@@ -93,11 +94,12 @@ async function takeSavedView(page: Page): Promise<void> {
 
 async function takeDesk(page: Page): Promise<void> {
   await heal(stack);
+  await page.setViewportSize(DESK);
   await page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/`);
   await page.getByLabel('Sold out').check();
   await page.getByRole('button', { name: 'Place order', exact: true }).click();
   await page.getByText('Undo: Refund').waitFor();
-  await picture(page, 'order-desk', { ...VIEWPORT, x: 0, y: 0, height: 760 });
+  await picture(page, 'order-desk', { ...DESK, x: 0, y: 0 });
 }
 
 function orderIdOf({ json }: WireAnswer): string {
