@@ -1,11 +1,11 @@
 /** Serves the activity calls of version 1 workflows with the current activities and store. */
-import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import type { Order } from '../../domain/order.js';
 import type { BoundSaga } from '../../saga/client/index.js';
 import { REPORT_MARGIN_MS, SAGA_FAILURES } from '../../saga/common/index.js';
 import type { RecordRef, SagaOutcome, StepContext, StepRecord } from '../../saga/common/index.js';
+import { execution } from '../../saga/worker/index.js';
 import { version1Saga } from './input.js';
 
 interface OrderState {
@@ -85,10 +85,4 @@ function withVersion1Details(failure: ApplicationFailure, isLocal: boolean): App
   const retryAfterMs = failure.nextRetryDelay ?? 0;
   const details = [{ isFirstCall: isLocal && calledOnce === true, retryAfterMs, isAsked: true }];
   return Object.assign(failure, { details });
-}
-
-function execution(): { readonly workflowId: string; readonly runId: string } {
-  const { workflowExecution } = activityInfo();
-  if (workflowExecution === undefined) throw new TypeError('Only workflows call this activity.');
-  return workflowExecution;
 }

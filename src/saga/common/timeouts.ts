@@ -7,6 +7,9 @@ export const ROW_CHECK_MS = 1_000;
 /** The time that an attempt has, after its call, to report why it failed before Temporal times it out. */
 export const REPORT_MARGIN_MS = 500;
 
+/** A first workflow task or attempt that comes later than this may come from a restored backup of Temporal. */
+export const RESTORED_AFTER_MS = 60_000;
+
 /** In a day-long outage, thousands of compensations must not retry every second. */
 const MAX_BACKOFF_MS = 60_000;
 

@@ -11,6 +11,7 @@ import type { AttemptListener, AttemptReport } from './step-interceptor.js';
 import { createStoreActivities } from './store-activities.js';
 
 export type { AttemptReport };
+export { execution } from './store-activities.js';
 
 export interface SagaPluginOptions extends MaintenanceOptions {
   /** They share a Temporal client and the worker's task queue. */

@@ -2,7 +2,14 @@ import { activityInfo, cancellationSignal, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import type { BoundSaga } from '../client/index.js';
-import { isCompensated, ROW_CHECK_MS, SAGA_FAILURES, stepOf, within } from '../common/index.js';
+import {
+  isCompensated,
+  RESTORED_AFTER_MS,
+  ROW_CHECK_MS,
+  SAGA_FAILURES,
+  stepOf,
+  within,
+} from '../common/index.js';
 import type { RejectionDetails, StepAttempt, StepContext, StepResult } from '../common/index.js';
 import type { SagaRow } from '../postgres/index.js';
 import { runAttempt } from './attempt.js';
@@ -15,9 +22,6 @@ export interface AttemptReport extends Pick<StepContext, 'saga' | 'step' | 'dire
 }
 
 export type AttemptListener = (report: AttemptReport) => void;
-
-/** An attempt that was scheduled longer ago may come from a restored backup of Temporal, and have run before. */
-const RESTORED_AFTER_MS = 60_000;
 
 /** Wraps each step and compensation in the row check, heartbeats and the step timeout. Other activities pass through. */
 export function stepInterceptor(

@@ -43,7 +43,8 @@ export function createStoreActivities(sagaNamed: (name: string) => BoundSaga): S
   }
 }
 
-function execution(): { readonly workflowId: string; readonly runId: string } {
+/** The workflow run that called the current activity. */
+export function execution(): { readonly workflowId: string; readonly runId: string } {
   const { workflowExecution } = activityInfo();
   if (workflowExecution === undefined) throw new TypeError('Only workflows call this activity.');
   return workflowExecution;

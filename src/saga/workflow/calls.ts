@@ -10,7 +10,13 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import type { ActivityOptions } from '@temporalio/workflow';
-import { maxBackoffMs, REPORT_MARGIN_MS, ROW_CHECK_MS, stepOf } from '../common/index.js';
+import {
+  maxBackoffMs,
+  REPORT_MARGIN_MS,
+  RESTORED_AFTER_MS,
+  ROW_CHECK_MS,
+  stepOf,
+} from '../common/index.js';
 import type {
   SagaDefinition,
   SagaStart,
@@ -30,9 +36,6 @@ const HEARTBEAT_TIMEOUT_MS = 5_000;
 /** A long outage leaves thousands of stuck compensations. They retry rarely, behind all other activities. */
 const STUCK_RETRY = { initialInterval: FIRST_BACKOFF_MS, maximumInterval: 600_000 };
 const LOWEST_PRIORITY = { priorityKey: 5 };
-
-/** A workflow whose first task comes later than this may come from a restored backup of Temporal. */
-const RESTORED_AFTER_MS = 60_000;
 
 /** Temporal allows 400 bytes, including the JSON encoding. */
 const MAX_SUMMARY_BYTES = 300;
