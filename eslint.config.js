@@ -13,10 +13,11 @@ const LAYERS = {
   'saga/postgres': ['saga/common', 'saga/runtime'],
   'saga/participant': ['saga/postgres'],
   'saga/client': ['saga/common', 'saga/runtime', 'saga/postgres'],
-  'saga/fastify': ['saga/common', 'saga/postgres', 'saga/client'],
+  'saga/fastify': ['saga/common', 'saga/runtime', 'saga/postgres', 'saga/client'],
   'saga/worker': ['saga/common', 'saga/runtime', 'saga/postgres', 'saga/client'],
+  'saga/testing': ['saga/common', 'saga/worker'],
   domain: ['saga/common'],
-  platform: ['saga/common', 'saga/runtime', 'saga/client', 'domain'],
+  platform: ['saga/common', 'saga/runtime', 'saga/postgres', 'saga/client', 'domain'],
   services: ['saga/runtime', 'saga/postgres', 'saga/participant', 'platform'],
   store: ['saga/common', 'saga/postgres', 'domain', 'platform'],
   activities: ['saga/common', 'domain', 'platform'],
@@ -51,7 +52,7 @@ const ZONES = [
     except: [folder, ...allowed.flatMap(entryPoints)],
     message: `src/${folder} may import only: ${allowed.join(', ') || 'itself'}. See LAYERS in eslint.config.js.`,
   })),
-  { target: 'examples/subscription', from: 'src', except: entryPoints('saga') },
+  { target: 'examples/subscription', from: 'src', message: 'Import the package instead.' },
   {
     target: 'src/workflows/!(index).ts',
     from: 'src/workflows/legacy',
@@ -88,7 +89,8 @@ export default tseslint.config(
       'no-console': 'error',
     },
   },
-  { files: ['**/*.js'], ...tseslint.configs.disableTypeChecked },
+  // The example has its own tsconfig.json, and its packages are not installed here. `npm run typecheck` covers it.
+  { files: ['**/*.js', 'examples/subscription/**'], ...tseslint.configs.disableTypeChecked },
   {
     // Plain JavaScript: the packages of the bench's peers are not installed where this is checked.
     files: ['deploy/**', 'bin/**', 'bench/peers/**'],

@@ -127,7 +127,7 @@ export const MUTANTS: readonly Mutant[] = [
     faults: 'late:charge',
     edits: [
       {
-        file: 'src/saga/participant/index.ts',
+        file: 'src/saga/participant/ledger.ts',
         find: '    const tombstone = await insert(',
         replace:
           "    if (!(await read(tx, call.stepKey))) return { status: 'voided', isFirst: false };\n    const tombstone = await insert(",

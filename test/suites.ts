@@ -20,6 +20,8 @@ const SUITES = {
     'tracing/loaded',
     'embedded/temporal-cli',
     'examples/',
+    'saga/test-kit',
+    'packages/core',
     // Grouped by stack, because each change of stack is a restart. The shared one:
     'compatibility/releases',
     'promises/',

@@ -1,66 +1,38 @@
-import { ApplicationFailure } from '@temporalio/activity';
-import type pg from 'pg';
-import { participant } from '../../src/saga/participant/index.js';
+import { applyOnce, compensateOnce } from '@order-saga/core/participant';
+import { ApplicationFailure } from '@temporalio/common';
+import { pool } from './database.js';
 
-export type Activities = ReturnType<typeof createActivities>;
+type Call<Fields> = Fields & { key: string; id: string };
+type Compensation = Call<{ stepKey: string }>;
 
-interface Call {
-  readonly key: string;
-  readonly id: string;
+export const activities = {
+  charge: ({ cents, ...call }: Call<{ cents: number }>) =>
+    apply(call, 'insert into payments values ($1, $2)', [call.id, cents]),
+  refund: (call: Compensation) =>
+    compensate(call, 'insert into payments values ($1, -$2::integer)'),
+
+  takeSeat: ({ plan, ...call }: Call<{ plan: string }>) =>
+    apply(call, 'update plans set seats = seats - 1 where name = $1 and seats > 0', [plan]),
+  freeSeat: (call: Compensation) =>
+    compensate(call, 'update plans set seats = seats + 1 where name = $1'),
+
+  openAccount: ({ email, ...call }: Call<{ email: string }>) =>
+    apply(call, 'insert into accounts values ($1, $2) on conflict do nothing', [email, call.id]),
+  closeAccount: (call: Compensation) =>
+    compensate(call, 'delete from accounts where email = $1 and subscription = $2'),
+};
+
+/** Runs a statement once per key, and stores its values. If it changes no row, the step is rejected. */
+async function apply({ key, id }: Call<object>, sql: string, values: unknown[]): Promise<void> {
+  const { status } = await applyOnce(pool, { key, owner: id, request: { values } }, async (tx) =>
+    (await tx.query(sql, values)).rowCount === 1 ? values : false,
+  );
+  if (status !== 'done') throw ApplicationFailure.nonRetryable(`${key}: ${status}`, status);
 }
 
-const PLANS = ['basic', 'pro'];
-
-/** Stands in for the ledgers of a payment service and an account service. */
-const ledger = participant({
-  effects: 'effects',
-  appliedKind: 'applied',
-  compensations: 'reversals',
-  key: 'key',
-  owner: 'subscription_id',
-  compensationKey: 'reversal_key',
-  columns: { note: null },
-});
-
-export function createActivities(pool: pg.Pool) {
-  return {
-    async charge(call: Call): Promise<{ receipt: string }> {
-      await apply(call, 'first month', true);
-      return { receipt: `receipt for ${call.key}` };
-    },
-
-    openAccount: (call: Call & { plan: string; receipt: string }): Promise<void> =>
-      apply(call, call.receipt, PLANS.includes(call.plan)),
-
-    /** Reverses either step, or blocks it if it has not arrived. */
-    async reverse({ key, id, stepKey }: Call & { stepKey: string }): Promise<void> {
-      const call = { key, owner: id, stepKey, request: { stepKey } };
-      const { status } = await inTransaction((tx) => ledger.compensateOnce(tx, call));
-      if (status === 'key-reused' || status === 'owner-mismatch') {
-        throw ApplicationFailure.nonRetryable(status);
-      }
-    },
-  };
-
-  async function apply({ key, id }: Call, note: string, isAccepted: boolean): Promise<void> {
-    const call = { key, owner: id, request: { note }, columns: { note } };
-    const { status } = await inTransaction((tx) => ledger.applyOnce(tx, call, () => isAccepted));
-    if (status === 'rejected') throw ApplicationFailure.nonRetryable('no such plan', 'UnknownPlan');
-    if (status !== 'done') throw ApplicationFailure.nonRetryable(status);
-  }
-
-  async function inTransaction<T>(work: (tx: pg.ClientBase) => Promise<T>): Promise<T> {
-    const tx = await pool.connect();
-    let isCommitted = false;
-    try {
-      await tx.query('begin');
-      const result = await work(tx);
-      await tx.query('commit');
-      isCommitted = true;
-      return result;
-    } finally {
-      // Closing the connection rolls back.
-      tx.release(!isCommitted);
-    }
-  }
+/** Runs a statement once, with the values of its step. If the step has not arrived, a tombstone blocks it. */
+async function compensate({ key, id, stepKey }: Compensation, sql: string): Promise<void> {
+  await compensateOnce<unknown[]>(pool, { key, owner: id, stepKey }, (tx, values) =>
+    tx.query(sql, values),
+  );
 }

@@ -1,44 +1,42 @@
-import { defineSaga, openSaga, repairWorkflow } from '../../src/saga/workflow/index.js';
-import type { SagaOutcome, SagaStart } from '../../src/saga/workflow/index.js';
-import type { Activities } from './activities.js';
-
-export { purgeRecords, reconcileSagas } from '../../src/saga/workflow/index.js';
+import { defineSaga, openSaga, repairWorkflow } from '@order-saga/core/workflow';
+import type { SagaOutcome, SagaStart } from '@order-saga/core/workflow';
+import type { activities } from './activities.js';
 
 export interface Subscription {
-  readonly id: string;
-  readonly plan: string;
+  id: string;
+  email: string;
+  plan: string;
 }
 
-export const subscriptionSaga = defineSaga<Subscription, Activities>()({
+const compensationInput = ({ id }: Subscription, stepKey: string) => ({ id, stepKey });
+
+export const subscriptionSaga = defineSaga<Subscription, typeof activities>()({
   workflow: 'subscribe',
   repair: 'repairSubscription',
   steps: {
-    charge: {
-      key: 'charge',
-      run: 'charge',
-      compensate: 'reverse',
-      compensationInput: ({ id }, stepKey) => ({ id, stepKey }),
-      labels: { run: 'Charge', compensate: 'Refund' },
-      subject: () => 'the first month',
+    payment: { run: 'charge', compensate: 'refund', compensationInput },
+    seat: {
+      run: 'takeSeat',
+      compensate: 'freeSeat',
+      compensationInput,
+      rejections: { rejected: 'no-seat' },
     },
     account: {
-      key: 'account',
       run: 'openAccount',
-      compensate: 'reverse',
-      compensationInput: ({ id }, stepKey) => ({ id, stepKey }),
-      rejections: { UnknownPlan: 'unknown-plan' },
-      labels: { run: 'Open', compensate: 'Close' },
+      compensate: 'closeAccount',
+      compensationInput,
+      rejections: { rejected: 'email-taken' },
     },
   },
 });
 
-/** Charges a card and opens an account, or does neither. */
 export async function subscribe(start: SagaStart<Subscription>): Promise<SagaOutcome> {
-  const { id, plan } = start.input;
+  const { id, email, plan } = start.input;
   const saga = openSaga(subscriptionSaga, start);
   try {
-    const { receipt } = await saga.step('charge', { id });
-    await saga.step('account', { id, plan, receipt });
+    await saga.step('payment', { id, cents: 900 });
+    await saga.step('seat', { id, plan });
+    await saga.step('account', { id, email });
     await saga.commit();
   } catch (error) {
     saga.abort(error);
@@ -49,3 +47,4 @@ export async function subscribe(start: SagaStart<Subscription>): Promise<SagaOut
 }
 
 export const repairSubscription = repairWorkflow(subscriptionSaga);
+export { purgeRecords, reconcileSagas } from '@order-saga/core/workflow';

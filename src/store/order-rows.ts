@@ -6,6 +6,7 @@ import type { Columns, SagaRow, SagaTable } from '../saga/postgres/index.js';
 export const ORDERS_TABLE: SagaTable<Order> = {
   name: 'orders',
   id: 'order_id',
+  support: { records: 'claims', comparisons: 'compared_workflows' },
   columns: ['user_id', 'amount_minor', 'currency', 'items', 'payment_method'],
   toColumns: ({ amountMinor, currency, items, paymentMethod }) => ({
     amount_minor: amountMinor,

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
 import { createWaiting } from '../../src/saga/fastify/waiting.js';
-import type { KeyedRequest, Records } from '../../src/saga/postgres/index.js';
+import type { KeyedRequest, OutcomeFeed, Records } from '../../src/saga/postgres/index.js';
 import type { Notice } from '../../src/saga/postgres/outcome-feed.js';
 import { openPool } from '../support/postgres.js';
 import { startApi } from './stack.js';
@@ -64,18 +64,16 @@ describe('requests that wait for their orders', () => {
       return { kind: 'completed', response: { status: 201, headers: {}, body: '{}' } } as const;
     };
     const wakes: ((word: Notice) => void)[] = [];
-    const untilStored = createWaiting(
-      {
-        onSaved: (_, wake) => {
-          wakes.push(wake);
-          return () => undefined;
-        },
-        close: () => Promise.resolve(),
+    const feed: OutcomeFeed = {
+      onSaved: (_, wake) => {
+        wakes.push(wake);
+        return () => undefined;
       },
-      new AbortController().signal,
-      maxWaits,
-    );
-    return { state, wakes, waiting: untilStored.bind(null, { find } as unknown as Records) };
+      close: () => Promise.resolve(),
+    };
+    const untilStored = createWaiting(new AbortController().signal, maxWaits);
+    const records = { find } as unknown as Records;
+    return { state, wakes, waiting: untilStored.bind(null, { feed, records }) };
   }
 
   it('are answered at once where too many wait already', async () => {

@@ -13,7 +13,7 @@ import { DefaultLogger } from '@temporalio/worker';
 import { bindSaga } from '../../src/saga/client/index.js';
 import type { BoundSaga, SagaOptions } from '../../src/saga/client/index.js';
 import { Overloaded } from '../../src/saga/runtime/index.js';
-import { createMaintenance } from '../../src/saga/worker/reconcile.js';
+import { createMaintenance } from '../../src/saga/worker/maintenance-activities.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anInput, anOrder, LIMITS, memoOf } from '../support/orders.js';
 
@@ -68,6 +68,21 @@ describe('rows that Postgres has lost', () => {
     assert.equal(rows.size, orders.length);
   });
 
+  for (const [name, reorder] of Object.entries({
+    'oldest first': (orders: readonly ClosedOrder[]) => orders.toReversed(),
+    'by id': (orders: readonly ClosedOrder[]) =>
+      orders.toSorted((a, b) => a.input.id.localeCompare(b.input.id)),
+  })) {
+    it(`are found if visibility lists workflows ${name}`, async () => {
+      const orders = ordersEvery(SECOND_MS, 9_000);
+      const { rows, round, restoreBackup } = database(reorder(orders));
+      for (const { input } of orders) rows.add(input.id);
+      restoreBackup({ atMs: orders[5]?.closedMs ?? NaN });
+
+      assert.deepEqual(await round(), { restored: 5 });
+    });
+  }
+
   it('are looked for among new orders only, however many there were in the last minutes', async () => {
     const orders = ordersEvery(10, 10_000);
     const { rows, round, compared } = database(orders);
@@ -78,8 +93,8 @@ describe('rows that Postgres has lost', () => {
     await round();
 
     assert.equal(before, orders.length);
-    // What the last minute had, and the rest of a page.
-    assert.equal(compared() - before, 6_500);
+    // What the last minute had, and a sample of the rest.
+    assert.equal(compared() - before, 6_001 + 500);
   });
 });
 
@@ -222,7 +237,7 @@ interface ListRequest {
   readonly nextPageToken: Uint8Array;
 }
 
-/** Temporal with these orders, all of them completed, the newest first in its list. */
+/** Temporal with these orders, all of them completed, and listed in this order. */
 function temporalWith(orders: readonly ClosedOrder[], damaged: string): Client {
   const known = new Map(
     orders.map(({ input, closedMs }) => {
@@ -252,7 +267,11 @@ function temporalWith(orders: readonly ClosedOrder[], damaged: string): Client {
       listWorkflowExecutions: (asked: ListRequest) => {
         const from = Number(Buffer.from(asked.nextPageToken).toString());
         const until = from + asked.pageSize;
-        const listed = asked.query.includes("!= 'Running'") ? [...known.values()] : [];
+        const [, operator, time = ''] = /CloseTime (>=|<) '(.+)'/.exec(asked.query) ?? [];
+        const limit = Date.parse(time);
+        const listed = [...known.values()].filter(({ closeTime }) =>
+          operator === '<' ? closeTime.getTime() < limit : closeTime.getTime() >= limit,
+        );
         return Promise.resolve({
           executions: listed.slice(from, until).map(({ workflowId, memo, closeTime }) => ({
             execution: { workflowId },

@@ -80,7 +80,8 @@ const NOTHING: {
     },
     restore: ({ sagas }, { wanted, intent }) => sagas.restore(anInput(wanted), intent),
     deleteUnused: ({ sagas }, { owned }) => sagas.deleteUnused(INTRUDER, owned.orderId),
-    // For all tenants: the reconciler. See below.
+    // For all tenants: operators and the reconciler. See below.
+    needingAttention: () => Promise.resolve(),
     takeUntouched: () => Promise.resolve(),
     comparedUntil: () => Promise.resolve(),
     setComparedUntil: () => Promise.resolve(),
@@ -123,6 +124,7 @@ const NOTHING: {
 /** A statement without a tenant that it names, and why: what runs for nobody in particular. */
 const OF_ALL_TENANTS = [
   'readOfAnyTenant',
+  'needingAttention',
   'takeUntouched',
   'purge',
   'countByStatus',
@@ -232,6 +234,7 @@ describe('every statement on claims and orders', () => {
     await stores.claims.take({ ...intent, tenant: OWNER }, ORDER_OF_INTRUDER, companion, isFree);
     await stores.orders.readOfAnyTenant('');
     await stores.sagas.takeUntouched(1, 1);
+    await stores.sagas.needingAttention(1);
     await stores.orders.countByStatus();
     await stores.claims.purge(1);
   }
@@ -313,8 +316,11 @@ const NO_COMPANION: RowWrites = {
 
 function storesOn(pool: pg.Pool) {
   return {
-    claims: createRecords(pool),
-    sagas: orderStore(pool) as Omit<ReturnType<typeof orderStore>, 'records' | 'rowWrites'>,
+    claims: createRecords(pool, 'claims'),
+    sagas: orderStore(pool) as Omit<
+      ReturnType<typeof orderStore>,
+      'pool' | 'records' | 'rowWrites' | 'requireTables'
+    >,
     orders: createOrderReader(pool),
     changes: createOrderChanges(pool),
     lists: createOrderLists(pool),
@@ -398,6 +404,7 @@ function statementsInSources(): readonly { readonly file: string; readonly text:
       [
         ...readFileSync(join(root, file), 'utf8')
           .replaceAll('${name}', 'orders')
+          .replaceAll(/\$\{(records|table)\}/g, 'claims')
           .matchAll(/\b(?:from|into|update|join|using) (?:claims|orders)\b[^\n`$]*/g),
       ].map(([text]) => ({ file, text: text.trim() })),
     );

@@ -33,7 +33,7 @@ export async function workerOptions(orders: Orders, { activities, interceptor }:
     workflowBundle: await workflowBundle(),
     activities: { ...activities, ...version1Activities(orders) },
     interceptors: { activity: [...(interceptor ? [interceptor] : []), version1Steps] },
-    plugins: [sagaPlugin({ sagas: [orders], untouchedSeconds: 0 })],
+    plugins: [sagaPlugin({ sagas: [orders], untouchedSeconds: 0, schedules: false })],
   };
 }
 

@@ -1,336 +1,91 @@
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { chmodSync, readFileSync } from 'node:fs';
-import { cp, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { Client } from '@temporalio/client';
-import { NativeConnection, Worker } from '@temporalio/worker';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { bindSaga } from '../../src/saga/client/index.js';
-import type { SagaDefinition } from '../../src/saga/common/index.js';
 import { removeFolders, stackEnvironment } from '../support/launched-stack.js';
-import { DONE, taskFailureOf } from '../support/order-runs.js';
-import { anInput, boundOrders, memoOf, PLAN } from '../support/orders.js';
-import { blocksOf, moved, openShell } from '../support/shell.js';
-import type { Shell } from '../support/shell.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { until } from '../support/until.js';
-import { workerOptions } from '../support/workflow-worker.js';
-import { createWorld, operationsOf } from '../support/world.js';
-import type { World } from '../support/world.js';
+import { commitCheckout, createProject, USER_PATH } from '../support/packages.js';
+import type { Project } from '../support/packages.js';
+import { openShell } from '../support/shell.js';
+import { openPage, openTerminal, stop } from './reader.js';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-
-/** 200 s until a program says that it runs: the first `npm start` of a clone builds it, beside other tests. */
-const START_MS = 200_000;
-
-/** What a reader pastes, in the order of the page. */
-const BLOCKS = blocksOf(readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8'));
-
-// One reader's hour: each test goes on where the one before it stopped.
-describe('the tutorial, pasted into an empty folder,', function () {
-  this.timeout(240_000);
+// Each test goes on where the one before it stopped.
+describe('tutorial.md, pasted into an empty folder,', function () {
+  this.timeout(400_000);
   this.bail(true);
+  const { take, left } = openPage('docs/tutorial.md');
   const running: ChildProcess[] = [];
-  let env: Record<string, string>;
-  let folder: string;
-  let directory: string;
-  let stack: ChildProcess;
-  let shell: Shell;
-  let next = 0;
+  let project: Project;
+  let cwd: string;
+  let env: NodeJS.ProcessEnv;
+  let port: string;
+
+  const paste = (expected: RegExp): Promise<string> =>
+    openShell({}, env).paste(take(expected).replaceAll(':4000', `:${port}`), { cwd });
+
+  async function begin(expected: RegExp, says: string, more = {}): Promise<void> {
+    const terminal = openTerminal(take(expected), cwd, { ...env, ...more });
+    running.unshift(terminal.child);
+    await terminal.says(says);
+  }
 
   before(async () => {
-    const { DATA_DIR, ...base } = await stackEnvironment();
+    const { DATA_DIR, ...stack } = await stackEnvironment();
     // The stack keeps its data in the clone, as a reader's does.
     await removeFolders({ DATA_DIR });
-    const pointsPort = String(await freePort());
-    folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-tutorial-')));
-    chmodSync(folder, 0o711);
+    project = await createProject();
+    cwd = project.folder;
+    await rm(join(cwd, 'package.json'));
+    const url = await commitCheckout(join(cwd, 'origin'));
     env = {
-      ...base,
-      HOME: folder,
-      ORDER_SAGA: join(folder, 'origin'),
-      POINTS_PORT: pointsPort,
+      ...process.env,
+      ...stack,
+      HOME: process.env['HOME'],
+      PATH: USER_PATH,
+      ORDER_SAGA: url.replace('git+', ''),
     };
-    directory = folder;
-    shell = openShell(env, env);
-    await makeOrigin(env['ORDER_SAGA'] ?? '');
+    port = String(await freePort());
   });
   after(async () => {
-    await Promise.all(running.map(stop));
-    await removeFolders({ DATA_DIR: join(folder, 'order-saga', '.data') });
-    await rm(folder, { recursive: true, force: true });
+    for (const child of running) await stop(child);
+    await removeFolders({ DATA_DIR: join(project.folder, 'order-saga', '.data') });
+    await project.remove();
   });
 
-  it('clones and starts the stack', async () => {
-    await paste(/git clone/);
-    const install = take(/^cd order-saga\nnpm ci\n$/);
-    directory = join(folder, 'order-saga');
-    // In place of "npm ci", whose packages these are.
-    assert.ok(install.includes('npm ci'));
-    await symlink(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
-
-    stack = await begin(/^npm start\n$/, 'Order Saga runs.');
+  it('packs the library from a git URL, and starts the servers', async () => {
+    assert.match(await paste(/git clone/), /order-saga-core-.*\.tgz\n$/);
+    await begin(/npm start/, 'Order Saga runs.');
   });
 
-  it('places an order', async () => {
-    assert.match(await paste(/tutorial-1/), /"status":"confirmed"/);
-  });
-
-  it('survives a worker that is killed after the money has moved', async () => {
-    await paste(/kill -9/);
-    const [ledger = '', calls = ''] = documentsOf(await paste(/"confirmed"/));
-
-    assert.deepEqual(valuesOf(ledger, 'kind'), ['charge']);
-    const keys = valuesOf(calls, 'key');
-    assert.ok(keys.length >= 2);
-    assert.deepEqual([...new Set(keys)], [`${shell.orderId}:pay`]);
-    await stop(stack);
-  });
-
-  it('has a service that keeps every clause, and one that breaks a clause without its void', async () => {
-    await paste(/points\.mjs <</);
-    await begin(/^node points\.mjs\n$/, 'Points are served.');
-    const check = take(/npm run conformance/);
-
-    assert.match(await run(check), / kept, 0 broken/);
-    const file = join(directory, 'points.mjs');
-    const lines = (await readFile(file, 'utf8')).split('\n');
-    const flawed = lines.filter((line) => !line.includes("write({ kind: 'void'"));
-    assert.equal(flawed.length, lines.length - 1);
-    await writeFile(join(directory, 'flawed.mjs'), flawed.join('\n'));
-    const port = String(await freePort());
-    const broken = start('node flawed.mjs', { POINTS_PORT: port, POINTS_LEDGER: 'flawed.jsonl' });
-    await broken.says('Points are served.');
-    const report = await run(
-      `${moved(check.trim(), env).replace(env['POINTS_PORT'] ?? '', port)} || true`,
-    );
-    assert.match(report, /^BROKEN tombstone /m);
-    await stop(broken.child);
-  });
-
-  it('takes the third step, and replays the histories of earlier orders', async () => {
-    for (const block of [/activities\/points\.ts/, /order-saga\.ts/, /place-order\.ts/])
+  it('builds the project', async () => {
+    await paste(/^mkdir subscription/);
+    cwd = join(cwd, 'subscription');
+    for (const block of [
+      /package\.json/,
+      /npm install/,
+      /database/,
+      /activities/,
+      /workflows/,
+      /server/,
+    ]) {
       await paste(block);
-    assert.match(await paste(/replay\.test\.ts/), /[0-9]+ passing/);
-  });
-
-  it('makes the third step once', async () => {
-    stack = await begin(/^POINTS_URL=\S+ npm start\n$/, 'Order Saga runs.');
-    const [ledger = '', order = ''] = documentsOf(await paste(/tutorial-3/));
-
-    assert.deepEqual(valuesOf(ledger, 'kind'), ['award']);
-    const { status, steps } = JSON.parse(order) as Order;
-    assert.equal(status, 'confirmed');
-    assert.deepEqual(
-      steps.map(({ name, key, state }) => [name, key, state]),
-      [
-        ['payment', `${shell.orderId}:pay`, 'done'],
-        ['points', `${shell.orderId}:points`, 'done'],
-        ['inventory', `${shell.orderId}:inv`, 'done'],
-      ],
-    );
-  });
-
-  it('undoes the third step once, as it does the charge', async () => {
-    const [answer = '', points = '', payment = ''] = documentsOf(await paste(/tutorial-4/));
-
-    assert.match(answer, /\/problems\/out-of-stock/);
-    assert.deepEqual(valuesOf(points, 'kind'), ['award', 'revoke']);
-    assert.deepEqual(valuesOf(points, 'undoKey'), [undefined, `${shell.orderId}:comp:points`]);
-    assert.deepEqual(valuesOf(payment, 'kind'), ['charge', 'refund']);
-    const url = `http://127.0.0.1:3000/orders/${shell.orderId}`;
-    const shown = await run(`curl -s ${url} -H 'Authorization: Bearer demo-token'`);
-    const { steps } = JSON.parse(shown) as Order;
-    assert.deepEqual(
-      steps.map(({ compensationState }) => compensationState),
-      ['done', 'done', 'none'],
-    );
-  });
-
-  it('has no block that was not pasted', () => {
-    assert.equal(next, BLOCKS.length);
-  });
-
-  describe('in a rolling deploy', () => {
-    let world: World;
-    let connection: NativeConnection;
-    let client: Client;
-    const points: string[] = [];
-
-    before(async () => {
-      world = await createWorld();
-      connection = await NativeConnection.connect(await sharedTemporal());
-      client = new Client({ connection });
-    });
-    after(() => connection.close().then(world.drop));
-
-    /** Runs a worker with the workflows and the saga definition of a build. */
-    async function runUntil<T>(root: string, taskQueue: string, act: () => Promise<T>): Promise<T> {
-      const { orderSaga } = (await import(join(root, 'dist/workflows/order-saga.js'))) as {
-        orderSaga: SagaDefinition<never>;
-      };
-      const orders = bindSaga(
-        orderSaga as never,
-        boundOrders(world.pool, client, taskQueue).options,
-      );
-      const options = await workerOptions(orders, world);
-      const call = ({ key }: { key: string }) => Promise.resolve(points.push(key));
-      const worker = await Worker.create({
-        ...options,
-        connection,
-        workflowBundle: { codePath: join(root, 'dist/workflow-bundle.js') },
-        activities: { ...options.activities, awardPoints: call, revokePoints: call },
-      });
-      return worker.runUntil(act);
     }
-
-    it('ends an order that was open when the third step came without it, and says so', async () => {
-      const input = anInput();
-      const { id, workflowId } = input;
-      let isDown = true;
-      const onCall = () => (isDown ? Promise.reject(new Error('down')) : Promise.resolve());
-      const seen = await world.prepare(input, { ...DONE, onCall });
-      const order = await client.workflow.start('placeOrder', {
-        taskQueue: id,
-        workflowId,
-        args: [input],
-      });
-
-      await runUntil(ROOT, id, () => until(() => seen.calls.length > 0));
-      isDown = false;
-      await runUntil(directory, id, () => order.result());
-
-      const { status, steps } = (await world.store.read('demo', id))!;
-      assert.deepEqual([status, steps?.map(({ name }) => name), points], ['confirmed', PLAN, []]);
-    });
-
-    it('leaves the repair of an order with the third step to a worker that has it', async () => {
-      const input = { ...anInput(), plan: ['payment', 'points', 'inventory'], isFirstStart: false };
-      const { id } = input;
-      const seen = await world.prepare(input, DONE);
-      const repair = await client.workflow.start('repairOrder', {
-        taskQueue: id,
-        workflowId: `repair-${id}`,
-        memo: memoOf(input),
-        args: [input],
-      });
-
-      assert.match(await runUntil(ROOT, id, () => taskFailureOf(repair)), /no step "points"/);
-      await runUntil(directory, id, () => repair.result());
-
-      assert.deepEqual(
-        [operationsOf(seen), points],
-        ['decide release refund save', [`${id}:comp:points`]],
-      );
-    });
+    await begin(/npm start/, 'Listening on', { PORT: port });
   });
 
-  /** The next block of the page, which must be the one that is meant. */
-  function take(expected: RegExp): string {
-    const block = BLOCKS[next++] ?? '';
-    assert.match(block, expected);
-    return block;
-  }
+  it('subscribes once, and compensates a second subscription', async () => {
+    assert.match(await paste(/ada-1/), /^(\{"id":"[\w-]+","status":"confirmed"\})\1$/);
+    assert.match(await paste(/ada-2/), /"reason":"email-taken"/);
+  });
 
-  function paste(expected: RegExp): Promise<string> {
-    return run(take(expected));
-  }
+  it('passes the test kit, which finds the planted mistake', async () => {
+    await paste(/saga\.test\.ts/);
 
-  const run = (block: string): Promise<string> => shell.paste(block, { cwd: directory });
-
-  async function begin(expected: RegExp, says: string): Promise<ChildProcess> {
-    const begun = start(moved(take(expected), env));
-    await begun.says(says);
-    return begun.child;
-  }
-
-  /** Starts what has a terminal of its own, as a process group of its own. */
-  function start(command: string, more: Record<string, string> = {}) {
-    const child = spawn('sh', ['-c', command], {
-      cwd: directory,
-      env: { ...env, ...more },
-      detached: true,
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    running.push(child);
-    let output = '';
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
-    }
-    const says = (text: string): Promise<void> =>
-      until(() => {
-        if (child.exitCode !== null) throw new Error(`${command} ended:\n${output}`);
-        return output.includes(text);
-      }, START_MS);
-    return { child, says };
-  }
+    assert.match(await paste(/npm test/), /pass 36\n.* fail 0\n/);
+    assert.match(
+      await paste(/Math\.random/),
+      /step "payment" doubled its effect: the step ignores its key/,
+    );
+    assert.deepEqual(left(), []);
+  });
 });
-
-interface Order {
-  readonly status: string;
-  readonly steps: readonly {
-    readonly name: string;
-    readonly key: string;
-    readonly state: string;
-    readonly compensationState: string;
-  }[];
-}
-
-/** A repository of what is in this one, as a clone of it would be. */
-async function makeOrigin(origin: string): Promise<void> {
-  const listed = execFileSync(
-    'git',
-    ['ls-files', '-z', '--cached', '--others', '--exclude-standard'],
-    {
-      cwd: ROOT,
-      encoding: 'utf8',
-    },
-  );
-  for (const file of listed.split('\0').filter((name) => name !== '')) {
-    await cp(join(ROOT, file), join(origin, file)).catch((error: unknown) => {
-      // Listed and deleted is possible in a work tree.
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-    });
-  }
-  const git = (...args: string[]): void =>
-    void execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args], {
-      cwd: origin,
-    });
-  git('init', '--quiet');
-  git('add', '--all');
-  git('commit', '--quiet', '--message', 'All');
-}
-
-/** Ctrl-c in the terminal of a process. */
-async function stop(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null || child.pid === undefined) return;
-  const ended = once(child, 'exit');
-  process.kill(-child.pid, 'SIGINT');
-  await ended;
-}
-
-/** The JSON documents of several calls, one after the other with nothing between. */
-function documentsOf(output: string): readonly string[] {
-  const documents: string[] = [];
-  let depth = 0;
-  let begin = 0;
-  // Strings are matched whole, so that a bracket in one does not count.
-  for (const { 0: token, index } of output.matchAll(/"(?:[^"\\]|\\.)*"|[[\]{}]/g)) {
-    if (token === '[' || token === '{') {
-      if (depth === 0) begin = index;
-      depth += 1;
-    } else if (token === ']' || token === '}') {
-      depth -= 1;
-      if (depth === 0) documents.push(output.slice(begin, index + 1));
-    }
-  }
-  return documents;
-}
-
-const valuesOf = (json: string, member: string): readonly unknown[] =>
-  (JSON.parse(json) as Record<string, unknown>[]).map((line) => line[member]);

@@ -71,12 +71,14 @@ describe('a saga of one’s own', () => {
 
     assert.throws(
       () => defineSaga<string, Activities>()({ ...twoSteps, steps: { a: first, b: first } }),
-      /Two steps of runBody have the key "1"/,
+      /"b" of runBody has the key "1", like an earlier step/,
     );
   });
 
   it('cannot run on a worker that lacks a compensation', () => {
-    const plugin = sagaPlugin({ sagas: [{ definition: twoSteps } as unknown as BoundSaga] });
+    const plugin = sagaPlugin({
+      sagas: [{ definition: twoSteps, options: {} } as unknown as BoundSaga],
+    });
 
     assert.throws(
       () => plugin.configureWorker?.({ taskQueue: 'q', activities: { double: () => 0 } }),

@@ -1,35 +1,46 @@
 import type { SagaDefinition, SagaInstance } from '../common/index.js';
 import type { Columns, KeyedRequest } from '../postgres/index.js';
-import { isEngineUnavailable } from './engine.js';
-import { createIdempotentStart } from './idempotent-start.js';
 import type { Operation, StartResult } from './idempotent-start.js';
 import { createOperatorActions } from './operator.js';
-import type { SagaOptions } from './options.js';
+import { defaultResponse, startOptionsOf } from './options.js';
+import type { SagaOptions, WithDefaults } from './options.js';
 import { createOutcomes } from './outcomes.js';
 import { createRecovery } from './recovery.js';
+import { createStart } from './start.js';
 import { workflowOptions } from './workflow-options.js';
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- invariant in Input, so a list of different sagas needs any
 export type BoundSaga<Input = any> = ReturnType<typeof bindSaga<Input>>;
 
-/** Connects a saga's definition to Temporal, its store and its responses. The API and the worker both need one. */
-export function bindSaga<Input>(definition: SagaDefinition<Input>, options: SagaOptions<Input>) {
-  const { client, store, legacy } = options;
+/**
+ * Connects a saga's definition to Temporal, Postgres and its HTTP responses. The API and the worker both need one.
+ *
+ * @example
+ * const trips = bindSaga(tripSaga, { client, pool, taskQueue: 'trips' });
+ * const trip = await trips.read(tenant, id);
+ */
+export function bindSaga<Input>(
+  definition: SagaDefinition<Input>,
+  given: WithDefaults<SagaOptions<NoInfer<Input>>>,
+) {
+  const options: SagaOptions<Input> = {
+    response: defaultResponse,
+    ...startOptionsOf<Input>(definition, given),
+  };
+  const { store, legacy } = options;
   const outcomes = createOutcomes(definition, options);
   const recover = createRecovery(definition, options, outcomes);
-  const startOnce = createIdempotentStart(store.records, client, options);
-  const operator = createOperatorActions(definition, options);
+  const startOrRecover = createStart(options, recover);
 
   return {
     definition,
     options,
     ...outcomes,
-    ...operator,
+    ...createOperatorActions(definition, options, recover),
     recover,
 
     /**
-     * Starts the saga of a key at most once, or says what became of it. A request that finds the saga interrupted
-     * resumes or repairs it, so a key is never stuck.
+     * Starts the saga of a key at most once, or says what became of it. `reply.startOnce` calls it.
      *
      * @param columns values for the saga's row that stay out of the workflow.
      */
@@ -41,19 +52,7 @@ export function bindSaga<Input>(definition: SagaDefinition<Input>, options: Saga
       const { tenant, workflowId } = request;
       const plan = (await legacy?.isRequired()) ? null : Object.keys(definition.steps);
       const requested = (id: string) => ({ tenant, id, workflowId, plan, input: inputOf(id) });
-      const operation = operationOf(request, requested, columns);
-      const result = await startOnce(request, operation);
-      if (result.kind !== 'abandoned') return result;
-      const row = await store.read(tenant, result.resourceId);
-      try {
-        const state = row && (await recover(row));
-        return state === 'saved' || state === 'ended'
-          ? await startOnce(request, operation)
-          : result;
-      } catch (cause) {
-        if (!isEngineUnavailable(cause)) throw cause;
-        return { kind: 'engine-unavailable', resourceId: result.resourceId, cause };
-      }
+      return startOrRecover(request, operationOf(request, requested, columns));
     },
   };
 

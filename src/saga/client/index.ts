@@ -1,12 +1,25 @@
-/** Starts, recovers and controls sagas through a Temporal client. */
+/** Starts, recovers and controls sagas through a Temporal client. This is the package's main entry point. */
+export type {
+  Limits,
+  SagaDefinition,
+  SagaOutcome,
+  SagaStatus,
+  StepAttempt,
+  StepRecord,
+} from '../common/index.js';
+export { bindWorkflow } from './bind-workflow.js';
+export type { BoundWorkflow, WorkflowOptions } from './bind-workflow.js';
 export { bindSaga } from './bind.js';
 export type { BoundSaga } from './bind.js';
-export { EngineUnavailable, isDamaged, isEngineUnavailable } from './engine.js';
+export { EngineUnavailable, isEngineUnavailable } from './engine.js';
 export { fingerprint } from './fingerprint.js';
 export { grpcErrorOf, isUnknownToTemporal } from './grpc-error.js';
 export { decodePayload } from './history.js';
 export { REQUEST_KINDS } from './idempotent-start.js';
 export type { RequestKind, StartResult } from './idempotent-start.js';
 export { digestOf, workflowIdFor } from './key.js';
-export type { LegacyWorkflows, SagaOptions } from './options.js';
+export { purgeOnce, reconcileOnce } from './maintenance.js';
+export type { MaintenanceOptions } from './maintenance.js';
+export type { SagaView } from './operator.js';
+export type { HttpResponse, LegacyWorkflows, SagaOptions } from './options.js';
 export { callsToEnd, TemporalTimeout, withinTimeLimit } from './time-limit.js';

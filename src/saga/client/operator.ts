@@ -1,25 +1,70 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
-import { isFinal, OPERATOR_SIGNALS, repairWorkflowId, stepKeys } from '../common/index.js';
+import {
+  isFinal,
+  OPERATOR_SIGNALS,
+  pendingSteps,
+  repairWorkflowId,
+  stepKeys,
+} from '../common/index.js';
 import type {
   Intervention,
   OperatorCommand,
   SagaDefinition,
   SagaProgress,
+  SagaStatus,
 } from '../common/index.js';
-import type { SagaRow } from '../postgres/index.js';
+import type { OpenSaga, SagaRow } from '../postgres/index.js';
 import { boundedCall } from './bounded-call.js';
-import { callEngine, EngineUnavailable } from './engine.js';
+import { callEngine, EngineUnavailable, isEngineUnavailable } from './engine.js';
 import type { SagaOptions } from './options.js';
 
 /** The row is the fallback, so a reader does not wait long for a worker. */
 const QUERY_TIMEOUT_MS = 500;
 
-/** Reads the progress of open sagas, and sends operator signals to them. */
+/** A saga as its client or an operator sees it. */
+export interface SagaView<Input> extends SagaProgress {
+  readonly id: string;
+  readonly tenant: string;
+  readonly workflowId: string;
+  readonly input: Input;
+  /** Why it is compensated. Null otherwise. */
+  readonly reason: string | null;
+}
+
+/** Reads and cancels sagas, and sends operator signals to them. */
 export function createOperatorActions<Input>(
   definition: SagaDefinition<Input>,
   { client, store }: SagaOptions<Input>,
+  recover: (saga: OpenSaga<Input>) => Promise<unknown>,
 ) {
-  return {
+  const actions = {
+    /** @returns undefined for an unknown id, and for another tenant's. */
+    async read(tenant: string, id: string): Promise<SagaView<Input> | undefined> {
+      const row = await store.read(tenant, id);
+      if (row === undefined) return undefined;
+      const live = isFinal(row.status) ? undefined : await actions.progressOf(row);
+      return { ...viewOf(row), ...(live && { steps: live.steps }) };
+    },
+
+    /**
+     * Cancels a saga unless it has committed. The request is stored, and the reconciler delivers it after an outage.
+     *
+     * @returns the status at that time, or undefined for an unknown id. `confirmed` means too late.
+     */
+    async cancel(tenant: string, id: string): Promise<SagaStatus | undefined> {
+      await store.requestCancel(tenant, id);
+      const row = await store.read(tenant, id);
+      if (row === undefined) return undefined;
+      await recover(row).catch((error: unknown) => {
+        if (!isEngineUnavailable(error)) throw error;
+      });
+      return row.status;
+    },
+
+    /** The sagas of all tenants that wait for an operator, oldest first. */
+    needingAttention: async (limit = 100): Promise<readonly SagaView<Input>[]> =>
+      (await store.needingAttention(limit)).map(viewOf),
+
     /** What the workflow or its repair knows beyond the row. Undefined if no worker responds in time. */
     progressOf: (row: SagaRow<Input>) => query(row.compensatedBy ?? row.workflowId),
 
@@ -28,12 +73,16 @@ export function createOperatorActions<Input>(
      *
      * @returns false if the compensation is not stuck.
      * @throws EngineUnavailable if the signal did not arrive. The operator repeats it.
+     * @example
+     * await trips.signalOperator({ tenant, id }, 'resolve', { step: 'hotel', who: 'ada', why: 'cancelled by phone' });
      */
     async signalOperator(
-      row: SagaRow<Input>,
+      { tenant, id }: Pick<SagaRow, 'tenant' | 'id'>,
       action: Intervention['action'],
       command: OperatorCommand,
     ): Promise<boolean> {
+      const row = await store.read(tenant, id);
+      if (row === undefined) return false;
       const workflowIds = await stuckWorkflows(row, command.step);
       if (workflowIds.length === 0) return false;
       const signal = (workflowId: string): Promise<void> =>
@@ -52,6 +101,13 @@ export function createOperatorActions<Input>(
       }
     },
   };
+  return actions;
+
+  function viewOf(row: SagaRow<Input>): SagaView<Input> {
+    const { id, tenant, workflowId, input, status, reason } = row;
+    const steps = row.steps ?? pendingSteps(definition, id, row.plan ?? []);
+    return { id, tenant, workflowId, input, status, reason, steps };
+  }
 
   /**
    * Asks the workflows, because the row may come from a backup or predate a reset. If none responds, the row decides.

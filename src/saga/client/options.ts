@@ -1,25 +1,101 @@
+import { randomUUID } from 'node:crypto';
 import type { Client } from '@temporalio/client';
-import type { Limits, SagaInstance, SagaOutcome, SagaRef, SagaStart } from '../common/index.js';
+import type pg from 'pg';
+import { limitsWith } from '../common/index.js';
+import type {
+  Limits,
+  SagaDefinition,
+  SagaInstance,
+  SagaOutcome,
+  SagaRef,
+  SagaStart,
+} from '../common/index.js';
+import { sagaStore } from '../postgres/index.js';
 import type { SagaStore, StoredResponse } from '../postgres/index.js';
 import type { StartHooks } from './idempotent-start.js';
 
-export interface SagaOptions<Input> extends StartHooks {
+export type Ids = Omit<SagaRef, 'tenant'>;
+
+/** A body that is not a string is sent as JSON. */
+export interface HttpResponse {
+  readonly status: number;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body: unknown;
+}
+
+/** What sagas and plain workflows have in common. */
+export interface StartOptions<Input> extends StartHooks {
   readonly client: Client;
   readonly store: SagaStore<Input>;
   readonly taskQueue: string;
   readonly limits: Limits;
-  /** The workflow ID is this prefix and a digest of tenant, route and key. */
+  /** The workflow ID is this prefix and a digest of tenant, route and key. Default: the workflow type and a dash. */
   readonly workflowIdPrefix: string;
+  /** Default: a random UUID. */
   mintId(): string;
-  /** The final response. It must be pure: whoever ends the saga, also a repair, stores the same bytes. */
-  response(outcome: SagaOutcome, saga: Omit<SagaRef, 'tenant'>): StoredResponse;
   /** The body of a 202, and the headers that tell the client where and when to look again. */
-  pending(
-    saga: Omit<SagaRef, 'tenant'>,
-  ): Pick<StoredResponse, 'headers'> & { readonly body: object };
+  pending(ids: Ids): Pick<StoredResponse, 'headers'> & { readonly body: object };
+}
+
+export interface SagaOptions<Input> extends StartOptions<Input> {
+  /**
+   * The final response. It must be pure: whoever ends the saga, also a repair, stores the same bytes.
+   * Default: 201 `{id, status}`, or 422 `{id, status, reason}`.
+   */
+  response(outcome: SagaOutcome, ids: Ids): HttpResponse;
   /** One line and some Markdown for the Web UI. */
   describe?(input: Input): { readonly staticSummary: string; readonly staticDetails: string };
   readonly legacy?: LegacyWorkflows<Input>;
+}
+
+/** Options as a caller gives them: a client, a task queue, a pool or a store, and any of the others. */
+export type WithDefaults<Options extends Record<'client' | 'taskQueue' | 'store', unknown>> = Pick<
+  Options,
+  'client' | 'taskQueue'
+> &
+  Partial<Omit<Options, 'limits' | 'store'>> & { readonly limits?: Partial<Limits> } & (
+    { readonly pool: pg.Pool } | Pick<Options, 'store'>
+  );
+
+export function startOptionsOf<Input>(
+  definition: Pick<SagaDefinition, 'workflow' | 'cancelReason'>,
+  given: WithDefaults<StartOptions<Input>>,
+): StartOptions<Input> {
+  const limits = limitsWith(given.limits);
+  const { client, taskQueue, pool, store } = given as Partial<
+    StartOptions<Input> & { pool: pg.Pool }
+  >;
+  for (const [name, value] of Object.entries({ client, taskQueue, pool: pool ?? store })) {
+    if (!value) throw new TypeError(`Binding ${definition.workflow} needs the option \`${name}\`.`);
+  }
+  return {
+    workflowIdPrefix: `${definition.workflow}-`,
+    mintId: () => randomUUID(),
+    pending: ({ id }) => ({ headers: { 'retry-after': '1' }, body: { id, status: 'processing' } }),
+    ...given,
+    limits,
+    store: 'store' in given ? given.store : sagaStore<Input>(given.pool, definition),
+  };
+}
+
+export const defaultResponse = (outcome: SagaOutcome, { id }: Ids): HttpResponse =>
+  outcome.status === 'confirmed'
+    ? { status: 201, body: { id, status: outcome.status } }
+    : { status: 422, body: { id, status: outcome.status, reason: outcome.reason } };
+
+export function toStored({ status, headers = {}, body }: HttpResponse): StoredResponse {
+  const named = Object.entries(headers).map(
+    ([name, value]) => [name.toLowerCase(), value] as const,
+  );
+  const isText = typeof body === 'string';
+  return {
+    status,
+    headers: {
+      ...(!isText && { 'content-type': 'application/json' }),
+      ...Object.fromEntries(named),
+    },
+    body: isText ? body : JSON.stringify(body ?? null),
+  };
 }
 
 /** Lets sagas run on older workflow code under the same workflow types. Their rows have no plan. */

@@ -13,9 +13,10 @@ import type { OpenSaga } from '../postgres/index.js';
 import { completedRun, lookUp } from './engine.js';
 import type { CompletedRun } from './engine.js';
 import { inputOf } from './history.js';
+import { toStored } from './options.js';
 import type { SagaOptions } from './options.js';
 
-interface Ending {
+export interface Ending {
   readonly outcome: SagaOutcome;
   readonly record: RecordRef;
   /** Derived from the outcome if they are not known. */
@@ -41,7 +42,7 @@ export function createOutcomes<Input>(
       ...ending,
       steps: ending.steps ?? stepsAfter(definition, saga.id, planOf(saga), outcome),
       ttlSeconds: ending.ttlSeconds ?? limits.recordTtlSeconds,
-      response: options.response(outcome, saga),
+      response: toStored(options.response(outcome, saga)),
     });
   }
 

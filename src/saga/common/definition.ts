@@ -1,7 +1,7 @@
 import type { StepRecord } from './state.js';
 
 export interface StepDefinition<Input> {
-  /** Part of both idempotency keys, `{id}:{key}` and `{id}:comp:{key}`. Never change it. */
+  /** Part of both idempotency keys, `{id}:{key}` and `{id}:comp:{key}`. Never change it. Default: the step's name. */
   readonly key: string;
   /** The activity that runs the step. */
   readonly run: string;
@@ -42,10 +42,14 @@ export type ActivityInput<F> = F extends (input: infer I, ...rest: never[]) => u
   ? Omit<I, 'key'>
   : never;
 
+type StepDefaults = 'key' | 'labels';
+
+/** Steps as `defineSaga` takes them. `key` defaults to the step's name, and `labels` to the activities' names. */
 export type TypedSteps<Input, Activities> = Readonly<
   Record<
     string,
-    Omit<StepDefinition<Input>, 'compensationInput'> &
+    Omit<StepDefinition<Input>, 'compensationInput' | StepDefaults> &
+      Partial<Pick<StepDefinition<Input>, StepDefaults>> &
       {
         [Name in keyof Activities & string]: {
           readonly run: keyof Activities & string;
@@ -73,11 +77,10 @@ type Defaults = 'cancelReason' | 'progressQuery' | 'idField';
  *   repair: 'repairTrip',
  *   steps: {
  *     hotel: {
- *       key: 'hotel',
  *       run: 'bookHotel',
  *       compensate: 'cancelHotel',
  *       compensationInput: (_trip, bookingKey) => ({ bookingKey }),
- *       labels: { run: 'Book', compensate: 'Cancel' },
+ *       rejections: { NoRoom: 'hotel-full' },
  *     },
  *   },
  * });
@@ -87,13 +90,44 @@ export function defineSaga<Input, Activities>() {
     options: Omit<SagaDefinition<Input>, Defaults | 'steps'> &
       Partial<Pick<SagaDefinition, Defaults>> & { readonly steps: Steps },
   ): TypedSaga<Input, Activities, Steps> => {
-    const keys = Object.values(options.steps).map(({ key }) => key);
-    const shared = keys.find((key, index) => keys.indexOf(key) !== index);
-    if (shared !== undefined) {
-      throw new TypeError(`Two steps of ${options.workflow} have the key "${shared}".`);
-    }
-    return { cancelReason: 'cancelled', progressQuery: 'sagaProgress', idField: 'id', ...options };
+    const steps = Object.entries(options.steps).map(
+      ([name, step]): [string, StepDefinition<Input>] => {
+        const { key = name, run, compensate, labels = { run, compensate } } = step;
+        return [name, { ...step, key, labels }];
+      },
+    );
+    const saga = {
+      cancelReason: 'cancelled',
+      progressQuery: 'sagaProgress',
+      idField: 'id',
+      ...options,
+      steps: Object.fromEntries(steps),
+    };
+    requireComplete(saga);
+    return saga as TypedSaga<Input, Activities, Steps>;
   };
+}
+
+/** Repeats what the types say, for callers without types. */
+function requireComplete({ workflow, repair, steps }: SagaDefinition): void {
+  if (!workflow || !repair || workflow === repair) {
+    throw new TypeError('A saga needs two different workflow types, `workflow` and `repair`.');
+  }
+  const keys = new Set<string>();
+  for (const [name, step] of Object.entries(steps)) {
+    const fail = (why: string): never => {
+      throw new TypeError(`The step "${name}" of ${workflow} ${why}.`);
+    };
+    if (!step.run) fail('needs `run`, the name of its activity');
+    if (!step.compensate) fail('needs `compensate`, the name of the activity that compensates it');
+    if (typeof step.compensationInput !== 'function')
+      fail('needs the function `compensationInput`');
+    if (/^\d+$/.test(name)) fail('needs a name that is not a number, as JavaScript reorders those');
+    for (const key of [step.key, `comp:${step.key}`]) {
+      if (keys.has(key)) fail(`has the key "${key}", like an earlier step`);
+      keys.add(key);
+    }
+  }
 }
 
 /** @throws TypeError if this build does not declare the step. In a workflow, that fails only the task. */

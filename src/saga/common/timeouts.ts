@@ -1,3 +1,5 @@
+import type { Limits } from './protocol.js';
+
 /** An activity learns of a cancel at its next heartbeat. */
 export const HEARTBEAT_INTERVAL_MS = 1_000;
 
@@ -32,4 +34,21 @@ export function allowedDelayMs(
   const delayMs = Math.min(requestedMs, MAX_BACKOFF_MS);
   if (delayMs + MIN_ATTEMPT_MS <= leftMs) return delayMs;
   return Math.min(delayMs, Math.max(Math.ceil(leftMs / 2), maxBackoffMs(deadlineMs)));
+}
+
+const DEFAULT_LIMITS: Limits = {
+  stepTimeoutMs: 10_000,
+  stepDeadlineMs: 300_000,
+  attentionAfterSeconds: 900,
+  recordTtlSeconds: 86_400,
+};
+
+/** Fills in the defaults. @throws TypeError for a limit that is not a positive number. */
+export function limitsWith(given: Partial<Limits> = {}): Limits {
+  const limits = { ...DEFAULT_LIMITS, ...given };
+  for (const [name, value] of Object.entries(limits)) {
+    if (Number.isFinite(value) && value > 0) continue;
+    throw new TypeError(`limits.${name} must be a positive number, not ${String(value)}.`);
+  }
+  return limits;
 }

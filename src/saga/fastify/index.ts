@@ -2,12 +2,13 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import fastifyPlugin from 'fastify-plugin';
 import { digestOf, fingerprint, workflowIdFor } from '../client/index.js';
-import type { BoundSaga } from '../client/index.js';
+import type { BoundSaga, BoundWorkflow } from '../client/index.js';
 import { idempotencyKeyOf } from '../common/index.js';
 import type { Columns, KeyedRequest, OutcomeFeed, StoredResponse } from '../postgres/index.js';
 import { readPreference } from './prefer.js';
 import { defaultError } from './problems.js';
 import type { StartProblem } from './problems.js';
+import { feedsOf, keepWorkflows } from './upkeep.js';
 import { createWaiting } from './waiting.js';
 
 export type { StartProblem };
@@ -15,7 +16,10 @@ export type { StartProblem };
 export interface IdempotentStartOptions {
   /** Keys are unique per tenant. Take it from the credentials, never from the body. */
   readonly tenantOf: (request: FastifyRequest) => string;
-  readonly outcomes: OutcomeFeed;
+  /** The plain workflows that routes start. The plugin resumes them after a crash and purges their records. */
+  readonly workflows?: readonly BoundWorkflow[];
+  /** Tells waiting requests of stored responses. By default the plugin opens its own connection for that. */
+  readonly outcomes?: OutcomeFeed;
   /** How long a request without `Prefer` waits for the outcome before it gets 202. Default 10. */
   readonly waitSeconds?: number;
   /** When it aborts, all waiting requests get 202. */
@@ -34,7 +38,7 @@ declare module 'fastify' {
      * @param columns values for the saga's row that stay out of the workflow.
      */
     startOnce<Input>(
-      saga: BoundSaga<Input>,
+      saga: BoundSaga<Input> | BoundWorkflow<Input>,
       inputOf: (id: string) => Input,
       columns?: Columns,
     ): Promise<FastifyReply>;
@@ -42,16 +46,34 @@ declare module 'fastify' {
 }
 
 /**
+ * Adds `reply.startOnce`, which maps the request's `Idempotency-Key` to one saga or workflow.
+ *
  * @example
- * await app.register(idempotentStart, { tenantOf, outcomes });
+ * await app.register(idempotentStart, { tenantOf: (request) => request.user.id });
  * app.post('/trips', (request, reply) => reply.startOnce(trips, (id) => ({ id, ...request.body })));
  */
 export const idempotentStart = fastifyPlugin(
-  (app: FastifyInstance, options: IdempotentStartOptions, done: () => void): void => {
-    const { tenantOf, waitSeconds = 10, toError = defaultError } = options;
-    const untilStored = createWaiting(options.outcomes, options.draining);
+  (app: FastifyInstance, options: IdempotentStartOptions, done: (error?: Error) => void): void => {
+    const { tenantOf, waitSeconds = 10, toError = defaultError, workflows = [] } = options;
+    if (typeof tenantOf !== 'function') {
+      done(
+        new TypeError('idempotentStart needs the option `tenantOf`, a function of the request.'),
+      );
+      return;
+    }
+    const untilStored = createWaiting(options.draining);
+    const feedOf = feedsOf(app);
+    if (workflows.length > 0) keepWorkflows(app, workflows);
 
     app.decorateReply('startOnce', async function (saga, inputOf, columns) {
+      const workflow = 'awaitResult' in saga ? saga : undefined;
+      if (workflow !== undefined && !workflows.includes(workflow)) {
+        throw new TypeError(
+          `Add ${saga.definition.workflow} to idempotentStart's option \`workflows\`.`,
+        );
+      }
+      const { records, pool } = saga.options.store;
+      const feed = options.outcomes ?? feedOf(pool);
       const request = keyedRequest(this.request, saga.options.workflowIdPrefix);
       const result = await saga.start(request, inputOf, columns);
       if (result.kind === 'other-body') throw toError({ type: 'idempotency-key-reused' });
@@ -69,8 +91,13 @@ export const idempotentStart = fastifyPlugin(
       }
       const runId = result.kind === 'started' ? result.runId : undefined;
       const seconds = preference?.waitSeconds ?? waitSeconds;
-      const { records } = saga.options.store;
-      const stored = await untilStored(records, request, runId, seconds, this.raw);
+      const waiting = new AbortController();
+      // If this fails, the next request or the reconciler stores the result.
+      workflow?.awaitResult(request, id, waiting.signal).catch((err: unknown) => {
+        if (!waiting.signal.aborted) this.log.warn({ err }, 'could not store a workflow result');
+      });
+      const stored = await untilStored({ feed, records }, request, runId, seconds, this.raw);
+      if (workflow !== undefined) waiting.abort();
       if (stored !== undefined) return send(this, stored, runId === undefined);
       const { headers, body } = pending();
       return this.code(202).headers(headers).send(body);

@@ -15,7 +15,7 @@ const MAX_WAITS = 5_000;
  * Makes the function that waits for a stored response. That comes before the workflow's result, and costs Temporal
  * nothing. The wait ends with undefined after `seconds`, in a drain, and when the client disconnects.
  */
-export function createWaiting(feed: OutcomeFeed, draining?: AbortSignal, maxWaits = MAX_WAITS) {
+export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
   const polls = pLimit(MAX_POLLS);
   const waits = new Set<() => void>();
   draining?.addEventListener('abort', () => {
@@ -24,7 +24,7 @@ export function createWaiting(feed: OutcomeFeed, draining?: AbortSignal, maxWait
 
   /** @param runId of the workflow, if this request started it. */
   return (
-    records: Pick<Records, 'find'>,
+    { feed, records }: { readonly feed: OutcomeFeed; readonly records: Pick<Records, 'find'> },
     request: KeyedRequest,
     runId: string | undefined,
     seconds: number,

@@ -1,9 +1,17 @@
 /** The idempotency records and saga rows in Postgres. */
+export {
+  applyMigrations,
+  explainMissingTable,
+  migrate,
+  migratorOf,
+  NotMigrated,
+} from './migrate.js';
+export type { Migrations } from './migrate.js';
 export { listenForOutcomes } from './outcome-feed.js';
 export type { OutcomeFeed } from './outcome-feed.js';
 export { prepared } from './prepared.js';
 export type { KeyedRequest, Records, RecordState, RowWrites, StoredResponse } from './records.js';
 export { sagaStore } from './store.js';
 export type { OpenSaga, SagaStore, StoreListener } from './store.js';
-export { columnsOf, jsonTable, toSagaRow } from './table.js';
+export { columnsOf, toSagaRow } from './table.js';
 export type { Columns, SagaRow, SagaTable } from './table.js';

@@ -68,9 +68,10 @@ function read(payload: string): Notice | undefined {
 
 /** Listens for stored outcomes on one connection, and reconnects when it is lost. */
 export function listenForOutcomes(
-  connectionString: string,
+  connection: string | pg.ClientConfig,
   onError: (error: unknown) => void,
 ): OutcomeFeed {
+  const config = typeof connection === 'string' ? { connectionString: connection } : connection;
   const waiting = new Map<string, Set<Wake>>();
   /** Recent notices by workflow ID, oldest first. */
   const recent = new Map<string, Notice & { readonly heardAt: number }>();
@@ -103,7 +104,9 @@ export function listenForOutcomes(
   async function listenUntilLost(): Promise<void> {
     const socket = new Socket();
     const one = new pg.Client({
-      connectionString,
+      ...config,
+      // A pool's options hide it from a spread.
+      password: config.password,
       application_name: 'order-saga outcomes',
       connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
       query_timeout: CONNECT_TIMEOUT_MS,

@@ -40,8 +40,9 @@ const MAX_ROUNDS = 5;
 
 export type Records = ReturnType<typeof createRecords>;
 
-/** The idempotency records, in the table `claims`: one row per key, and the first insert wins. */
-export function createRecords(pool: pg.Pool) {
+/** The idempotency records, in `table`: one row per key, and the first insert wins. */
+export function createRecords(pool: pg.Pool, table: string) {
+  const statements = statementsOn(table);
   return {
     /**
      * Inserts the record together with its resource's row, or returns the state of the record that came first.
@@ -55,14 +56,16 @@ export function createRecords(pool: pg.Pool) {
       isFree: (resourceId: string) => Promise<boolean>,
     ): Promise<RecordState> {
       for (let round = 1; round <= MAX_ROUNDS; round += 1) {
-        if (await write(INSERT, valuesOf(request, resourceId), rows.insert(resourceId))) {
+        if (
+          await write(statements.insert, valuesOf(request, resourceId), rows.insert(resourceId))
+        ) {
           return { kind: 'new', resourceId };
         }
         const row = await read(request);
         if (row !== undefined && !(row.expired && (await isFree(row.resource_id)))) {
           return toState(row, request);
         }
-        await pool.query(DELETE_EXPIRED, keyOf(request));
+        await pool.query(statements.deleteExpired, keyOf(request));
       }
       throw new Overloaded('requests with this key');
     },
@@ -85,18 +88,18 @@ export function createRecords(pool: pg.Pool) {
       hasEnded = false,
     ): Promise<void> {
       const values = [...valuesOf(request, resourceId), hasEnded];
-      await write(ADOPT, values, rows.insert(resourceId), rows.deleteOthers(resourceId));
+      await write(statements.adopt, values, rows.insert(resourceId), rows.deleteOthers(resourceId));
     },
 
     /** Deletes an unfinished record whose key turned out to belong to the resource `keptId`. */
     async release(request: KeyedRequest, keptId: string, rows: RowWrites): Promise<void> {
       const values = [...keyOf(request), request.requestHash, keptId];
-      await write(RELEASE, values, rows.deleteOthers(keptId));
+      await write(statements.release, values, rows.deleteOthers(keptId));
     },
 
     /** Deletes expired records, by the database's clock. @returns how many. */
     async purge(limit: number): Promise<number> {
-      return (await pool.query(PURGE, [limit])).rowCount ?? 0;
+      return (await pool.query(statements.purge, [limit])).rowCount ?? 0;
     },
   };
 
@@ -111,7 +114,7 @@ export function createRecords(pool: pg.Pool) {
   }
 
   async function read(request: KeyedRequest): Promise<RecordRow | undefined> {
-    return (await pool.query<RecordRow>(prepared(READ, keyOf(request)))).rows[0];
+    return (await pool.query<RecordRow>(prepared(statements.read, keyOf(request)))).rows[0];
   }
 }
 
@@ -140,44 +143,46 @@ const valuesOf = (request: KeyedRequest, resourceId: string): unknown[] => [
   ...[request.key, request.requestHash, resourceId, request.workflowId],
 ];
 
-const INSERT = `
-  insert into claims (tenant, scope, key_digest, idempotency_key, request_hash, resource_id, workflow_id)
-  values ($1, $2, $3, $4, $5, $6, $7)
-  on conflict do nothing
-  returning resource_id`;
+const statementsOn = (table: string) => ({
+  insert: `
+    insert into ${table} (tenant, scope, key_digest, idempotency_key, request_hash, resource_id, workflow_id)
+    values ($1, $2, $3, $4, $5, $6, $7)
+    on conflict do nothing
+    returning resource_id`,
 
-const READ = `
-  select request_hash, resource_id, answer_status, answer_headers, answer_body,
-    coalesce(expires_at <= now(), false) as expired
-  from claims where tenant = $1 and scope = $2 and key_digest = $3`;
+  read: `
+    select request_hash, resource_id, answer_status, answer_headers, answer_body,
+      coalesce(expires_at <= now(), false) as expired
+    from ${table} where tenant = $1 and scope = $2 and key_digest = $3`,
 
-const DELETE_EXPIRED = `
-  delete from claims where tenant = $1 and scope = $2 and key_digest = $3 and expires_at <= now()`;
+  deleteExpired: `
+    delete from ${table} where tenant = $1 and scope = $2 and key_digest = $3 and expires_at <= now()`,
 
-/**
- * An unfinished record normally never expires. One that points at a closed workflow expires after an hour, or it would
- * block its key permanently if the request's process died.
- */
-const ADOPT = `
-  insert into claims as c
-    (tenant, scope, key_digest, idempotency_key, request_hash, resource_id, workflow_id, expires_at)
-  values ($1, $2, $3, $4, $5, $6, $7, case when $8 then now() + interval '1 hour' end)
-  on conflict (tenant, scope, key_digest) do update set
-    idempotency_key = excluded.idempotency_key, request_hash = excluded.request_hash,
-    resource_id = excluded.resource_id, workflow_id = excluded.workflow_id,
-    expires_at = case c.status when 'processing' then excluded.expires_at else c.expires_at end
-  where c.status = 'processing' or c.resource_id = excluded.resource_id
-  returning resource_id`;
+  /**
+   * An unfinished record normally never expires. One that points at a closed workflow expires after an hour, or it would
+   * block its key permanently if the request's process died.
+   */
+  adopt: `
+    insert into ${table} as c
+      (tenant, scope, key_digest, idempotency_key, request_hash, resource_id, workflow_id, expires_at)
+    values ($1, $2, $3, $4, $5, $6, $7, case when $8 then now() + interval '1 hour' end)
+    on conflict (tenant, scope, key_digest) do update set
+      idempotency_key = excluded.idempotency_key, request_hash = excluded.request_hash,
+      resource_id = excluded.resource_id, workflow_id = excluded.workflow_id,
+      expires_at = case c.status when 'processing' then excluded.expires_at else c.expires_at end
+    where c.status = 'processing' or c.resource_id = excluded.resource_id
+    returning resource_id`,
 
-const RELEASE = `
-  delete from claims
-  where tenant = $1 and scope = $2 and key_digest = $3 and request_hash = $4
-    and resource_id <> $5 and status = 'processing'
-  returning resource_id`;
+  release: `
+    delete from ${table}
+    where tenant = $1 and scope = $2 and key_digest = $3 and request_hash = $4
+      and resource_id <> $5 and status = 'processing'
+    returning resource_id`,
 
-const PURGE = `
-  delete from claims c using (
-    select tenant, scope, key_digest from claims where expires_at <= now()
-    order by expires_at limit $1 for update skip locked
-  ) as old
-  where c.tenant = old.tenant and c.scope = old.scope and c.key_digest = old.key_digest`;
+  purge: `
+    delete from ${table} c using (
+      select tenant, scope, key_digest from ${table} where expires_at <= now()
+      order by expires_at limit $1 for update skip locked
+    ) as old
+    where c.tenant = old.tenant and c.scope = old.scope and c.key_digest = old.key_digest`,
+});

@@ -1,12 +1,13 @@
-import { columnsOf } from './table.js';
+import { columnsOf, supportOf } from './table.js';
 import type { SagaTable } from './table.js';
 
 /** The SQL for one saga table. Every statement on a single saga checks the tenant. */
 export function statementsFor(table: SagaTable<unknown>) {
-  const { name, id } = table;
+  const { name, id, only = 'true' } = table;
+  const { records, comparisons } = supportOf(table);
   const own = ['plan', ...table.columns].join(', ');
   const withRecord = `${columnsOf(table)}, c.scope, c.key_digest, c.request_hash, c.status as record_status`;
-  const joinRecord = `left join claims c on c.tenant = o.tenant and c.resource_id = o.${id}`;
+  const joinRecord = `left join ${records} c on c.tenant = o.tenant and c.resource_id = o.${id}`;
 
   /** Inserts a saga from four parameters, `$first` and the next three: tenant, id, workflow ID, and columns as JSON. */
   const insertRow = (first: number, state: Readonly<Record<string, string>> = {}): string => `
@@ -20,7 +21,7 @@ export function statementsFor(table: SagaTable<unknown>) {
    */
   const untouched = (needsAttention: boolean, checkedSeconds: string, limit: string): string => `
     select tenant, ${id} from ${name}
-    where status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is ${needsAttention}
+    where ${only} and status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is ${needsAttention}
       and updated_at not between now() - make_interval(secs => $1::integer) and now()
       and (checked_at is null
         or checked_at not between now() - make_interval(secs => ${checkedSeconds}::integer) and now())
@@ -40,7 +41,12 @@ export function statementsFor(table: SagaTable<unknown>) {
       delete from ${name} where tenant = $${first} and workflow_id = $${first + 1}
         and ${id} <> $${first + 2} and decision is null and exists (select from claim)`,
 
-    read: `select ${withRecord} from ${name} o ${joinRecord} where o.tenant = $1 and o.${id} = $2`,
+    read: `select ${withRecord} from ${name} o ${joinRecord} where o.tenant = $1 and o.${id} = $2 and ${only}`,
+
+    needingAttention: `
+      select ${withRecord} from ${name} o ${joinRecord}
+      where ${only} and o.status not in ('confirmed', 'cancelled') and (o.status = 'needs_attention') is true
+      order by o.created_at limit $1`,
 
     /**
      * "on conflict do update" locks the row first, so the second of two deciders sees the first. A repeated or late
@@ -103,7 +109,7 @@ export function statementsFor(table: SagaTable<unknown>) {
      */
     saveOutcome: `
       with claim as (
-        select resource_id, status, expires_at from claims
+        select resource_id, status, expires_at from ${records}
         where tenant = $1 and scope = $8 and key_digest = $9 for update
       ),
       wanted as (
@@ -135,7 +141,7 @@ export function statementsFor(table: SagaTable<unknown>) {
         returning o.decision, o.reason, o.steps, o.created_at, o.updated_at = now() as ends
       ),
       saved as (
-        insert into claims as c (tenant, scope, key_digest, request_hash, resource_id, workflow_id, status,
+        insert into ${records} as c (tenant, scope, key_digest, request_hash, resource_id, workflow_id, status,
           answer_status, answer_headers, answer_body, completed_at, expires_at)
         select $1, $8, $9, $10, $2, $3, 'completed', $11::integer, $12::jsonb, $13, now(),
           now() + make_interval(secs => $14::integer)
@@ -160,7 +166,7 @@ export function statementsFor(table: SagaTable<unknown>) {
       update ${name} set cancel_requested_at = case
         when status in ('confirmed', 'cancelled') then cancel_requested_at
         else coalesce(cancel_requested_at, now()) end
-      where tenant = $1 and ${id} = $2
+      where tenant = $1 and ${id} = $2 and ${only}
       returning status`,
 
     /** Sagas that wait for an operator get a tenth of the batch, and whatever the others leave free. */
@@ -181,11 +187,15 @@ export function statementsFor(table: SagaTable<unknown>) {
     /** The record goes too: it would never expire, and block its key for every other body. */
     deleteUnused: `
       with claim as (
-        delete from claims where tenant = $1 and resource_id = $2 and status = 'processing' and exists (
+        delete from ${records} where tenant = $1 and resource_id = $2 and status = 'processing' and exists (
           select from ${name} where tenant = $1 and ${id} = $2 and decision is null and status = 'processing')
         returning 1
       )
       delete from ${name} where tenant = $1 and ${id} = $2 and decision is null and status = 'processing'
         and (select count(*) from claim) >= 0`,
+
+    readCompared: `select compared_until from ${comparisons} where queue = $1`,
+    beginCompared: `insert into ${comparisons} (queue, compared_until) values ($1, $2) on conflict do nothing`,
+    moveCompared: `update ${comparisons} set compared_until = $2 where queue = $1 and compared_until = $3`,
   };
 }

@@ -10,12 +10,13 @@ import type {
   SagaStatus,
   StepRecord,
 } from '../common/index.js';
+import { explainMissingTable, NotMigrated } from './migrate.js';
 import { announceOutcome } from './outcome-feed.js';
 import { prepared } from './prepared.js';
 import { createRecords } from './records.js';
 import type { RowWrites, StoredResponse } from './records.js';
 import { statementsFor } from './statements.js';
-import { toSagaRow } from './table.js';
+import { defaultTable, supportOf, toSagaRow } from './table.js';
 import type { Columns, SagaRow, SagaTable } from './table.js';
 
 /** A saga's row with what it takes to resume it. */
@@ -48,21 +49,40 @@ const ATTENTION_INTERVAL_SECONDS = 60;
 
 export type SagaStore<Input = unknown> = ReturnType<typeof sagaStore<Input>>;
 
-/** A saga's rows and idempotency records. Every method is one statement, and safe to repeat. */
+/**
+ * A saga's rows and idempotency records. Every method is one statement, and safe to repeat.
+ * `bindSaga` makes one from its `pool`. Make your own to get events, or to keep the input in columns of your own.
+ *
+ * @example
+ * const store = sagaStore(pool, tripSaga, undefined, { onNeedsAttention: (trip) => pageSomeone(trip) });
+ * const trips = bindSaga(tripSaga, { client, store, taskQueue: 'trips' });
+ */
 export function sagaStore<Input>(
   pool: pg.Pool,
-  { cancelReason }: SagaDefinition<Input>,
-  table: SagaTable<Input>,
+  { workflow, cancelReason }: Pick<SagaDefinition<Input>, 'workflow' | 'cancelReason'>,
+  table: SagaTable<Input> = defaultTable(workflow),
   listener: StoreListener<Input> = {},
 ) {
   const sql = statementsFor(table);
+  const { records } = supportOf(table);
   const valuesOf = (saga: SagaInstance<Input>, extra?: Columns): unknown[] => {
     const columns = { ...table.toColumns(saga.input), ...extra, plan: saga.plan };
     return [saga.tenant, saga.id, saga.workflowId, JSON.stringify(columns)];
   };
 
   return {
-    records: createRecords(pool),
+    pool,
+    records: createRecords(pool, records),
+
+    /** @throws NotMigrated if the store needs the library's tables and they are missing. An outage is no error. */
+    async requireTables(): Promise<void> {
+      if (table.support !== undefined) return;
+      try {
+        await pool.query('select from saga_requests limit 0').catch(explainMissingTable);
+      } catch (error) {
+        if (error instanceof NotMigrated) throw error;
+      }
+    },
 
     /** The writes to the saga's table that share a statement with its idempotency record. */
     rowWrites(
@@ -80,6 +100,12 @@ export function sagaStore<Input>(
     async read(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
       const { rows } = await pool.query<JoinedRow>(prepared(sql.read, [tenant, id]));
       return rows[0] && toOpenSaga(table, rows[0]);
+    },
+
+    /** The sagas with a stuck compensation, oldest first. */
+    async needingAttention(limit: number): Promise<readonly OpenSaga<Input>[]> {
+      const { rows } = await pool.query<JoinedRow>(sql.needingAttention, [limit]);
+      return rows.map((row) => toOpenSaga(table, row));
     },
 
     /** Decides `undo`, unless `keep` was decided first. The first reason stays. */
@@ -161,7 +187,7 @@ export function sagaStore<Input>(
     async restore(saga: SagaInstance<Input>, record: RecordRef): Promise<void> {
       await pool.query(
         `with restored as (
-           insert into claims (tenant, resource_id, workflow_id, scope, key_digest, request_hash)
+           insert into ${records} (tenant, resource_id, workflow_id, scope, key_digest, request_hash)
            values ($1, $2, $3, $5, $6, $7) on conflict do nothing
          ), claim as (select 1) ${sql.insert(1)}`,
         [...valuesOf(saga), record.scope, record.keyDigest, record.requestHash],
@@ -175,23 +201,17 @@ export function sagaStore<Input>(
 
     /** How far the reconciler has compared Temporal's workflows with the rows. A restored backup rewinds it. */
     async comparedUntil(queue: string): Promise<Date | undefined> {
-      const { rows } = await pool.query<{ compared_until: Date }>(READ_COMPARED, [queue]);
+      const { rows } = await pool.query<{ compared_until: Date }>(sql.readCompared, [queue]);
       return rows[0]?.compared_until;
     },
 
     /** Does nothing if the value is no longer `before`: another round has ended, or a backup was restored. */
     async setComparedUntil(queue: string, until: Date, before: Date | undefined): Promise<void> {
-      if (before === undefined) await pool.query(BEGIN_COMPARED, [queue, until]);
-      else await pool.query(MOVE_COMPARED, [queue, until, before]);
+      if (before === undefined) await pool.query(sql.beginCompared, [queue, until]);
+      else await pool.query(sql.moveCompared, [queue, until, before]);
     },
   };
 }
-
-const READ_COMPARED = 'select compared_until from compared_workflows where queue = $1';
-const BEGIN_COMPARED = `
-  insert into compared_workflows (queue, compared_until) values ($1, $2) on conflict do nothing`;
-const MOVE_COMPARED = `
-  update compared_workflows set compared_until = $2 where queue = $1 and compared_until = $3`;
 
 type DecisionRow = Pick<SagaRow, 'decision' | 'reason' | 'steps'>;
 type StuckRow = Pick<SagaRow, 'steps'> & Readonly<Record<'has_ended' | 'begins', boolean>>;

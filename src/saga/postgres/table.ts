@@ -1,3 +1,4 @@
+import pg from 'pg';
 import type { SagaInstance, SagaStatus, StepRecord } from '../common/index.js';
 
 export type Columns = Readonly<Record<string, unknown>>;
@@ -9,17 +10,30 @@ export interface SagaTable<Input> {
   readonly id: string;
   /** The application's own columns. One without a value is written as null. */
   readonly columns: readonly string[];
+  /** A condition on the rows, if other sagas share the table. */
+  readonly only?: string;
+  /** Tables to use in place of `saga_requests` and `saga_comparisons`. They need the same columns. */
+  readonly support?: SupportTables;
   toColumns(input: Input): Columns;
   fromRow(row: Columns): Input;
 }
 
-/** A table with the key column `id` that keeps the input in the jsonb column `input`. */
-export const jsonTable = <Input>(name: string): SagaTable<Input> => ({
-  name,
+export interface SupportTables {
+  readonly records: string;
+  readonly comparisons: string;
+}
+
+export const supportOf = ({ support }: SagaTable<unknown>): SupportTables =>
+  support ?? { records: 'saga_requests', comparisons: 'saga_comparisons' };
+
+/** One workflow type's rows in the library's own table. */
+export const defaultTable = <Input>(workflow: string): SagaTable<Input> => ({
+  name: 'saga_instances',
   id: 'id',
-  columns: ['input'],
-  toColumns: (input) => ({ input }),
-  fromRow: (row) => row['input'] as Input,
+  columns: ['workflow', 'input'],
+  only: `workflow = ${pg.escapeLiteral(workflow)}`,
+  toColumns: (input) => ({ workflow, input: JSON.stringify(input ?? null) }),
+  fromRow: (row) => JSON.parse(row['input'] as string) as Input,
 });
 
 export interface SagaRow<Input = unknown> extends SagaInstance<Input> {

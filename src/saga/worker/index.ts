@@ -1,9 +1,9 @@
 /** The Temporal worker plugin that runs sagas. */
 import type { WorkerPlugin } from '@temporalio/worker';
-import type { BoundSaga } from '../client/index.js';
+import type { BoundSaga, MaintenanceOptions } from '../client/index.js';
 import { HEARTBEAT_INTERVAL_MS } from '../common/index.js';
-import { createMaintenance } from './reconcile.js';
-import type { MaintenanceOptions } from './reconcile.js';
+import type { SagaDefinition } from '../common/index.js';
+import { createMaintenance } from './maintenance-activities.js';
 import { keepSchedules } from './schedules.js';
 import type { ScheduleSettings } from './schedules.js';
 import { stepInterceptor } from './step-interceptor.js';
@@ -11,13 +11,16 @@ import type { AttemptListener, AttemptReport } from './step-interceptor.js';
 import { createStoreActivities } from './store-activities.js';
 
 export type { AttemptReport };
+export type { StepAttempt } from '../common/index.js';
+export { purgeOnce, reconcileOnce } from '../client/index.js';
+export { requireActivities, stepInterceptor };
 export { execution } from './store-activities.js';
 
-export interface SagaPluginOptions extends MaintenanceOptions {
+export interface SagaPluginOptions extends Omit<MaintenanceOptions, 'log' | 'checkIn'> {
   /** They share a Temporal client and the worker's task queue. */
   readonly sagas: readonly [BoundSaga, ...BoundSaga[]];
-  /** Keeps the Schedules of the reconciler and the purge while the worker runs. */
-  readonly schedules?: ScheduleSettings;
+  /** The reconciler runs every 20 s and the purge every hour, unless you change that. `false` makes no Schedules. */
+  readonly schedules?: ScheduleSettings | false;
   readonly onAttempt?: AttemptListener;
 }
 
@@ -29,7 +32,8 @@ export interface SagaPluginOptions extends MaintenanceOptions {
  * await Worker.create({ taskQueue, workflowsPath, activities, plugins: [sagaPlugin({ sagas: [trips] })] });
  */
 export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
-  const { sagas, schedules } = options;
+  const { sagas, schedules = { everySeconds: { reconcileSagas: 20, purgeRecords: 3_600 } } } =
+    options;
   const sagaNamed = (name: string): BoundSaga => {
     const saga = sagas.find(({ definition }) => definition.workflow === name);
     if (saga === undefined)
@@ -39,16 +43,25 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
   return {
     name: 'order-saga',
     configureWorker: ({ activities = {}, interceptors, ...rest }) => {
-      for (const saga of sagas) requireActivities(saga, activities);
+      for (const {
+        definition,
+        options: { taskQueue },
+      } of sagas) {
+        requireActivities(definition, activities);
+        if (taskQueue === rest.taskQueue) continue;
+        throw new TypeError(
+          `${definition.workflow} is bound to the task queue "${taskQueue}", but the worker polls "${rest.taskQueue}".`,
+        );
+      }
+      const own = { ...createStoreActivities(sagaNamed), ...createMaintenance(sagas, options) };
+      const taken = Object.keys(own).find((name) => name in activities);
+      if (taken !== undefined)
+        throw new TypeError(`Rename your activity ${taken}: sagaPlugin needs that name.`);
       const steps = stepInterceptor(sagaNamed, options.onAttempt);
       return {
         maxHeartbeatThrottleInterval: HEARTBEAT_INTERVAL_MS,
         ...rest,
-        activities: {
-          ...createStoreActivities(sagaNamed),
-          ...createMaintenance(sagas, options),
-          ...activities,
-        },
+        activities: { ...own, ...activities },
         interceptors: { ...interceptors, activity: [...(interceptors?.activity ?? []), steps] },
       };
     },
@@ -58,8 +71,14 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
       const stopped = new AbortController();
       const keeping =
         schedules && keepSchedules(client, taskQueue, schedules, isRunning, stopped.signal);
+      const running = next(worker);
       try {
-        await next(worker);
+        await Promise.all([running, ...sagas.map((saga) => saga.options.store.requireTables())]);
+      } catch (error) {
+        // Only a worker that has run releases its connection and its task queue.
+        if (worker.getState() === 'RUNNING') worker.shutdown();
+        await running;
+        throw error;
       } finally {
         stopped.abort();
         await keeping;
@@ -68,7 +87,8 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
   };
 }
 
-function requireActivities({ definition }: BoundSaga, activities: object): void {
+/** @throws TypeError if a step or a compensation has no activity. */
+function requireActivities(definition: SagaDefinition, activities: object): void {
   for (const [name, { run, compensate }] of Object.entries(definition.steps)) {
     const missing = [run, compensate].find((activity) => !(activity in activities));
     if (missing === undefined) continue;

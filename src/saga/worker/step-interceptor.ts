@@ -1,7 +1,6 @@
 import { activityInfo, cancellationSignal, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
-import type { BoundSaga } from '../client/index.js';
 import {
   isCompensated,
   RESTORED_AFTER_MS,
@@ -10,7 +9,14 @@ import {
   stepOf,
   within,
 } from '../common/index.js';
-import type { RejectionDetails, StepAttempt, StepContext, StepResult } from '../common/index.js';
+import type {
+  RejectionDetails,
+  SagaDefinition,
+  SagaRef,
+  StepAttempt,
+  StepContext,
+  StepResult,
+} from '../common/index.js';
 import type { SagaRow } from '../postgres/index.js';
 import { runAttempt } from './attempt.js';
 import { isReset } from './store-activities.js';
@@ -23,9 +29,18 @@ export interface AttemptReport extends Pick<StepContext, 'saga' | 'step' | 'dire
 
 export type AttemptListener = (report: AttemptReport) => void;
 
+type Row = Pick<SagaRow, 'decision' | 'steps'> | undefined;
+
+/** A saga's definition, and the way to its rows. */
+interface SagaRows {
+  readonly definition: SagaDefinition;
+  readonly options: { readonly store: { read(tenant: string, id: string): Promise<Row> } };
+  readonly readAfterReset: (saga: SagaRef) => Promise<Row>;
+}
+
 /** Wraps each step and compensation in the row check, heartbeats and the step timeout. Other activities pass through. */
 export function stepInterceptor(
-  sagaNamed: (name: string) => BoundSaga,
+  sagaNamed: (name: string) => SagaRows,
   onAttempt?: AttemptListener,
 ): ActivityInterceptorsFactory {
   return () => ({
@@ -53,7 +68,7 @@ export function stepInterceptor(
 }
 
 function runStep(
-  saga: BoundSaga,
+  saga: SagaRows,
   context: StepContext,
   call: (attempt: StepAttempt) => Promise<unknown>,
 ): Promise<StepResult> {
@@ -83,7 +98,7 @@ function runStep(
   });
 
   /** The first run knows all that the row knows, unless Temporal was restored. So it does not depend on Postgres. */
-  function readRow(): Promise<SagaRow | undefined> {
+  function readRow(): Promise<Row> {
     if (isReset(context)) return saga.readAfterReset(context);
     const reading = saga.options.store.read(context.tenant, context.id);
     return isFirstRun ? within(ROW_CHECK_MS, reading).catch(() => undefined) : reading;
@@ -101,7 +116,7 @@ function runStep(
 }
 
 /** A decided saga makes no forward call. The service may have forgotten the key, and a resolve leaves no tombstone. */
-function rejectIfDecided(row: SagaRow | undefined): void {
+function rejectIfDecided(row: Row): void {
   if (row?.decision === 'keep') {
     throw expected(SAGA_FAILURES.sagaCommitted, 'Not called: an earlier run has committed');
   }

@@ -49,7 +49,7 @@ describe('claims', () => {
     await database.pool.query(
       'create table things (id text primary key, tenant text, workflow_id text)',
     );
-    claims = createRecords(database.pool);
+    claims = createRecords(database.pool, 'claims');
   });
   after(() => database.drop());
 

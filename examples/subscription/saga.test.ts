@@ -1,0 +1,36 @@
+import { after, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { createTestKit, failurePoints } from '@order-saga/core/testing';
+import { TestWorkflowEnvironment } from '@temporalio/testing';
+import { activities } from './activities.js';
+import { pool } from './database.js';
+import { subscriptionSaga } from './workflows.js';
+
+const address = process.env['TEMPORAL_ADDRESS'];
+const environment = await (address
+  ? TestWorkflowEnvironment.createFromExistingServer({ address })
+  : TestWorkflowEnvironment.createTimeSkipping());
+
+const measure = async (sql: string, value: string) =>
+  Number((await pool.query<{ n: string | null }>(sql, [value])).rows[0]?.n);
+
+const kit = await createTestKit({
+  environment,
+  saga: subscriptionSaga,
+  workflowsPath: fileURLToPath(new URL('workflows.js', import.meta.url)),
+  activities,
+  input: (id) => ({ id, email: `${id}@example.com`, plan: 'pro' }),
+  effects: {
+    payment: ({ id }) =>
+      measure('select sum(cents) as n from payments where subscription = $1', id),
+    seat: ({ plan }) => measure('select seats as n from plans where name = $1', plan),
+    account: ({ id }) => measure('select count(*) as n from accounts where subscription = $1', id),
+  },
+});
+
+for (const point of failurePoints(subscriptionSaga)) void test(point.name, () => kit.check(point));
+
+after(async () => {
+  await kit.close();
+  await Promise.all([environment.teardown(), pool.end()]);
+});

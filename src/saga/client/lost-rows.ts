@@ -1,0 +1,91 @@
+/** Finds the workflows that have no row, as after a restore of Postgres. Visibility may list them in any order. */
+import type { Client } from '@temporalio/client';
+import type { SagaRef } from '../common/index.js';
+import type { BoundSaga } from './bind.js';
+import { decodePayload } from './history.js';
+
+const PAGE_SIZE = 500;
+
+/** Each comparison overlaps the last one: visibility lags, and the servers' clocks may differ. */
+const OVERLAP_MS = 60_000;
+
+/** How far a round looks back if it has no earlier comparison to go by, or if that one found lost rows. */
+const LONG_MS = 600_000;
+
+/**
+ * Older workflows are sampled, which finds rows that were deleted by mistake. The sample ends after this many in a row
+ * that have their rows. It is larger in the first round.
+ */
+const SAMPLE = 500;
+const FIRST_SAMPLE = 10_000;
+
+/** Open and closed workflows, with the time at which each joined its list. */
+const LISTS = [
+  ["= 'Running'", 'StartTime'],
+  ["!= 'Running'", 'CloseTime'],
+] as const;
+
+interface Listed extends SagaRef {
+  readonly atMs: number;
+}
+
+/** @param restore gets them oldest first. An interrupted round leaves the newest, which the next round sees. */
+export async function restoreLostRows(
+  { definition, options }: Pick<BoundSaga, 'definition' | 'options'>,
+  checkIn: (() => void) | undefined,
+  restore: (lost: SagaRef[]) => Promise<void>,
+): Promise<void> {
+  const { client, store, taskQueue } = options;
+  const queue = `${client.options.namespace}/${taskQueue}/${definition.workflow}`;
+  const comparedUntil = await store.comparedUntil(queue);
+  const sinceMs = (comparedUntil?.getTime() ?? Date.now() - LONG_MS) - OVERLAP_MS;
+  const since = new Date(sinceMs).toISOString();
+  const ours = `WorkflowType = ${JSON.stringify(definition.workflow)} and TaskQueue = ${JSON.stringify(taskQueue)}`;
+  const lost: Listed[] = [];
+  let newestMs = 0;
+  for (const [status, time] of LISTS) {
+    const query = `${ours} and ExecutionStatus ${status} and ${time}`;
+    await compare(`${query} >= '${since}'`, Infinity);
+    await compare(`${query} < '${since}'`, comparedUntil === undefined ? FIRST_SAMPLE : SAMPLE);
+  }
+  if (newestMs === 0) return;
+  // More lost rows may be listed late, or may fail now. A time in the future would hide new workflows.
+  const until = new Date(Math.min(newestMs, Date.now()) - (lost.length > 0 ? LONG_MS : 0));
+  await restore(lost.sort((a, b) => a.atMs - b.atMs));
+  await store.setComparedUntil(queue, until, comparedUntil);
+
+  async function compare(query: string, enough: number): Promise<void> {
+    let inARow = 0;
+    for await (const page of pagesOf(client, query)) {
+      checkIn?.();
+      const missing = await store.missing(page);
+      lost.push(...page.filter(({ id }) => missing.has(id)));
+      newestMs = Math.max(newestMs, ...page.map(({ atMs }) => atMs));
+      inARow = missing.size === 0 ? inARow + page.length : 0;
+      if (inARow >= enough) return;
+    }
+  }
+}
+
+/** Decodes two memo fields only. The SDK's own list decodes everything, which takes longer than the rest of a round. */
+async function* pagesOf(client: Client, query: string): AsyncGenerator<Listed[]> {
+  const { namespace } = client.options;
+  let nextPageToken: Uint8Array = new Uint8Array();
+  do {
+    const request = { namespace, query, pageSize: PAGE_SIZE, nextPageToken };
+    const page = await client.workflowService.listWorkflowExecutions(request);
+    const sagas: Listed[] = [];
+    for (const { execution, memo, closeTime, startTime } of page.executions) {
+      const workflowId = execution?.workflowId ?? '';
+      const tenant = await decodePayload(client, workflowId, memo?.fields?.['tenant']);
+      const id = await decodePayload(client, workflowId, memo?.fields?.['resourceId']);
+      const { seconds, nanos } = closeTime ?? startTime ?? {};
+      const atMs = Number(seconds ?? 0) * 1_000 + (nanos ?? 0) / 1e6;
+      if (typeof tenant === 'string' && typeof id === 'string') {
+        sagas.push({ workflowId, tenant, id, atMs });
+      }
+    }
+    if (sagas.length > 0) yield sagas;
+    nextPageToken = page.nextPageToken;
+  } while (nextPageToken.length > 0);
+}

@@ -1,0 +1,113 @@
+import pLimit from 'p-limit';
+import type { SagaRef } from '../common/index.js';
+import type { OpenSaga } from '../postgres/index.js';
+import { Overloaded } from '../runtime/index.js';
+import type { BoundWorkflow } from './bind-workflow.js';
+import type { BoundSaga } from './bind.js';
+import { isDamaged, isEngineUnavailable } from './engine.js';
+import { restoreLostRows } from './lost-rows.js';
+
+/** A few seconds of work, so that a round ends before the next one is due. */
+const MAX_SAGAS = 500;
+
+/** A backlog must not crowd out new requests. */
+const IN_FLIGHT = 20;
+
+/** Small enough not to hold up requests, which write the same table. */
+const PURGE_BATCH = 1_000;
+
+type Bound = BoundSaga | BoundWorkflow;
+type Log = (message: string, fields: Record<string, unknown>) => void;
+
+export interface MaintenanceOptions {
+  /** The reconciler leaves a saga alone that was written or checked more recently. Default 20. */
+  readonly untouchedSeconds?: number;
+  /** Reports each saga that the reconciler acted on. */
+  readonly onRecovered?: (what: string) => void;
+  /** Recognizes a Postgres outage, which ends a round early. */
+  readonly isStoreDown?: (error: unknown) => boolean;
+  /** Default: the console. */
+  readonly log?: { readonly warn: Log; readonly error: Log };
+  /** Called between pieces of work. It may throw to end the round. */
+  readonly checkIn?: () => void;
+}
+
+/**
+ * Runs one round of the reconciler: it starts sagas that never started, repairs terminated ones, and restores lost
+ * rows. `sagaPlugin` schedules it for you. Concurrent rounds are harmless.
+ *
+ * @returns how many sagas were found in each state.
+ * @example
+ * await reconcileOnce([trips], { untouchedSeconds: 0 }); // { repairing: 1, running: 4 }
+ */
+export async function reconcileOnce(
+  sagas: readonly Bound[],
+  options: MaintenanceOptions = {},
+): Promise<Record<string, number>> {
+  const { untouchedSeconds = 20, onRecovered, isStoreDown, log = console, checkIn } = options;
+  const counts: Record<string, number> = {};
+  for (const saga of sagas) {
+    const rows = await saga.options.store.takeUntouched(untouchedSeconds, MAX_SAGAS);
+    await pLimit(IN_FLIGHT).map(rows, async (row) => count(await recoverOne(saga, row)));
+    if (!('restoreRows' in saga)) continue;
+    await restoreLostRows(saga, checkIn, async (lost) => {
+      while (lost.length > 0) {
+        checkIn?.();
+        const batch = lost.splice(0, IN_FLIGHT);
+        await Promise.all(batch.map(async (one) => count(await restoreOne(saga, one))));
+      }
+    });
+  }
+  return counts;
+
+  function count(what: string): void {
+    counts[what] = (counts[what] ?? 0) + 1;
+    if (what !== 'running' && what !== 'ended') onRecovered?.(what);
+  }
+
+  async function recoverOne(saga: Bound, row: OpenSaga): Promise<string> {
+    checkIn?.();
+    const ids = { [saga.definition.idField]: row.id };
+    try {
+      const state = await saga.recover(row);
+      if (state === 'orphaned') {
+        log.error('an open saga has no idempotency record and no workflow: check its ledgers', ids);
+      } else if (state !== 'running' && state !== 'ended')
+        log.warn('recovered a saga', { ...ids, state });
+      return state;
+    } catch (error) {
+      log.warn('could not recover a saga; the next round tries again', { ...ids, error });
+      return 'failed';
+    }
+  }
+
+  /** @throws only if a server is down. One unreadable workflow does not hold up the others. */
+  async function restoreOne(saga: BoundSaga, { workflowId, id }: SagaRef): Promise<string> {
+    const ids = { [saga.definition.idField]: id };
+    try {
+      await saga.restoreRows(workflowId);
+      log.warn('restored the lost rows of a saga', ids);
+      return 'restored';
+    } catch (error) {
+      const isEngineDown = isEngineUnavailable(error) && !isDamaged(error);
+      if (isEngineDown || isStoreDown?.(error) || error instanceof Overloaded) throw error;
+      log.error('cannot restore the lost rows of a saga', { ...ids, error });
+      return 'failed';
+    }
+  }
+}
+
+/** Deletes expired idempotency records. `sagaPlugin` schedules it for you. @returns how many. */
+export async function purgeOnce(
+  sagas: readonly Bound[],
+  { checkIn }: Pick<MaintenanceOptions, 'checkIn'> = {},
+): Promise<number> {
+  let purged = 0;
+  for (const { options } of sagas) {
+    for (let batch = PURGE_BATCH; batch === PURGE_BATCH; purged += batch) {
+      checkIn?.();
+      batch = await options.store.records.purge(PURGE_BATCH);
+    }
+  }
+  return purged;
+}

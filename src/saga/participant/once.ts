@@ -1,0 +1,139 @@
+/** The participant's rules on the library's own tables. */
+import type pg from 'pg';
+import { explainMissingTable } from '../postgres/index.js';
+import { participant } from './ledger.js';
+import type { Compensated, KeyedCall } from './ledger.js';
+
+const ledger = participant({
+  effects: 'saga_effects',
+  appliedKind: 'applied',
+  compensations: 'saga_compensations',
+  keys: 'saga_keys',
+  key: 'key',
+  owner: 'owner',
+  compensationKey: 'compensation_key',
+  columns: {},
+});
+
+export type ApplyResult<Result> =
+  | { readonly status: 'done'; readonly result: Result; readonly isFirst: boolean }
+  /** `voided`: the key is compensated or has a tombstone. `key-reused`: it was used for another request. */
+  | { readonly status: 'rejected' | 'voided' | 'key-reused' };
+
+/**
+ * Applies an effect in your Postgres once per key, in one transaction with the key.
+ *
+ * @param db a pool, or a client in an open transaction that you then commit, also after a rejection.
+ * @param apply returns JSON, which repeats and the compensation get too. `false` rejects, and rolls its writes back.
+ * @example
+ * const seat = await applyOnce(pool, { key, owner: tripId, request: { flight } }, async (tx) => {
+ *   const sql = 'update flights set seats = seats - 1 where id = $1 and seats > 0';
+ *   return (await tx.query(sql, [flight])).rowCount === 1 && { flight };
+ * });
+ * if (seat.status === 'rejected') throw ApplicationFailure.nonRetryable('No seat is left', 'SoldOut');
+ */
+export function applyOnce<Result>(
+  db: pg.Pool | pg.ClientBase,
+  call: KeyedCall,
+  apply: (tx: pg.ClientBase) => Promise<Result>,
+): Promise<ApplyResult<Exclude<Result, false>>> {
+  return atomically(db, call, async (tx) => {
+    const applied = await ledger.applyOnce(tx, { ...call, columns: {} }, async () => {
+      const result = await apply(tx);
+      const sql = 'update saga_effects set result = $2 where key = $1';
+      await tx.query(sql, [call.key, JSON.stringify(result)]);
+      return result !== false;
+    });
+    if (applied.status !== 'done') return applied;
+    const result = await resultOf<Exclude<Result, false>>(tx, call.key);
+    return { status: 'done', result, isFirst: applied.isFirst };
+  });
+}
+
+/**
+ * Compensates the effect of `stepKey` once. If the effect has not arrived, a tombstone blocks it from then on.
+ *
+ * @param db as for `applyOnce`.
+ * @param compensate gets what the effect returned. It is not called if there is no effect.
+ * @throws Error if the key belongs to another request, or the effect to another owner.
+ * @example
+ * await compensateOnce<{ flight: string }>(pool, { key, owner: tripId, stepKey }, (tx, { flight }) =>
+ *   tx.query('update flights set seats = seats + 1 where id = $1', [flight]),
+ * );
+ */
+// eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- the caller knows what its step stored
+export function compensateOnce<Result = unknown>(
+  db: pg.Pool | pg.ClientBase,
+  call: Omit<KeyedCall, 'request'> & { readonly stepKey: string },
+  compensate: (tx: pg.ClientBase, result: Result) => Promise<unknown>,
+): Promise<Compensated> {
+  const { key, owner, stepKey } = call;
+  return atomically(db, { key, owner, stepKey }, async (tx) => {
+    const request = { compensates: stepKey };
+    const compensated = await ledger.compensateOnce(tx, { ...call, request }, async () => {
+      await compensate(tx, await resultOf<Result>(tx, stepKey));
+    });
+    const { status } = compensated;
+    if (status !== 'key-reused' && status !== 'owner-mismatch') return compensated;
+    throw new Error(`Cannot compensate ${stepKey} for ${owner} under the key ${key}: ${status}.`);
+  });
+}
+
+async function resultOf<Result>(tx: pg.ClientBase, key: string): Promise<Result> {
+  const sql = 'select result from saga_effects where key = $1';
+  return (await tx.query<{ result: Result }>(sql, [key])).rows[0]?.result as Result;
+}
+
+async function atomically<T>(
+  db: pg.Pool | pg.ClientBase,
+  call: object,
+  work: (tx: pg.ClientBase) => Promise<T>,
+): Promise<T> {
+  for (const name of ['key', 'owner', ...('stepKey' in call ? ['stepKey'] : [])]) {
+    const value: unknown = Reflect.get(call, name);
+    if (typeof value === 'string' && value !== '') continue;
+    throw new TypeError(
+      `\`${name}\` must be a string that is not empty, not ${JSON.stringify(value)}.`,
+    );
+  }
+  const atomic = 'totalCount' in db ? inTransaction(db, work) : inSavepoint(db, work);
+  return atomic.catch(explainMissingTable);
+}
+
+async function inTransaction<T>(
+  pool: pg.Pool,
+  work: (tx: pg.ClientBase) => Promise<T>,
+): Promise<T> {
+  const tx = await pool.connect();
+  // The query that loses its connection reports that. Without a listener, the process would end too.
+  const ignore = (): void => undefined;
+  tx.on('error', ignore);
+  let isCommitted = false;
+  try {
+    await tx.query('begin isolation level read committed');
+    const result = await work(tx);
+    await tx.query('commit');
+    isCommitted = true;
+    return result;
+  } finally {
+    tx.off('error', ignore);
+    // Closing the connection rolls back.
+    tx.release(!isCommitted);
+  }
+}
+
+/** Postgres rejects the savepoint outside a transaction, before a key could be stored without its effect. */
+async function inSavepoint<T>(
+  tx: pg.ClientBase,
+  work: (tx: pg.ClientBase) => Promise<T>,
+): Promise<T> {
+  await tx.query('savepoint saga_participant');
+  try {
+    const result = await work(tx);
+    await tx.query('release savepoint saga_participant');
+    return result;
+  } catch (error) {
+    await tx.query('rollback to savepoint saga_participant').catch(() => undefined);
+    throw error;
+  }
+}

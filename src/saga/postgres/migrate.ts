@@ -1,0 +1,108 @@
+import { fileURLToPath } from 'node:url';
+import type pg from 'pg';
+import Postgrator from 'postgrator';
+
+/** Numbered SQL files, and the table that records which of them have run. */
+export interface Migrations {
+  readonly folder: URL;
+  readonly table: string;
+  /** Changes a script before it runs. Its checksum stays that of the file. */
+  readonly edit?: (script: string) => string;
+}
+
+/** Any number serves that nobody else locks: "saga" on a telephone pad. */
+const MIGRATION_LOCK = 7_242;
+
+/** All requests queue behind a migration that waits for a table, as during a backup. */
+const LOCK_TIMEOUT_MS = 10_000;
+
+/** A migration whose machine is lost would keep its locks for hours. */
+const IDLE_TIMEOUT_MS = 60_000;
+
+/**
+ * No statement timeout, because the index of a large table takes minutes. The lock and the settings end with the
+ * transaction, so a pooler can pass the connection on.
+ */
+const BEGIN = `begin; set local statement_timeout = 0;
+  set local idle_in_transaction_session_timeout = ${IDLE_TIMEOUT_MS};
+  select pg_advisory_xact_lock(${MIGRATION_LOCK});
+  set local lock_timeout = ${LOCK_TIMEOUT_MS}`;
+
+const LIBRARY: Migrations = {
+  folder: new URL('../../../migrations/saga', import.meta.url),
+  table: 'saga_migrations',
+};
+
+/**
+ * Creates or updates the library's tables, whose names begin with `saga_`. Call it at each start or deploy.
+ * Concurrent and interrupted calls are safe.
+ *
+ * @returns the versions that this call applied.
+ * @example
+ * const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+ * await migrate(pool);
+ */
+export async function migrate(pool: pg.Pool): Promise<readonly number[]> {
+  const client = await pool.connect();
+  // The query that loses its connection reports that. Without a listener, the process would end too.
+  client.on('error', () => undefined);
+  try {
+    return await applyMigrations(client, () => Promise.resolve(LIBRARY));
+  } finally {
+    // Closing the connection rolls back a failed version.
+    client.release(true);
+  }
+}
+
+/**
+ * Applies each pending version in a transaction of its own, under a lock. Close the client after an error.
+ *
+ * @param locate called under the lock.
+ * @param onCreated runs in the last version's transaction, if this call began with an empty database.
+ */
+export async function applyMigrations(
+  client: pg.ClientBase,
+  locate: () => Promise<Migrations>,
+  onCreated?: () => Promise<unknown>,
+): Promise<readonly number[]> {
+  const applied: number[] = [];
+  for (;;) {
+    await client.query(BEGIN);
+    const migrator = migratorOf(client, await locate());
+    const has = await migrator.getDatabaseVersion();
+    const newest = await migrator.getMaxVersion();
+    const next = has < newest ? has + 1 : has;
+    // Also checks the applied files against their stored checksums.
+    applied.push(...(await migrator.migrate(String(next))).map(({ version }) => version));
+    if (next >= newest && applied[0] === 1) await onCreated?.();
+    await client.query('commit');
+    if (next >= newest) return applied;
+  }
+}
+
+/** Reads versions and applies migrations through `db`. */
+export function migratorOf(db: pg.ClientBase, { folder, table, edit }: Migrations): Postgrator {
+  return new Postgrator({
+    // The folder's path may contain characters that a glob pattern reads as wildcards.
+    migrationPattern: `${fileURLToPath(folder).replaceAll(/[\\[\]{}()*?!+@]/g, '\\$&')}/*.sql`,
+    driver: 'pg',
+    schemaTable: table,
+    execQuery: (query) => db.query(query),
+    execSqlScript: async (script) => void (await db.query(edit?.(script) ?? script)),
+  });
+}
+
+/** Thrown if one of the library's tables is missing. */
+export class NotMigrated extends Error {
+  constructor(cause: Error) {
+    const advice = 'Call migrate(pool) from @order-saga/core/postgres first.';
+    super(`The database is not migrated: ${cause.message}. ${advice}`, { cause });
+    this.name = 'NotMigrated';
+  }
+}
+
+/** Rethrows an error, as `NotMigrated` if it is about a missing table of the library. */
+export function explainMissingTable(error: unknown): never {
+  const isUndefinedTable = error instanceof Error && 'code' in error && error.code === '42P01';
+  throw isUndefinedTable && /\bsaga_/.test(error.message) ? new NotMigrated(error) : error;
+}

@@ -1,0 +1,87 @@
+import type { FailurePoint } from './failure-points.js';
+import type { Ending } from './run-trial.js';
+import type { Call, Trial } from './trial.js';
+
+export interface Finding {
+  /** The name of the failure point. */
+  readonly point: string;
+  /** Undefined if the problem is the workflow's. */
+  readonly step?: string;
+  readonly kind:
+    /** The saga was cancelled, but the effect stands. */
+    | 'leaked'
+    | 'doubled'
+    /** More was compensated than was applied. */
+    | 'over-compensated'
+    /** The saga was confirmed without the effect. */
+    | 'missing'
+    /** The workflow did not end as it must, or never came to the failure point. */
+    | 'workflow';
+  /** What happened, the likely cause, and the step's calls. */
+  readonly message: string;
+}
+
+/** @param times the step's net effect, in multiples of the effect that it has when nothing fails. */
+export function judgeStep(
+  point: FailurePoint,
+  step: string,
+  times: number,
+  allCalls: readonly Call[],
+): Finding[] {
+  const expected = point.ends === 'confirmed' ? 1 : 0;
+  if (times === expected) return [];
+  const calls = allCalls.filter((call) => call.step === step);
+  const [kind, what] = explain(times, expected, calls);
+  const message =
+    `${point.name}: step "${step}" ${what}. ` +
+    `The saga is ${point.ends}, with a net effect of ${times}× instead of ${expected}×. ${describeCalls(calls)}`;
+  return [{ point: point.name, step, kind, message }];
+}
+
+export function judgeWorkflow(point: FailurePoint, ending: Ending, trial: Trial): Finding[] {
+  const { calls, isReached, stuckStep: step } = trial;
+  const found = (why: string): Finding[] => {
+    const message = `${point.name}: ${why}. ${describeCalls(calls)}`;
+    return [{ point: point.name, kind: 'workflow', message, ...(step !== undefined && { step }) }];
+  };
+  if ('why' in ending) return found(ending.why);
+  if (!isReached)
+    return found('the saga never came to this point. Use an input that runs every step');
+  if (ending.status === point.ends) return [];
+  const reason = ending.status === 'cancelled' ? ` (${ending.reason})` : '';
+  return found(`the saga was ${ending.status}${reason}, but must be ${point.ends}`);
+}
+
+function describeCalls(calls: readonly Call[]): string {
+  const named = calls.map(({ activity, note }) =>
+    note === '' ? activity : `${activity} (${note})`,
+  );
+  // A retry loop repeats one call many times.
+  const shown = named.filter(
+    (call, index) => call !== named[index - 1] || call !== named[index - 2],
+  );
+  return `Calls: ${shown.join(' → ') || 'none'}.`;
+}
+
+function explain(
+  times: number,
+  expected: number,
+  calls: readonly Call[],
+): [Finding['kind'], string] {
+  const arrived = calls.filter(({ hasArrived }) => hasArrived);
+  const applied = arrived.filter(({ at }) => at === 'step').length;
+  if (times < 0) {
+    if (applied === 0) return ['over-compensated', 'was compensated, though it never took effect'];
+    return arrived.length - applied > 1
+      ? ['over-compensated', 'was compensated twice: the compensation ignores its key']
+      : ['over-compensated', 'was compensated by more than its effect'];
+  }
+  if (times < expected) return ['missing', 'lost its effect'];
+  if (expected === 1) return ['doubled', 'doubled its effect: the step ignores its key'];
+  if (arrived.at(-1)?.at !== 'step' || applied === arrived.length) {
+    return ['leaked', 'leaked its effect: the compensation did not reverse all of it'];
+  }
+  return applied === 1
+    ? ['leaked', 'leaked its effect: the compensation left no tombstone to block the late call']
+    : ['leaked', 'leaked its effect: a repeat took effect again after the compensation'];
+}

@@ -1,0 +1,84 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { WorkflowFailedError } from '@temporalio/client';
+import type { Client, WorkflowHandle } from '@temporalio/client';
+import { rootCause, TerminatedFailure } from '@temporalio/common';
+import { repairWorkflowId } from '../common/index.js';
+import type { SagaDefinition, SagaOutcome, SagaStart } from '../common/index.js';
+import type { Trial } from './trial.js';
+
+const POLL_MS = 250;
+
+/** In real time. It is above the kit's deadlines, which a server without time skipping has to wait for. */
+const TIMEOUT_MS = 60_000;
+
+/** WORKFLOW_WORKER_UNHANDLED_FAILURE, BAD_SEARCH_ATTRIBUTES and NON_DETERMINISTIC_ERROR. Other causes pass on a retry. */
+const FATAL_TASK_CAUSES: ReadonlySet<unknown> = new Set([14, 23, 24]);
+
+/** A workflow's result, or why it has none. */
+export type Ending =
+  SagaOutcome | { readonly status: 'terminated' | 'broken'; readonly why: string };
+
+/** Runs the saga's workflow, its repair after a terminate, and then the call that was held back. */
+export async function runTrial(
+  client: Client,
+  taskQueue: string,
+  saga: SagaDefinition,
+  start: SagaStart,
+  trial: Trial,
+): Promise<Ending> {
+  let ending = await run(saga.workflow, start.workflowId, start);
+  if (ending.status === 'terminated') {
+    ending = await run(saga.repair, repairWorkflowId(start.id), { ...start, isFirstStart: false });
+  }
+  await trial.settle();
+  return ending;
+
+  async function run(type: string, workflowId: string, input: SagaStart): Promise<Ending> {
+    const handle = await client.workflow.start(type, { taskQueue, workflowId, args: [input] });
+    const result = resultOf(handle, type);
+    const ended = new AbortController();
+    try {
+      const first = await Promise.race([result, troubleOf(handle, type, trial, ended.signal)]);
+      if (typeof first !== 'string') return first;
+      await handle.terminate(first).catch(() => undefined);
+      await result;
+      return { status: 'broken', why: first };
+    } finally {
+      ended.abort();
+    }
+  }
+}
+
+async function resultOf(handle: WorkflowHandle, type: string): Promise<Ending> {
+  try {
+    const outcome = (await handle.result()) as SagaOutcome | undefined;
+    if (outcome?.answerVersion === 1) return outcome;
+    return { status: 'broken', why: `${type} must return saga.finish()` };
+  } catch (error) {
+    if (!(error instanceof WorkflowFailedError)) throw error;
+    const status = error.cause instanceof TerminatedFailure ? 'terminated' : 'broken';
+    return { status, why: `${type} failed: ${rootCause(error.cause) ?? error.message}` };
+  }
+}
+
+/** Resolves when it is clear that the workflow will not end by itself. */
+async function troubleOf(
+  handle: WorkflowHandle,
+  type: string,
+  trial: Trial,
+  signal: AbortSignal,
+): Promise<string> {
+  const begunMs = performance.now();
+  while (performance.now() - begunMs < TIMEOUT_MS) {
+    await sleep(POLL_MS, undefined, { signal });
+    if (trial.stuckStep !== undefined) {
+      return `the compensation of step "${trial.stuckStep}" is stuck and needs an operator`;
+    }
+    const { events } = await handle.fetchHistory();
+    const failed = events
+      ?.map((event) => event.workflowTaskFailedEventAttributes)
+      .find((attributes) => FATAL_TASK_CAUSES.has(attributes?.cause));
+    if (failed) return `the workflow task of ${type} failed: ${failed.failure?.message ?? ''}`;
+  }
+  return `${type} did not end within ${TIMEOUT_MS / 1_000} s`;
+}

@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import { ApplicationFailure } from '@temporalio/common';
+import { TestWorkflowEnvironment } from '@temporalio/testing';
+import { createTestKit, failurePoints, SagaCheckError } from '../../src/saga/testing/index.js';
+import type { TestKit, TestKitOptions } from '../../src/saga/testing/index.js';
+import { sharedTemporal } from '../support/temporal.js';
+import { createTimeSkippingEnvironment } from '../support/time-skipping-server.js';
+import { tripBundle } from '../support/trip-bundle.js';
+import { tripSaga } from '../support/trip-workflows.js';
+import type { Trip, TripActivities } from '../support/trip-workflows.js';
+
+type Mistake = 'ignores its key' | 'no tombstone' | 'applies twice' | 'rejects';
+
+/** Two services with a shared stock each. Only the hotel makes the mistake. */
+function services(mistake?: Mistake) {
+  const stock: Record<string, number> = { flight: 300, hotel: 300 };
+  const keys = new Map<string, 'booked' | 'returned' | 'voided'>();
+  const has = (what: string, one: Mistake) => what === 'hotel' && mistake === one;
+  const activities: TripActivities = {
+    book: ({ key, what }) => {
+      const state = keys.get(key);
+      if (state === undefined || (state === 'booked' && has(what, 'ignores its key'))) {
+        keys.set(key, 'booked');
+        stock[what]! -= 3;
+      }
+      return Promise.resolve({ ticket: key });
+    },
+    unbook: ({ stepKey, what }) => {
+      if (has(what, 'rejects')) return Promise.reject(ApplicationFailure.nonRetryable('never'));
+      const state = keys.get(stepKey);
+      if (state === 'booked' || (state === 'returned' && has(what, 'applies twice'))) {
+        keys.set(stepKey, 'returned');
+        stock[what]! += 3;
+      } else if (state === undefined && !has(what, 'no tombstone')) keys.set(stepKey, 'voided');
+      return Promise.resolve();
+    },
+  };
+  return { activities, effects: { flight: () => stock['flight']!, hotel: () => stock['hotel']! } };
+}
+
+const pointNamed = (name: string) => failurePoints(tripSaga).find((one) => one.name === name)!;
+
+describe('the test kit', () => {
+  let environment: TestWorkflowEnvironment;
+  let kit: TestKit | undefined;
+
+  async function open(
+    mistake?: Mistake,
+    more: Partial<TestKitOptions<Trip, 'flight' | 'hotel'>> = {},
+  ) {
+    const workflowBundle = await tripBundle();
+    const input = (id: string): Trip => ({ id });
+    const options = { saga: tripSaga, environment, workflowBundle, input, ...services(mistake) };
+    return (kit = await createTestKit({ ...options, ...more }));
+  }
+
+  afterEach(async () => {
+    await kit?.close();
+    kit = undefined;
+  });
+
+  describe('on the time-skipping server', () => {
+    before(async function () {
+      this.timeout(180_000); // downloads on a fresh machine
+      environment = await createTimeSkippingEnvironment();
+    });
+    after(() => environment.teardown());
+
+    it('finds nothing in a correct saga that waits for a month', async () => {
+      const input = (id: string) => ({ id, pauseMs: 30 * 86_400_000 });
+
+      assert.deepEqual(await (await open(undefined, { input })).findAll(), []);
+    });
+
+    const PLANTED = [
+      ['ignores its key', 'doubled', /the step ignores its key/, ['lost response at step hotel']],
+      ['no tombstone', 'leaked', /left no tombstone/, ['late arrival at step hotel']],
+      [
+        'applies twice',
+        'over-compensated',
+        /compensated twice/,
+        ['lost response at compensation hotel', 'terminate at compensation hotel'],
+      ],
+    ] as const;
+
+    for (const [mistake, kind, message, points] of PLANTED) {
+      it(`names the step and the cause of a planted mistake: ${mistake}`, async () => {
+        const findings = await (await open(mistake)).findAll();
+
+        assert.deepEqual(
+          findings.map((one) => [one.point, one.step, one.kind]),
+          points.map((point) => [point, 'hotel', kind]),
+        );
+        for (const finding of findings) assert.match(finding.message, message);
+      });
+    }
+  });
+
+  describe('on a running server', () => {
+    before(async () => {
+      environment = await TestWorkflowEnvironment.createFromExistingServer(await sharedTemporal());
+    });
+    after(() => environment.teardown());
+
+    it('throws an error with the calls that led to a finding', async () => {
+      const checking = (await open('no tombstone')).check(pointNamed('late arrival at step hotel'));
+
+      await assert.rejects(checking, (error) => {
+        assert.ok(error instanceof SagaCheckError);
+        assert.match(error.message, /Calls: book \(delayed\) → unbook → book \(arrived late\)\.$/);
+        return true;
+      });
+    });
+
+    it('reports a stuck compensation', async () => {
+      await assert.rejects(
+        (await open('rejects')).check(pointNamed('cancel at the commit')),
+        /compensation of step "hotel" is stuck.*unbook \(threw "never"\)/,
+      );
+    });
+
+    it('reports a repair workflow that is not exported', async () => {
+      const { check } = await open(undefined, { saga: { ...tripSaga, repair: 'forgotten' } });
+
+      await assert.rejects(check(pointNamed('terminate at step flight')), /forgotten.*export/s);
+    });
+
+    it('rejects a measure that does not see its step', async () => {
+      const { check } = await open(undefined, { effects: { flight: () => 0, hotel: () => 0 } });
+
+      await assert.rejects(check(pointNamed('no failure')), /effects\.flight must measure/);
+    });
+  });
+});

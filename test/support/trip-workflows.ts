@@ -1,0 +1,58 @@
+/** A user's own saga and plain workflow, for tests of the library. */
+import { ApplicationFailure, sleep } from '@temporalio/workflow';
+import { defineSaga, openSaga, repairWorkflow } from '../../src/saga/workflow/index.js';
+import type { SagaStart } from '../../src/saga/workflow/index.js';
+
+export interface Trip {
+  readonly id: string;
+  readonly note?: string;
+  /** Between the two steps. */
+  readonly pauseMs?: number;
+}
+
+export interface TripActivities {
+  book(input: { key: string; id: string; what: string }): Promise<{ ticket: string }>;
+  unbook(input: { key: string; id: string; what: string; stepKey: string }): Promise<void>;
+}
+
+export const tripSaga = defineSaga<Trip, TripActivities>()({
+  workflow: 'bookTrip',
+  repair: 'repairTrip',
+  steps: {
+    flight: {
+      run: 'book',
+      compensate: 'unbook',
+      compensationInput: ({ id }, stepKey) => ({ id, stepKey, what: 'flight' }),
+    },
+    hotel: {
+      run: 'book',
+      compensate: 'unbook',
+      compensationInput: ({ id }, stepKey) => ({ id, stepKey, what: 'hotel' }),
+      rejections: { NoRoom: 'hotel-full' },
+    },
+  },
+});
+
+export async function bookTrip(start: SagaStart<Trip>) {
+  const { id, pauseMs } = start.input;
+  const saga = openSaga(tripSaga, start);
+  try {
+    await saga.step('flight', { id, what: 'flight' });
+    if (pauseMs !== undefined) await sleep(pauseMs);
+    await saga.step('hotel', { id, what: 'hotel' });
+    await saga.commit();
+  } catch (error) {
+    saga.abort(error);
+  } finally {
+    await saga.compensate();
+  }
+  return saga.finish();
+}
+
+export const repairTrip = repairWorkflow(tripSaga);
+
+export async function halve({ value, pauseMs }: { value: number; pauseMs?: number }) {
+  if (pauseMs !== undefined) await sleep(pauseMs);
+  if (value % 2 !== 0) throw ApplicationFailure.nonRetryable(`${value} is odd`);
+  return value / 2;
+}
