@@ -1,0 +1,79 @@
+/** Packs and installs a package as a user does, outside the checkout. */
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { chmod, cp, mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import { ROOT } from './build.js';
+
+/** PATH without the checkout's programs, so that a package cannot use our compiler. */
+export const USER_PATH = (process.env['PATH'] ?? '')
+  .split(delimiter)
+  .filter((folder) => !folder.includes('node_modules'))
+  .join(delimiter);
+
+export interface Project {
+  readonly folder: string;
+  /** `npm install` of tarball paths, git URLs and flags. */
+  readonly install: (...args: string[]) => Promise<void>;
+  readonly remove: () => Promise<void>;
+}
+
+/** Runs a program. @returns its standard output. @throws Error with all of its output if it fails. */
+export async function runIn(cwd: string, program: string, ...args: string[]): Promise<string> {
+  const options = { cwd, env: { ...process.env, PATH: USER_PATH }, maxBuffer: 10_000_000 };
+  const { stdout } = await promisify(execFile)(program, args, options).catch((cause: unknown) => {
+    const { message, stdout: output = '' } = cause as Error & { stdout?: string };
+    throw new Error(`${message}\n${output}`, { cause });
+  });
+  return stdout;
+}
+
+/** An npm project without dependencies, in a temporary folder. */
+export async function createProject(): Promise<Project> {
+  const folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-project-')));
+  // Under root, Postgres runs as another user and must get through.
+  await chmod(folder, 0o711);
+  await writeFile(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n');
+  return {
+    folder,
+    install: async (...args) => {
+      await runIn(folder, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', ...args);
+    },
+    remove: () => rm(folder, { recursive: true, force: true }),
+  };
+}
+
+/** `npm pack` of the checkout into a folder. @returns the tarball's path. */
+export async function packApp(destination: string): Promise<string> {
+  const output = await runIn(ROOT, 'npm', 'pack', '--pack-destination', destination);
+  return join(destination, output.trim().split('\n').at(-1) ?? '');
+}
+
+/** Commits the checkout's files, with uncommitted changes, to a new repository. @returns its `git+file://` URL. */
+export async function commitCheckout(repository: string): Promise<string> {
+  await mkdir(repository, { recursive: true });
+  const listed = await runIn(ROOT, 'git', 'ls-files', '-z', '-co', '--exclude-standard');
+  for (const file of listed.split('\0')) {
+    // git also lists a deleted file until the deletion is staged.
+    if (file === '' || !existsSync(join(ROOT, file))) continue;
+    await cp(join(ROOT, file), join(repository, file));
+  }
+  const git = (...args: string[]): Promise<string> =>
+    runIn(repository, 'git', '-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args);
+  await git('init', '--quiet');
+  await git('add', '--all');
+  await git('commit', '--quiet', '--message', 'All');
+  return `git+${pathToFileURL(repository).href}`;
+}
+
+/** Runs publint and arethetypeswrong. @throws Error with the report of one that finds a problem. */
+export async function lintTarball(tarball: string, ...attwFlags: string[]): Promise<void> {
+  const tool = (name: string): string => join(ROOT, 'node_modules/.bin', name);
+  await Promise.all([
+    runIn(ROOT, tool('publint'), 'run', '--strict', tarball),
+    runIn(ROOT, tool('attw'), tarball, '--no-definitely-typed', ...attwFlags),
+  ]);
+}
