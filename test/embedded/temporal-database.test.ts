@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../src/platform/http/free-port.js';
@@ -35,6 +35,23 @@ describe("the database of Temporal's server", () => {
       startAndStop(dbFilename),
       /set TEMPORAL_CLI_PATH to that one, or move .*of-another-release\.db\* away/,
     );
+  });
+
+  it('records its server, and is not opened by an older one', async () => {
+    const dbFilename = join(folder, 'versioned.db');
+    const { serverVersion } = await temporalCli();
+    await startAndStop(dbFilename);
+    assert.equal(await readFile(`${dbFilename}.version`, 'utf8'), `${serverVersion}\n`);
+    await writeFile(`${dbFilename}.version`, '99.0.0\n');
+    const before = await readFile(dbFilename);
+
+    await assert.rejects(
+      startAndStop(dbFilename),
+      /is older than 99\.0\.0, which wrote .*versioned\.db/,
+    );
+
+    assert.ok(before.equals(await readFile(dbFilename)));
+    assert.equal(await readFile(`${dbFilename}.version`, 'utf8'), '99.0.0\n');
   });
 
   async function startAndStop(dbFilename: string): Promise<void> {

@@ -38,6 +38,7 @@ export function temporalCli(): Promise<TemporalCli> {
   cli ??= cacheFolder(process.env['XDG_CACHE_HOME'], '.cache').then((cacheDir) =>
     findTemporalCli({
       cliPath: process.env['TEMPORAL_CLI_PATH'],
+      oldestServer: { version: '1.32.0', why: 'which the tests need to skip time' },
       env: process.env,
       cacheDir,
       say: (line) => process.stderr.write(`${line}\n`),

@@ -15,6 +15,7 @@ import { seedInventory, useNewestWorkflows } from './seed.js';
 import type { RoleName } from './stack-file.js';
 import type { OpenStack } from './stack.js';
 import { cacheFolder, findTemporalCli } from './temporal-cli.js';
+import { oldestServerFor } from './temporal-database-version.js';
 import { startTemporal } from './temporal.js';
 
 /** Two minutes until all is ready: five seconds on an idle machine, half a minute where two cores do everything. */
@@ -161,12 +162,16 @@ async function bringUpTemporal(
   }
   const cli = await findTemporalCli({
     cliPath: config.temporalCliPath,
+    oldestServer: await oldestServerFor(
+      temporalDatabase(dataDir),
+      await logFile(dataDir, 'temporal'),
+    ),
     env,
     cacheDir: await cacheFolder(env['XDG_CACHE_HOME'], join(dataDir, 'cache')),
     say,
     signal,
   });
-  say(`Temporal CLI ${cli.version} from ${cli.source}: ${cli.path}`);
+  say(`Temporal CLI ${cli.version} (server ${cli.serverVersion}) from ${cli.source}: ${cli.path}`);
   const address = `127.0.0.1:${config.temporalPort}`;
   const uiUrl = `http://127.0.0.1:${config.temporalUiPort}`;
   await stack.start(

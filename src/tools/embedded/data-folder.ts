@@ -42,7 +42,7 @@ export async function cutLog(path: string, maxBytes = MAX_LOG_BYTES): Promise<bo
   return true;
 }
 
-const olderLog = (path: string): string => `${path}.1`;
+export const olderLog = (path: string): string => `${path}.1`;
 
 const isLarge = (path: string, maxBytes: number): Promise<boolean> =>
   stat(path).then(

@@ -1,6 +1,15 @@
+/** The oldest server version that a CLI may contain. */
+export interface OldestServer {
+  readonly version: string;
+  /** Completes "older than 1.32.0, …". */
+  readonly why: string;
+}
+
 export interface TemporalCliOptions {
   /** Value of `TEMPORAL_CLI_PATH`. */
   readonly cliPath?: string | undefined;
+  /** Left out: the oldest that the stack runs on. */
+  readonly oldestServer?: OldestServer | undefined;
   /** The environment that pip runs in, and whose `PATH` is searched. */
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Downloads are kept here, so that only the first start needs a network. */

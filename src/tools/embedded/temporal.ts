@@ -5,6 +5,13 @@ import { startChild } from './child.js';
 import type { Child } from './child.js';
 import { exists } from './exists.js';
 import { answers } from './ports.js';
+import { hasServerFlag, versionsOf } from './temporal-cli-version.js';
+import {
+  oldestServerFor,
+  recordServer,
+  unfinishedMark,
+  versionFile,
+} from './temporal-database-version.js';
 
 /** 90 s until the server answers: it takes two seconds on an idle machine, ten on a loaded CI runner. */
 const START_TIMEOUT_MS = 90_000;
@@ -81,7 +88,7 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
   const finishDatabase = await prepareDatabase(options);
   const child = await startChild({
     command: options.cliPath,
-    args: serverArguments(options),
+    args: await serverArguments(options),
     env: { ...options.env, ...SERVER_ENVIRONMENT },
     logFile: options.logFile,
   });
@@ -104,11 +111,15 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
  * new database has a mark beside it until the server serves; one that still has it holds nothing yet, and is made anew.
  *
  * @returns what removes the mark once the server serves.
+ * @throws Error if a newer server wrote the database.
  */
 async function prepareDatabase(options: TemporalOptions): Promise<() => Promise<void>> {
   const { dbFilename: path } = options;
   if (path === undefined) return () => Promise.resolve();
-  const mark = markOf(path);
+  // At each restart too, because the binary may have been replaced.
+  const oldest = await oldestServerFor(path, options.logFile);
+  const { serverVersion } = await versionsOf(options.cliPath, oldest);
+  const mark = unfinishedMark(path);
   if (await exists(mark)) {
     // Aside, not away: somebody may have put a backup there since.
     for (const end of ['', '-wal', '-shm']) {
@@ -116,17 +127,17 @@ async function prepareDatabase(options: TemporalOptions): Promise<() => Promise<
     }
   }
   if (!(await exists(path))) await writeFile(mark, '');
+  await recordServer(path, serverVersion);
   return () => rm(mark, { force: true });
 }
 
-const markOf = (path: string): string => `${path}.unfinished`;
-
 /** For a database that another release has made: the server makes tables for a new one only. */
 async function waysOut(path: string | undefined): Promise<string> {
-  if (path === undefined || (await exists(markOf(path)))) return '';
+  if (path === undefined || (await exists(unfinishedMark(path)))) return '';
   return (
     `\nIf another release of the Temporal CLI has made ${path}: set TEMPORAL_CLI_PATH to that one, ` +
-    `or move ${path}* away: open orders then go on from Postgres.`
+    `or move ${path}* away: open orders then go on from Postgres. ` +
+    `To allow an older server, write its version into ${versionFile(path)}.`
   );
 }
 
@@ -150,12 +161,8 @@ async function untilServing(child: Child, options: TemporalOptions): Promise<voi
 }
 
 /** How the server is called: with all that makes it fast, and as durable as Postgres. */
-function serverArguments(options: TemporalOptions): readonly string[] {
+async function serverArguments(options: TemporalOptions): Promise<readonly string[]> {
   const dynamicConfig = [...TUNING, ...(options.dynamicConfig ?? [])];
-  const ui =
-    options.uiPort === undefined
-      ? ['--headless']
-      : ['--ui-port', String(options.uiPort), '--ui-disable-news-fetch'];
   const store =
     options.dbFilename === undefined
       ? []
@@ -171,7 +178,7 @@ function serverArguments(options: TemporalOptions): readonly string[] {
         ];
   return [
     ...['server', 'start-dev', '--ip', '127.0.0.1', '--port', String(options.port)],
-    ...ui,
+    ...(await uiArguments(options)),
     ...['--namespace', options.namespace],
     ...store,
     ...SEARCH_ATTRIBUTES.flatMap((name) => ['--search-attribute', `${name}=Keyword`]),
@@ -180,4 +187,10 @@ function serverArguments(options: TemporalOptions): readonly string[] {
     // A profile in the home folder, or in the shell, is about some other server.
     ...['--disable-config-file', '--disable-config-env'],
   ];
+}
+
+async function uiArguments({ cliPath, uiPort }: TemporalOptions): Promise<readonly string[]> {
+  if (uiPort === undefined) return ['--headless'];
+  const noNews = '--ui-disable-news-fetch';
+  return ['--ui-port', String(uiPort), ...((await hasServerFlag(cliPath, noNews)) ? [noNews] : [])];
 }
