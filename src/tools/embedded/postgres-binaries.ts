@@ -51,8 +51,8 @@ export async function isComplete(native: string): Promise<boolean> {
   return there.every(Boolean);
 }
 
-/** Makes the missing symlinks. @throws Error of the file system where they can't be made. */
-export async function completeInPlace(native: string): Promise<void> {
+/** Creates the missing symlinks. */
+async function complete(native: string): Promise<void> {
   for (const { link, target } of await readLinks(native)) {
     await symlink(target, link).catch((error: unknown) => {
       if (!(error instanceof Error && 'code' in error && error.code === 'EEXIST')) throw error;
@@ -67,7 +67,7 @@ export async function copyBinaries(from: PostgresBinaries, folder: string): Prom
   if (await exists(native)) return native;
   const staging = await mkdtemp(join(folder, 'copying-'));
   await cp(from.native, staging, { recursive: true, verbatimSymlinks: true });
-  await completeInPlace(staging);
+  await complete(staging);
   await openToAll(staging);
   // Renamed when complete: a copy that was cut short is never run.
   await rename(staging, native).catch(async (error: unknown) => {

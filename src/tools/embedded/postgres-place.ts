@@ -14,12 +14,7 @@ import { dirname, join } from 'node:path';
 import { exists } from './exists.js';
 import { canReach, postgresAccount } from './postgres-account.js';
 import type { Account } from './postgres-account.js';
-import {
-  completeInPlace,
-  copyBinaries,
-  installedPostgres,
-  isComplete,
-} from './postgres-binaries.js';
+import { copyBinaries, installedPostgres, isComplete } from './postgres-binaries.js';
 
 /** Where a cluster goes that root starts in a folder which the server's account can't enter. */
 const ELSEWHERE = '/var/lib/order-saga';
@@ -54,8 +49,9 @@ export function passwordFile(dataDir: string): string {
 }
 
 /**
- * Decides where the cluster and its binaries are: below the data folder; or, where root starts us and the server's
- * account can't enter that folder or `node_modules`, both elsewhere. A cluster that exists is used where it is.
+ * Decides where the cluster is: below the data folder, or elsewhere if root starts us and the server's account cannot
+ * enter that folder. An existing cluster stays where it is. Binaries that cannot run from `node_modules` are copied
+ * beside the cluster; nothing is written to `node_modules`.
  *
  * @param dataDir absolute, and there.
  */
@@ -66,7 +62,6 @@ export async function placeCluster(dataDir: string, say: (line: string) => void)
   const elsewhere = folderElsewhere(dataDir);
   const reachable =
     (await canReach(account, dataDir)) &&
-    (await canReach(account, join(installed.native, 'bin'))) &&
     !(account !== undefined && (await exists(join(elsewhere, 'data'))));
   if (!reachable && (await exists(join(inside, 'data')))) {
     throw new Error(
@@ -86,11 +81,14 @@ export async function placeCluster(dataDir: string, say: (line: string) => void)
   }
   await removeLeftovers(folder);
   const data = join(folder, 'data');
+  const runsInPlace =
+    (await isComplete(installed.native)) &&
+    (await canReach(account, join(installed.native, 'bin', 'postgres')));
   return {
     folder,
     data,
     exists: await exists(data),
-    native: reachable ? await completed(installed, folder) : await copyBinaries(installed, folder),
+    native: runsInPlace ? installed.native : await copyBinaries(installed, folder),
     account,
     stage: () => stageIn(folder, account),
   };
@@ -150,18 +148,4 @@ async function removeLeftovers(folder: string): Promise<void> {
   await Promise.all(
     leftovers.map((name) => rm(join(folder, name), { recursive: true, force: true })),
   );
-}
-
-/** The installed binaries with their symlinks made, in place or, where we may not write there, in a copy. */
-async function completed(
-  installed: ReturnType<typeof installedPostgres>,
-  folder: string,
-): Promise<string> {
-  if (await isComplete(installed.native)) return installed.native;
-  try {
-    await completeInPlace(installed.native);
-    return installed.native;
-  } catch {
-    return copyBinaries(installed, folder);
-  }
 }
