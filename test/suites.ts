@@ -19,12 +19,14 @@ const SUITES = {
     'postgres/transaction',
     'tracing/loaded',
     'embedded/temporal-cli',
+    'cli/processes',
     'examples/',
     // Grouped by stack, because each change of stack is a restart. The shared one:
     'compatibility/releases',
     'promises/',
     'cli/explain',
     'cli/orders',
+    'cli/stock',
     'measures/dashboard',
     'desk/smoke',
     'readme',
@@ -35,6 +37,7 @@ const SUITES = {
     // Their own:
     'promises/interrupted/killed-processes',
     'upgrade/data-folder',
+    'packages/',
   ],
 
   // Slow, dependent on timing, or in need of root or of more programs.
@@ -54,6 +57,7 @@ const SUITES = {
     'promises/interrupted/races',
     'promises/traces',
     'upgrade/rolling',
+    'packages/app-from-git',
   ],
 
   faults: ['faults/'],

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import type { Environment } from '../../src/platform/config.js';
 import { runCommandLine } from '../../src/tools/cli/run.js';
 
@@ -37,6 +38,7 @@ export async function command(
     },
     stderr: { ...tty, write: (text) => (err += text) },
     interrupted: interrupted ?? new AbortController().signal,
+    handOver: ({ script }) => assert.fail(`${script.href} needs a process of its own.`),
   });
   return { exitCode, out, err };
 }

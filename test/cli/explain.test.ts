@@ -260,7 +260,7 @@ describe('explain and doctor', () => {
     for (const line of [
       /^fail +token +not known to the API\n +→ Make one with "npm run clients -- add"/m,
       /^fail +payment +http:\/\/127\.0\.0\.1:[0-9]+\/readyz can not be reached/m,
-      /^fail +schema of orders +at version 1 of [0-9]+\n +→ .*npm run migrate/m,
+      /^fail +schema of orders +at version 1 of [0-9]+\n +→ .*npx order-saga migrate/m,
       /^warn +retention .*\n +→ temporal operator namespace update .*--retention 31536000s/m,
       /^fail +worker +none polled nobody-polls-this/m,
       /^fail +schedule purgeClaims +purgeClaims-nobody-polls-this is missing/m,
@@ -309,6 +309,22 @@ describe('explain and doctor', () => {
       /^warn +addresses +not set, .*: ORDER_SAGA_URL, PAYMENT_URL, INVENTORY_URL\n/m,
     );
   });
+
+  for (const host of ['127.0.0.1', 'localhost']) {
+    it(`finds the servers of the local stack if ORDER_SAGA_URL names it at ${host}`, async () => {
+      const { DATA_DIR, PORT = '' } = stack.env;
+      const local = { DATA_DIR, ORDER_SAGA_URL: `http://${host}:${PORT}/` };
+      const { json } = await stack.post(ORDER);
+
+      const proof = await command(local, ['explain', String(json['orderId'])]);
+      const found = await command(local, ['doctor']);
+
+      assert.equal(proof.exitCode, 0, proof.err);
+      assert.match(proof.out, /^1 order, 1 charge, 0 refunds/m);
+      assert.match(found.out, /^ok +schema of orders /m);
+      assert.doesNotMatch(found.out, /addresses/);
+    });
+  }
 
   it('says which server a proof lacks: 4', async () => {
     const { env: joined } = await stackOf(stack.env['DATA_DIR'] ?? '');

@@ -370,7 +370,10 @@ describe('the command line', () => {
     const ran = await command({ DATA_DIR: '/nowhere' }, ['list']);
 
     assert.equal(ran.exitCode, 2);
-    assert.match(ran.err, /No stack runs on \/nowhere\.\nStart one here with "npm start"/);
+    assert.match(
+      ran.err,
+      /No stack runs on \/nowhere\.\nStart one here with "npx order-saga start"/,
+    );
   });
 
   it('teaches each command with its exit codes or an example', async () => {

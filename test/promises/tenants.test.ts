@@ -64,7 +64,7 @@ describe('promise: tenants', () => {
 
     assert.deepEqual([unknown, misused], [1, 2]);
     assert.match(what, /^There is no tenant/);
-    assert.match(usage, /^Say one of add, list, rotate, revoke\.\n\nUsage: npm run clients/);
+    assert.match(usage, /^Say one of add, list, rotate, revoke\.\n\nUsage: order-saga clients/);
   });
 
   it('another tenant’s order is an unknown order, byte for byte, at every address', async () => {

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import type { SpawnOptionsWithoutStdio } from 'node:child_process';
 import { chmod, mkdtemp, readFile, realpath, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -29,12 +30,20 @@ export function launchStack(
   options: LauncherOptions = {},
 ): Launcher {
   const script = fileURLToPath(new URL('./fake-stack.ts', import.meta.url));
-  const child = spawn(process.execPath, ['--import=tsx', script], {
-    cwd: fileURLToPath(new URL('../..', import.meta.url)),
-    env,
+  const cwd = fileURLToPath(new URL('../..', import.meta.url));
+  return launchProgram(process.execPath, ['--import=tsx', script], { cwd, env, ...options });
+}
+
+/** Starts any program in the same way, and collects its output. */
+export function launchProgram(
+  program: string,
+  args: readonly string[],
+  options: SpawnOptionsWithoutStdio,
+): Launcher {
+  const child = spawn(program, args, {
+    ...options,
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe'],
-    ...options,
   });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) {

@@ -1,14 +1,16 @@
-import { copyFile } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
+import { readFile } from 'node:fs/promises';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
+import { writeIfChanged } from './write-if-changed.js';
 
 /** A step of `npm run build`: bundles the order desk, so that the page needs nothing but this server. */
 const source = fileURLToPath(new URL('../../../src/tools/desk/', import.meta.url));
 const target = fileURLToPath(new URL('../../desk/', import.meta.url));
 
-await build({
+const { outputFiles } = await build({
   entryPoints: [`${source}desk.tsx`, `${source}desk.css`],
   outdir: target,
+  write: false,
   bundle: true,
   format: 'esm',
   target: 'es2022',
@@ -17,6 +19,10 @@ await build({
   legalComments: 'none',
   logLevel: 'warning',
 });
-await Promise.all(
-  ['index.html', 'icon.svg'].map((name) => copyFile(`${source}${name}`, `${target}${name}`)),
-);
+for (const { path, text } of outputFiles) await writeIfChanged(pathToFileURL(path), text);
+for (const name of ['index.html', 'icon.svg']) {
+  await writeIfChanged(
+    pathToFileURL(`${target}${name}`),
+    await readFile(`${source}${name}`, 'utf8'),
+  );
+}

@@ -1,4 +1,4 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { writeIfChanged } from './write-if-changed.js';
 
 /** Paths under `dist/` that deployments use, and the module that each forwards to. */
 export const ENTRY_POINTS: Readonly<Record<string, string>> = {
@@ -14,11 +14,6 @@ export const ENTRY_POINTS: Readonly<Record<string, string>> = {
 
 export async function writeEntryPoints(): Promise<void> {
   for (const [path, target] of Object.entries(ENTRY_POINTS)) {
-    const file = new URL(`../../${path}`, import.meta.url);
-    const code = `import '${target}';\n`;
-    // Another process may be loading the file.
-    if ((await readFile(file, 'utf8').catch(() => '')) === code) continue;
-    await mkdir(new URL('.', file), { recursive: true });
-    await writeFile(file, code);
+    await writeIfChanged(new URL(`../../${path}`, import.meta.url), `import '${target}';\n`);
   }
 }

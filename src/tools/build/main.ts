@@ -2,5 +2,7 @@
 import './workflow-bundle.js';
 import './desk.js';
 import { writeEntryPoints } from './entry-points.js';
+import { removeStaleOutput } from './stale-output.js';
 
+await removeStaleOutput();
 await writeEntryPoints();

@@ -12,6 +12,13 @@ export interface Context {
   readonly terminal: Terminal;
   /** Comes with ctrl-c. */
   readonly interrupted: AbortSignal;
+  /** Names the program that takes over the process when the command returns. */
+  readonly handOver: (successor: Successor) => void;
+}
+
+export interface Successor {
+  readonly script: URL;
+  readonly args: readonly string[];
 }
 
 /** The API as one caller has it. */

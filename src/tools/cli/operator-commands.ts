@@ -2,6 +2,7 @@ import { Argument, Option } from 'commander';
 import type { Command } from 'commander';
 import { STEP_NAMES } from '../../workflows/order-saga.js';
 import type { StepName } from '../../workflows/order-saga.js';
+import { integer, sku } from './arguments.js';
 import { withJson } from './command.js';
 import type { Run } from './command.js';
 import { doctor } from './doctor/doctor.js';
@@ -10,6 +11,7 @@ import { explain } from './explain/explain.js';
 import type { ExplainOptions } from './explain/explain.js';
 import { retry, settle } from './ops.js';
 import type { OperatorsWord, RetryOptions } from './ops.js';
+import { stock } from './stock.js';
 import { upgrade } from './upgrade.js';
 
 /** What operators run, beside the servers: they see the orders of all tenants. */
@@ -54,10 +56,34 @@ ${EXIT_CODES_HELP}`,
     .addHelpText(
       'after',
       `
-Run it after "npm run migrate", once every API and worker runs this release. Older workers cannot run the new
-orders, and the switch is permanent. Open orders finish on their own version. "npm start" switches by itself.`,
+Run it after "npx order-saga migrate", once every API and worker runs this release. Older workers cannot run the new
+orders, and the switch is permanent. Open orders finish on their own version. "npx order-saga start" switches by itself.`,
     )
     .action((options: object) => run(options, upgrade));
+
+  const stocks = program
+    .command('stock')
+    .description('Read or set the stock of a SKU in the bundled inventory service.')
+    .addHelpText(
+      'after',
+      `
+It takes INVENTORY_URL and INVENTORY_TOKEN, or else the stack on DATA_DIR.
+
+Examples:
+  npx order-saga stock set BOOK 25
+  npx order-saga stock get BOOK`,
+    );
+  withJson(stocks.command('get'))
+    .description('Show how many units are on hand, reserved and available.')
+    .argument('<sku>', 'as orders name it', sku)
+    .action((name: string, options: object) => run(options, (context) => stock(context, name)));
+  withJson(stocks.command('set'))
+    .description('Set the units on hand, and create the SKU if it is new.')
+    .argument('<sku>', 'as orders name it', sku)
+    .argument('<on-hand>', 'includes the units that orders have reserved', integer(0, 1e9))
+    .action((name: string, onHand: number, options: object) =>
+      run(options, (context) => stock(context, name, onHand)),
+    );
 
   const ops = program
     .command('ops')

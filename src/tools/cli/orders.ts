@@ -128,7 +128,7 @@ export interface OrderPage {
 export async function demandOperator(api: Api): Promise<void> {
   if ((await ask(api, '/orders?limit=1')).status !== 200) return;
   throw new CommandFailure(EXIT.refused, 'This is the token of a tenant, not of an operator.', {
-    todo: 'Make one with "npm run clients -- add NAME --operator", and set ORDER_SAGA_OPERATOR_TOKEN.',
+    todo: 'Make one with "npx order-saga clients add NAME --operator", and set ORDER_SAGA_OPERATOR_TOKEN.',
   });
 }
 

@@ -1,31 +1,39 @@
+import { createRequire } from 'node:module';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { keyIn, SAGA_STATUSES } from '../../saga/common/index.js';
+import { integer } from './arguments.js';
 import { withJson } from './command.js';
 import type { Run } from './command.js';
+import { addEnvFileOption } from './env-file.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
 import { addOperatorCommands } from './operator-commands.js';
 import { cancel, list, status, watch } from './orders.js';
 import type { ListOptions } from './orders.js';
+import { addProcessCommands } from './process-commands.js';
 import { submit } from './submit.js';
 import type { Submission } from './submit.js';
 
+const { version } = createRequire(import.meta.url)('../../../package.json') as { version: string };
+
 const SERVERS_HELP = `
 The API is ORDER_SAGA_URL, with the token of a tenant in ORDER_SAGA_TOKEN and that of an operator in
-ORDER_SAGA_OPERATOR_TOKEN. Where neither ORDER_SAGA_URL nor DATABASE_URL nor TEMPORAL_ADDRESS is set, it is the
-stack that "npm start" runs on DATA_DIR (default .data), with the first token of each kind that it has.
+ORDER_SAGA_OPERATOR_TOKEN. Commands use the stack that runs on DATA_DIR (default .data) and its first tokens,
+unless DATABASE_URL or TEMPORAL_ADDRESS is set, or ORDER_SAGA_URL names another API.
 Results go to standard output, all else to standard error. NO_COLOR is respected.`;
 
 /** The whole command line, with the words that teach it. */
 export function createProgram(run: Run): Command {
   const program = new Command('order-saga')
-    .description('Places orders, follows them, and proves what was done for them.')
+    .description('Runs Order Saga, places orders, and proves what was done for them.')
     .usage('<command> [options]')
+    .version(version, '--version', 'show the version')
     .helpOption('-h, --help', 'show this text, or that of a command')
     .helpCommand('help [command]', 'show the text of a command')
     .addHelpText(
       'after',
       `
 Examples:
+  npx order-saga start                                     the whole stack, with its data in .data
   npx order-saga submit --user ada --amount 1000           an order of 1000 JPY, under a new key
   npx order-saga submit --user ada --amount 1000 --key k1  twice: the second time replays the answer
   npx order-saga explain k1                                what was done under this key, by the books
@@ -34,6 +42,8 @@ Examples:
 ${SERVERS_HELP}
 ${EXIT_CODES_HELP}`,
     );
+  addEnvFileOption(program);
+  addProcessCommands(program, run);
 
   withJson(program.command('submit'))
     .description(
@@ -117,15 +127,6 @@ const operatorOption = (): Option =>
 function key(value: string): string {
   if (keyIn(value) !== undefined) return value;
   throw new InvalidArgumentError('It must be 1 to 255 visible ASCII characters.');
-}
-
-/** Digits only: what looks like a number in another notation is a mistake. */
-function integer(min: number, max: number): (value: string) => number {
-  return (value) => {
-    const number = Number(value);
-    if (/^[0-9]+$/.test(value) && number >= min && number <= max) return number;
-    throw new InvalidArgumentError(`It must be an integer from ${min} to ${max}.`);
-  };
 }
 
 /** `SKU` or `SKU=2`, each time one more. */

@@ -1,29 +1,26 @@
 import { CommanderError } from 'commander';
+import type { Command } from 'commander';
 import { ConfigError } from '../../platform/config.js';
-import type { Environment } from '../../platform/config.js';
+import type { Context } from './api.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import { createProgram } from './program.js';
 import { createTerminal } from './terminal.js';
 import type { Streams } from './terminal.js';
 
-export interface World extends Streams {
-  readonly env: Environment;
-  /** Comes with ctrl-c. */
-  readonly interrupted: AbortSignal;
-}
+export type World = Streams & Omit<Context, 'terminal'>;
 
 /** Runs one command line. @returns its exit code. */
 export async function runCommandLine(
   args: readonly string[],
-  { env, interrupted, ...streams }: World,
+  { env, interrupted, handOver, ...streams }: World,
 ): Promise<ExitCode> {
   let exitCode: ExitCode = EXIT.done;
   const program = createProgram(async (options, command) => {
     const json = 'json' in options && options.json === true;
     const terminal = createTerminal(streams, json);
     try {
-      exitCode = await command({ env, terminal, interrupted });
+      exitCode = await command({ env, terminal, interrupted, handOver });
     } catch (error) {
       const failure = failureOf(error);
       const { message, todo, problem } = failure;
@@ -63,7 +60,6 @@ function failureOf(error: unknown): CommandFailure {
   throw error;
 }
 
-function nameOf(command: { name(): string; parent: { name(): string } | null }): string {
-  const parent = command.parent === null ? '' : `${command.parent.name()} `;
-  return `${parent === 'ops ' ? 'order-saga ' : ''}${parent}${command.name()}`;
+function nameOf(command: Command): string {
+  return command.parent === null ? command.name() : `${nameOf(command.parent)} ${command.name()}`;
 }

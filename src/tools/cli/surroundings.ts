@@ -16,31 +16,46 @@ export interface Surroundings {
   readonly stackFolder: string | undefined;
 }
 
-/** Whoever sets one of these speaks of servers elsewhere: what a folder here says of its own is then no help. */
-const SAYS_WHERE = ['ORDER_SAGA_URL', 'DATABASE_URL', 'TEMPORAL_ADDRESS'];
+/** An environment with one of these is about servers elsewhere, whatever runs on DATA_DIR. */
+const SERVERS = ['DATABASE_URL', 'TEMPORAL_ADDRESS'];
 
-const isSet = (env: Environment, name: string): boolean => (env[name] ?? '').trim() !== '';
+export const isSet = (env: Environment, name: string): boolean => (env[name] ?? '').trim() !== '';
 
 /**
- * Takes the environment as it is where it says where the servers are; else that of the stack on DATA_DIR.
+ * The local stack, or else the servers that the environment names.
  *
- * @throws ConfigError, CommandFailure where neither knows an API.
+ * @throws ConfigError, CommandFailure if neither knows an API.
  */
 export async function findSurroundings(env: Environment): Promise<Surroundings> {
+  const local = await findLocalStack(env);
+  if (local !== undefined) return local;
   const config = parseConfig(env);
-  if (SAYS_WHERE.some((name) => isSet(env, name))) {
-    const api = config.orderSagaUrl ?? `http://127.0.0.1:${config.port}`;
-    return { config, env, api, stackFolder: undefined };
-  }
-  const stack = await findStack(config.dataDir);
-  const api = stack?.roles.api?.url;
-  if (stack === undefined || api === undefined) {
+  if (!['ORDER_SAGA_URL', ...SERVERS].some((name) => isSet(env, name))) {
     throw new CommandFailure(EXIT.usage, `No stack runs on ${config.dataDir}.`, {
-      todo: 'Start one here with "npm start", or set ORDER_SAGA_URL and ORDER_SAGA_TOKEN.',
+      todo: 'Start one here with "npx order-saga start", or set ORDER_SAGA_URL and ORDER_SAGA_TOKEN.',
     });
   }
+  const api = config.orderSagaUrl ?? `http://127.0.0.1:${config.port}`;
+  return { config, env, api, stackFolder: undefined };
+}
+
+/** The stack on DATA_DIR, unless the environment names other servers or another API. @throws ConfigError */
+export async function findLocalStack(env: Environment): Promise<Surroundings | undefined> {
+  if (SERVERS.some((name) => isSet(env, name))) return undefined;
+  const { dataDir, orderSagaUrl } = parseConfig(env);
+  const stack = await findStack(dataDir);
+  const api = stack?.roles.api?.url;
+  if (stack === undefined || api === undefined) return undefined;
+  if (orderSagaUrl !== undefined && canonical(orderSagaUrl) !== canonical(api)) return undefined;
   const joined = roleEnvironment(env, stack.env);
+  // Its own address, not ORDER_SAGA_URL: "localhost" may resolve to another server, which must not get its tokens.
   return { config: parseConfig(joined), env: joined, api, stackFolder: stack.dataDir };
+}
+
+function canonical(address: string): string {
+  const url = new URL(address);
+  if (['localhost', '0.0.0.0'].includes(url.hostname)) url.hostname = '127.0.0.1';
+  return url.href;
 }
 
 /**
@@ -77,7 +92,7 @@ export function credentialOf({ config, stackFolder }: Surroundings, caller: Call
     EXIT.usage,
     `No token of ${isTenant ? 'a tenant' : 'an operator'} is known.`,
     {
-      todo: `Set ${variable}. An operator of the API makes one with "npm run clients -- add NAME${isTenant ? '' : ' --operator'}".`,
+      todo: `Set ${variable}. An operator of the API makes one with "npx order-saga clients add NAME${isTenant ? '' : ' --operator'}".`,
     },
   );
 }

@@ -27,7 +27,9 @@ export async function upgrade({ env, terminal }: Context): Promise<ExitCode> {
     );
     return EXIT.done;
   } catch (error) {
-    const todo = isNotMigrated(error) ? 'Run "npm run migrate" first.' : 'Check DATABASE_URL.';
+    const todo = isNotMigrated(error)
+      ? 'Run "npx order-saga migrate" first.'
+      : 'Check DATABASE_URL.';
     throw new CommandFailure(EXIT.unreachable, `The version is unchanged: ${reasonOf(error)}`, {
       todo,
     });

@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 import { reasonOf } from '../../saga/common/index.js';
 import type { Client } from '../../store/clients.js';
 
-export const HELP = `Usage: npm run clients -- <command> [options]
+export const HELP = `Usage: order-saga clients <command> [options]
 
 Keeps the clients of the API in Postgres: their names and the SHA-256 of their tokens. A token is shown
 once, on standard output, when it is made. A running API takes every change within two seconds.

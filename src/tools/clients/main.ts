@@ -1,4 +1,4 @@
-/** Process: `npm run clients`. Keeps the clients of the API in Postgres; see `command-line.ts`. */
+/** Process: `order-saga clients`. Keeps the clients of the API in Postgres; see `command-line.ts`. */
 import { configOfProcess } from '../../platform/config.js';
 import type { Config } from '../../platform/config.js';
 import { createPool, isDatabaseUnavailable, isNotMigrated } from '../../platform/postgres/pool.js';
@@ -51,13 +51,14 @@ async function databaseUrl(config: Config): Promise<string> {
   const url = stack?.env['DATABASE_URL'];
   if (url !== undefined) return url;
   throw new Error(
-    `No stack runs on ${config.dataDir}. Start one here with "npm start", or set DATABASE_URL.`,
+    `No stack runs on ${config.dataDir}. Start one here with "npx order-saga start", or set DATABASE_URL.`,
   );
 }
 
 /** One readable line, not a stack: what is wrong is outside of this program. */
 function messageOf(error: unknown): string {
-  if (isNotMigrated(error)) return 'The database is not migrated: run "npm run migrate" first.';
+  if (isNotMigrated(error))
+    return 'The database is not migrated: run "npx order-saga migrate" first.';
   const reason = reasonOf(error);
   return isDatabaseUnavailable(error) ? `Postgres can not be reached: ${reason}` : reason;
 }

@@ -1,4 +1,4 @@
-/** Process: `npm run conformance`. Checks a service against what a saga rests on; see `command-line.ts`. */
+/** Process: `order-saga conformance`. Checks a service against what a saga rests on; see `command-line.ts`. */
 import { configOfProcess } from '../../platform/config.js';
 import { checksOf } from './checks.js';
 import { HELP, parseCommand, UsageError } from './command-line.js';

@@ -1,4 +1,4 @@
-/** Process: `npm run demo`. Tells in the terminal what Order Saga promises, on a stack that it starts and stops. */
+/** Process: `order-saga demo`. Tells in the terminal what Order Saga promises, on a stack that it starts and stops. */
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
 import { processEnvironment } from '../../platform/config.js';
@@ -7,20 +7,11 @@ import { countsInWords } from '../cli/explain/counts.js';
 import { createTerminal } from '../cli/terminal.js';
 import type { Terminal } from '../cli/terminal.js';
 import { stopOnSignal } from '../embedded/stop-on-signal.js';
+import { HELP } from './help.js';
 import { SCENES } from './scenes.js';
 import { openStage } from './stage.js';
 import type { Stage } from './stage.js';
 import { createTeller } from './teller.js';
-
-const HELP = `Usage: npm run demo [-- --keep]
-
-Starts a whole stack on free ports and a folder of its own, tells what happens to orders that are repeated, refused,
-cut and killed, with the ledgers as evidence, and stops the stack again. It reads the variables of npm start.
-
-  --keep   leaves the stack running until ctrl-c, to look around in
-
-Exit codes: 0 every count is right, 1 one is wrong or the stack did not start, 2 not understood, 130 ctrl-c.
-`;
 
 const terminal = createTerminal(process, false);
 const started = Date.now();

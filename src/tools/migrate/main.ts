@@ -1,5 +1,5 @@
 /**
- * Process: `npm run migrate`. Brings each database that the environment names to the newest schema, and registers
+ * Process: `order-saga migrate`. Brings each database that the environment names to the newest schema, and registers
  * the search attributes where it names a Temporal server. Safe to run again, and beside another one.
  */
 import { ConfigError, configOfProcess, processEnvironment } from '../../platform/config.js';

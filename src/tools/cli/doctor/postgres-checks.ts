@@ -62,7 +62,10 @@ function schema(name: DatabaseName, url: string | undefined): Promise<Found> {
     }
     if (has === newest) return ok(`at version ${has}, the newest`);
     if (has < newest) {
-      return fail(`at version ${has} of ${newest}`, 'Bring it to the newest: npm run migrate.');
+      return fail(
+        `at version ${has} of ${newest}`,
+        'Bring it to the newest: npx order-saga migrate.',
+      );
     }
     return warn(
       `at version ${has}, this release knows ${newest}`,

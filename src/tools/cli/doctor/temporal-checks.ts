@@ -58,11 +58,11 @@ export function temporalChecks(
       if (pollers.length > 0)
         return warn(
           `the last to poll ${taskQueue} did so more than ${POLLER_AGE_MS / 1_000} s ago by this machine's clock`,
-          'Start one, npm run start:worker, unless a clock below differs and the API above is ready.',
+          'Start one, npx order-saga start worker, unless a clock below differs and the API above is ready.',
         );
       return fail(
         `none polled ${taskQueue} within ${POLLER_AGE_MS / 1_000} s`,
-        'Start one, npm run start:worker, or set TASK_QUEUE as it has it. Orders are taken and wait meanwhile.',
+        'Start one, npx order-saga start worker, or set TASK_QUEUE as it has it. Orders are taken and wait meanwhile.',
       );
     }),
     ...['reconcileOrders', 'purgeClaims'].map((type) =>

@@ -91,7 +91,7 @@ export async function prove(
   const unnamed = unnamedServers(surroundings);
   if (unnamed.length > 0) {
     throw new ConfigError([
-      `${unnamed.join(', ')} must be set too, as the worker has them, or no server at all: then it is the stack on DATA_DIR.`,
+      `${unnamed.join(', ')} must be set too, as the worker has them. For a stack on this machine, set only DATA_DIR, or run this in its folder.`,
     ]);
   }
   const pool = createPool({

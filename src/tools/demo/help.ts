@@ -1,0 +1,9 @@
+export const HELP = `Usage: order-saga demo [--keep]
+
+Starts a whole stack on free ports and a temporary folder. It shows what happens to orders that are repeated, rejected
+and interrupted, with the ledgers as evidence, and stops the stack. It reads the same variables as "start".
+
+  --keep   leaves the stack running until ctrl-c
+
+Exit codes: 0 every count is right, 1 one is wrong or the stack did not start, 2 not understood, 130 ctrl-c.
+`;

@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import packageJson from '../../package.json' with { type: 'json' };
+import { built, ROOT } from '../support/build.js';
+import { launchProgram } from '../support/launched-stack.js';
+import { launchPayment } from './lone-service.js';
+
+describe('order-saga, as a process,', () => {
+  let cwd: string;
+
+  before(async () => {
+    await built();
+    cwd = await mkdtemp(join(tmpdir(), 'order-saga-env-'));
+    await writeFile(join(cwd, 'a.env'), 'DATA_DIR=from-a # a comment\nPORT=3000\n');
+    await writeFile(join(cwd, 'b.env'), 'DATA_DIR="from b"\n');
+    await writeFile(join(cwd, 'bad.env'), 'PORT=http\n');
+  });
+  after(() => rm(cwd, { recursive: true }));
+
+  for (const [line, exitCode, says] of [
+    ['--env-file a.env list', 2, /No stack runs on from-a\./],
+    ['list --env-file=a.env', 2, /No stack runs on from-a\./],
+    ['list --env-file a.env --env-file b.env', 2, /No stack runs on from b\./],
+    ['clients --env-file a.env list --json', 1, /No stack runs on from-a\./],
+    ['clients list --json --env-file a.env', 1, /No stack runs on from-a\./],
+    ['start --env-file bad.env', 1, /PORT must be an integer/],
+    ['start api --env-file bad.env', 1, /PORT must be an integer/],
+    ['--env-file none.env start', 2, /--env-file none\.env cannot be read: ENOENT/],
+    ['stock get A --env-file=none.env', 2, /--env-file none\.env cannot be read: ENOENT/],
+    ['migrate --env-file .', 2, /--env-file \. cannot be read: EISDIR/],
+    ['list --env-file', 2, /'--env-file <file>' argument missing/],
+    ['start everything', 2, /Allowed choices are app, api, worker, payment, inventory/],
+    ['migrate', 1, /One of DATABASE_URL, .* must be set/],
+    ['demo --kep', 2, /^Usage: order-saga demo/],
+    ['conformance payment --url ftp://x', 2, /^--url must begin with http/],
+  ] as const) {
+    it(`ends "${line}" with ${exitCode}`, async () => {
+      const ran = start(line);
+
+      assert.equal(await ran.exitCode, exitCode, ran.output());
+      assert.match(ran.output(), says);
+    });
+  }
+
+  it('prefers the environment to an --env-file', async () => {
+    const ran = start('list --env-file a.env', { DATA_DIR: 'from-shell' });
+
+    await ran.says('No stack runs on from-shell.');
+  });
+
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    it(`drains and exits with 0 when "npm run start:payment" gets ${signal}`, async () => {
+      const npm = await launchPayment(ROOT, 'npm', 'run', 'start:payment');
+
+      process.kill(npm.pid, signal);
+
+      await npm.says('"stopped"');
+      assert.equal(await npm.exitCode, 0);
+    });
+  }
+
+  it('has no npm script with syntax that only a POSIX shell knows', () => {
+    const posixOnly = /['$`;]|\bexport\b|(^|&& )\w+=/;
+
+    assert.deepEqual(
+      Object.values(packageJson.scripts).filter((script) => posixOnly.test(script)),
+      [],
+    );
+  });
+
+  const start = (line: string, env: Record<string, string> = {}) =>
+    launchProgram(join(ROOT, 'bin/order-saga.js'), line.split(' '), {
+      cwd,
+      env: { PATH: process.env['PATH'], ...env },
+    });
+});
