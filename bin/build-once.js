@@ -1,6 +1,6 @@
 /**
- * Builds a checkout that has no build yet. It is also the `prepare` script, which is the only one that npm runs before
- * it packs a git dependency. It does nothing without the compiler: in an installed package, or after `--omit=dev`.
+ * Builds a checkout that has no build yet. It is also the `prepare` script, the only one that npm runs before it packs
+ * a git dependency. It does nothing in an installed package, or without the compiler, as after `npm ci --omit=dev`.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -8,12 +8,23 @@ import { existsSync } from 'node:fs';
 const root = new URL('..', import.meta.url);
 const has = (path) => existsSync(new URL(path, root));
 
-if (!has('dist/tools/cli/main.js') && has('src') && has('node_modules/typescript')) {
+if (has('src') && !has('dist/tools/cli/main.js')) {
+  if (has('node_modules/typescript')) build();
+  // npm sets this while it prepares a git dependency. Under --global it fails to install the compiler for that.
+  else if (process.env._PACOTE_NO_PREPARE_ !== undefined) {
+    process.stderr.write(
+      'npm cannot build a git URL during a global install. Run "npm pack <git URL>", then "npm install --global <tarball>".\n',
+    );
+    process.exit(2);
+  }
+}
+
+function build() {
   process.stderr.write('Building Order Saga, once …\n');
-  // Standard output is for the command's result.
   const { status } = spawnSync('npm run --silent build', {
     cwd: root,
     shell: true,
+    // Standard output is for the command's result.
     stdio: ['ignore', 2, 2],
   });
   if (status !== 0) process.exit(2);

@@ -6,7 +6,9 @@ import './build-once.js';
 const main = new URL('../dist/tools/cli/main.js', import.meta.url);
 
 if (!existsSync(main)) {
-  process.stderr.write('Order Saga is not built. In its checkout, run: npm ci\n');
+  process.stderr.write(
+    'Order Saga is not built. In a checkout, run "npm ci". From a git URL, install it without --ignore-scripts.\n',
+  );
   process.exit(2);
 }
 await import(main.href);
