@@ -8,9 +8,10 @@ export function addEnvFileOption(program: Command): void {
     .option(
       '--env-file <file>',
       'read variables from a file; may be repeated',
-      (file: string, earlier: readonly string[] = []) => [file, ...earlier],
+      (file: string, earlier?: readonly string[]) => [file, ...(earlier ?? [])],
     )
     .hook('preAction', () => {
+      // The last file comes first, because loadEnvFile never overwrites a variable.
       for (const file of program.opts<{ envFile?: readonly string[] }>().envFile ?? []) {
         try {
           // loadEnvFile alone does not report why a file is unreadable.
