@@ -19,6 +19,7 @@ const SUITES = {
     'postgres/transaction',
     'tracing/loaded',
     'embedded/temporal-cli',
+    'cli/processes',
     'examples/',
     'saga/test-kit',
     'packages/core',
@@ -27,6 +28,7 @@ const SUITES = {
     'promises/',
     'cli/explain',
     'cli/orders',
+    'cli/stock',
     'measures/dashboard',
     'desk/smoke',
     'readme',
@@ -37,6 +39,7 @@ const SUITES = {
     // Their own:
     'promises/interrupted/killed-processes',
     'upgrade/data-folder',
+    'packages/',
   ],
 
   // Slow, dependent on timing, or in need of root or of more programs.
@@ -56,6 +59,7 @@ const SUITES = {
     'promises/interrupted/races',
     'promises/traces',
     'upgrade/rolling',
+    'packages/app-from-git',
   ],
 
   faults: ['faults/'],
