@@ -8,12 +8,7 @@ import { DOCUMENTS, namedTests } from './support/named-tests.js';
 import packageJson from '../package.json' with { type: 'json' };
 
 /** Read by `@temporalio/envconfig`, not by us. */
-const OF_ENVCONFIG = [
-  'TEMPORAL_API_KEY',
-  'TEMPORAL_CONFIG_FILE',
-  'TEMPORAL_PROFILE',
-  'TEMPORAL_TLS',
-];
+const OF_ENVCONFIG = ['TEMPORAL_API_KEY', 'TEMPORAL_CONFIG_FILE', 'TEMPORAL_PROFILE'];
 
 /** Read by OpenTelemetry's SDK, not by us. */
 const OF_OPEN_TELEMETRY = [
@@ -39,7 +34,7 @@ describe('the house is tidy:', () => {
 
   it('.env.example has the variables that are read, and no others', () => {
     const known = namesIn(
-      read('src/platform/config.ts'),
+      read('src/platform/config.ts') + read('src/platform/downstream/service.ts'),
       /'([A-Z][A-Z0-9_]*_[A-Z0-9_]+|HOST|PORT|FAULTS)'/g,
     );
     const shown = namesIn(read('.env.example'), /^(?:# )?([A-Z][A-Z0-9_]*)=/gm);

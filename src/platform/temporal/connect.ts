@@ -3,8 +3,10 @@ import type { WorkflowClientInterceptor } from '@temporalio/client';
 import { loadClientConnectConfig } from '@temporalio/envconfig';
 import type { ClientConnectConfig } from '@temporalio/envconfig';
 import { callsToEnd } from '../../saga/client/index.js';
+import { TEMPORAL_SWITCHES } from '../config.js';
 import type { Environment } from '../config.js';
 import { currentTracing } from '../tracing/tracing.js';
+import { readVariables } from '../variables.js';
 
 /** 100 ms, then doubling to one second: a Temporal that is back must be used again at once, not in two minutes. */
 const FIRST_RECONNECT_MS = 100;
@@ -21,12 +23,16 @@ const KEEP_ALIVE_TIMEOUT_MS = 5_000;
  * The way to Temporal as `@temporalio/envconfig` defines it: address, namespace, TLS and API key from
  * `TEMPORAL_…` variables and a profile file. The embedded stack points `TEMPORAL_CONFIG_FILE` to an empty
  * file, so that nobody's own profile leads its roles elsewhere.
+ *
+ * @throws ConfigError for a switch that is neither on nor off.
  */
 export function temporalConfig(env: Environment): ClientConnectConfig {
-  // One that is set to nothing counts as unset, as of all our variables: compose files pass such on.
-  const overrideEnvVars = Object.fromEntries(
-    Object.entries(env).filter(
-      (entry): entry is [string, string] => entry[1] !== undefined && entry[1].trim() !== '',
+  const overrideEnvVars = readVariables(env, ({ text, flag }) =>
+    Object.fromEntries(
+      Object.keys(env).flatMap((name) => {
+        const value = TEMPORAL_SWITCHES.includes(name) ? flag(name)?.toString() : text(name);
+        return value === undefined ? [] : [[name, value]];
+      }),
     ),
   );
   return loadClientConnectConfig({ overrideEnvVars });

@@ -1,0 +1,26 @@
+/** The limits of an order. The API, the bundled services and the tools all take them from here. */
+
+/** The default of `MAX_AMOUNT`, in minor units. */
+export const DEFAULT_MAX_AMOUNT = 999_999_999_999;
+
+/** The most that `MAX_AMOUNT` may be: above it, JSON numbers are not exact in JavaScript. */
+export const LARGEST_AMOUNT = Number.MAX_SAFE_INTEGER;
+
+/** Lengths are in Unicode code points. */
+export const ORDER_LIMITS = {
+  /** An email address has up to 254 characters, and an OpenID Connect subject 255. */
+  userIdLength: 255,
+  paymentMethodLength: 2_048,
+  skuLength: 255,
+  items: 1_000,
+  quantity: 1_000_000,
+} as const;
+
+/** What processes of workflow version 1 accept. These limits hold until `order-saga upgrade`. */
+export const VERSION_1_LIMITS = {
+  amount: 10_000_000,
+  paymentMethodLength: 64,
+  skuLength: 64,
+  items: 100,
+  quantity: 1_000,
+} as const;
