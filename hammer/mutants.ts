@@ -60,9 +60,9 @@ export const MUTANTS: readonly Mutant[] = [
     faults: ':charge|:reserve',
     edits: [
       {
-        file: 'src/activities/http.ts',
-        find: "'idempotency-key': call.key,",
-        replace: "'idempotency-key': `${call.key}:${Math.random().toString(36).slice(2)}`,",
+        file: 'src/platform/downstream/client.ts',
+        find: "'idempotency-key': call.key }",
+        replace: "'idempotency-key': `${call.key}:${Math.random().toString(36).slice(2)}` }",
       },
     ],
   },
@@ -89,10 +89,10 @@ export const MUTANTS: readonly Mutant[] = [
     faults: ':refund',
     edits: [
       {
-        file: 'src/activities/http.ts',
-        find: "'idempotency-key': call.key,",
+        file: 'src/platform/downstream/client.ts',
+        find: "'idempotency-key': call.key }",
         replace:
-          "'idempotency-key': call.key.includes(':comp:') ? String(Math.random()) : call.key,",
+          "'idempotency-key': call.key.includes(':comp:') ? String(Math.random()) : call.key }",
       },
     ],
   },

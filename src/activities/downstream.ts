@@ -1,11 +1,20 @@
-/** Calls a downstream service, and sorts its response: done, rejected, or unknown and retried. */
+/** Calls a downstream service, and turns its response into a result or a failure: rejected, or unknown and retried. */
 import { log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { FAILURES } from '../domain/failures.js';
 import type { Service } from '../platform/config.js';
+import { callService } from '../platform/downstream/client.js';
+import {
+  isApplied,
+  isDefiniteError,
+  isVoided,
+  outcomeOf,
+  rejectionOf,
+  summaryOf,
+} from '../platform/downstream/meaning.js';
+import type { Body, ServiceResponse } from '../platform/downstream/response.js';
+import { addFacts, inSpan, traceHeaders } from '../platform/tracing/tracing.js';
 import type { StepAttempt } from '../saga/common/index.js';
-import { post } from './http.js';
-import type { Body, KeyedPost, ServiceResponse } from './http.js';
 
 /** The fields that every step and compensation gets. The saga adds the key. */
 export interface Keyed {
@@ -13,13 +22,18 @@ export interface Keyed {
   readonly orderId: string;
 }
 
-/** 4xx statuses that do not say whether the call took effect, or that an operator can fix. */
-const RETRIED_STATUSES = new Set([401, 403, 408, 409, 425, 429]);
+interface KeyedPost {
+  readonly path: string;
+  /** Sent as `Idempotency-Key`. */
+  readonly key: string;
+  /** The same bytes on every attempt, or the service takes a retry for another request. */
+  readonly body: Body;
+}
 
 /**
  * Makes a forward call.
  *
- * @param call `isDone` checks the body of a 201. `rejections` maps the service's problem types to failure types.
+ * @param call `isDone` checks the body of a success. `rejections` maps the service's problem types to failure types.
  * @returns the response body.
  */
 export async function postStep(
@@ -30,14 +44,15 @@ export async function postStep(
     readonly rejections?: Readonly<Record<string, string>>;
   },
 ): Promise<Body> {
-  const response = await definiteResponse(service, attempt, call);
-  const { status, body, problem = '' } = response;
-  if (status === 201 && body !== undefined && call.isDone(body)) return body;
-  if (status < 300) throw unreadable(call, response);
-  const rejection = new Map(Object.entries(call.rejections ?? {})).get(problem);
-  const isVoided = status === 409 && problem.endsWith('-voided');
-  const type = status === 402 || status === 422 ? rejection : isVoided && FAILURES.stepVoided;
-  if (!type) throw unexpected(FAILURES.stepRejected, call, response);
+  const response = await post(service, call, attempt);
+  const { body = {} } = response;
+  if (isApplied(response, call) && call.isDone(body)) return body;
+  if (!isDefiniteError(response)) throw unknownOutcome(call, response, attempt);
+  const rejections = new Map(Object.entries(call.rejections ?? {}));
+  const type = isVoided(response)
+    ? FAILURES.stepVoided
+    : rejections.get(rejectionOf(response) ?? '');
+  if (type === undefined) throw unexpected(FAILURES.stepRejected, call, response);
   const message = describe(call, response);
   throw ApplicationFailure.create({ type, message, nonRetryable: true, category: 'BENIGN' });
 }
@@ -48,46 +63,42 @@ export async function postCompensation(
   attempt: StepAttempt,
   call: KeyedPost & { readonly name: string; readonly outcome: string },
 ): Promise<{ outcome: string }> {
-  const response = await definiteResponse(service, attempt, call);
-  if (response.status >= 300) throw unexpected(FAILURES.undoRefused, call, response);
+  const response = await post(service, call, attempt);
+  if (isDefiniteError(response)) throw unexpected(FAILURES.undoRefused, call, response);
   const repeated = `already-${call.outcome}`;
-  const outcome = [call.outcome, repeated, 'voided'].find(
-    (one) => one === response.body?.['outcome'],
-  );
-  if (outcome === undefined) throw unreadable(call, response);
+  const outcome = [call.outcome, repeated, 'voided'].find((one) => one === outcomeOf(response));
+  if (outcome === undefined) throw unknownOutcome(call, response, attempt);
   if (outcome === repeated)
     log.info(`${call.name} skipped (already compensated)`, { key: call.key });
   return { outcome };
 }
 
-/** @throws a retryable `StepUnknown` for a redirect and for a status that may pass. */
-async function definiteResponse(
+function post(
   service: Service,
-  attempt: StepAttempt,
-  call: KeyedPost,
+  { path, key, body }: KeyedPost,
+  { signal }: StepAttempt,
 ): Promise<ServiceResponse> {
-  const response = await post(service, call, attempt.signal);
-  const { status, problem = '' } = response;
-  const isConflict = problem === 'idempotency-key-reused' || problem.endsWith('-voided');
-  if ((status >= 200 && status < 300) || (status === 409 && isConflict)) return response;
-  if (status >= 400 && status < 500 && !RETRIED_STATUSES.has(status)) return response;
-  const nextRetryDelay = attempt.retryDelayMs(response.retryAfterMs);
-  throw ApplicationFailure.create({
-    type: FAILURES.stepUnknown,
-    message: describe(call, response),
-    ...(nextRetryDelay !== undefined && { nextRetryDelay }),
+  return inSpan(`POST ${path}`, { isCall: true }, async () => {
+    const call = { method: 'POST', path, key, body, headers: traceHeaders() } as const;
+    const response = await callService(service, call, signal);
+    addFacts({ 'http.request.method': 'POST', 'http.response.status_code': response.status });
+    return response;
   });
 }
 
-const describe = ({ path }: KeyedPost, { status, problem }: ServiceResponse): string =>
-  `${path} returned ${status}${problem === undefined ? '' : ` ${problem}`}`;
+const describe = ({ path }: KeyedPost, response: ServiceResponse): string =>
+  `${path} returned ${summaryOf(response)}`;
 
-/** A 2xx outside the contract may still have taken effect, so it is retried. */
-const unreadable = (call: KeyedPost, response: ServiceResponse): Error =>
-  ApplicationFailure.retryable(
-    `${describe(call, response)} with an unreadable body`,
-    FAILURES.stepUnknown,
-  );
+/** The call may have taken effect, so it is retried under the same key. */
+function unknownOutcome(call: KeyedPost, response: ServiceResponse, attempt: StepAttempt): Error {
+  const nextRetryDelay = attempt.retryDelayMs(response.retryAfterMs);
+  const why = response.status < 300 ? ' with a body that does not confirm the call' : '';
+  return ApplicationFailure.create({
+    type: FAILURES.stepUnknown,
+    message: `${describe(call, response)}${why}`,
+    ...(nextRetryDelay !== undefined && { nextRetryDelay }),
+  });
+}
 
 function unexpected(type: string, call: KeyedPost, response: ServiceResponse): Error {
   log.error(describe(call, response), { key: call.key, failure: type });

@@ -1,5 +1,7 @@
 import { Type } from 'typebox';
-import type { Config } from '../platform/config.js';
+import type { Config, Service } from '../platform/config.js';
+import { callService } from '../platform/downstream/client.js';
+import type { ServiceCall } from '../platform/downstream/client.js';
 import { unavailable } from '../platform/http/app.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { Problem } from '../platform/http/problem.js';
@@ -18,11 +20,7 @@ interface Fault {
   readonly operation: string;
 }
 
-/** A downstream service, as the worker knows it. */
-interface Service {
-  readonly url: string;
-  /** Sent as a bearer token; undefined where the service demands none. */
-  readonly token: string | undefined;
+interface FaultyService extends Service {
   /** What it does, and what a fault of its own befalls. */
   readonly operations: readonly string[];
 }
@@ -30,7 +28,7 @@ interface Service {
 export interface DeskServiceDependencies {
   readonly authentication: Authentication;
   readonly readOrder: ReadOrder;
-  readonly config: Pick<Config, 'paymentUrl' | 'paymentToken' | 'inventoryUrl' | 'inventoryToken'>;
+  readonly config: Pick<Config, 'payment' | 'inventory'>;
 }
 
 /**
@@ -40,17 +38,9 @@ export interface DeskServiceDependencies {
  */
 export function addDeskServiceRoutes(app: HttpApp, dependencies: DeskServiceDependencies): void {
   const { authentication, readOrder, config } = dependencies;
-  const both: readonly Service[] = [
-    {
-      url: config.paymentUrl,
-      token: config.paymentToken,
-      operations: ['charge', 'refund'],
-    },
-    {
-      url: config.inventoryUrl,
-      token: config.inventoryToken,
-      operations: ['reserve', 'release'],
-    },
+  const both: readonly FaultyService[] = [
+    { ...config.payment, operations: ['charge', 'refund'] },
+    { ...config.inventory, operations: ['reserve', 'release'] },
   ];
   const forOperators = { onRequest: authentication.requireOperator };
 
@@ -103,27 +93,18 @@ export function addDeskServiceRoutes(app: HttpApp, dependencies: DeskServiceDepe
 }
 
 async function call(
-  { url, token }: Service,
-  method: string,
+  service: Service,
+  method: ServiceCall['method'],
   path: string,
   body?: unknown,
 ): Promise<unknown> {
-  const response = await fetch(`${url}${path}`, {
-    method,
-    headers: {
-      ...(body === undefined ? {} : { 'content-type': 'application/json' }),
-      ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
+  const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
+  const { status, json } = await callService(service, { method, path, body }, signal).catch(
+    (cause: unknown) => {
+      throw unavailable('overloaded', cause);
     },
-    body: body === undefined ? null : JSON.stringify(body),
-    // Elsewhere is nobody whom we asked.
-    redirect: 'error',
-    signal: AbortSignal.timeout(CALL_TIMEOUT_MS),
-  }).catch(gaveNoAnswer);
-  if (response.status === 400) throw new Problem(PROTOCOL_PROBLEMS['validation-failed']);
-  if (!response.ok) throw unavailable('overloaded', `${url}${path} answered ${response.status}`);
-  return response.json().catch(gaveNoAnswer);
-}
-
-function gaveNoAnswer(cause: unknown): never {
-  throw unavailable('overloaded', cause);
+  );
+  if (status === 400) throw new Problem(PROTOCOL_PROBLEMS['validation-failed']);
+  if (status < 300 && json !== undefined) return json;
+  throw unavailable('overloaded', `${service.url}${path} answered ${status}`);
 }

@@ -43,6 +43,22 @@ const problem = (status: number, slug: string): Scripted => ({
   status,
   body: { type: `/problems/${slug}` },
 });
+const repeat = (more: object): Scripted => ({ status: 200, body: { ...DONE.body, ...more } });
+const DECLINED_ELSEWHERE: Scripted = {
+  status: 402,
+  body: { type: 'https://docs.pay.example/problems/payment-declined', status: 402 },
+};
+
+const GATEWAY_ERRORS = Object.entries<Scripted>({
+  '404 in plain text': { status: 404, body: '404 page not found' },
+  '404 without a body': { status: 404 },
+  '404 in JSON': { status: 404, body: { message: 'no Route matched with those values' } },
+  '404 of type about:blank': { status: 404, body: { type: 'about:blank', status: 404 } },
+  '404 of its own type': { status: 404, body: { type: 'https://gw.example/problems/no-route' } },
+  '400 in HTML': { status: 400, body: '<h1>400 Bad Request</h1>' },
+  '405 in HTML': { status: 405, body: '<h1>405 Not Allowed</h1>' },
+  '422 in JSON': { status: 422, body: { error: 'blocked' } },
+}).map(([name, scripted]) => [`a gateway's ${name}`, scripted, 'StepUnknown'] as const);
 
 describe('step activities', () => {
   let server: Server;
@@ -83,11 +99,30 @@ describe('step activities', () => {
         'StepUnknown',
       ],
       ['201 that is no JSON', { status: 201, body: '<html>' }, 'StepUnknown'],
-      ['200 instead of 201', { ...DONE, status: 200 }, 'StepUnknown'],
+      ['200 for a repeat', { ...DONE, status: 200 }, 'done'],
+      ['203 through a proxy', { ...DONE, status: 203 }, 'done'],
+      ['200 that says "succeeded"', repeat({ status: 'succeeded', currency: 'jpy' }), 'done'],
+      ['200 that says "pending"', repeat({ status: 'pending' }), 'StepUnknown'],
+      ['200 that says "refunded"', repeat({ state: 'refunded' }), 'StepUnknown'],
+      ['200 with an error', repeat({ error: { code: 'card_declined' } }), 'StepUnknown'],
+      ['200 for another amount', repeat({ amount: 1 }), 'StepUnknown'],
+      ['200 for another currency', repeat({ currency: 'USD' }), 'StepUnknown'],
+      ['200 for another order', repeat({ orderId: 'ORD-2' }), 'StepUnknown'],
+      ['202 with the right body', { ...DONE, status: 202 }, 'StepUnknown'],
+      ['201 without a body', { status: 201 }, 'StepUnknown'],
       ['204', { status: 204 }, 'StepUnknown'],
       ['402 of its own', problem(402, 'payment-declined'), 'PaymentDeclined'],
       ['422 of its own', problem(422, 'payment-declined'), 'PaymentDeclined'],
-      ['402 of a proxy', { status: 402, body: 'pay for the proxy' }, 'StepRejected'],
+      ['402 of a proxy', { status: 402, body: 'pay for the proxy' }, 'StepUnknown'],
+      ['402 with an absolute type', DECLINED_ELSEWHERE, 'PaymentDeclined'],
+      [
+        '402 whose document says 503',
+        { status: 402, body: { type: '/problems/payment-declined', status: 503 } },
+        'StepUnknown',
+      ],
+      ['200 with a decline', problem(200, 'payment-declined'), 'StepUnknown'],
+      ['502 with a decline', problem(502, 'payment-declined'), 'StepUnknown'],
+      ...GATEWAY_ERRORS,
       ['409 voided', problem(409, 'charge-voided'), 'StepVoided'],
       ['409 key reused', problem(409, 'idempotency-key-reused'), 'StepRejected'],
       ['409 key in use', problem(409, 'request-in-progress'), 'StepUnknown'],
@@ -156,6 +191,8 @@ describe('step activities', () => {
       ['voided', { status: 200, body: { outcome: 'voided' } }, 'done'],
       ['another outcome', { status: 200, body: { outcome: 'released' } }, 'StepUnknown'],
       ['no outcome', { status: 200, body: {} }, 'StepUnknown'],
+      ['502 with an outcome', { status: 502, body: { outcome: 'refunded' } }, 'StepUnknown'],
+      ...GATEWAY_ERRORS,
       ...[400, 402, 404, 409, 410, 422].map(
         (status) =>
           [`${status}`, problem(status, 'idempotency-key-reused'), 'UndoRefused'] as const,
@@ -209,6 +246,28 @@ describe('step activities', () => {
 
       assert.equal(await resultOf(() => run('reserveInventory', RESERVATION)), expected);
     }
+  });
+
+  it('takes a 200 for a reservation only if it names the call', async () => {
+    for (const [scripted, expected] of [
+      [{ status: 201 }, 'done'],
+      [{ status: 200, body: { reservationKey: RESERVATION.key } }, 'done'],
+      [{ status: 200, body: { orderId: RESERVATION.orderId } }, 'done'],
+      [{ status: 200, body: { status: 'ok' } }, 'StepUnknown'],
+      [{ status: 200 }, 'StepUnknown'],
+    ] as const) {
+      answer = script(scripted);
+
+      assert.equal(await resultOf(() => run('reserveInventory', RESERVATION)), expected);
+    }
+  });
+
+  it('keeps the Retry-After of a 202', async () => {
+    answer = script({ status: 202, headers: { 'retry-after': '7' } });
+
+    const failure = await failureOf(() => run('chargePayment', CHARGE));
+
+    assert.equal(failure.nextRetryDelay, 7_000);
   });
 
   it('keeps what Retry-After asks for, in seconds and as a date, as far as the deadline lets it', async () => {

@@ -18,7 +18,10 @@ describe('the order desk’s routes', () => {
     this.timeout(120_000); // may have to build
     await built();
     [payment, inventory] = await Promise.all([startService(), startService()]);
-    const services = { paymentUrl: payment.url, inventoryUrl: inventory.url };
+    const services = {
+      payment: { url: payment.url, token: undefined },
+      inventory: { url: inventory.url, token: undefined },
+    };
     [api, without] = await Promise.all([
       startApi({ config: { waitSeconds: 0, faults: true, ...services } }),
       startApi({ config: services }),

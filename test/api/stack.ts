@@ -73,10 +73,10 @@ export async function startApi(options: StackOptions = {}) {
   const pool = (await options.pool?.(database)) ?? database.pool;
   const draining = new AbortController();
   // The services are the world's activities; nobody is there.
-  const nowhere = `http://127.0.0.1:${await freePort()}`;
+  const nowhere = { url: `http://127.0.0.1:${await freePort()}`, token: undefined };
   const config = configFor(`test-${randomUUID()}`, {
-    paymentUrl: nowhere,
-    inventoryUrl: nowhere,
+    payment: nowhere,
+    inventory: nowhere,
     ...options.config,
   });
   const logLines: string[] = [];

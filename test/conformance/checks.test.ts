@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { gzipSync } from 'node:zlib';
 import type { FastifyRequest } from 'fastify';
 import type { HttpApp } from '../../src/platform/http/app.js';
 import { Problem } from '../../src/platform/http/problem.js';
@@ -37,6 +38,8 @@ type Flaw =
   | 'repeats its first answer to an undo'
   | 'forgets a step whose caller hangs up'
   | 'forgets an undo whose caller hangs up'
+  | 'returns 200 to a repeat'
+  | 'is behind a gateway'
   | 'books all in one currency'
   | 'takes one currency'
   | 'has no amounts in its ledger'
@@ -82,6 +85,8 @@ describe('conformance', () => {
     ['repeats its first answer to an undo', []],
     ['forgets a step whose caller hangs up', ['given-up']],
     ['forgets an undo whose caller hangs up', ['given-up']],
+    ['returns 200 to a repeat', []],
+    ['is behind a gateway', []],
     ['books all in one currency', ['step']],
     ['takes one currency', []],
   ] as const) {
@@ -236,8 +241,8 @@ function findingsOf(
   clauses?: readonly string[],
   patienceMs = 2_000,
 ): Promise<readonly Finding[]> {
-  const address = { baseUrl: `http://127.0.0.1:${port}`, token: undefined, patienceMs };
-  const checks = checksOf(callerOf(address, contract), contract);
+  const address = { url: `http://127.0.0.1:${port}`, token: undefined };
+  const checks = checksOf(callerOf(address, contract, patienceMs), contract);
   return runChecks(checks.filter(({ clause }) => clauses?.includes(clause) ?? true));
 }
 
@@ -304,6 +309,7 @@ async function withFlawed<T>(
   act: (port: number) => Promise<T>,
 ): Promise<T> {
   const lines: Line[] = [];
+  let calls = 0;
   const looked: string[] = [];
   const raced = new Set<string>();
   const undoneUnder = new Set<string>();
@@ -313,6 +319,10 @@ async function withFlawed<T>(
     const gone = new Promise<true>((resolve) => response.once('close', () => resolve(true)));
     const answering = async () => {
       const url = new URL(request.url ?? '/', 'http://service');
+      const isGateway = flaw === 'is behind a gateway';
+      if (isGateway && !request.headers['user-agent']) return response.writeHead(403).end();
+      // It is redeployed once.
+      if (isGateway && (calls += 1) === 1) return response.writeHead(404).end('no route');
       if (request.method === 'GET') {
         const orderId = url.searchParams.get('orderId');
         const effects = lines.filter(
@@ -330,7 +340,12 @@ async function withFlawed<T>(
         : problem(503, 'not-settled');
       response.statusCode = status;
       if (status === 503) response.setHeader('retry-after', '1');
-      return response.end(JSON.stringify(document));
+      if (!isGateway) return response.end(JSON.stringify(document));
+      const text = JSON.stringify(document).replace(
+        '"/problems/',
+        '"https://docs.example/problems/',
+      );
+      return response.setHeader('content-encoding', 'gzip').end(gzipSync(`\ufeff${text}`));
     };
     // Whoever hangs up before the body is there is not answered.
     answering().catch(() => response.destroy());
@@ -420,7 +435,7 @@ async function withFlawed<T>(
         await book(line, 'forgets a step whose caller hangs up', gone);
       }
       return [
-        201,
+        earlier !== undefined && flaw === 'returns 200 to a repeat' ? 200 : 201,
         {
           ...(flaw !== 'does not name its key' && { awardKey: key }),
           ...(flaw !== 'does not say its amount' && { points }),

@@ -78,3 +78,13 @@ export function readProxy({ text, reject }: Variables): OutboundProxy {
   }
   return { httpProxy, httpsProxy, noProxy: text(nameOf('NO_PROXY')) ?? '' };
 }
+
+/** For text that a service has sent: an error page may repeat the request's credentials. */
+export function withoutSecrets({ token, login = '', query = '' }: Service, text: string): string {
+  const parameters = [...query.split('&'), ...new URLSearchParams(query).values()];
+  const secrets = [token ?? '', Buffer.from(login).toString('base64'), ...login.split(/:(.*)/s)];
+  return [...secrets, ...parameters]
+    .filter((secret) => secret !== '')
+    .sort((a, b) => b.length - a.length)
+    .reduce((rest, secret) => rest.replaceAll(secret, '***'), text);
+}

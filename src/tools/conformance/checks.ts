@@ -1,10 +1,17 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Body, Contract } from './contract.js';
+import {
+  isDefiniteError,
+  isVoided,
+  outcomeOf,
+  rejectionOf,
+} from '../../platform/downstream/meaning.js';
+import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
+import type { Contract } from './contract.js';
 import { assertAsked } from './ledger-line.js';
 import { checksOn, newOrder, said } from './rounds.js';
 import type { Check } from './rounds.js';
-import type { Answer, ServiceUnderCheck } from './service.js';
+import type { ServiceUnderCheck } from './service.js';
 
 /** Ten: enough for a race to be lost, and few enough for a service that is far away. */
 const AT_ONCE = 10;
@@ -37,41 +44,42 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
         return `a request with ${JSON.stringify(instead)}: ${said(answer)}`;
       }
       const asked: Body = { ...forward.body, ...instead };
-      assert.equal(answer.status, 201, said(answer));
-      const named = answer.document[undo.keyMember] ?? (forward.needsKey ? undefined : key);
+      assert.ok(answer.isApplied, said(answer));
+      const named = answer.body?.[undo.keyMember] ?? (forward.needsKey ? undefined : key);
       assert.equal(named, key, said(answer));
       for (const member of forward.repeats) {
-        assert.equal(answer.document[member], asked[member], said(answer));
+        assert.equal(answer.body?.[member], asked[member], said(answer));
       }
       return demandEffects(orderId, 1, asked);
     }),
     check('key-required', 'refuses a call without a key', async ({ orderId }) => {
       const answer = await service.forwardWithoutKey(orderId);
       assert.equal(answer.status, 400, said(answer));
-      assert.ok(answer.problem, `no problem document: ${said(answer)}`);
+      assert.ok(answer.body?.['type'], `no problem document: ${said(answer)}`);
     }),
     check('repeat', 'answers a repeated call like the first', async ({ orderId, key }) => {
       const first = await service.forward(key, orderId);
       const second = await service.forward(key, orderId);
-      assert.deepEqual(
-        [second.status, second.document],
-        [first.status, first.document],
-        `first ${said(first)}, then ${said(second)}`,
-      );
+      const seen = `first ${said(first)}, then ${said(second)}`;
+      assert.ok(first.isApplied && second.isApplied, seen);
+      for (const [name, value] of Object.entries(first.body ?? {})) {
+        // A flag may mark the replay.
+        if (typeof value !== 'boolean') assert.deepEqual(second.body?.[name], value, seen);
+      }
       return demandEffects(orderId, 1);
     }),
     raceCheck('race', `has one effect of ${AT_ONCE} calls at once`, async ({ orderId, key }) => {
       const answers = await Promise.all(
         Array.from({ length: AT_ONCE }, () => service.forward(key, orderId)),
       );
-      for (const answer of answers) assert.equal(answer.status, 201, said(answer));
+      for (const answer of answers) assert.ok(answer.isApplied, said(answer));
       return demandEffects(orderId, 1);
     }),
     givenUpCheck('given-up', 'knows a call whose caller hung up', async (of, round) => {
       const limitMs = HANG_UP_AFTER_MS[round];
       await service.forward(of.key, of.orderId, {}, limitMs).catch(() => undefined);
       const answer = await service.forward(of.key, of.orderId);
-      assert.equal(answer.status, 201, said(answer));
+      assert.ok(answer.isApplied, said(answer));
       await demandEffects(of.orderId, 1);
       await service.undo(of.undoKey, of.orderId, of.key, limitMs).catch(() => undefined);
       const undone = service.undo(of.undoKey, of.orderId, of.key);
@@ -89,8 +97,7 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
       for (const attempt of ['first', 'repeated']) {
         const answer = await service.forward(key, orderId, instead);
         const seen = `${JSON.stringify(instead)}, ${attempt}: ${said(answer)}`;
-        const isRefusal = answer.status === 402 || answer.status === 422;
-        assert.ok(isRefusal && answer.problem, seen);
+        assert.ok(rejectionOf(answer), seen);
         assert.equal(answer.problem, forward.refusal ?? answer.problem, seen);
       }
       // The refused body would be refused anew: only another one tells whether the key is remembered.
@@ -112,8 +119,8 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
       const answers = await Promise.all(
         Array.from({ length: AT_ONCE }, () => service.undo(of.undoKey, of.orderId, of.key)),
       );
-      const first = answers.filter(({ document }) => document['outcome'] === undo.undone);
-      const later = answers.filter(({ document }) => document['outcome'] === undo.alreadyUndone);
+      const first = answers.filter((answer) => outcomeOf(answer) === undo.undone);
+      const later = answers.filter((answer) => outcomeOf(answer) === undo.alreadyUndone);
       // A service that repeats its first answer under one undo key is as good.
       assert.equal(
         first.length + later.length,
@@ -142,24 +149,25 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
           sleep(UNDO_AFTER_MS[round]).then(() => service.undo(undoKey, orderId, key)),
         ]);
         // A step that came first has its 201, and was undone all the same: a void would have left it.
-        if (step.status !== 201) assertVoided(step);
-        const isVoid = step.status !== 201 && undone.document['outcome'] === 'voided';
+        if (!step.isApplied) assertVoided(step);
+        const isVoid = !step.isApplied && outcomeOf(undone) === 'voided';
         const seen = `step: ${said(step)}; undo: ${said(undone)}`;
-        assert.equal(undone.status, 200, seen);
-        assert.equal(undone.document['outcome'], isVoid ? 'voided' : undo.undone, seen);
+        assert.equal(outcomeOf(undone), isVoid ? 'voided' : undo.undone, seen);
         await demandVoided(service.forward(key, orderId));
         return isVoid ? demandVoidOnly(orderId) : demandEffects(orderId, 2);
       },
     ),
   ];
 
-  async function demandOutcome(answering: Promise<Answer>, ...good: string[]): Promise<void> {
+  async function demandOutcome(
+    answering: Promise<ServiceResponse>,
+    ...good: string[]
+  ): Promise<void> {
     const answer = await answering;
-    assert.equal(answer.status, 200, said(answer));
-    assert.ok(good.includes(String(answer.document['outcome'])), said(answer));
+    assert.ok(good.includes(String(outcomeOf(answer))), said(answer));
   }
 
-  async function demandVoided(answering: Promise<Answer>): Promise<void> {
+  async function demandVoided(answering: Promise<ServiceResponse>): Promise<void> {
     assertVoided(await answering);
   }
 
@@ -185,12 +193,11 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
   }
 }
 
-function assertReused(answer: Answer): void {
-  const seen = [answer.status, answer.problem];
-  assert.deepEqual(seen, [409, 'idempotency-key-reused'], said(answer));
+function assertReused(answer: ServiceResponse): void {
+  const seen = [answer.status, answer.problem, isDefiniteError(answer)];
+  assert.deepEqual(seen, [409, 'idempotency-key-reused', true], said(answer));
 }
 
-function assertVoided(answer: Answer): void {
-  assert.equal(answer.status, 409, said(answer));
-  assert.ok(answer.problem?.endsWith('-voided'), said(answer));
+function assertVoided(answer: ServiceResponse): void {
+  assert.ok(isVoided(answer), said(answer));
 }

@@ -1,7 +1,12 @@
 import { isDeepStrictEqual, parseArgs } from 'node:util';
+import type { Config } from '../../platform/config.js';
+import type { Body } from '../../platform/downstream/response.js';
+import { readService } from '../../platform/downstream/service.js';
+import type { Service } from '../../platform/downstream/service.js';
+import { ConfigError, readVariables } from '../../platform/variables.js';
 import { reasonOf } from '../../saga/common/index.js';
 import { CONTRACTS } from './contract.js';
-import type { Body, Contract } from './contract.js';
+import type { Contract } from './contract.js';
 
 export const HELP = `Usage: npm run conformance -- <payment|inventory|step> --url <address> [options]
 
@@ -23,13 +28,13 @@ each in the end: use a sandbox, or amounts that do not hurt.
     --ledger         an address that lists ?orderId=, a line an effect; none if left out, or ''
 
 Options:
-  --url            Where the service is.
+  --url            Where the service is. A user:password@ in it is sent as Basic authentication.
   --patience       Seconds for which it may put off each outcome with a 503, as for a webhook: 2 if left out.
   --json           Writes one JSON value.
   --help           Shows this text.
 
 PAYMENT_TOKEN is sent to a payment service as its bearer token where it is set, INVENTORY_TOKEN to an inventory
-service; a step of your own is called without one.
+service; a step of your own is called without one. OUTBOUND_PROXY applies as it does to the worker.
 
 Exit codes: 0 every clause that was tried is kept, 1 one is not, 2 not understood or not reached.
 `;
@@ -76,7 +81,8 @@ export function parseCommand(args: readonly string[]): Command {
   }
   const url = given(values, 'url');
   if (!/^https?:\/\//.test(url) || !URL.canParse(url)) {
-    throw new UsageError(`--url must begin with http:// or https://, not ${url}`);
+    // The value may hold a password, so it is not repeated.
+    throw new UsageError('--url must be a URL that begins with http:// or https://.');
   }
   const patience = values.patience ?? '2';
   if (!/^\d+$/.test(patience)) throw new UsageError(`--patience is in seconds, not ${patience}`);
@@ -88,6 +94,21 @@ export function parseCommand(args: readonly string[]): Command {
     patienceMs: Number(patience) * 1_000,
     json: values.json === true,
   };
+}
+
+/** The service at `--url`, with the token and the proxy that a worker would use. @throws UsageError */
+export function serviceToCheck(
+  { service, url }: Extract<Command, { name: 'check' }>,
+  config: Config,
+): Service {
+  const names = { url: '--url', token: `${service.toUpperCase()}_TOKEN` };
+  const given = { '--url': url, [names.token]: service === 'step' ? '' : config[service].token };
+  try {
+    const address = readVariables(given, (variables) => readService(variables, names));
+    return { ...address, proxy: config.outboundProxy };
+  } catch (error) {
+    throw error instanceof ConfigError ? new UsageError(error.problems.join('\n')) : error;
+  }
 }
 
 /** @param own what holds where an option is left out; undefined for a step that only the options describe. */

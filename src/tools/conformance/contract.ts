@@ -1,5 +1,4 @@
-/** Members of a request, without the order id. */
-export type Body = Readonly<Record<string, unknown>>;
+import type { Body } from '../../platform/downstream/response.js';
 
 /** What a service is asked for, and how it answers: enough to tell whether a saga can rest on it. */
 export interface Contract {

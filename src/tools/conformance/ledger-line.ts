@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Body } from './contract.js';
+import type { Body } from '../../platform/downstream/response.js';
 
 /**
  * Holds a line of a ledger against the request that it is of: what it has under a name of the body must be the body's.

@@ -1,9 +1,4 @@
-/**
- * `fetch` hides what happened in the cause of its "fetch failed"; `assert` adds to a message, from its second line on,
- * what it has compared.
- */
-export function messageOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  const cause = error.cause instanceof Error ? `: ${error.cause.message}` : '';
-  return `${error.message.split('\n')[0]}${cause}`;
-}
+import { reasonOf } from '../../saga/common/index.js';
+
+/** Only the first line: from the second on, `assert` adds what it has compared. */
+export const messageOf = (error: unknown): string => reasonOf(error).replace(/\n.*/s, '');

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { outcomeOf } from '../../platform/downstream/meaning.js';
+import type { ServiceResponse } from '../../platform/downstream/response.js';
 import { messageOf } from './message-of.js';
-import type { Answer, ServiceUnderCheck } from './service.js';
+import type { ServiceUnderCheck } from './service.js';
 
 /** One clause of the contract, tried on orders of its own. */
 export interface Check {
@@ -52,7 +54,7 @@ export function checksOn(service: ServiceUnderCheck, rounds = 1) {
 
   async function undoLast({ orderId, key, undoKey }: OrderOfCheck): Promise<void> {
     const answer = await service.undo(`${undoKey}:end`, orderId, key);
-    assert.equal(answer.status, 200, said(answer));
+    assert.ok(outcomeOf(answer), said(answer));
   }
 }
 
@@ -61,5 +63,5 @@ export function newOrder(): OrderOfCheck {
   return { orderId, key: `${orderId}:step`, undoKey: `${orderId}:comp:step` };
 }
 
-export const said = ({ status, document }: Answer): string =>
-  `it answered ${status} ${JSON.stringify(document).slice(0, 200)}`;
+export const said = ({ status, excerpt }: ServiceResponse): string =>
+  `it answered ${status} ${excerpt()}`;

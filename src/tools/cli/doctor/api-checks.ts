@@ -1,3 +1,9 @@
+import { callService } from '../../../platform/downstream/client.js';
+import { summaryOf } from '../../../platform/downstream/meaning.js';
+import type { ServiceResponse } from '../../../platform/downstream/response.js';
+import { withoutSecrets } from '../../../platform/downstream/service.js';
+import type { Service } from '../../../platform/downstream/service.js';
+import { reasonOf } from '../../../saga/common/index.js';
 import { CommandFailure } from '../exit-codes.js';
 import { credentialOf } from '../surroundings.js';
 import type { Surroundings } from '../surroundings.js';
@@ -10,56 +16,69 @@ const ANSWER_LIMIT_MS = 5_000;
 /** 2 s: an HTTP date has whole seconds only. */
 const MAX_SKEW_MS = 2_000;
 
-interface Seen {
-  readonly status: number;
-  readonly json: Readonly<Record<string, unknown>>;
-  /** Of its clock against ours; undefined where it does not tell. */
-  readonly skewMs: number | undefined;
+interface ReadyCheck {
+  readonly name: string;
+  readonly ok: boolean;
+  readonly detail: string;
 }
 
 /** The API, its token, and the two services: what they say of themselves. */
 export function httpChecks(surroundings: Surroundings): readonly Promise<Check>[] {
-  const { api, config } = surroundings;
+  const { payment, inventory } = surroundings.config;
+  const api = { url: surroundings.api, token: undefined };
   return [
-    check('API', 'Start it: npm start, or npm run start:api.', () => ready(`${api}/readyz`)),
+    check('API', 'Start it: npm start, or npm run start:api.', async () =>
+      readiness(api, await get(api, '/readyz')),
+    ),
     check('token', 'See ORDER_SAGA_TOKEN.', () => token(surroundings)),
-    check('payment', 'Start it, or set PAYMENT_URL.', () =>
-      service(config.paymentUrl, config.paymentToken, 'PAYMENT_TOKEN'),
-    ),
-    check('inventory', 'Start it, or set INVENTORY_URL.', () =>
-      service(config.inventoryUrl, config.inventoryToken, 'INVENTORY_TOKEN'),
-    ),
-    check('clock of the API', 'See "API".', async () => skew(await see(`${api}/healthz`))),
+    check('payment', 'Start it, or set PAYMENT_URL.', () => downstream(payment, 'PAYMENT')),
+    check('inventory', 'Start it, or set INVENTORY_URL.', () => downstream(inventory, 'INVENTORY')),
+    check('clock of the API', 'See "API".', () => skew(api)),
   ];
 }
 
-async function ready(url: string): Promise<Found> {
-  const { status, json } = await see(url);
+function readiness(service: Service, { status, body }: ServiceResponse): Found {
+  const url = `${service.url}/readyz`;
   if (status === 200) return ok(`${url} answers 200`);
-  const checks = (json['checks'] ?? []) as readonly { name: string; ok: boolean; detail: string }[];
+  const checks = Array.isArray(body?.['checks']) ? (body['checks'] as readonly ReadyCheck[]) : [];
   const unmet = checks.filter((one) => !one.ok).map((one) => `${one.name}: ${one.detail}`);
+  const why = unmet.length === 0 ? '' : ` (${withoutSecrets(service, unmet.join('; '))})`;
   return fail(
-    `${url} answers ${status}${unmet.length === 0 ? '' : ` (${unmet.join('; ')})`}`,
+    `${url} answers ${status}${why}`,
     'Mend what it names; the lines below say more of each.',
   );
 }
 
-/** Anybody may ask whether it is ready; its ledger, where it has one, is for who has the token. */
-async function service(url: string, secret: string | undefined, variable: string): Promise<Found> {
-  const found = await ready(`${url}/readyz`);
+/** `/readyz` may be open to all, so the ledger shows whether the worker's calls would get through. */
+async function downstream(service: Service, name: string): Promise<Found> {
+  const ready = await get(service, '/readyz');
+  const found = obstacle(service, name, ready) ?? readiness(service, ready);
   if (found.state !== 'ok') return found;
-  const { status } = await see(`${url}/ledger?orderId=none`, secret);
-  if (status !== 401 && status !== 403) return found;
+  return obstacle(service, name, await get(service, '/ledger?orderId=none')) ?? found;
+}
+
+/** A response that would stop every call of the worker. */
+function obstacle(service: Service, name: string, response: ServiceResponse): Found | undefined {
+  const { url, login } = service;
+  const { status } = response;
+  if (status === 401 || status === 403) {
+    const credentials = login === undefined ? `${name}_TOKEN` : `the credentials in ${name}_URL`;
+    return fail(
+      `${url} answers ${status} to ${credentials}`,
+      `Set ${credentials} as the service has it, at the workers too. If that is right, check its firewall.`,
+    );
+  }
+  if (status < 300 || status >= 400) return undefined;
   return fail(
-    `${url} is ready, and answers ${status} to ${variable}`,
-    `Set ${variable} as the service has it, at the workers too.`,
+    `${url} answers ${summaryOf(response)}`,
+    `The worker does not follow it. Set ${name}_URL to the service's final address.`,
   );
 }
 
 async function token(surroundings: Surroundings): Promise<Found> {
   try {
     const { name, token: secret } = credentialOf(surroundings, 'tenant');
-    const { status } = await see(`${surroundings.api}/orders?limit=1`, secret);
+    const { status } = await get({ url: surroundings.api, token: secret }, '/orders?limit=1');
     if (status === 200) return ok(`taken by the API${name === '' ? '' : `, tenant ${name}`}`);
     if (status === 401) {
       return fail(
@@ -74,9 +93,12 @@ async function token(surroundings: Surroundings): Promise<Found> {
   }
 }
 
-function skew({ skewMs }: Seen): Found {
-  if (skewMs === undefined) return warn('its answers have no Date', 'A proxy may take it away.');
-  return skewFound('the API', skewMs, MAX_SKEW_MS);
+async function skew(api: Service): Promise<Found> {
+  const sentAt = Date.now();
+  const { dateMs } = await get(api, '/healthz');
+  if (Number.isNaN(dateMs)) return warn('its answers have no Date', 'A proxy may take it away.');
+  // A date is cut to its second: half a second is what it lacks on average.
+  return skewFound('the API', skewOf(dateMs + 500, sentAt, Date.now()), MAX_SKEW_MS);
 }
 
 /**
@@ -98,29 +120,9 @@ export function skewFound(whose: string, skewMs: number, maxMs: number): Found {
   );
 }
 
-async function see(url: string, secret?: string): Promise<Seen> {
-  const sentAt = Date.now();
-  const response = await fetch(url, {
-    headers: secret === undefined ? {} : { authorization: `Bearer ${secret}` },
-    signal: AbortSignal.timeout(ANSWER_LIMIT_MS),
-  }).catch((cause: unknown) => {
-    throw new Error(`${url} can not be reached`, { cause });
+function get(service: Service, path: string): Promise<ServiceResponse> {
+  const signal = AbortSignal.timeout(ANSWER_LIMIT_MS);
+  return callService(service, { method: 'GET', path }, signal).catch((cause: unknown) => {
+    throw new Error(`${service.url}${path} can not be reached: ${reasonOf(cause)}`, { cause });
   });
-  const receivedAt = Date.now();
-  const date = response.headers.get('date');
-  const text = await response.text();
-  return {
-    status: response.status,
-    json: parse(text),
-    // A date is cut to its second: half a second is what it lacks on average.
-    skewMs: date === null ? undefined : skewOf(Date.parse(date) + 500, sentAt, receivedAt),
-  };
-}
-
-function parse(text: string): Seen['json'] {
-  try {
-    return JSON.parse(text) as Seen['json'];
-  } catch {
-    return {};
-  }
 }

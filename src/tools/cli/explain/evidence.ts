@@ -1,6 +1,9 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import type { OrderItem } from '../../../domain/order.js';
+import type { Service } from '../../../platform/config.js';
+import { callService } from '../../../platform/downstream/client.js';
+import { summaryOf } from '../../../platform/downstream/meaning.js';
 import { withinTimeLimit } from '../../../saga/client/index.js';
 import type { ClaimEvidence } from '../../../store/order-evidence.js';
 import type { OrderRow } from '../../../store/order-rows.js';
@@ -101,12 +104,6 @@ export async function readWorkflow(
   });
 }
 
-/** Where a service is, and what it demands. */
-export interface Service {
-  readonly baseUrl: string;
-  readonly token: string | undefined;
-}
-
 /** @throws Error where the service does not show its ledger. */
 export async function readService(service: Service, orderId: string): Promise<ServiceEvidence> {
   const query = `?orderId=${encodeURIComponent(orderId)}`;
@@ -114,13 +111,13 @@ export async function readService(service: Service, orderId: string): Promise<Se
     read(service, `/ledger${query}`),
     read(service, `/calls${query}`),
   ]);
-  if (ledger === undefined) throw new Error(`${service.baseUrl} shows no ledger.`);
+  if (ledger === undefined) throw new Error(`${service.url} shows no ledger.`);
   if (!isLedger(ledger)) {
-    throw new Error(`${service.baseUrl}/ledger is no list of lines with a kind and a key.`);
+    throw new Error(`${service.url}/ledger is no list of lines with a kind and a key.`);
   }
   return {
     ledger,
-    calls: calls as readonly SeenCall[] | undefined,
+    calls: Array.isArray(calls) ? (calls as readonly SeenCall[]) : undefined,
   };
 }
 
@@ -131,14 +128,10 @@ const isLedger = (value: unknown): value is readonly LedgerLine[] =>
 const isText = (value: unknown): boolean => typeof value === 'string';
 
 /** @returns undefined where the service has no such address. */
-async function read({ baseUrl, token }: Service, path: string): Promise<unknown> {
-  const url = `${baseUrl.replace(/\/+$/, '')}${path}`;
-  const response = await fetch(url, {
-    headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
-    redirect: 'error',
-    signal: AbortSignal.timeout(CALL_TIMEOUT_MS),
-  });
+async function read(service: Service, path: string): Promise<unknown> {
+  const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
+  const response = await callService(service, { method: 'GET', path }, signal);
   if (response.status === 404) return undefined;
-  if (!response.ok) throw new Error(`${url} answered ${response.status}.`);
-  return response.json();
+  if (response.status < 300) return response.json ?? null;
+  throw new Error(`${service.url}${path} answered ${summaryOf(response)}.`);
 }

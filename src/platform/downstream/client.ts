@@ -1,0 +1,91 @@
+/** The HTTP client for downstream services. The worker and all tools use it, so a gateway treats them alike. */
+import { addAbortListener } from 'node:events';
+import { EnvHttpProxyAgent, getGlobalDispatcher, request } from 'undici';
+import type { Dispatcher } from 'undici';
+import { VERSION } from '../version.js';
+import { readResponse } from './response.js';
+import type { ServiceResponse } from './response.js';
+import type { OutboundProxy, Service } from './service.js';
+
+export interface ServiceCall {
+  readonly method: 'GET' | 'POST' | 'PUT';
+  /** Appended to the service's URL. It may have a query. */
+  readonly path: string;
+  /** Sent as `Idempotency-Key`. */
+  readonly key?: string | undefined;
+  /** Sent as JSON. */
+  readonly body?: unknown;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+const MAX_REDIRECTS = 3;
+
+const proxyAgents = new WeakMap<OutboundProxy, Dispatcher>();
+
+/**
+ * Makes one call. It follows only redirects that keep the method and the origin: any other could drop the body, or
+ * carry the credentials and the order elsewhere.
+ *
+ * @param signal carries the timeout.
+ * @throws Error if no complete response arrives. Its message holds no secret.
+ */
+export async function callService(
+  service: Service,
+  call: ServiceCall,
+  signal: AbortSignal,
+): Promise<ServiceResponse> {
+  let url = new URL(`${service.url.replace(/\/+$/, '')}${call.path}`);
+  for (let redirects = 0; ; redirects += 1) {
+    const response = await readResponse(await send(service, url, call, signal), url, service);
+    const { status, location } = response;
+    const isFollowed = (status === 307 || status === 308) && location?.origin === url.origin;
+    if (!isFollowed || redirects === MAX_REDIRECTS) return response;
+    url = location;
+  }
+}
+
+async function send(
+  service: Service,
+  { origin, pathname, search }: URL,
+  call: ServiceCall,
+  signal: AbortSignal,
+): Promise<Dispatcher.ResponseData> {
+  const { query = '' } = service;
+  const own = search.includes(query) ? '' : `${search === '' ? '?' : '&'}${query}`;
+  const authorization = authorizationOf(service);
+  const responding = request(`${origin}${pathname}${search}${own}`, {
+    method: call.method,
+    headers: {
+      'user-agent': `order-saga/${VERSION}`,
+      accept: 'application/json, application/problem+json',
+      'accept-encoding': 'identity',
+      ...(call.body !== undefined && { 'content-type': 'application/json' }),
+      ...(call.key !== undefined && { 'idempotency-key': call.key }),
+      ...(authorization !== undefined && { authorization }),
+      ...call.headers,
+    },
+    body: call.body === undefined ? null : JSON.stringify(call.body),
+    dispatcher: dispatcherFor(service),
+    signal,
+    headersTimeout: 0,
+    bodyTimeout: 0,
+  });
+  // undici ignores an abort while it connects.
+  return new Promise((resolve, reject) => {
+    const listener = addAbortListener(signal, () => reject(signal.reason as Error));
+    void responding.then(resolve, reject).finally(() => listener[Symbol.dispose]());
+  });
+}
+
+function authorizationOf({ token, login }: Service): string | undefined {
+  if (login !== undefined) return `Basic ${Buffer.from(login).toString('base64')}`;
+  return token === undefined ? undefined : `Bearer ${token}`;
+}
+
+function dispatcherFor({ proxy }: Service): Dispatcher {
+  if (proxy === undefined) return getGlobalDispatcher();
+  // Like curl, tunnel only HTTPS: most proxies allow CONNECT to no other port.
+  const agent = proxyAgents.get(proxy) ?? new EnvHttpProxyAgent({ ...proxy, proxyTunnel: false });
+  proxyAgents.set(proxy, agent);
+  return agent;
+}

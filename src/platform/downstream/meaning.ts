@@ -1,0 +1,72 @@
+/** What a downstream response means. One that fits nothing here leaves the outcome unknown, and is retried. */
+import type { Body, ServiceResponse } from './response.js';
+
+/** 4xx statuses that do not say whether the call took effect, or that an operator can fix. */
+const RETRIED_STATUSES = new Set([401, 403, 407, 408, 421, 425, 429]);
+
+/** Values of a `status` or `state` field that agree with a success. */
+const SUCCESS =
+  /^(?:already[-_])?(?:ok|success(?:ful)?|succeeded|done|completed?|confirmed|created|approved|charged|captured|paid|settled|reserved|20[01])$/i;
+
+/**
+ * Whether a forward call has taken effect. The caller still checks the fields that its contract requires.
+ *
+ * 201 says so by itself. A repeated call may get 200, or 203 through a proxy. But so may a maintenance page, so that
+ * body has to name the call, and must not contradict it.
+ */
+export function isApplied(
+  { status, body }: ServiceResponse,
+  call: { readonly key: string; readonly body: Body },
+): boolean {
+  if (body === undefined) return false;
+  if (status !== 200 && status !== 203) return status === 201;
+  const agrees = (name: string): boolean =>
+    textOf(body[name] ?? call.body[name]) === textOf(call.body[name] ?? body[name]);
+  const namesCall = Object.values(body).includes(call.key) || typeof body['orderId'] === 'string';
+  const states = [body['status'], body['state'], body['outcome']].map((one) => textOf(one ?? 'ok'));
+  return (
+    namesCall &&
+    ['orderId', 'currency'].every(agrees) &&
+    states.every((state) => SUCCESS.test(state)) &&
+    !body['error'] &&
+    body['success'] !== false
+  );
+}
+
+const textOf = (value: unknown): string =>
+  typeof value === 'string' ? value.toLowerCase() : JSON.stringify(value ?? null);
+
+/** The `outcome` that a compensating call reports. Undefined unless the call has succeeded. */
+export const outcomeOf = ({ status, body }: ServiceResponse): unknown =>
+  status >= 200 && status < 300 ? body?.['outcome'] : undefined;
+
+/** Whether the service itself has turned the call down, so that a retry would change nothing. */
+export function isDefiniteError(response: ServiceResponse): boolean {
+  const { status, problem, body } = response;
+  // The two differ if a gateway has changed the status (RFC 9457, 5).
+  const statuses = typeof body?.['status'] === 'number' ? [status, body['status']] : [status];
+  if (problem === undefined || !statuses.every(isDefiniteStatus)) return false;
+  return status !== 409 || problem === 'idempotency-key-reused' || problem.endsWith('-voided');
+}
+
+const isDefiniteStatus = (status: number): boolean =>
+  status >= 400 && status < 500 && !RETRIED_STATUSES.has(status);
+
+/** The problem type of a business rejection, such as `payment-declined`. */
+export const rejectionOf = (response: ServiceResponse): string | undefined =>
+  isDefiniteError(response) && (response.status === 402 || response.status === 422)
+    ? response.problem
+    : undefined;
+
+/** Whether a compensation has blocked the forward call. */
+export const isVoided = (response: ServiceResponse): boolean =>
+  isDefiniteError(response) && response.status === 409 && /-voided$/.test(response.problem ?? '');
+
+/** "404 not-found", for messages. It holds no secret, and so may go into a workflow history. */
+export function summaryOf({ status, problem, location }: ServiceResponse): string {
+  if (problem !== undefined) return `${status} ${problem}`;
+  if (status >= 300 && status < 400 && location !== undefined) {
+    return `${status}, a redirect to ${location.origin}`;
+  }
+  return status >= 400 ? `${status} without a problem document of the service` : String(status);
+}

@@ -1,0 +1,138 @@
+/** Reads a downstream response in every form that HTTP, JSON and RFC 9457 allow. `meaning.ts` interprets it. */
+import { isDeepStrictEqual, promisify } from 'node:util';
+import { brotliDecompress, gunzip, inflate, inflateRaw } from 'node:zlib';
+import { getNodeValue, parseTree } from 'jsonc-parser';
+import type { Dispatcher } from 'undici';
+import { decodeText } from '../http/text.js';
+import { withoutSecrets } from './service.js';
+import type { Service } from './service.js';
+
+export type Body = Readonly<Record<string, unknown>>;
+
+export interface ServiceResponse {
+  readonly status: number;
+  /** Undefined unless the body is JSON with only one reading. */
+  readonly json: unknown;
+  /** `json` if that is an object. An empty body counts as an empty object. */
+  readonly body: Body | undefined;
+  /** The slug of the service's own problem document. Undefined for an error of a gateway. */
+  readonly problem: string | undefined;
+  /** NaN without a usable `Retry-After`. */
+  readonly retryAfterMs: number;
+  /** The sender's clock. NaN without a usable `Date`. */
+  readonly dateMs: number;
+  /** Its query and credentials may be secret. */
+  readonly location: URL | undefined;
+  /** The start of the body, for people, without the service's secrets. */
+  readonly excerpt: () => string;
+}
+
+/** The contract's responses have about 300 bytes, but a service may add all that its provider said. */
+const MAX_RESPONSE_BYTES = 4 * 1_024 * 1_024;
+const EXCERPT_LENGTH = 200;
+
+/** Statuses that a service decides on, and that a gateway has no reason to send. */
+const BUSINESS_STATUSES = new Set([402, 409, 422]);
+
+/** @param url what was asked for. @throws Error if the body is cut off or too large. */
+export async function readResponse(
+  { statusCode: status, headers, body: stream }: Dispatcher.ResponseData,
+  url: URL,
+  service: Service,
+): Promise<ServiceResponse> {
+  const header = (name: string): string => [...new Set([headers[name] ?? []].flat())].join().trim();
+  const bytes = await decompress(await readBytes(stream), header('content-encoding'));
+  // Not fatal: a title in Latin-1 changes none of the fields that are read.
+  const text = bytes && decodeText(bytes, { fatal: false });
+  const json = text === undefined ? undefined : parseUnambiguous(text);
+  const body = text?.trim() === '' ? {} : isObject(json) ? json : undefined;
+  const dateMs = parseHttpDate(header('date'));
+  return {
+    status,
+    json,
+    body,
+    problem: problemOf(body, status, url),
+    retryAfterMs: retryAfterMs(header('retry-after'), dateMs),
+    dateMs,
+    location: resolve(header('location'), url),
+    excerpt: () =>
+      withoutSecrets(service, text ?? '')
+        .replaceAll(/[\s\p{Cc}]+/gu, ' ')
+        .slice(0, EXCERPT_LENGTH),
+  };
+}
+
+async function readBytes(stream: AsyncIterable<Uint8Array>): Promise<Buffer> {
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of stream) {
+    length += chunk.length;
+    if (length > MAX_RESPONSE_BYTES) throw new Error('the response is too large');
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+/** Some gateways compress whatever `Accept-Encoding` says. @returns undefined if a coding is unknown or corrupt. */
+async function decompress(sent: Buffer, codings: string): Promise<Buffer | undefined> {
+  let bytes = sent;
+  for (const coding of codings
+    .toLowerCase()
+    .match(/[^,\s]+/g)
+    ?.reverse() ?? []) {
+    if (coding === 'identity' || bytes.length === 0) continue;
+    // "deflate" means the zlib format, whose first byte ends in 8, but some servers send it raw.
+    const deflate = (bytes.readUInt8(0) & 0x0f) === 8 ? inflate : inflateRaw;
+    const decoders = { gzip: gunzip, 'x-gzip': gunzip, br: brotliDecompress, deflate };
+    const decode = new Map<string, typeof gunzip>(Object.entries(decoders)).get(coding);
+    if (decode === undefined) return undefined;
+    try {
+      bytes = await promisify(decode)(bytes, { maxOutputLength: MAX_RESPONSE_BYTES });
+    } catch {
+      return undefined;
+    }
+  }
+  return bytes;
+}
+
+/** `JSON.parse` keeps the last value of a repeated field, and the sender may have meant the first. */
+function parseUnambiguous(text: string): unknown {
+  try {
+    const json: unknown = JSON.parse(text);
+    if (!isObject(json)) return json;
+    const fields = parseTree(text)?.children ?? [];
+    if (fields.length === Object.keys(json).length) return json;
+    const agree = fields.every(({ children: [name, value] = [] }) =>
+      isDeepStrictEqual(value && getNodeValue(value), json[String(name?.value)]),
+    );
+    return agree ? json : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const isObject = (value: unknown): value is Body =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** A type is a URI reference (RFC 9457, 3.1.1), so it may be absolute, or have a gateway's path prefix. */
+function problemOf(body: Body | undefined, status: number, url: URL): string | undefined {
+  const type = typeof body?.['type'] === 'string' ? resolve(body['type'], url) : undefined;
+  // A type on another host is either on the service's documentation site, or a gateway's own.
+  if (type === undefined || (type.host !== url.host && !BUSINESS_STATUSES.has(status))) {
+    return undefined;
+  }
+  return /\/problems\/(.{1,100}?)\/?$/.exec(type.pathname)?.[1];
+}
+
+const resolve = (reference: string, base: URL): URL | undefined =>
+  reference !== '' && URL.canParse(reference, base.href) ? new URL(reference, base) : undefined;
+
+/** Seconds or a date (RFC 9110, 10.2.3). A date counts by the sender's clock, which may differ from ours. */
+function retryAfterMs(value: string, dateMs: number): number {
+  if (/^[0-9]+$/.test(value)) return Number(value) * 1_000;
+  return parseHttpDate(value) - (Number.isNaN(dateMs) ? Date.now() : dateMs);
+}
+
+/** The asctime form names no zone, and `Date.parse` would take it for local time. */
+const parseHttpDate = (value: string): number =>
+  /^[a-z]{3}/i.test(value) ? Date.parse(value.replace(/ \d{4}$/, '$& GMT')) : NaN;
