@@ -64,7 +64,7 @@ export async function buildAdapter(options: {
 
   app.post<{ Headers: Keyed; Body: Charge }>(
     '/charges',
-    { schema: keyed({ orderId: text, amount, currency: text, paymentMethod: text }) },
+    { schema: keyed({ orderId: text, amount, currency: text, paymentMethod }) },
     async ({ headers, body }, reply) => {
       const chargeKey = headers['idempotency-key'];
       const outcome = await payments.charge(chargeKey, body);
@@ -107,6 +107,7 @@ interface Keyed {
 }
 
 const text = { type: 'string', minLength: 1, maxLength: 255 };
+const paymentMethod = { type: 'string', minLength: 1 };
 const amount = { type: 'integer', minimum: 1 };
 
 /** Demands a key, and each of these members. */

@@ -17,6 +17,8 @@ import { createOrderEvidence } from '../store/order-evidence.js';
 import { createOrderLists } from '../store/order-lists.js';
 import { createOrderReader } from '../store/orders.js';
 import { createAuthentication } from './auth.js';
+import { cleanRequests } from './clean-requests.js';
+import { urlCleaner } from './clean-url.js';
 import { addDeskServiceRoutes } from './desk-services.js';
 import { addDeskRoutes } from './desk.js';
 import { addHealthRoutes } from './health.js';
@@ -29,6 +31,7 @@ import { createOrderWatch } from './order-watch.js';
 import { addOrderRoutes } from './orders.js';
 import { protectPages } from './pages.js';
 import { ALL_PROBLEMS, toProblem } from './problems.js';
+import { prefixOf, publicAddresses, usePublicUrls } from './public-url.js';
 import { addRateLimits } from './rate-limits.js';
 import { createReadOrder } from './read-order.js';
 import { logRequests } from './request-log.js';
@@ -55,11 +58,12 @@ export interface ApiDependencies {
  */
 export function buildApp(dependencies: ApiDependencies): HttpApp {
   const { config, logger, pool, outcomes, client, namespace, draining } = dependencies;
-  const { taskQueue, waitSeconds, temporalUiUrl } = config;
+  const { taskQueue, waitSeconds, temporalUiUrl, maxAmount } = config;
   const orders = bindOrders(config, logger, pool, client, dependencies.eagerClient);
   const reader = createOrderReader(pool);
   const storedTokens = createStoredTokens(createClientStore(pool));
   const documents = { orders, namespace, temporalUiUrl };
+  const addressOf = publicAddresses(config);
 
   const addRoutes = (app: HttpApp): void => {
     app.addHook('onRequest', (request, reply, done) => {
@@ -77,6 +81,8 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
     const readOrder = createReadOrder(authentication, reader);
     logRequests(app, authentication);
     protectPages(app);
+    cleanRequests(app);
+    usePublicUrls(app, addressOf);
     addHealthRoutes(app, { pool, client, namespace, taskQueue });
     addMetricsRoute(app, {
       token: config.metricsToken,
@@ -94,7 +100,7 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
       toError: toProblem,
       onReplay: () => replays.inc(),
     });
-    addOrderRoutes(app, { authentication, orders, readOrder, documents });
+    addOrderRoutes(app, { authentication, orders, readOrder, documents, maxAmount });
     addOrderEventRoutes(app, {
       authentication,
       readOrder,
@@ -104,8 +110,11 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
     addOrderListRoutes(app, { authentication, lists: createOrderLists(pool), documents });
     const evidence = createOrderEvidence(pool);
     addOrderActionRoutes(app, { authentication, orders, readOrder, evidence });
-    addDeskRoutes(app);
+    addDeskRoutes(app, addressOf);
     if (config.faults) addDeskServiceRoutes(app, { authentication, readOrder, config });
   };
-  return createHttpApp(logger, documented(addRoutes), { trustProxy: config.trustProxy });
+  return createHttpApp(logger, documented(addRoutes, addressOf), {
+    trustProxy: config.trustProxy,
+    cleanUrl: urlCleaner(prefixOf(config.publicUrl)),
+  });
 }

@@ -1,75 +1,65 @@
 /**
- * First digits of the card issuers that are in use: Visa 4, Mastercard 51–55 and 2221–2720, American Express
- * 34 and 37, Diners 300–305, 309, 36, 38 and 39, JCB 3528–3589, Discover 6011, 644–649 and 65, UnionPay 62 and
- * 81, Maestro 50, 56–58, 63 and 67, RuPay 60, 82 and 508, Mir 2200–2204. Source: ISO/IEC 7812 ranges as the
- * networks publish them.
+ * The prefixes of the card networks (ISO/IEC 7812), by the length that their numbers usually have. Rare lengths are
+ * left out, because shop ids have them too: one in ten numbers has a valid Luhn digit.
  */
-const ISSUER =
-  /^(?:4|5[0-8]|222[1-9]|22[3-9]|2[3-6]|27[01]|2720|220[0-4]|3[47]|30[0-59]|3[689]|352[89]|35[3-8]|6[0235]|64[4-9]|67|8[12])/;
+const ISSUERS: Readonly<Record<number, RegExp>> = {
+  // Diners Club.
+  14: /^(?:30[0-59]|3[689])/,
+  // American Express.
+  15: /^3[47]/,
+  // Visa, Mastercard, Mir, Diners Club, JCB, Discover, UnionPay, Maestro and RuPay.
+  16: /^(?:4|5[0-8]|222[1-9]|22[3-9]|2[3-6]|27[01]|2720|220[0-4]|30[0-59]|3[689]|352[89]|35[3-8]|6[0235]|64[4-9]|67|8[12])/,
+  // UnionPay.
+  19: /^62/,
+};
 
-/** All but accents and the like: thousands of those in a row take `normalize` seconds to sort, and hold no digit. */
-const UNMARKED = /[^\p{M}]+/gu;
+/** No card number is shorter or, with separators, expiry date and CVC, longer. These bound the work per string. */
+const MIN_LENGTH = 14;
+const MAX_LENGTH = 128;
 
-const MIN_DIGITS = 13;
-const MAX_DIGITS = 19;
+const SEPARATORS = /[\s\p{Pd}\p{Cf}\u2212._/|,;]+/gu;
 
-/** Groups of digits with nothing but blanks and dashes between them, as long as they go on. */
-const DIGIT_RUN = /\d(?:[\s\p{Pd}\p{Cf}\u2212]*\d)*/gu;
+/** What may follow the number, with each run of separators as one space. Either part may have a label. */
+const EXPIRY = String.raw`(?:exp[a-z]*[ :=]*)?(?:(?:0?[1-9]|1[0-2]) ?(?:20)?\d\d|20\d\d (?:0[1-9]|1[0-2]))`;
+const CVC = String.raw`(?:(?:cv[cv]2?|cid)[ :=]*)?\d{3,4}`;
+const TAIL = new RegExp(`^(?:[ :]+(?:${EXPIRY}(?:[ :]+${CVC})?|${CVC}(?:[ :]+${EXPIRY})?))?$`, 'i');
+
+export type JsonPath = readonly (string | number)[];
 
 /**
- * Ids of 32 hex digits and more, with dashes where a UUID has them. Of a thousand random UUIDs one or more
- * have a run of digits that passes for a card number, and a UUID is what clients are told to use as a key.
- */
-const HEX_ID =
-  /(?<![0-9a-z])(?:[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}|[0-9a-f]{32,})(?![0-9a-z])/giu;
-
-/**
- * Tells whether a JSON value holds card data in any string, be it a value or the name of a member.
+ * Looks for a card number in all strings and field names of a JSON value.
  *
- * @param mayHold tells of a member whether its string may look like one, by its name and the path to it.
+ * @param isExempt tells whether the string at a path may look like one.
+ * @returns the path of the string, or of the object that has such a field name.
  */
-export function holdsCardData(value: unknown, mayHold: (path: string) => boolean): boolean {
-  return visit(value, '');
-
-  function visit(part: unknown, path: string): boolean {
-    if (typeof part === 'string') return !mayHold(path) && holdsCardNumber(part);
-    if (Array.isArray(part)) return part.some((element) => visit(element, `${path}[]`));
-    if (typeof part !== 'object' || part === null) return false;
-    return Object.entries(part).some(
-      ([name, member]) => holdsCardNumber(name) || visit(member, `${path}.${name}`),
-    );
+export function findCardNumber(
+  value: unknown,
+  isExempt: (path: JsonPath) => boolean,
+  path: JsonPath = [],
+): JsonPath | undefined {
+  if (typeof value === 'string') return isCardNumber(value) && !isExempt(path) ? path : undefined;
+  if (typeof value !== 'object' || value === null) return undefined;
+  for (const [name, part] of Array.isArray(value) ? value.entries() : Object.entries(value)) {
+    if (typeof name === 'string' && isCardNumber(name)) return path;
+    const found = findCardNumber(part, isExempt, [...path, name]);
+    if (found !== undefined) return found;
   }
+  return undefined;
 }
 
 /**
- * Tells whether a text holds what must be taken for a card number: 13–19 digits, blanks and dashes not
- * counted, with a known issuer's prefix and a right Luhn digit.
- *
- * Such a number would end up in rows, histories and logs that are made for anything but card data.
+ * Tells whether a whole text is a card number: an issuer's prefix, its usual length and a valid Luhn digit.
+ * Separators and a trailing expiry date or CVC are ignored. Digits inside a longer id do not count.
  */
-export function holdsCardNumber(text: string): boolean {
-  // Compatibility forms, such as full-width digits, are digits to people and to most software.
-  const plain = text.replaceAll(UNMARKED, (part) => part.normalize('NFKC'));
-  for (const [run] of plain.replace(HEX_ID, '#').matchAll(DIGIT_RUN)) {
-    const groups = run.split(/\D+/u);
-    if (groups.some((_, first) => startsCardNumber(groups.slice(first, first + MAX_DIGITS))))
-      return true;
-  }
-  return false;
-}
-
-/** Whole groups, as many as it takes: an expiry date or a verification code may follow behind a blank. */
-function startsCardNumber(groups: readonly string[]): boolean {
-  let digits = '';
-  for (const group of groups) {
-    digits += group;
-    if (digits.length > MAX_DIGITS) return false;
-    // Each start is looked at once: a text may have thousands of them.
-    if (digits.length < MIN_DIGITS) continue;
-    if (!ISSUER.test(digits)) return false;
-    if (hasLuhnDigit(digits)) return true;
-  }
-  return false;
+export function isCardNumber(text: string): boolean {
+  if (text.length < MIN_LENGTH || text.length > MAX_LENGTH) return false;
+  // NFKC turns full-width digits into plain ones.
+  const plain = text.normalize('NFKC').replaceAll(SEPARATORS, ' ').trim();
+  return Object.entries(ISSUERS).some(([length, issuer]) => {
+    const [number = ''] = new RegExp(`^(?: ?\\d){${length}}`).exec(plain) ?? [];
+    const digits = number.replaceAll(' ', '');
+    return issuer.test(digits) && hasLuhnDigit(digits) && TAIL.test(plain.slice(number.length));
+  });
 }
 
 /** ISO/IEC 7812-1, annex B: every second digit from the right is doubled. */

@@ -4,6 +4,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { HttpApp } from '../platform/http/app.js';
 import { Problem } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
+import type { AddressOf } from './public-url.js';
 
 /** Where `npm run build` puts the page, seen from the sources as well as from what is built of them. */
 const FOLDER = new URL('../../dist/desk/', import.meta.url);
@@ -18,11 +19,11 @@ const FILES: Readonly<Record<string, { readonly file: string; readonly type: str
 
 interface Asset {
   readonly body: Buffer;
-  readonly etag: string;
+  readonly digest: string;
 }
 
 /** The order desk, a page at `/`. It holds no data and no token: it calls the API as any client does. */
-export function addDeskRoutes(app: HttpApp): void {
+export function addDeskRoutes(app: HttpApp, addressOf: AddressOf): void {
   for (const [url, { file, type }] of Object.entries(FILES)) {
     let reading: Promise<Asset> | undefined;
     app.get(url, { schema: { hide: true } }, async (request, reply) => {
@@ -34,21 +35,22 @@ export function addDeskRoutes(app: HttpApp): void {
           cause,
         });
       });
-      return sendAsset(request, reply, asset, type);
+      // The page's links depend on the prefix.
+      const etag = `"${asset.digest}${addressOf(request).prefix}"`;
+      return sendAsset(request, reply, { body: asset.body, etag, type });
     });
   }
 }
 
 async function readAsset(file: string): Promise<Asset> {
   const body = await readFile(new URL(file, FOLDER));
-  return { body, etag: `"${createHash('sha256').update(body).digest('base64url')}"` };
+  return { body, digest: createHash('sha256').update(body).digest('base64url') };
 }
 
 function sendAsset(
   request: FastifyRequest,
   reply: FastifyReply,
-  { body, etag }: Asset,
-  type: string,
+  { body, etag, type }: { readonly body: Buffer; readonly etag: string; readonly type: string },
 ): FastifyReply {
   // Asked each time, and answered 304 where nothing changed: a page and its script are of one release.
   void reply.headers({ 'cache-control': 'no-cache', etag });

@@ -6,8 +6,10 @@ import { readIdempotencyKey } from '../platform/http/idempotency-key.js';
 import { Problem } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import type { Authentication } from './auth.js';
+import type { JsonPath } from './card-data.js';
 import { orderDocument } from './order-document.js';
 import type { OrderDocuments } from './order-document.js';
+import { exceededLimit } from './order-limits.js';
 import type { ReadOrder } from './read-order.js';
 import { refuseCardData } from './refuse-card-data.js';
 import {
@@ -17,32 +19,43 @@ import {
   NoQuery,
   OrderParams,
   PlaceOrderBody,
+  placeOrderBody,
 } from './schemas.js';
 
 /** A shop makes its own SKUs, and some look like card numbers. */
-const IS_SKU = (path: string): boolean => path === '.items[].sku';
+const IS_SKU = (path: JsonPath): boolean => /^items,\d+,sku$/.test(path.join());
 
 export interface OrderRouteDependencies {
   readonly authentication: Authentication;
   readonly orders: Orders;
   readonly readOrder: ReadOrder;
   readonly documents: OrderDocuments;
+  readonly maxAmount: number;
 }
 
 /** `POST /orders` and `GET /orders/{orderId}`. */
 export function addOrderRoutes(app: HttpApp, dependencies: OrderRouteDependencies): void {
-  const { authentication, orders, readOrder, documents } = dependencies;
+  const { authentication, orders, readOrder, documents, maxAmount } = dependencies;
 
   app.post(
     '/orders',
     {
       schema: { body: PlaceOrderBody, querystring: NoQuery },
+      config: {
+        swaggerTransform: ({ schema, url }) => ({
+          url,
+          schema: { ...schema, body: placeOrderBody(maxAmount) },
+        }),
+      },
       onRequest: [authentication.requireTenant, requireKey],
       preValidation: refuseCardData(({ raw }) => readIdempotencyKey(raw), IS_SKU),
     },
-    (request, reply) => {
+    async (request, reply) => {
       const { body } = request;
       requireDistinctSkus(body);
+      const detail = await exceededLimit(body, maxAmount, orders);
+      // A client that got an error for an accepted order would place it again under a new key.
+      if (detail !== undefined && !(await request.isRepeat(orders))) throw invalid(detail);
       const tenant = authentication.tenantOf(request);
       return reply.startOnce(orders, (id) => orderOf(body, id, tenant), { user_id: body.userId });
     },
@@ -65,13 +78,18 @@ async function requireKey(request: FastifyRequest): Promise<void> {
 }
 
 function requireDistinctSkus({ items = [] }: PlaceOrderBody): void {
-  if (new Set(items.map(({ sku }) => sku)).size === items.length) return;
-  throw new Problem(PROTOCOL_PROBLEMS['validation-failed'], {
-    detail: 'body/items has a SKU twice: add up its quantities.',
-  });
+  const seen = new Set<string>();
+  for (const [index, { sku }] of items.entries()) {
+    if (seen.has(sku))
+      throw invalid(`body/items/${index}/sku repeats a SKU: add up its quantities.`);
+    seen.add(sku);
+  }
 }
 
-/** Fills in the defaults. The fingerprint is of the body as it was sent. */
+const invalid = (detail: string): Problem =>
+  new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
+
+/** Fills in the defaults. The fingerprint is of the body without them. */
 function orderOf(body: PlaceOrderBody, orderId: string, tenant: string): Order {
   return {
     orderId,

@@ -10,7 +10,7 @@ export const API_PROBLEMS = problemTypes({
     status: 400,
     title: 'The request holds what looks like a card number',
     detail:
-      'Never send card numbers: have the payment provider make a token, and send that as paymentMethod. An id of 13 to 19 digits can look like one by chance: send its SHA-256 in hex, which is the same at each try.',
+      'Never send card numbers: have the payment provider make a token, and send that as paymentMethod. An id of 14 to 19 digits can look like one by chance: give it a prefix, such as "id-".',
   },
   'request-in-progress': {
     status: 409,

@@ -5,7 +5,7 @@ import { PROBES } from '../platform/http/connections.js';
 import { readIdempotencyKey } from '../platform/http/idempotency-key.js';
 import { digestOf } from '../saga/client/index.js';
 import type { Authentication } from './auth.js';
-import { holdsCardNumber } from './card-data.js';
+import { isCardNumber } from './card-data.js';
 
 /**
  * Logs a line a request: who, what, under which key, and what came of it. Of what the client sent it has
@@ -41,7 +41,7 @@ function keyOf({ raw }: FastifyRequest) {
   try {
     const key = readIdempotencyKey(raw);
     // There are so few card numbers that one is found from its digest, by trying them all.
-    return holdsCardNumber(key) ? {} : { keyDigest: digestOf(key) };
+    return isCardNumber(key) ? {} : { keyDigest: digestOf(key) };
   } catch {
     // None, or not acceptable: the status says so.
     return {};

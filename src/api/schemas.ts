@@ -1,6 +1,7 @@
 import { Type } from 'typebox';
-import type { Static, TStringOptions } from 'typebox';
+import type { Static, TSchema, TStringOptions } from 'typebox';
 import { CURRENCIES } from '../domain/currencies.js';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../domain/limits.js';
 import { SAGA_STATUSES } from '../saga/common/index.js';
 import type { SagaStatus } from '../saga/common/index.js';
 import { STEP_NAMES } from '../workflows/order-saga.js';
@@ -16,49 +17,64 @@ const closed = { additionalProperties: false };
  */
 const NO_NUL = '^[^\\x00]*$';
 
-const shortText = (description: string, options: TStringOptions = {}) =>
-  Type.String({ minLength: 1, maxLength: 64, pattern: NO_NUL, description, ...options });
+const text = (maxLength: number, description: string, options: TStringOptions = {}) =>
+  Type.String({ minLength: 1, maxLength, pattern: NO_NUL, description, ...options });
+
+/** A body field that may be absent or null. `cleanRequests` removes a null, so a handler never sees one. */
+function optional<T extends TSchema>(schema: T) {
+  const { type, enum: values } = schema as { type?: string; enum?: readonly unknown[] };
+  const nullable = { ...schema, type: [type, 'null'], ...(values && { enum: [...values, null] }) };
+  return Type.Optional(Type.Unsafe<Static<T>>(nullable));
+}
 
 export const DEFAULT_CURRENCY = 'JPY';
 export const DEFAULT_ITEMS = [{ sku: 'DEFAULT', quantity: 1 }];
 export const DEFAULT_PAYMENT_METHOD = 'pm_ok';
 
 /** The body of `POST /orders`. Its defaults are filled in where an order is made of it, not by Fastify. */
-export const PlaceOrderBody = Type.Object(
-  {
-    userId: shortText('Who orders. Never sent to the workflow engine.', { examples: ['user-1'] }),
-    amount: Type.Integer({
-      minimum: 1,
-      maximum: 10_000_000,
-      description: 'Minor units: 1999 is 19.99 EUR, 1000 is 1000 JPY.',
-      examples: [1_000],
-    }),
-    currency: Type.Optional(
-      Type.Unsafe<string>({
-        type: 'string',
-        enum: CURRENCIES,
-        default: DEFAULT_CURRENCY,
-        description: 'ISO 4217.',
+export const placeOrderBody = (maxAmount: number) =>
+  Type.Object(
+    {
+      userId: text(ORDER_LIMITS.userIdLength, 'Who orders. Never sent to the workflow engine.', {
+        examples: ['user-1'],
       }),
-    ),
-    items: Type.Optional(
-      Type.Array(
-        Type.Object(
-          {
-            sku: shortText('What is ordered; each SKU once.'),
-            quantity: Type.Integer({ minimum: 1, maximum: 1_000 }),
-          },
-          closed,
-        ),
-        { minItems: 1, maxItems: 100, uniqueItems: true, default: DEFAULT_ITEMS },
+      amount: Type.Integer({
+        minimum: 1,
+        maximum: maxAmount,
+        description: 'Minor units, without a decimal point: 1999 is 19.99 EUR, 1000 is 1000 JPY.',
+        examples: [1_000],
+      }),
+      currency: optional(
+        Type.Unsafe<string>({
+          type: 'string',
+          enum: CURRENCIES,
+          default: DEFAULT_CURRENCY,
+          description: 'The ISO 4217 code of a currency in use, such as USD, in any case.',
+        }),
       ),
-    ),
-    paymentMethod: Type.Optional(
-      shortText('A token of the payment provider.', { default: DEFAULT_PAYMENT_METHOD }),
-    ),
-  },
-  closed,
-);
+      items: optional(
+        Type.Array(
+          Type.Object(
+            {
+              sku: text(ORDER_LIMITS.skuLength, 'What is ordered; each SKU once.'),
+              quantity: Type.Integer({ minimum: 1, maximum: ORDER_LIMITS.quantity }),
+            },
+            closed,
+          ),
+          { minItems: 1, maxItems: ORDER_LIMITS.items, uniqueItems: true, default: DEFAULT_ITEMS },
+        ),
+      ),
+      paymentMethod: optional(
+        text(ORDER_LIMITS.paymentMethodLength, 'A token of the payment provider.', {
+          default: DEFAULT_PAYMENT_METHOD,
+        }),
+      ),
+    },
+    closed,
+  );
+
+/** The route checks `MAX_AMOUNT` itself, because it does not apply to the repeat of an accepted order. */
+export const PlaceOrderBody = placeOrderBody(LARGEST_AMOUNT);
 export type PlaceOrderBody = Static<typeof PlaceOrderBody>;
 
 /** No parameter is known; an unknown one might have been meant to change what happens. */
@@ -87,7 +103,7 @@ export const ListQuery = Type.Object(
         description: 'Where the orders stand. An operator’s token takes needs_attention only.',
       }),
     ),
-    userId: Type.Optional(shortText('Who ordered.')),
+    userId: Type.Optional(text(ORDER_LIMITS.userIdLength, 'Who ordered.')),
     cursor: Type.Optional(
       Type.String({
         pattern: CURSOR_PATTERN,
@@ -117,16 +133,14 @@ export const NoBody = Type.Unsafe<null | Record<string, never>>({
 export const UndoBody = Type.Object(
   {
     step: Type.Unsafe<StepName>({ type: 'string', enum: STEP_NAMES }),
-    who: Type.Optional(
-      shortText('Who asks. It is stored beside the name of the token, which is also the default.', {
-        examples: ['ada'],
-      }),
+    who: optional(
+      text(
+        ORDER_LIMITS.whoLength,
+        'Who asks. It is stored beside the name of the token, which is also the default.',
+        { examples: ['ada'] },
+      ),
     ),
-    why: Type.String({
-      minLength: 1,
-      maxLength: 1_000,
-      pattern: NO_NUL,
-      description: 'Kept for the auditor.',
+    why: text(ORDER_LIMITS.whyLength, 'Kept for the auditor.', {
       examples: ['the payment service is repaired'],
     }),
   },

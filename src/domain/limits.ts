@@ -6,6 +6,9 @@ export const DEFAULT_MAX_AMOUNT = 999_999_999_999;
 /** The most that `MAX_AMOUNT` may be: above it, JSON numbers are not exact in JavaScript. */
 export const LARGEST_AMOUNT = Number.MAX_SAFE_INTEGER;
 
+/** The largest request body that the API reads. An order of this size fits a Temporal payload with room to spare. */
+export const MAX_BODY_BYTES = 512 * 1_024;
+
 /** Lengths are in Unicode code points. */
 export const ORDER_LIMITS = {
   /** An email address has up to 254 characters, and an OpenID Connect subject 255. */
@@ -14,6 +17,9 @@ export const ORDER_LIMITS = {
   skuLength: 255,
   items: 1_000,
   quantity: 1_000_000,
+  /** `who` and `why` of an operator action. */
+  whoLength: 255,
+  whyLength: 1_000,
 } as const;
 
 /** What processes of workflow version 1 accept. These limits hold until `order-saga upgrade`. */

@@ -9,8 +9,9 @@ export function formatMoney(
 ): string {
   const decimals = decimalsOf(currency);
   const fraction = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
-  const amount = amountMinor / 10 ** decimals;
-  return amount.toLocaleString(locale, { style: 'currency', currency, ...fraction });
+  // As text, because a division would round the largest amounts.
+  const amount = `${amountMinor}e-${decimals}` as Intl.StringNumericLiteral;
+  return new Intl.NumberFormat(locale, { style: 'currency', currency, ...fraction }).format(amount);
 }
 
 /** Says where an order's money is. @param amount formatted, with its currency. */

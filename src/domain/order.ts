@@ -1,6 +1,5 @@
 export interface OrderItem {
   readonly sku: string;
-  /** 1–1000 pieces. */
   readonly quantity: number;
 }
 

@@ -50,18 +50,25 @@ export function bindOrders(
   });
 }
 
-/** Temporal allows 20,000 bytes of details. */
+/** Temporal allows 20,000 bytes of details, and a character may take six in JSON. */
 const MAX_ITEM_LINES = 20;
+const MAX_SHOWN_SKU_LENGTH = 100;
 
 function describe({ orderId, amountMinor, currency, items }: Order) {
   const amount = formatMoney(amountMinor, currency);
   const lines = items
     .slice(0, MAX_ITEM_LINES)
-    // A SKU is the client's text, and must not act as Markdown.
-    .map(({ sku, quantity }) => `- ${quantity} × \`${sku.replaceAll(/[`\s]/g, ' ')}\``);
+    .map(({ sku, quantity }) => `- ${quantity} × \`${shownSku(sku)}\``);
   if (items.length > lines.length) lines.push(`- and ${items.length - lines.length} more`);
   return {
     staticSummary: `${orderId}: ${amount}`,
     staticDetails: `**Order \`${orderId}\`** of ${amount}\n\n${lines.join('\n')}`,
   };
+}
+
+/** A SKU is the client's text, and must not act as Markdown. */
+function shownSku(sku: string): string {
+  const characters = Array.from(sku.replaceAll(/[`\s]/g, ' '));
+  const more = characters.length > MAX_SHOWN_SKU_LENGTH ? '…' : '';
+  return characters.slice(0, MAX_SHOWN_SKU_LENGTH).join('') + more;
 }

@@ -1,5 +1,6 @@
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
+import { MAX_BODY_BYTES } from '../domain/limits.js';
 import { createHttpApp, unavailable } from '../platform/http/app.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { createTokenCheck, unauthorized } from '../platform/http/bearer-token.js';
@@ -45,7 +46,7 @@ export function createServiceApp(
 ): HttpApp {
   const callLog = createCallLog();
   const faults = deps.faults ? createFaults() : undefined;
-  return createHttpApp(deps.logger, (app) => {
+  const addAllRoutes = (app: HttpApp): void => {
     refusePages(app, deps.faults && deps.token === undefined);
     if (deps.token !== undefined) demandToken(app, deps.token);
     addProbes(app, deps.pool, probe);
@@ -60,7 +61,9 @@ export function createServiceApp(
     );
     if (faults !== undefined) addFaultRoutes(app, faults);
     addRoutes(app, createKeyedCalls(app, callLog, faults));
-  });
+  };
+  // A reservation can be longer than the order that it is made of.
+  return createHttpApp(deps.logger, addAllRoutes, { maxBodyBytes: 2 * MAX_BODY_BYTES });
 }
 
 const NO_PAGES =

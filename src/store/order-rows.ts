@@ -1,4 +1,5 @@
 import type { Order, OrderItem } from '../domain/order.js';
+import { amountColumns, amountOf } from '../platform/amount-columns.js';
 import { columnsOf, toSagaRow } from '../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../saga/postgres/index.js';
 
@@ -6,9 +7,9 @@ import type { Columns, SagaRow, SagaTable } from '../saga/postgres/index.js';
 export const ORDERS_TABLE: SagaTable<Order> = {
   name: 'orders',
   id: 'order_id',
-  columns: ['user_id', 'amount_minor', 'currency', 'items', 'payment_method'],
+  columns: ['user_id', 'amount_minor', 'amount_minor_64', 'currency', 'items', 'payment_method'],
   toColumns: ({ amountMinor, currency, items, paymentMethod }) => ({
-    amount_minor: amountMinor,
+    ...amountColumns(amountMinor),
     currency,
     items,
     payment_method: paymentMethod,
@@ -16,7 +17,7 @@ export const ORDERS_TABLE: SagaTable<Order> = {
   fromRow: (row) => ({
     orderId: row['order_id'] as string,
     tenant: row['tenant'] as string,
-    amountMinor: row['amount_minor'] as number,
+    amountMinor: amountOf(row),
     currency: row['currency'] as string,
     items: row['items'] as readonly OrderItem[],
     paymentMethod: row['payment_method'] as string,

@@ -25,7 +25,7 @@ export function createOrderReader(pool: pg.Pool) {
       first(`${READ} and o.tenant = $2`, [orderId, tenant]),
     /** For operators. */
     readOfAnyTenant: (orderId: string) => first(READ, [orderId]),
-    /** The open orders of all tenants. It reads only their index. */
+    /** The open orders of all tenants. It reads only their index, unless an amount is above 32 bits. */
     countByStatus: async (): Promise<readonly OpenOrderCount[]> =>
       (await pool.query<OpenOrderCount>(COUNT_BY_STATUS)).rows,
   };
@@ -33,8 +33,14 @@ export function createOrderReader(pool: pg.Pool) {
 
 const READ = `select ${ORDER_COLUMNS} from orders o where o.order_id = $1`;
 
+/** The index has only the 32-bit amount, which is null if the amount is too large for it. */
 const COUNT_BY_STATUS = `
-  select status, currency, count(*)::int as orders, sum(amount_minor)::float8 as "amountMinor",
+  select status, currency, count(*)::int as orders,
+    (coalesce(sum(amount_minor), 0) + case when count(amount_minor) = count(*) then 0 else (
+      select sum(amount_minor_64) from orders large
+      where large.status not in ('confirmed', 'cancelled') and large.amount_minor is null
+        and large.status = o.status and large.currency = o.currency
+    ) end)::float8 as "amountMinor",
     extract(epoch from now() - min(created_at))::float8 as "oldestSeconds"
-  from orders where status not in ('confirmed', 'cancelled')
+  from orders o where status not in ('confirmed', 'cancelled')
   group by status, currency`;

@@ -124,7 +124,6 @@ describe('GET /orders/{orderId}', () => {
       await api.get('/orders/ORD-1'),
       await api.get('/orders/%00'),
       await api.get(`/orders/${'x'.repeat(300)}`),
-      await api.get('/orders/'),
     ];
 
     const bodies = answers.map(({ body, json }) => body.replace(String(json['requestId']), ''));

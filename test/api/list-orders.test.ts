@@ -119,13 +119,11 @@ describe('GET /orders', () => {
     const queries = [
       'x=1',
       'status=done',
-      'status=',
       'status=confirmed&status=confirmed',
       'userId=',
       'userId=a%00b',
-      `userId=${'u'.repeat(65)}`,
+      `userId=${'u'.repeat(256)}`,
       'userId=a&userId=a',
-      'cursor=',
       'cursor=abc',
       `cursor=${cursor}%20`,
       `cursor=${cursor}%0A`,
@@ -139,7 +137,6 @@ describe('GET /orders', () => {
       'limit=1.5',
       'limit=1e1',
       'limit=ten',
-      'limit=',
       'limit=+5',
       'limit=1&limit=1',
     ];

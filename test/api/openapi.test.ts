@@ -228,7 +228,7 @@ describe('/openapi.json', () => {
           ? send(id, { url: '/problems/none' })
           : send(id, { path: `/orders/ORD-${'0'.repeat(32)}` }),
       'malformed-json': (id) => send(id, { payload: '{' }),
-      'body-too-large': (id) => send(id, { payload: `"${'a'.repeat(70_000)}"` }),
+      'body-too-large': (id) => send(id, { payload: `"${'a'.repeat(600_000)}"` }),
       'unsupported-media-type': (id) => send(id, { headers: { 'content-type': 'text/plain' } }),
       'store-unavailable': withoutPostgres,
       'rate-limited': (id) => strict.inject(good[id]!(order)),

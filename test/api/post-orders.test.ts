@@ -294,33 +294,35 @@ describe('POST /orders refuses', () => {
   for (const [what, body] of [
     ['no user', { amount: 1 }],
     ['an empty user', { userId: '', amount: 1 }],
-    ['a long user', { userId: 'x'.repeat(65), amount: 1 }],
+    ['a long user', { userId: 'x'.repeat(256), amount: 1 }],
     ['no amount', { userId: 'u' }],
     ['an amount as text', { userId: 'u', amount: '1000' }],
     ['an amount as a boolean', { userId: 'u', amount: true }],
     ['no amount but null', { userId: 'u', amount: null }],
     ['nothing to pay', { userId: 'u', amount: 0 }],
     ['a negative amount', { userId: 'u', amount: -1 }],
-    ['a large amount', { userId: 'u', amount: 10_000_001 }],
+    ['a large amount', { userId: 'u', amount: 1_000_000_000_000 }],
     ['a fraction', '{"userId":"u","amount":1.5}'],
     ['a fraction that is none', '{"userId":"u","amount":1000.0}'],
     ['an exponent', '{"userId":"u","amount":1e3}'],
     ['an unknown member', { ...A_BODY, discount: 500 }],
     ['an unknown member of an item', { ...A_BODY, items: [{ ...item, price: 1 }] }],
-    ['a currency of lower case', { ...A_BODY, currency: 'jpy' }],
     ['a currency that is none', { ...A_BODY, currency: 'QQQ' }],
     ['a currency that is no more', { ...A_BODY, currency: 'HRK' }],
     ['no items', { ...A_BODY, items: [] }],
     ['a SKU twice', { ...A_BODY, items: [item, { sku: 's', quantity: 2 }] }],
     [
-      '101 items',
-      { ...A_BODY, items: Array.from({ length: 101 }, (_, i) => ({ sku: `s${i}`, quantity: 1 })) },
+      '1,001 items',
+      {
+        ...A_BODY,
+        items: Array.from({ length: 1_001 }, (_, i) => ({ sku: `s${i}`, quantity: 1 })),
+      },
     ],
     ['a quantity of 0', { ...A_BODY, items: [{ sku: 's', quantity: 0 }] }],
-    ['a quantity of 1001', { ...A_BODY, items: [{ sku: 's', quantity: 1001 }] }],
-    ['a long SKU', { ...A_BODY, items: [{ sku: 's'.repeat(65), quantity: 1 }] }],
+    ['a quantity of 1,000,001', { ...A_BODY, items: [{ sku: 's', quantity: 1_000_001 }] }],
+    ['a long SKU', { ...A_BODY, items: [{ sku: 's'.repeat(256), quantity: 1 }] }],
     ['an empty payment method', { ...A_BODY, paymentMethod: '' }],
-    ['a long payment method', { ...A_BODY, paymentMethod: 'p'.repeat(65) }],
+    ['a long payment method', { ...A_BODY, paymentMethod: 'p'.repeat(2_049) }],
     ['U+0000', '{"userId":"\\u0000","amount":1}'],
     ['a lone surrogate', '{"userId":"\\ud800","amount":1}'],
     ['a list', []],
@@ -340,16 +342,16 @@ describe('POST /orders refuses', () => {
       api.post({ body: { ...A_BODY, discount: 500 } }),
       api.post({ body: { ...A_BODY, items: [{ ...item, price: 1 }] } }),
       api.post({ url: '/orders?dryRun=1' }),
-      api.post({ body: { ...A_BODY, currency: 'eur' } }),
+      api.post({ body: { ...A_BODY, currency: 'euro' } }),
       api.post({ body: { ...A_BODY, amount: 0 } }),
       api.get('/orders?status=done'),
     ].map(async (answer) => (await answer).json['detail']);
 
     assert.deepEqual(await Promise.all(details), [
-      'body must have nothing but userId, amount, currency, items, paymentMethod',
-      'body/items/0 must have nothing but sku, quantity',
-      'querystring must be empty',
-      'body/currency must be one of the values in /openapi.json',
+      'body has the unknown field discount. It may have userId, amount, currency, items, paymentMethod',
+      'body/items/0 has the unknown field price. It may have sku, quantity',
+      'querystring has the unknown field dryRun. It must be empty',
+      'body/currency is not valid. The ISO 4217 code of a currency in use, such as USD, in any case.',
       'body/amount must be >= 1',
       'querystring/status must be one of processing, compensating, needs_attention, confirmed, cancelled',
     ]);
@@ -357,7 +359,6 @@ describe('POST /orders refuses', () => {
 
   for (const [what, body] of [
     ['a duplicate member', '{"userId":"u","amount":1,"amount":1000}'],
-    ['a byte order mark', '\ufeff{"userId":"u","amount":1}'],
     ['an empty body', ''],
     ['half a body', '{"userId":'],
     ['__proto__', '{"userId":"u","amount":1,"__proto__":{}}'],
@@ -377,22 +378,22 @@ describe('POST /orders refuses', () => {
     });
   }
 
-  it('a body over 64 KiB: 413', async () => {
-    const body = { ...A_BODY, userId: 'x'.repeat(65_536) };
+  it('a body over 512 KiB: 413', async () => {
+    const body = { ...A_BODY, userId: 'x'.repeat(524_288) };
 
     assertProblem(await api.post({ body }), 413, 'body-too-large');
   });
 
   for (const [what, post] of [
     ['in the key', { key: '4111-1111-1111-1111' }],
-    ['in the user', { body: { ...A_BODY, userId: 'card 4111 1111 1111 1111' } }],
+    ['in the user', { body: { ...A_BODY, userId: '4111 1111 1111 1111' } }],
     ['in the payment method', { body: { ...A_BODY, paymentMethod: '378282246310005' } }],
   ] as const) {
     it(`a card number ${what}: 400, without repeating it`, async () => {
       const answer = await api.post(post);
 
       assertProblem(answer, 400, 'card-data-refused');
-      assert.match(answer.body, 'key' in post ? /"In the Idempotency-Key\. / : /"In the body\. /);
+      assert.match(answer.body, 'key' in post ? /"In the Idempotency-Key\. / : /"In body\/\w+\. /);
       // Random digits and the time may well hold six of these.
       const log = api.logLines.join('').replaceAll(/"(?:time|reqId|keyDigest)":[^,}]+/g, '');
       assert.doesNotMatch(answer.body + log, /4111.1111|378282/);
@@ -463,7 +464,7 @@ describe('POST /orders refuses', () => {
   });
 
   it('another address: 404', async () => {
-    for (const url of ['/order', '//orders', '/Orders', '/orders/x/y']) {
+    for (const url of ['/order', '/Orders', '/orders/x/y']) {
       assert.equal((await api.post({ url })).json['type'], '/problems/not-found', url);
     }
   });
@@ -477,20 +478,13 @@ describe('POST /orders takes', () => {
   });
   after(() => api.stop());
 
-  it('the largest order', async () => {
+  it('the SKUs that take most room in a workflow’s details', async () => {
     const items = Array.from({ length: 100 }, (_, index) => ({
-      sku: `😀`.repeat(61) + String(index).padStart(3, '0'),
-      quantity: 1000,
+      sku: String(index).padEnd(255, '\u0001'),
+      quantity: 1_000_000,
     }));
-    const body = {
-      userId: 'ü'.repeat(64),
-      amount: 10_000_000,
-      currency: 'EUR',
-      paymentMethod: 'p'.repeat(64),
-      items,
-    };
 
-    assert.equal((await api.post({ body })).status, 202);
+    assert.equal((await api.post({ body: { ...A_BODY, items } })).status, 202);
   });
 
   it('a number in a SKU that looks like a card', async () => {

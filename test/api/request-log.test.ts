@@ -67,7 +67,7 @@ describe('what is told of a request', () => {
       await api.post({ key, token, body: { userId: user, amount: 1 } }),
       await api.post({ key, body: `{"userId":"${user}",` }),
       await api.post({ key, body: { userId: user, amount: user } }),
-      await api.post({ key, body: { userId: user, amount: 1, [user]: user } }),
+      await api.post({ key, body: { userId: user, amount: 1, note: user } }),
       await api.post({ key, url: `/orders?a=${query}` }),
       await api.get(`/orders/${path}`, token),
       await api.get(`/${path}?b=${query}`, token),

@@ -16,4 +16,10 @@ describe('money', () => {
       assert.equal(shown.replaceAll(/[^0-9.]/g, ''), text);
     });
   }
+
+  it('shows the largest amount to the last digit', () => {
+    const shown = money(Number.MAX_SAFE_INTEGER, 'KWD');
+
+    assert.equal(shown.replaceAll(/[^0-9.]/g, ''), '9007199254740.991');
+  });
 });

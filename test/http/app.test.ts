@@ -128,9 +128,8 @@ describe('HTTP app', () => {
       'another media type': { 'content-type': 'text/plain' },
       'a media type that only begins like JSON': { 'content-type': 'application/json-seq' },
       'a form': { 'content-type': 'application/x-www-form-urlencoded' },
-      'another charset': { 'content-type': 'application/json; charset=latin1' },
+      'another charset': { 'content-type': 'application/json; charset=shift_jis' },
       'a content encoding': { ...json, 'content-encoding': 'gzip' },
-      'the content encoding "identity"': { ...json, 'content-encoding': 'identity' },
     })) {
       it(`is 415 with ${what}`, async () => {
         const answer = await inject('POST', '/things', '{"amount":1}', headers);
@@ -147,11 +146,11 @@ describe('HTTP app', () => {
       assert.match(answer, /unsupported-media-type/);
     });
 
-    it('is 413 above 64 KiB, and read at 64 KiB', async () => {
+    it('is 413 above 512 KiB, and read at 512 KiB', async () => {
       const padded = (size: number) => `{"amount":1${' '.repeat(size - 12)}}`;
 
-      const atLimit = await inject('POST', '/things', padded(65_536), json);
-      const above = await inject('POST', '/things', padded(65_537), json);
+      const atLimit = await inject('POST', '/things', padded(524_288), json);
+      const above = await inject('POST', '/things', padded(524_289), json);
 
       assert.equal(atLimit.statusCode, 200);
       isProblem(above, 413, 'body-too-large');
@@ -197,7 +196,7 @@ describe('HTTP app', () => {
     }
 
     it('that has the address in it is not taken for one of the database', async () => {
-      const path = `/things/Connection%20terminated${'x'.repeat(800)}`;
+      const path = `/things/Connection%20terminated${'x'.repeat(4_000)}`;
 
       isProblem(await inject('GET', path), 404, 'not-found');
     });

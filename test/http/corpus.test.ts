@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { readIdempotencyKey } from '../../src/platform/http/idempotency-key.js';
-import { parseJson } from '../../src/platform/http/json-body.js';
+import { parseJson } from '../../src/platform/http/parse-json.js';
 import { Problem } from '../../src/platform/http/problem.js';
 import { BODY_CASES, bytesOf, expand, KEY_CASES, newKey, REQUEST_CASES } from '../corpus/corpus.js';
 
@@ -50,7 +50,8 @@ describe('the corpus of hostile requests', () => {
 
       const outcome = outcomeOf(() => parseJson(bytes));
 
-      const value = (): unknown => JSON.parse(bytes.toString('utf8'));
+      const text = new TextDecoder(bytes[0] === 0xff ? 'utf-16le' : 'utf-8').decode(bytes);
+      const value = (): unknown => JSON.parse(text);
       assert.deepEqual(outcome, refused === undefined ? { value: value() } : { refused });
     });
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { parseJson } from '../../src/platform/http/json-body.js';
+import { parseJson } from '../../src/platform/http/parse-json.js';
 import { Problem } from '../../src/platform/http/problem.js';
 
 const parse = (text: string): unknown => parseJson(Buffer.from(text));
@@ -47,7 +47,7 @@ describe('JSON bodies', () => {
     'a comment': '{/* */"a":1}',
     'single quotes': "{'a':1}",
     NaN: '{"a":NaN}',
-    'a byte order mark': '\ufeff{"a":1}',
+    'two byte order marks': '\ufeff\ufeff{"a":1}',
     'a no-break space between members': '{"a":1,\u00a0"b":2}',
     'a control character in a string': '{"a":"\u0001"}',
     'a member twice': '{"a":1,"a":1}',
@@ -70,7 +70,7 @@ describe('JSON bodies', () => {
     'an overlong slash': [0x22, 0xc0, 0xaf, 0x22],
     'a surrogate in UTF-8': [0x22, 0xed, 0xa0, 0x80, 0x22],
     Latin1: [0x22, 0xe9, 0x22],
-    'UTF-16': [0xff, 0xfe, 0x31, 0x00],
+    'UTF-16 without a byte order mark': [0x31, 0x00],
   })) {
     it(`are malformed with ${what}`, () => {
       refuses(Uint8Array.from(bytes), 'malformed-json');
@@ -100,6 +100,21 @@ describe('JSON bodies', () => {
     assert.deepEqual(parse(deepest), JSON.parse(deepest));
     assert.equal(parse('-9007199254740991'), -9_007_199_254_740_991);
     assert.equal(parse('"\\ud83d\\ude00"'), '😀');
+  });
+
+  it('may begin with a byte order mark, in UTF-8 or UTF-16', () => {
+    const littleEndian = (): Buffer => Buffer.from('\ufeff{"a":"é"}', 'utf16le');
+
+    for (const bytes of [Buffer.from('\ufeff{"a":"é"}'), littleEndian(), littleEndian().swap16()]) {
+      assert.deepEqual(parseJson(bytes), { a: 'é' });
+    }
+  });
+
+  it('may write a whole number with a point or an exponent, unless it is an amount', () => {
+    assert.deepEqual(parse('[2.0, 1E+1, 0.5e1, 200e-2]'), [2, 10, 5, 2]);
+    for (const rounded of ['1.00000000000000001', '1e-400', '1e400']) {
+      refuses(`{"quantity":${rounded}}`, 'validation-failed');
+    }
   });
 
   it('may name a member alike in different objects', () => {

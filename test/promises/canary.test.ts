@@ -131,15 +131,15 @@ describe('promise: nothing leaks', () => {
     const bodies = [
       `{"userId":"${marked}","amount":1`,
       `{"userId":"${marked}","amount":1.5}`,
-      { ...order, userId: marked, [marked]: marked },
-      { ...order, userId: marked.repeat(9) },
+      { ...order, userId: marked, note: marked },
+      { ...order, userId: marked.repeat(30) },
       { ...order, currency: marked },
       { ...order, items: [{ sku: marked, quantity: 0 }] },
-      { ...order, items: [{ sku: marked, quantity: 1, [marked]: 1 }] },
+      { ...order, items: [{ sku: marked, quantity: 1, note: marked }] },
       ...[CARD, SPACED_CARD].flatMap((card) => [
         { ...order, userId: card },
         { ...order, userId: `${card} 12/27` },
-        { ...order, paymentMethod: `pm_${card}` },
+        { ...order, paymentMethod: card },
         { ...order, currency: card },
         { ...order, note: card },
         { ...order, [card]: 1 },
@@ -178,7 +178,7 @@ describe('promise: nothing leaks', () => {
       const body = { step: 'payment', who: MARKS.who, why: MARKS.why };
       const resolve = (token: string, change: object): Promise<WireAnswer> =>
         stack.send(`${path}/undo/resolve`, { token, body: { ...body, ...change } });
-      expectStatus(await resolve('ops-token', { why: `by card ${CARD}` }), 400);
+      expectStatus(await resolve('ops-token', { why: `${CARD} 12/27` }), 400);
       expectStatus(await resolve('ops-token', { who: SPACED_CARD }), 400);
       expectStatus(await resolve('ops-token', { note: MARKS.refusedBody }), 400);
       expectStatus(await resolve('demo-token', { why: MARKS.refusedBody }), 403);

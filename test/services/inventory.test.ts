@@ -313,7 +313,7 @@ describe('inventory service', () => {
     'a quantity of 0': [{ sku: 'DEFAULT', quantity: 0 }],
     'a quantity in a string': [{ sku: 'DEFAULT', quantity: '1' }],
     'an unknown member': [{ sku: 'DEFAULT', quantity: 1, price: 1 }],
-    '101 items': Array.from({ length: 101 }, (_, i) => ({ sku: `S${i}`, quantity: 1 })),
+    '1,001 items': Array.from({ length: 1_001 }, (_, i) => ({ sku: `S${i}`, quantity: 1 })),
   })) {
     it(`refuses ${what}, and puts nothing on record`, async () => {
       const order = anOrder(items as { sku: string; quantity: number }[]);
@@ -324,4 +324,15 @@ describe('inventory service', () => {
       assert.deepEqual(await inventory.calls(order.orderId), []);
     });
   }
+
+  it('stocks and reserves the longest SKU', async () => {
+    const sku = '😀'.repeat(255);
+    const path = `/stock/${encodeURIComponent(sku)}`;
+    await inventory.send('PUT', path, { onHand: 1_000_000 });
+
+    const answer = await anOrder([{ sku, quantity: 1_000_000 }]).reserve();
+
+    assert.equal(answer.status, 201);
+    assert.equal((await inventory.send('GET', path)).body['available'], 0);
+  });
 });

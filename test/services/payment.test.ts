@@ -30,6 +30,39 @@ describe('payment service', () => {
     (await payment.calls(orderId)).map(({ effect }) => effect);
   const outcomeOf = ({ status, body }: Answer) => [status, body['outcome']];
 
+  describe('a large amount', () => {
+    for (const amount of [15_000_000, 2 ** 31, Number.MAX_SAFE_INTEGER]) {
+      it(`${amount} is exact in the charge, its repeat, its refund and the ledger`, async () => {
+        const order = anOrder();
+
+        const answers = [await order.charge({ amount }), await order.charge({ amount })];
+        await order.refund();
+
+        const amounts = [
+          ...answers.map(({ body }) => body),
+          ...(await payment.lines(order.orderId)),
+        ];
+        assert.deepEqual(
+          amounts.map((one) => (one as { amount?: unknown }).amount),
+          [amount, amount, amount, amount],
+        );
+      });
+    }
+
+    it('is not refunded as nothing by a process that knows only the 32-bit column', async () => {
+      const order = anOrder();
+      await order.charge({ amount: 2 ** 31 });
+
+      const refunding = payment.pool.query(
+        `insert into refunds (charge_key, refund_key, order_id, amount_minor, currency)
+         select charge_key, 'old', order_id, amount_minor, currency from charges where charge_key = $1`,
+        [order.key],
+      );
+
+      await assert.rejects(refunding, /refunds_amount_check/);
+    });
+  });
+
   describe('a charge', () => {
     it('answers 201 with the charge and writes one line', async () => {
       const order = anOrder();
@@ -335,7 +368,7 @@ describe('payment service', () => {
     for (const [what, change] of Object.entries({
       'an amount of 0': { amount: 0 },
       'a negative amount': { amount: -1 },
-      'an amount above the limit': { amount: 10_000_001 },
+      'an amount above the limit': { amount: 2 ** 53 },
       'an amount in a string': { amount: '1000' },
       'a currency in small letters': { currency: 'jpy' },
       'an empty order id': { orderId: '' },

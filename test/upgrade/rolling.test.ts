@@ -76,12 +76,17 @@ describe(`a rolling upgrade from ${RELEASE}`, function () {
       const env = old.environment('worker');
       const cli = async (name: string) => (await command(env, [name])).out;
       const nextVersion = async () => inputVersionOf(upgraded, await upgraded.post(ORDER));
+      const large = { ...ORDER, amount: 999_999_999_999, currency: 'IDR' };
       assert.equal(await nextVersion(), 1);
+      assert.match((await upgraded.post(large)).text, /body\/amount .*order-saga upgrade/);
       assert.match(await cli('doctor'), /warn +workflow version.*\n.*order-saga upgrade/);
 
       assert.match(await cli('upgrade'), /now start on workflow version 2/);
 
       assert.equal(await nextVersion(), 2);
+      const { orderId } = await place(upgraded, large);
+      assert.equal(await ended(upgraded, orderId), 'confirmed');
+      assert.equal((await upgraded.get(`/orders/${orderId}`)).json['amount'], large.amount);
       assert.match(await cli('upgrade'), /already/);
       assert.match(await cli('doctor'), /ok +workflow version/);
       await assertOneOrderPerKey([upgraded]);

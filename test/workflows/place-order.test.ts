@@ -150,7 +150,7 @@ describe('placeOrder', () => {
     });
 
     it('a summary that Temporal accepts, whatever the SKU', async () => {
-      for (const sku of ['\u0001'.repeat(64), '😀'.repeat(64)]) {
+      for (const sku of ['\u0001'.repeat(255), '😀'.repeat(255)]) {
         const { ends } = await runs.run(
           SOLD_OUT,
           anInput(anOrder({ items: [{ sku, quantity: 1 }] })),

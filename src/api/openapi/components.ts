@@ -5,6 +5,9 @@ import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { COMPENSATION_STATES, SAGA_STATUSES, STEP_STATES } from '../../saga/common/index.js';
 import { STEP_NAMES } from '../../workflows/order-saga.js';
 
+/** Of `Location`, if the API is at the root of its host. */
+export const LOCATION_PATTERN = '^/orders/ORD-[0-9a-f]{32}$';
+
 /** For what stays as it is: a client that is generated from it may throw at any other value. */
 const oneOf = <Value extends string>(values: readonly Value[], description: string) =>
   Type.Unsafe<Value>({ type: 'string', enum: values, description });
@@ -161,7 +164,7 @@ export const HEADERS = {
     type: 'string',
     enum: ['no-store'],
   }),
-  Location: header('The order.', { type: 'string', pattern: '^/orders/ORD-[0-9a-f]{32}$' }),
+  Location: header('The order.', { type: 'string', pattern: LOCATION_PATTERN }),
   'Retry-After': header('Seconds to wait before the next request; more for an older order.', {
     type: 'string',
     pattern: '^[1-9][0-9]*$',

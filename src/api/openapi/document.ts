@@ -1,22 +1,19 @@
-import { readFileSync } from 'node:fs';
 import swagger from '@fastify/swagger';
 import swaggerUi from '@fastify/swagger-ui';
 import type { OpenAPIV3_1 } from 'openapi-types';
 import type { HttpApp } from '../../platform/http/app.js';
-import { ANSWER_SCHEMAS } from './components.js';
+import { VERSION } from '../../platform/version.js';
+import type { AddressOf } from '../public-url.js';
+import { ANSWER_SCHEMAS, LOCATION_PATTERN } from './components.js';
 import { OPERATIONS } from './operations.js';
 import type { Operation } from './operations.js';
 import { problemExamples } from './problem-documents.js';
-
-const { version } = JSON.parse(
-  readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'),
-) as { readonly version: string };
 
 const DOCUMENT: Partial<OpenAPIV3_1.Document> = {
   openapi: '3.1.1',
   info: {
     title: 'Order Saga',
-    version,
+    version: VERSION,
     summary: 'An order taken over HTTP happens exactly once in effect.',
     description: [
       'Every error is a problem document (RFC 9457): its `type` names it, `GET /problems/{slug}` explains it.',
@@ -51,7 +48,10 @@ const DOCUMENT: Partial<OpenAPIV3_1.Document> = {
  * Parameters and bodies are read off the schemas by which Fastify checks requests. Of answers Fastify is
  * told nothing: it would write them by their schemas, and drop what a schema does not have.
  */
-export function documented(addRoutes: (app: HttpApp) => void): (app: HttpApp) => void {
+export function documented(
+  addRoutes: (app: HttpApp) => void,
+  addressOf: AddressOf,
+): (app: HttpApp) => void {
   return (app) => {
     void app.register(swagger, {
       openapi: DOCUMENT,
@@ -63,16 +63,29 @@ export function documented(addRoutes: (app: HttpApp) => void): (app: HttpApp) =>
     // Only when that is loaded: it sees no route that was there before it.
     void app.after(() => {
       addRoutes(app);
-      app.get('/openapi.json', () => app.swagger());
+      app.get('/openapi.json', (request) => servedAt(app.swagger(), addressOf(request).base));
       // Last, for it has the hooks that are there when it is registered.
       void app.register(swaggerUi, {
         routePrefix: '/docs',
         // Without the bar on top, which is for documents from elsewhere.
         uiConfig: { layout: 'BaseLayout' },
+        // The page may call only the origin that it came from.
+        transformSpecification: (document, request) =>
+          servedAt(document, addressOf(request).prefix),
+        transformSpecificationClone: false,
         theme: { title: 'Order Saga' },
       });
     });
   };
+}
+
+/** The document for clients that see the API at `base`. */
+function servedAt(document: object, base: string): object {
+  if (base === '') return document;
+  const text = JSON.stringify({ ...document, servers: [{ url: base }] }, (_name, value: unknown) =>
+    value === LOCATION_PATTERN ? LOCATION_PATTERN.replace('^', '') : value,
+  );
+  return JSON.parse(text) as object;
 }
 
 /** Adds to the operations what their routes do not say. One that nobody has described stays as it is. */

@@ -65,7 +65,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     tag: 'orders',
     summary: 'Place an order, once for each key',
     description:
-      'The same key with the same body is answered with the first final answer, byte for byte, and the mark `Idempotent-Replayed`. No SKU may come twice; card numbers are refused wherever they stand but in `sku`.',
+      'The same key with the same body is answered with the first final answer, byte for byte, and the mark `Idempotent-Replayed`. No SKU may come twice; a value that is a card number is rejected, except in `sku`. An optional field that is null counts as absent.',
     security: ['bearer'],
     headers: [REQUEST_HEADERS.IdempotencyKey, REQUEST_HEADERS.Prefer],
     responses: {

@@ -3,6 +3,7 @@ import { METHODS } from 'node:http';
 import type { TypeBoxTypeProvider } from '@fastify/type-provider-typebox';
 import fastify, { LogController } from 'fastify';
 import type { FastifyBaseLogger, FastifyError, FastifyInstance, FastifyRequest } from 'fastify';
+import { MAX_BODY_BYTES, ORDER_LIMITS } from '../../domain/limits.js';
 import type { HttpApp } from './app-type.js';
 import { measureRequests } from '../metrics/http.js';
 import { Overloaded } from '../../saga/runtime/index.js';
@@ -16,8 +17,6 @@ import { createProtocolErrors } from './protocol-errors.js';
 import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
 import { validationDetail } from './validation-detail.js';
 import { refusalOf } from './well-formed.js';
-
-const BODY_LIMIT_BYTES = 65_536;
 
 /**
  * 10 s for a whole request: our largest body fits a slow line; without it a dribbling client holds a socket
@@ -33,8 +32,8 @@ const KEEP_ALIVE_TIMEOUT_MS = 120_000;
 /** 90 s without a byte either way: longer than any answer takes to begin, so it is one that nobody reads. */
 const SILENCE_TIMEOUT_MS = 90_000;
 
-/** The longest path parameter, counted as it is encoded: a key of 255 characters, each as `%XX`. */
-const MAX_PARAM_LENGTH = 765;
+/** The longest path parameter, counted as it is encoded: a SKU whose characters each take four `%XX`. */
+const MAX_PARAM_LENGTH = ORDER_LIMITS.skuLength * 12;
 
 /** What a client does while something of ours is away: come back soon, as the fault may pass in a second. */
 export const RETRY_AFTER_SECONDS = 1;
@@ -45,6 +44,9 @@ export interface HttpAppOptions {
   /** Addresses and subnets of proxies whose `X-Forwarded-For` is believed. */
   readonly trustProxy?: readonly string[];
   readonly maxConnections?: number;
+  readonly maxBodyBytes?: number;
+  /** Changes a request's URL before routing. */
+  readonly cleanUrl?: (url: string) => string;
 }
 
 /**
@@ -56,13 +58,15 @@ export interface HttpAppOptions {
 export function createHttpApp(
   logger: FastifyBaseLogger,
   addRoutes: (app: HttpApp) => void,
-  { trustProxy = [], maxConnections = MAX_CONNECTIONS }: HttpAppOptions = {},
+  options: HttpAppOptions = {},
 ): HttpApp {
+  const { trustProxy = [], maxConnections = MAX_CONNECTIONS, cleanUrl } = options;
   const protocolErrors = createProtocolErrors();
   const app: HttpApp = fastify({
     loggerInstance: logger,
     logController: new LogController({ disableRequestLogging: true }),
-    bodyLimit: BODY_LIMIT_BYTES,
+    bodyLimit: options.maxBodyBytes ?? MAX_BODY_BYTES,
+    rewriteUrl: ({ url = '' }) => cleanUrl?.(url) ?? url,
     requestTimeout: REQUEST_TIMEOUT_MS,
     // Off where none is named: anybody can send X-Forwarded-For, and be limited under another's address.
     trustProxy: trustProxy.length > 0 && [...trustProxy],
@@ -163,7 +167,6 @@ function refuseOtherMethods(app: FastifyInstance, url: string): void {
 const FASTIFY_PROBLEMS: Readonly<Record<string, ProblemType>> = {
   FST_ERR_VALIDATION: PROTOCOL_PROBLEMS['validation-failed'],
   FST_ERR_CTP_INVALID_MEDIA_TYPE: PROTOCOL_PROBLEMS['unsupported-media-type'],
-  FST_ERR_CTP_BODY_TOO_LARGE: PROTOCOL_PROBLEMS['body-too-large'],
   FST_ERR_CTP_EMPTY_JSON_BODY: PROTOCOL_PROBLEMS['malformed-json'],
   FST_ERR_NOT_FOUND: PROTOCOL_PROBLEMS['not-found'],
   FST_ERR_MAX_PARAM_LENGTH: PROTOCOL_PROBLEMS['not-found'],
@@ -198,6 +201,10 @@ function toProblem(error: unknown, request: FastifyRequest): Problem {
     // One is all that there is: the first ends the check.
     const detail = validation.map((error) => validationDetail(error, validationContext)).join();
     return new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
+  }
+  if (code === 'FST_ERR_CTP_BODY_TOO_LARGE') {
+    const detail = `Send at most ${request.routeOptions.bodyLimit / 1_024} KiB.`;
+    return new Problem(PROTOCOL_PROBLEMS['body-too-large'], { detail });
   }
   const type = FASTIFY_PROBLEMS[code];
   if (type !== undefined) return new Problem(type, { cause: error });

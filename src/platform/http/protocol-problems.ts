@@ -1,3 +1,4 @@
+import { MAX_BODY_BYTES } from '../../domain/limits.js';
 import type { ProblemType } from './problem.js';
 
 /** Names each problem by its slug, so that a table of them is written once. */
@@ -20,12 +21,12 @@ export const PROTOCOL_PROBLEMS = problemTypes({
   'malformed-json': {
     status: 400,
     title: 'The body is not acceptable JSON',
-    detail: 'Send one JSON value in UTF-8, without a byte order mark and without repeated members.',
+    detail: 'Send one JSON value in UTF-8, without repeated fields.',
   },
   'validation-failed': {
     status: 400,
     title: 'The request does not match its schema',
-    detail: 'Compare the request with /openapi.json and send it again.',
+    detail: 'Compare the request with the OpenAPI document and send it again.',
   },
   'idempotency-key-missing': {
     status: 400,
@@ -73,7 +74,7 @@ export const PROTOCOL_PROBLEMS = problemTypes({
   'body-too-large': {
     status: 413,
     title: 'The body is too large',
-    detail: 'Send at most 64 KiB.',
+    detail: `Send the API at most ${MAX_BODY_BYTES / 1_024} KiB.`,
   },
   'unsupported-media-type': {
     status: 415,

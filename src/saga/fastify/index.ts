@@ -26,6 +26,10 @@ export interface IdempotentStartOptions {
 }
 
 declare module 'fastify' {
+  interface FastifyRequest {
+    /** Whether the key has a record of this same request. A rule that has tightened since should let it through. */
+    isRepeat<Input>(saga: BoundSaga<Input>): Promise<boolean>;
+  }
   interface FastifyReply {
     /**
      * Starts the saga of the request's key at most once. Sends its stored response, or 202 while it runs.
@@ -51,6 +55,10 @@ export const idempotentStart = fastifyPlugin(
     const { tenantOf, waitSeconds = 10, toError = defaultError } = options;
     const untilStored = createWaiting(options.outcomes, options.draining);
 
+    app.decorateRequest('isRepeat', async function ({ options: { store, workflowIdPrefix } }) {
+      const record = await store.records.find(keyedRequest(this, workflowIdPrefix));
+      return record !== undefined && record.kind !== 'other-body';
+    });
     app.decorateReply('startOnce', async function (saga, inputOf, columns) {
       const request = keyedRequest(this.request, saga.options.workflowIdPrefix);
       const result = await saga.start(request, inputOf, columns);

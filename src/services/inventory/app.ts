@@ -1,4 +1,5 @@
 import { Type } from 'typebox';
+import { ORDER_LIMITS } from '../../domain/limits.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
@@ -14,8 +15,11 @@ const ReservationBody = Type.Object(
   {
     orderId: OrderId,
     items: Type.Array(
-      Type.Object({ sku: Sku, quantity: Type.Integer({ minimum: 1, maximum: 1_000_000 }) }, closed),
-      { minItems: 1, maxItems: 100 },
+      Type.Object(
+        { sku: Sku, quantity: Type.Integer({ minimum: 1, maximum: ORDER_LIMITS.quantity }) },
+        closed,
+      ),
+      { minItems: 1, maxItems: ORDER_LIMITS.items },
     ),
   },
   closed,

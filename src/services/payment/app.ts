@@ -1,4 +1,5 @@
 import { Type } from 'typebox';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
@@ -15,9 +16,9 @@ const ChargeBody = Type.Object(
   {
     orderId: OrderId,
     /** Minor units. */
-    amount: Type.Integer({ minimum: 1, maximum: 10_000_000 }),
+    amount: Type.Integer({ minimum: 1, maximum: LARGEST_AMOUNT }),
     currency: Type.String({ pattern: '^[A-Z]{3}$' }),
-    paymentMethod: Type.String({ minLength: 1, maxLength: 64 }),
+    paymentMethod: Type.String({ minLength: 1, maxLength: ORDER_LIMITS.paymentMethodLength }),
   },
   closed,
 );

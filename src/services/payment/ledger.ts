@@ -1,4 +1,6 @@
 import type pg from 'pg';
+import { amountColumns, amountOf } from '../../platform/amount-columns.js';
+import type { AmountColumns } from '../../platform/amount-columns.js';
 import { Problem } from '../../platform/http/problem.js';
 import { inTransaction } from '../../platform/postgres/transaction.js';
 import { participant } from '../../saga/participant/index.js';
@@ -48,7 +50,7 @@ const charges = participant<ChargeRow>({
   key: 'charge_key',
   owner: 'order_id',
   compensationKey: 'refund_key',
-  columns: { amount_minor: 0, currency: null },
+  columns: { ...amountColumns(0), currency: null },
 });
 
 const STATES = {
@@ -75,7 +77,7 @@ export function createPaymentLedger(pool: pg.Pool) {
         key,
         owner: request.orderId,
         request: { operation: 'charge', ...request },
-        columns: { amount_minor: request.amount, currency: request.currency },
+        columns: { ...amountColumns(request.amount), currency: request.currency },
       };
       const result = await inTransaction(pool, (tx) =>
         charges.applyOnce(tx, call, () => !isDeclined),
@@ -105,10 +107,9 @@ export function createPaymentLedger(pool: pg.Pool) {
   };
 }
 
-interface ChargeRow {
+interface ChargeRow extends AmountColumns {
   readonly charge_key: string;
   readonly order_id: string;
-  readonly amount_minor: number;
   readonly currency: string | null;
   readonly created_at: Date;
 }
@@ -116,18 +117,20 @@ interface ChargeRow {
 const toCharge = (row: ChargeRow): Charge => ({
   chargeKey: row.charge_key,
   orderId: row.order_id,
-  amount: row.amount_minor,
+  amount: amountOf(row),
   currency: row.currency,
   createdAt: row.created_at,
 });
 
+/** A float8 is exact up to the largest amount, and `pg` returns it as a number. */
 const LINES = `
-  select kind, key, order_id as "orderId", amount_minor as amount, currency, created_at as "createdAt"
+  select kind, key, order_id as "orderId", coalesce(amount_minor_64, amount_minor)::float8 as amount,
+    currency, created_at as "createdAt"
   from (
-    select kind, charge_key as key, order_id, amount_minor, currency, created_at, 1 as side
+    select kind, charge_key as key, order_id, amount_minor, amount_minor_64, currency, created_at, 1 as side
     from charges where kind <> 'refusal'
     union all
-    select 'refund', refund_key, order_id, amount_minor, currency, created_at, 2 from refunds
+    select 'refund', refund_key, order_id, amount_minor, amount_minor_64, currency, created_at, 2 from refunds
   ) as line
   where $1::text is null or order_id = $1
   order by created_at desc, side desc limit $2`;

@@ -6,8 +6,8 @@ export interface Answer {
 }
 
 export interface Call {
-  /** Base address of the API; left out by a page that comes from it. */
-  readonly base?: string;
+  /** Base address of the API, without a trailing slash. */
+  readonly base: string;
   readonly method?: string;
   readonly token: string;
   readonly body?: unknown;
@@ -28,7 +28,7 @@ export class CallError extends Error {
 
 /** Calls the API. @throws CallError only where no answer came. */
 export async function call(path: string, options: Call): Promise<Answer> {
-  const { base = '', method = 'GET', token, body, headers = {}, signal } = options;
+  const { base, method = 'GET', token, body, headers = {}, signal } = options;
   let response: Response;
   let text: string;
   try {

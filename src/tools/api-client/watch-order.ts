@@ -15,7 +15,7 @@ export interface WatchedOrder {
   readonly orderId: string;
   readonly token: string;
   /** Base address of the API; left out by a page that comes from it. */
-  readonly base?: string;
+  readonly base: string;
 }
 
 export interface Watcher {
@@ -70,7 +70,7 @@ export async function watchOrder(
 }
 
 async function open(
-  { orderId, token, base = '' }: WatchedOrder,
+  { orderId, token, base }: WatchedOrder,
   lastId: string | undefined,
   signal: AbortSignal,
 ): Promise<Response> {

@@ -1,9 +1,9 @@
 import { render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { need } from '../api-client/http.js';
 import type { OrderDocument } from '../api-client/order.js';
 import { Access, useTokens } from './access.js';
 import type { Tokens } from './access.js';
+import { API_BASE, need } from './api.js';
 import { readFaults } from './experiments.js';
 import { NEWEST, OrderList } from './order-list.js';
 import { OrderView } from './order-view.js';
@@ -39,7 +39,7 @@ function Desk() {
           <h1>Order desk</h1>
           <p class="quiet">
             Every order happens once, or is undone once. Try to break it.{' '}
-            <a href="/docs">API reference</a>
+            <a href={`${API_BASE}/docs`}>API reference</a>
           </p>
         </div>
         <button

@@ -1,9 +1,10 @@
 import { useState } from 'preact/hooks';
+import { ORDER_LIMITS } from '../../domain/limits.js';
 import { reasonOf } from '../../saga/common/index.js';
-import { need } from '../api-client/http.js';
 import { money, STATUS_WORDS, timeOf } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
 import type { Tokens } from './access.js';
+import { need } from './api.js';
 import { repeat, useWhileVisible } from './while-visible.js';
 
 /** 3 s between looks at the list: one statement each. The order that is shown comes by itself. */
@@ -99,7 +100,7 @@ export function OrderList(props: OrderListProps) {
           User
           <input
             value={userId}
-            maxLength={64}
+            maxLength={ORDER_LIMITS.userIdLength}
             onChange={(event) => filter({ userId: event.currentTarget.value.trim() })}
           />
         </label>

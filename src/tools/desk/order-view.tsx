@@ -1,10 +1,10 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { isFinal, reasonOf } from '../../saga/common/index.js';
 import { labelsOf } from '../../workflows/order-saga.js';
-import { need } from '../api-client/http.js';
 import { money, STATUS_WORDS, timeOf, whereTheMoneyIs } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
 import type { Tokens } from './access.js';
+import { need } from './api.js';
 import { healFor } from './experiments.js';
 import { isForward, Steps } from './steps.js';
 import { UndoForm } from './undo-form.js';

@@ -1,5 +1,6 @@
 import type { TargetedEvent } from 'preact';
 import { useRef, useState } from 'preact/hooks';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
 import { reasonOf } from '../../saga/common/index.js';
 import { newKey } from '../api-client/http.js';
 import type { Tokens } from './access.js';
@@ -118,7 +119,12 @@ export function PlaceOrder({ tokens, hasFaults, onSelect, onPlaced }: PlaceOrder
         <div class="fields">
           <label>
             User
-            <input name="userId" required maxLength={64} defaultValue={first.userId} />
+            <input
+              name="userId"
+              required
+              maxLength={ORDER_LIMITS.userIdLength}
+              defaultValue={first.userId}
+            />
           </label>
           <label>
             Amount, minor units
@@ -128,13 +134,13 @@ export function PlaceOrder({ tokens, hasFaults, onSelect, onPlaced }: PlaceOrder
               inputMode="numeric"
               required
               min={1}
-              max={10_000_000}
+              max={LARGEST_AMOUNT}
               defaultValue={first.amount}
             />
           </label>
           <label>
             Currency
-            <input name="currency" required pattern="[A-Z]{3}" defaultValue={first.currency} />
+            <input name="currency" required pattern="[A-Za-z]{3}" defaultValue={first.currency} />
           </label>
         </div>
         <fieldset class="choices">

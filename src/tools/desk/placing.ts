@@ -1,4 +1,5 @@
-import { call, CallError, newKey, problemText, slugOf } from '../api-client/http.js';
+import { CallError, newKey, problemText, slugOf } from '../api-client/http.js';
+import { call } from './api.js';
 import { keepFor } from './experiments.js';
 import type { Experiment } from './experiments.js';
 

@@ -1,10 +1,11 @@
 import { useRef, useState } from 'preact/hooks';
+import { ORDER_LIMITS } from '../../domain/limits.js';
 import { reasonOf } from '../../saga/common/index.js';
 import type { Intervention, StepRecord } from '../../saga/common/index.js';
 import { labelsOf } from '../../workflows/order-saga.js';
-import { need } from '../api-client/http.js';
 import { actorOf, money, timeOf } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
+import { need } from './api.js';
 import { pressOnce, SendButton } from './send-button.js';
 
 interface UndoFormProps {
@@ -66,11 +67,11 @@ export function UndoForm({ order, step, token }: UndoFormProps) {
       <div class="fields">
         <label>
           Who (the token’s name where empty)
-          <input name="who" maxLength={64} autocomplete="off" />
+          <input name="who" maxLength={ORDER_LIMITS.whoLength} autocomplete="off" />
         </label>
         <label class="grow">
           Why, for the auditor
-          <input name="why" required maxLength={1_000} autocomplete="off" />
+          <input name="why" required maxLength={ORDER_LIMITS.whyLength} autocomplete="off" />
         </label>
       </div>
       <div class="buttons">

@@ -2,12 +2,12 @@ import { useEffect, useState } from 'preact/hooks';
 import { reasonOf } from '../../saga/common/index.js';
 import type { StepRecord } from '../../saga/common/index.js';
 import type { StepName } from '../../workflows/order-saga.js';
-import { need } from '../api-client/http.js';
 import { changes } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
 import { watchOrder } from '../api-client/watch-order.js';
 import type { Link } from '../api-client/watch-order.js';
 import type { Tokens } from './access.js';
+import { API_BASE, need } from './api.js';
 import { repeat, useWhileVisible } from './while-visible.js';
 
 /** 5 s between looks at the books of a service that may still carry out what a person has settled. */
@@ -63,9 +63,9 @@ export function useOrder(orderId: string, { tenant, operator }: Tokens): Shown {
         });
       },
     };
-    watchOrder({ orderId, token: tenant }, watcher, signal)
+    watchOrder({ base: API_BASE, orderId, token: tenant }, watcher, signal)
       // Another tenant's, perhaps: an operator sees the orders of all.
-      .catch(() => watchOrder({ orderId, token: operator }, watcher, signal))
+      .catch(() => watchOrder({ base: API_BASE, orderId, token: operator }, watcher, signal))
       .catch((error: unknown) => update(() => ({ failure: reasonOf(error), link: 'ended' })));
   }, inputs);
   return shown;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
-import { parseJson } from '../../../src/platform/http/json-body.js';
+import { parseJson } from '../../../src/platform/http/parse-json.js';
 import vectors from '../../corpus/fingerprints.json' with { type: 'json' };
 import { fingerprint } from '../../../src/saga/client/index.js';
 
