@@ -30,6 +30,10 @@ export interface IdempotentStartOptions {
 }
 
 declare module 'fastify' {
+  interface FastifyRequest {
+    /** Whether the key has a record of this same request. A rule that has tightened since should let it through. */
+    isRepeat<Input>(saga: BoundSaga<Input>): Promise<boolean>;
+  }
   interface FastifyReply {
     /**
      * Starts the saga of the request's key at most once. Sends its stored response, or 202 while it runs.
@@ -65,6 +69,10 @@ export const idempotentStart = fastifyPlugin(
     const feedOf = feedsOf(app);
     if (workflows.length > 0) keepWorkflows(app, workflows);
 
+    app.decorateRequest('isRepeat', async function ({ options: { store, workflowIdPrefix } }) {
+      const record = await store.records.find(keyedRequest(this, workflowIdPrefix));
+      return record !== undefined && record.kind !== 'other-body';
+    });
     app.decorateReply('startOnce', async function (saga, inputOf, columns) {
       const workflow = 'awaitResult' in saga ? saga : undefined;
       if (workflow !== undefined && !workflows.includes(workflow)) {
