@@ -19,6 +19,10 @@ RUN npm prune --omit=dev --ignore-scripts --no-audit --no-fund \
       -exec rm -r {} +
 
 FROM node:24.21.0-bookworm-slim
+# Node has its own root certificates, but the worker's native Temporal client reads the system's.
+RUN apt-get update \
+ && apt-get install --yes --no-install-recommends ca-certificates \
+ && rm -rf /var/lib/apt/lists/*
 ENV NODE_ENV=production \
     HOST=0.0.0.0
 WORKDIR /app

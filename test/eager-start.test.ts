@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { Client } from '@temporalio/client';
 import { NativeConnection } from '@temporalio/worker';
 import { eagerClientOn } from '../src/worker/eager-start.js';
 import { sharedTemporal } from './support/temporal.js';
@@ -9,7 +10,7 @@ describe('the eager start', () => {
 
   it('avoids the worker’s connection for a minute after a start has hung on it', async () => {
     const connection = await NativeConnection.connect(await sharedTemporal());
-    const eagerClient = eagerClientOn(connection, 'default');
+    const eagerClient = eagerClientOn(connection, new Client({ connection }));
     let nowMs = 0;
     mock.method(performance, 'now', () => nowMs);
     const failAfter = async (ms: number) => {

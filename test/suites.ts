@@ -11,6 +11,7 @@ const SUITES = {
     // No stack, but they wait for a real timeout, start processes, put load on the API, or may need Java.
     'workflows/time-skipping-server',
     'workflows/paused-worker',
+    'workflows/missing-key',
     'api/outages',
     'api/overload',
     'api/order-events',
@@ -53,6 +54,7 @@ const SUITES = {
     'cli/handbook',
     'cluster/container-scripts',
     'promises/crowd',
+    'promises/managed-servers',
     'desk/desk',
     'promises/interrupted/long-outage',
     'promises/interrupted/lost-answers',

@@ -37,7 +37,7 @@ export async function serveApi(
   const connectionString = required('DATABASE_URL', config.databaseUrl);
   const pool = createPool({
     connectionString,
-    max: POOL_SIZE,
+    max: config.databasePoolSize ?? POOL_SIZE,
     applicationName: 'order-saga api',
     onIdleError: (err) => logger.warn({ err }, 'lost an idle connection to Postgres'),
   });

@@ -9,6 +9,7 @@ import { addProblemRoutes } from '../platform/http/problem-routes.js';
 import { replays } from '../platform/metrics/http.js';
 import { addMetricsRoute } from '../platform/metrics/route.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
+import { encryptionCodec } from '../platform/temporal/encryption.js';
 import { idempotentStart } from '../saga/fastify/index.js';
 import type { OutcomeFeed } from '../saga/postgres/index.js';
 import { createClientStore } from '../store/clients.js';
@@ -19,6 +20,7 @@ import { createOrderReader } from '../store/orders.js';
 import { createAuthentication } from './auth.js';
 import { cleanRequests } from './clean-requests.js';
 import { urlCleaner } from './clean-url.js';
+import { addCodecRoutes } from './codec.js';
 import { addDeskServiceRoutes } from './desk-services.js';
 import { addDeskRoutes } from './desk.js';
 import { addHealthRoutes } from './health.js';
@@ -110,6 +112,10 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
     addOrderListRoutes(app, { authentication, lists: createOrderLists(pool), documents });
     const evidence = createOrderEvidence(pool);
     addOrderActionRoutes(app, { authentication, orders, readOrder, evidence });
+    if (config.encryptionKeys.byId.size > 0) {
+      const codec = encryptionCodec(config.encryptionKeys);
+      addCodecRoutes(app, { authentication, codec, temporalUiUrl });
+    }
     addDeskRoutes(app, addressOf);
     if (config.faults) addDeskServiceRoutes(app, { authentication, readOrder, config });
   };

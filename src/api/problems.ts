@@ -12,6 +12,12 @@ export const API_PROBLEMS = problemTypes({
     detail:
       'Never send card numbers: have the payment provider make a token, and send that as paymentMethod. An id of 14 to 19 digits can look like one by chance: give it a prefix, such as "id-".',
   },
+  'idempotency-key-taken': {
+    status: 409,
+    title: 'Another deployment has used this key',
+    detail:
+      'A deployment with another TASK_QUEUE in the same Temporal namespace has an order for this tenant and key. Nothing was charged here. Use a new key, or give each deployment its own namespace or tenant names.',
+  },
   'request-in-progress': {
     status: 409,
     title: 'The request with this key is still being worked on',

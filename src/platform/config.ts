@@ -2,6 +2,8 @@ import { DEFAULT_MAX_AMOUNT, LARGEST_AMOUNT } from '../domain/limits.js';
 import type { Limits } from '../saga/common/index.js';
 import { readProxy, readService } from './downstream/service.js';
 import type { OutboundProxy, Service, ServiceNames } from './downstream/service.js';
+import { readEncryptionKeys } from './temporal/encryption-keys.js';
+import type { EncryptionKeys } from './temporal/encryption-keys.js';
 import { ConfigError, HTTP, POSTGRES, readVariables } from './variables.js';
 import type { Credential, Environment, Variables } from './variables.js';
 
@@ -23,6 +25,8 @@ export interface Config {
   readonly databaseUrl: string | undefined;
   readonly paymentDatabaseUrl: string | undefined;
   readonly inventoryDatabaseUrl: string | undefined;
+  /** Connections of each pool at most. Undefined leaves each process its own default. */
+  readonly databasePoolSize: number | undefined;
   readonly payment: Service;
   readonly inventory: Service;
   /** Set if calls to downstream services go through a proxy. */
@@ -42,6 +46,7 @@ export interface Config {
   /** Base address of the Temporal Web UI for links. */
   readonly temporalUiUrl: string | undefined;
   readonly taskQueue: string;
+  readonly encryptionKeys: EncryptionKeys;
   /** The largest amount of a new order, in minor units. */
   readonly maxAmount: number;
   readonly idempotencyTtlSeconds: number;
@@ -141,6 +146,7 @@ function configOf(variables: Variables): Config {
     databaseUrl: url('DATABASE_URL', POSTGRES),
     paymentDatabaseUrl: url('PAYMENT_DATABASE_URL', POSTGRES),
     inventoryDatabaseUrl: url('INVENTORY_DATABASE_URL', POSTGRES),
+    databasePoolSize: integer('DATABASE_POOL_SIZE', 0, 1, 1_000) || undefined,
     payment,
     inventory,
     outboundProxy,
@@ -155,6 +161,7 @@ function configOf(variables: Variables): Config {
     // Every tenant gets links to it.
     temporalUiUrl: url('TEMPORAL_UI_URL', HTTP)?.replace(/\/\/[^/?#]*@/, '//'),
     taskQueue: text('TASK_QUEUE') ?? 'orders',
+    encryptionKeys: readEncryptionKeys(variables),
     maxAmount: integer('MAX_AMOUNT', DEFAULT_MAX_AMOUNT, 1, LARGEST_AMOUNT),
     idempotencyTtlSeconds: integer('IDEMPOTENCY_TTL_SECONDS', 86_400, 1, YEAR_SECONDS),
     stepTimeoutMs: integer('STEP_TIMEOUT_MS', 10_000, 1, MAX_TIMER_MS),

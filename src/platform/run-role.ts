@@ -12,6 +12,8 @@ export async function runRole(
 ): Promise<void> {
   const config = configOfProcess();
   const logger = createLogger(role, config.logLevel);
+  // Node would print warnings, such as pg's about sslmode, as plain text.
+  process.removeAllListeners('warning').on('warning', (err) => logger.warn({ err }, err.name));
   try {
     // Before anything is built that is traced.
     await startTracing(role, config, logger);

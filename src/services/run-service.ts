@@ -30,7 +30,7 @@ export function runService(
       logger.warn(`anybody who reaches ${name} may call it: set ${name.toUpperCase()}_TOKEN`);
     const pool = createPool({
       connectionString: databaseUrl,
-      max: POOL_SIZE,
+      max: config.databasePoolSize ?? POOL_SIZE,
       applicationName: `order-saga ${name}`,
       onIdleError: (err) => logger.warn({ err }, 'an idle database connection was lost'),
     });

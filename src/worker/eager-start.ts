@@ -10,10 +10,10 @@ import { clientInterceptors } from '../platform/temporal/connect.js';
 const SILENT_AFTER_MS = 4_000;
 const AVOID_MS = 60_000;
 
-/** Returns the client for eager workflow start, or undefined while the worker's connection is suspect. */
+/** Returns a client like the given one for eager workflow start, or undefined while the worker's connection is suspect. */
 export function eagerClientOn(
   connection: NativeConnection,
-  namespace: string,
+  { options: { namespace, dataConverter } }: Client,
 ): () => Client | undefined {
   let avoidedUntilMs = 0;
   const watch: WorkflowClientInterceptor = {
@@ -29,6 +29,6 @@ export function eagerClientOn(
     },
   };
   const interceptors = { workflow: [watch, ...clientInterceptors()] };
-  const client = new Client({ connection, namespace, interceptors });
+  const client = new Client({ connection, namespace, dataConverter, interceptors });
   return () => (performance.now() < avoidedUntilMs ? undefined : client);
 }

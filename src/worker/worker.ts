@@ -78,7 +78,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
   const stopping = new AbortController();
   const pool = createPool({
     connectionString: required('DATABASE_URL', config.databaseUrl),
-    max: POOL_SIZE,
+    max: config.databasePoolSize ?? POOL_SIZE,
     applicationName: 'order-saga worker',
     onIdleError: (err) => logger.warn({ err }, 'lost an idle connection to Postgres'),
   });
@@ -102,7 +102,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
       const connection = await connect();
       worker = await createWorker(connection);
       // Eager start ignores worker versioning (server 1.32), so it could hand an order to a build that is not current.
-      if (config.workerVersion === undefined) eagerClient = eagerClientOn(connection, namespace);
+      if (config.workerVersion === undefined) eagerClient = eagerClientOn(connection, client);
       running = worker.run().finally(() => connection.close());
       upkeep = Promise.all([
         keepRegistering(client.connection, namespace, logger, stopping.signal),
@@ -141,6 +141,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
       connection,
       namespace,
       taskQueue,
+      dataConverter: client.options.dataConverter,
       ...code,
       activities: { ...activities, ...version1Activities(orders) },
       interceptors: {

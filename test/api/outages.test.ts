@@ -48,6 +48,21 @@ describe('while Temporal is away', () => {
     assert.equal(back.json['orderId'], away.json['orderId']);
   });
 
+  it('names no order for a purged key, which may still belong to its earlier order', async () => {
+    await line.heal();
+    const key = randomUUID();
+    let first: ApiAnswer = await api.post({ key });
+    await until(async () => (first = await api.post({ key })).status === 201);
+    await api.database.pool.query('delete from claims where key_digest = $1', [digestOf(key)]);
+    await line.close();
+
+    const { status, json, headers } = await api.post({ key });
+
+    assert.deepEqual([status, json['orderId'], headers['location']], [503, undefined, undefined]);
+    await line.heal();
+    await until(async () => (await api.post({ key })).body === first.body);
+  });
+
   it('names the order of each client in a crowd, also of those who get no turn to ask Temporal', async () => {
     await line.close();
 

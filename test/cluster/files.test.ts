@@ -42,6 +42,12 @@ describe('the Dockerfile and docker-compose.yml', () => {
     );
   });
 
+  it('give the worker’s native Temporal client root certificates', async () => {
+    const [lastStage = ''] = (await read('Dockerfile')).split(/^FROM /m).slice(-1);
+
+    assert.match(lastStage, /apt-get install .*ca-certificates/);
+  });
+
   it('make the databases at every start, before anybody asks for them', () => {
     const services = Object.entries(compose.services);
     const waitFor = (name: string): string[] =>

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { migrate } from '../../src/platform/postgres/migrate.js';
+import { DATABASES, migrate } from '../../src/platform/postgres/migrate.js';
 import { workflowVersion } from '../../src/platform/postgres/workflow-version.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
@@ -58,6 +58,25 @@ describe('a migration', () => {
       await database.drop();
     }
   });
+
+  for (const first of DATABASES) {
+    it(`puts all three schemas into the database of ${first}`, async () => {
+      const database = await createDatabase(first);
+      const migrateAll = () => Promise.all(DATABASES.map((name) => migrate(name, database.url)));
+      try {
+        const applied = await migrateAll();
+
+        assert.deepEqual(
+          applied.map(([version]) => version),
+          DATABASES.map((name) => (name === first ? undefined : 1)),
+        );
+        assert.deepEqual(await migrateAll(), [[], [], []]);
+        await database.pool.query('select from orders, charges, reservations');
+      } finally {
+        await database.drop();
+      }
+    });
+  }
 
   describe('of orders that are there', () => {
     let database: TestDatabase;

@@ -24,6 +24,18 @@ describe('an order that is being undone, and no worker gets on with its workflow
     assert.equal(act, 'terminate the order');
   });
 
+  it('is left alone if its worker lacks a decryption key, or may lack one', async () => {
+    const failure = { applicationFailureInfo: { type: 'PayloadUnreadable' } };
+    const input = { payloads: [{ metadata: { encoding: Buffer.from('binary/encrypted') } }] };
+    const earlier = { activityTaskScheduledEventAttributes: { input } };
+
+    assert.deepEqual(await healed({ orderAttempt: 99, failure }), ['running']);
+    assert.deepEqual(await healed({ repairAttempt: 99, failure }), ['running']);
+    assert.deepEqual(await healed({ orderAttempt: 99, firstTask: 'TimedOut', earlier }), [
+      'running',
+    ]);
+  });
+
   it('is repaired anew where no worker gets on with the repair for ten attempts either', async () => {
     assert.deepEqual(await healed({ repairAttempt: 10 }), ['running']);
     assert.deepEqual(await healed({ repairAttempt: 11 }), [
@@ -40,6 +52,9 @@ interface Attempts {
   readonly orderAttempt?: number;
   /** How the first attempt of the order's ended, which alone is in the history. */
   readonly firstTask?: 'Failed' | 'TimedOut';
+  readonly failure?: object;
+  /** The event before it. */
+  readonly earlier?: object;
   /** Left out where there is no repair. */
   readonly repairAttempt?: number;
 }
@@ -48,6 +63,8 @@ interface Attempts {
 async function healed({
   orderAttempt,
   firstTask = 'Failed',
+  failure,
+  earlier,
   repairAttempt,
 }: Attempts): Promise<readonly string[]> {
   const acts: string[] = [];
@@ -71,7 +88,7 @@ async function healed({
       },
     };
   };
-  const events = [{}, { [`workflowTask${firstTask}EventAttributes`]: {} }];
+  const events = [{}, { [`workflowTask${firstTask}EventAttributes`]: { failure } }, { ...earlier }];
   const client = {
     options: { namespace: 'default' },
     workflowService: {

@@ -75,6 +75,12 @@ const NOTHING: {
     requestCancel: async ({ sagas }, { owned }) => {
       assert.equal(await sagas.requestCancel(INTRUDER, owned.orderId), undefined);
     },
+    sharesKey: async ({ sagas }, { workflowId }) => {
+      assert.equal(
+        await sagas.sharesKey({ tenant: INTRUDER, id: ORDER_OF_INTRUDER, workflowId }),
+        false,
+      );
+    },
     missing: async ({ sagas }, { owned: { orderId } }) => {
       assert.deepEqual([...(await sagas.missing([{ tenant: INTRUDER, id: orderId }]))], [orderId]);
     },

@@ -89,6 +89,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
         'card-data-refused',
         'forbidden',
         'idempotency-key-reused',
+        'idempotency-key-taken',
         'request-in-progress',
         'engine-unavailable',
         ...OUTCOME_SLUGS,

@@ -22,7 +22,7 @@ const PROBLEM_HEADERS: Readonly<Record<string, readonly Header[]>> = {
   overloaded: ['Retry-After'],
   'not-ready': ['Retry-After'],
   'store-unavailable': ['Retry-After'],
-  'engine-unavailable': ['Location', 'Retry-After'],
+  'engine-unavailable': ['Location?', 'Retry-After'],
 };
 
 export function headersOfProblem(slug: string): readonly Header[] {

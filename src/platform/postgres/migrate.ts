@@ -1,7 +1,8 @@
-import pg from 'pg';
+import type pg from 'pg';
 import { reasonOf } from '../../saga/common/index.js';
 import { applyMigrations, migratorOf } from '../../saga/postgres/index.js';
 import type { Migrations } from '../../saga/postgres/index.js';
+import { DatabaseClient } from './client.js';
 import { CONNECT_TIMEOUT_MS } from './pool.js';
 import { upgradeWorkflowVersion } from './workflow-version.js';
 
@@ -20,7 +21,7 @@ export async function migrate(
   database: DatabaseName,
   connectionString: string,
 ): Promise<readonly number[]> {
-  const client = new pg.Client({
+  const client = new DatabaseClient({
     connectionString,
     application_name: 'order-saga migrate',
     connectionTimeoutMillis: CONNECT_TIMEOUT_MS,

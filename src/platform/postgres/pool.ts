@@ -1,12 +1,10 @@
 import type { EventLoopUtilization } from 'node:perf_hooks';
 import pg from 'pg';
 import { Overloaded } from '../../saga/runtime/index.js';
+import { PooledClient, STATEMENT_TIMEOUT_MS } from './pooled-client.js';
 
 /** Three seconds to get a connection: a client behind an idle pool must hear "503, try again", not hang. */
 export const CONNECT_TIMEOUT_MS = 3_000;
-
-/** Ten seconds a statement: all of ours touch a handful of rows; longer means a lock or a sick disk. */
-const STATEMENT_TIMEOUT_MS = 10_000;
 
 /** 5,000 waiting for a connection, some 10 MB: more would run into the three seconds in any case. */
 const MAX_WAITING = 5_000;
@@ -37,7 +35,6 @@ export function createPool(options: PoolOptions): pg.Pool {
     max: options.max,
     application_name: options.applicationName,
     connectionTimeoutMillis: options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
-    statement_timeout: STATEMENT_TIMEOUT_MS,
     query_timeout: STATEMENT_TIMEOUT_MS + 1_000,
     keepAlive: true,
     Client: PooledClient,
@@ -102,21 +99,6 @@ type OnConnect = (
   client: pg.PoolClient | undefined,
   done: (release?: boolean | Error) => void,
 ) => void;
-
-/**
- * Fails to connect where `pg` fails to make it, as when a certificate that the URL names can't be read. The pool makes
- * clients for those who wait from callbacks of its own, where a throw would end the process.
- */
-class PooledClient extends pg.Client {
-  constructor(config?: pg.ClientConfig) {
-    try {
-      super(config);
-    } catch (error) {
-      super({ ssl: false });
-      Object.assign(this, { connect: (told: OnConnect) => process.nextTick(told, error) });
-    }
-  }
-}
 
 /** `pg` bounds how long each waits for a connection, but not how many; nor does it tell busy from away. */
 class BoundedPool extends pg.Pool {

@@ -1,5 +1,6 @@
 import { Client, Connection } from '@temporalio/client';
 import type { WorkflowClientInterceptor } from '@temporalio/client';
+import type { DataConverter } from '@temporalio/common';
 import { loadClientConnectConfig } from '@temporalio/envconfig';
 import type { ClientConnectConfig } from '@temporalio/envconfig';
 import { callsToEnd } from '../../saga/client/index.js';
@@ -7,6 +8,8 @@ import { TEMPORAL_SWITCHES } from '../config.js';
 import type { Environment } from '../config.js';
 import { currentTracing } from '../tracing/tracing.js';
 import { readVariables } from '../variables.js';
+import { readEncryptionKeys } from './encryption-keys.js';
+import { dataConverterOf } from './encryption.js';
 
 /** 100 ms, then doubling to one second: a Temporal that is back must be used again at once, not in two minutes. */
 const FIRST_RECONNECT_MS = 100;
@@ -19,14 +22,18 @@ const MAX_RECONNECT_MS = 1_000;
 const KEEP_ALIVE_AFTER_MS = 15_000;
 const KEEP_ALIVE_TIMEOUT_MS = 5_000;
 
+export interface TemporalConfig extends ClientConnectConfig {
+  readonly dataConverter?: DataConverter;
+}
+
 /**
  * The way to Temporal as `@temporalio/envconfig` defines it: address, namespace, TLS and API key from
  * `TEMPORAL_…` variables and a profile file. The embedded stack points `TEMPORAL_CONFIG_FILE` to an empty
  * file, so that nobody's own profile leads its roles elsewhere.
  *
- * @throws ConfigError for a switch that is neither on nor off.
+ * @throws ConfigError for a switch that is neither on nor off, or an invalid encryption key.
  */
-export function temporalConfig(env: Environment): ClientConnectConfig {
+export function temporalConfig(env: Environment): TemporalConfig {
   const overrideEnvVars = readVariables(env, ({ text, flag }) =>
     Object.fromEntries(
       Object.keys(env).flatMap((name) => {
@@ -35,7 +42,8 @@ export function temporalConfig(env: Environment): ClientConnectConfig {
       }),
     ),
   );
-  return loadClientConnectConfig({ overrideEnvVars });
+  const dataConverter = dataConverterOf(readVariables(env, readEncryptionKeys));
+  return { ...loadClientConnectConfig({ overrideEnvVars }), dataConverter };
 }
 
 /** 5 s for calls that were given up, which end with their next retry; a drain must not last longer for them. */
@@ -56,7 +64,7 @@ export interface Temporal {
  *
  * @param config what `temporalConfig` read.
  */
-export function connectTemporal(config: ClientConnectConfig): Temporal {
+export function connectTemporal(config: TemporalConfig): Temporal {
   const { address = 'localhost' } = config.connectionOptions;
   const connection = Connection.lazy({
     ...config.connectionOptions,
@@ -74,6 +82,7 @@ export function connectTemporal(config: ClientConnectConfig): Temporal {
     client: new Client({
       connection,
       namespace,
+      dataConverter: config.dataConverter ?? {},
       interceptors: { workflow: clientInterceptors() },
     }),
     namespace,

@@ -8,7 +8,8 @@ export function installRuntime(
   telemetryOptions: TelemetryOptions,
 ): void {
   Runtime.install({
-    telemetryOptions,
+    // Otherwise the SDK's native code prints plain text.
+    telemetryOptions: { ...telemetryOptions, logging: { forward: {} } },
     logger: {
       log: (level, message, meta) => {
         const method = level.toLowerCase() as 'trace' | 'debug' | 'info' | 'warn' | 'error';

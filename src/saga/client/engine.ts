@@ -38,7 +38,12 @@ export interface Started {
 }
 
 /** A run that Temporal knows. Its ID differs from `firstRunId` after a reset. */
-export type Found = { readonly memo: Memo; readonly runId: string; readonly firstRunId: string } & (
+export type Found = {
+  readonly memo: Memo;
+  readonly taskQueue: string;
+  readonly runId: string;
+  readonly firstRunId: string;
+} & (
   | { readonly kind: 'running'; readonly taskAttempt: number }
   | { readonly kind: 'completed'; readonly result: unknown }
   /** Failed, terminated, timed out or cancelled. */
@@ -137,9 +142,9 @@ function describeRun(client: Client, workflowId: string, wanted?: string): Promi
   return callEngine(client, async () => {
     try {
       const description = await client.workflow.getHandle(workflowId, wanted).describe();
-      const { runId, status, raw } = description;
+      const { runId, status, taskQueue, raw } = description;
       const firstRunId = raw.workflowExecutionInfo?.firstRunId ?? '';
-      const run = { memo: memoOf(description), runId, firstRunId: firstRunId || runId };
+      const run = { memo: memoOf(description), taskQueue, runId, firstRunId: firstRunId || runId };
       if (status.name === 'RUNNING' || status.name === 'PAUSED') {
         return { kind: 'running', ...run, taskAttempt: raw.pendingWorkflowTask?.attempt ?? 0 };
       }

@@ -23,6 +23,8 @@ export interface Operation {
 
 export type StartResult =
   | { readonly kind: 'other-body' }
+  /** The key's workflow belongs to another deployment in the same namespace. Nothing was started. */
+  | { readonly kind: 'other-deployment' }
   | ({ readonly resourceId: string } & (
       | { readonly kind: 'completed'; readonly response: StoredResponse }
       /** `runId` is undefined if a repeat of the request was faster, and so counts as the first request. */
@@ -30,7 +32,12 @@ export type StartResult =
       /** `abandoned`: the workflow closed without an outcome. */
       | { readonly kind: 'running' | 'abandoned' }
       /** The record is stored and the workflow may have started. The client repeats the key. */
-      | { readonly kind: 'engine-unavailable'; readonly cause: unknown }
+      | {
+          readonly kind: 'engine-unavailable';
+          readonly cause: unknown;
+          /** True if the key had an earlier resource. Only Temporal knows which of the two it has now. */
+          readonly isTentative?: boolean;
+        }
     ));
 
 export const REQUEST_KINDS = [
@@ -46,6 +53,8 @@ export type RequestKind = (typeof REQUEST_KINDS)[number];
 export interface StartHooks {
   /** A client on the connection of a worker in this process, which then gets the first task with the start. */
   readonly eagerClient?: (() => Client | undefined) | undefined;
+  /** Whether a workflow belongs to another deployment. */
+  isForeign?(found: Found): Promise<boolean>;
   /** Reports what each request found. */
   onRequest?(kind: RequestKind, resourceId: string | undefined): void;
   /** Wraps the write of the idempotency record, for example in a span. */
@@ -126,10 +135,11 @@ export function createIdempotentStart(records: Records, client: Client, hooks: S
     recordedId?: string,
   ): Promise<StartResult> {
     const { resourceId, requestHash } = found.memo;
-    if (requestHash !== request.requestHash) {
-      // The record was lost, and this request took a key that is in use.
+    const isForeign = resourceId !== recordedId && (await hooks.isForeign?.(found));
+    if (isForeign || requestHash !== request.requestHash) {
+      // This request took a key that is in use: its record was lost, or is in another database.
       await records.release(request, resourceId, operation.rows);
-      return { kind: 'other-body' };
+      return { kind: isForeign ? 'other-deployment' : 'other-body' };
     }
     if (resourceId !== recordedId) {
       const rows = await operation.rowsOfRun(found);
@@ -160,7 +170,7 @@ export function createIdempotentStart(records: Records, client: Client, hooks: S
 
 function kindOf(record: RecordState, { kind }: StartResult): RequestKind {
   if (record.kind === 'completed') return 'replayed';
-  if (kind === 'other-body') return 'conflict';
+  if (kind === 'other-body' || kind === 'other-deployment') return 'conflict';
   if (kind === 'running') return 'in-progress';
   if (kind === 'completed' || kind === 'abandoned') return 'resumed';
   if (record.kind === 'new') return 'new';

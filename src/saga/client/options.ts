@@ -24,7 +24,7 @@ export interface HttpResponse {
 }
 
 /** What sagas and plain workflows have in common. */
-export interface StartOptions<Input> extends StartHooks {
+export interface StartOptions<Input> extends Omit<StartHooks, 'isForeign'> {
   readonly client: Client;
   readonly store: SagaStore<Input>;
   readonly taskQueue: string;

@@ -90,7 +90,7 @@ export function createRecovery<Input>(
     const repairId = repairWorkflowId(saga.id);
     const earlier = await lookUp(client, repairId);
     if (earlier.kind === 'running') {
-      const isHopeless = earlier.taskAttempt > MAX_PATIENT_TASK_ATTEMPTS;
+      const isHopeless = await isStuck(client, repairId, earlier, MAX_PATIENT_TASK_ATTEMPTS);
       if (!isHopeless || !(await terminate(repairId, earlier.runId))) return 'running';
     }
     if (earlier.kind === 'completed') {

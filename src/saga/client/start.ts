@@ -11,11 +11,23 @@ export function createStart<Input>(
   options: StartOptions<Input>,
   recover: (saga: OpenSaga<Input>) => Promise<Recovered>,
 ): (request: KeyedRequest, operation: Operation) => Promise<StartResult> {
-  const { client, store } = options;
-  const startOnce = createIdempotentStart(store.records, client, options);
+  const { client, store, taskQueue } = options;
+  const startOnce = createIdempotentStart(store.records, client, {
+    ...options,
+    // A saga that has a row here began before this deployment changed its task queue.
+    isForeign: async (found) =>
+      found.taskQueue !== taskQueue &&
+      (await store.read(found.memo.tenant, found.memo.resourceId)) === undefined,
+  });
 
   return async (request, operation) => {
     const result = await startOnce(request, operation).catch(explainMissingTable);
+    if (result.kind === 'engine-unavailable') {
+      return {
+        ...result,
+        isTentative: await store.sharesKey({ ...request, id: result.resourceId }),
+      };
+    }
     if (result.kind !== 'abandoned') return result;
     const row = await store.read(request.tenant, result.resourceId);
     try {

@@ -1,5 +1,6 @@
 import type { Client } from '@temporalio/client';
-import { callEngine } from './engine.js';
+import { SAGA_FAILURES } from '../common/index.js';
+import { callEngine, isDamaged } from './engine.js';
 import type { Found } from './engine.js';
 
 /** After this many failed attempts at one workflow task, about 15 s, no worker can continue the workflow. */
@@ -11,24 +12,44 @@ const MAX_TASK_ATTEMPTS = 3;
  */
 export const MAX_PATIENT_TASK_ATTEMPTS = 10;
 
-/** Whether no worker can continue a workflow. @throws EngineUnavailable */
+/**
+ * Whether no worker can continue a workflow. A missing decryption key never counts: a repair would lack it too, and the
+ * workflow goes on when the key is back.
+ *
+ * @param maxAttempts the limit for a task that fails.
+ * @throws EngineUnavailable
+ */
 export async function isStuck(
   client: Client,
   workflowId: string,
   { runId, taskAttempt }: Extract<Found, { readonly kind: 'running' }>,
+  maxAttempts = MAX_TASK_ATTEMPTS,
 ): Promise<boolean> {
-  if (taskAttempt <= MAX_TASK_ATTEMPTS) return false;
-  if (taskAttempt > MAX_PATIENT_TASK_ATTEMPTS) return true;
+  if (taskAttempt <= maxAttempts) return false;
   // Only the first attempt is in the history, among its last events.
-  const { history } = await callEngine(client, () =>
+  const response = await callEngine(client, () =>
     client.workflowService.getWorkflowExecutionHistoryReverse({
       namespace: client.options.namespace,
       execution: { workflowId, runId },
       maximumPageSize: 20,
     }),
-  );
-  const ended = history?.events?.find(
+  ).catch((error: unknown) => {
+    if (!isDamaged(error)) throw error;
+  });
+  const events = response?.history?.events ?? [];
+  const failed = events.find(
     (event) => event.workflowTaskFailedEventAttributes ?? event.workflowTaskTimedOutEventAttributes,
-  );
-  return Boolean(ended?.workflowTaskFailedEventAttributes);
+  )?.workflowTaskFailedEventAttributes;
+  if (failed)
+    return failed.failure?.applicationFailureInfo?.type !== SAGA_FAILURES.payloadUnreadable;
+  // After a timeout, nothing records why the later attempts failed.
+  const isEncoded = events.some((event) => {
+    const { input } =
+      event.activityTaskScheduledEventAttributes ??
+      event.workflowExecutionStartedEventAttributes ??
+      {};
+    const encoding = input?.payloads?.[0]?.metadata?.['encoding'];
+    return encoding !== undefined && Buffer.from(encoding).toString() !== 'json/plain';
+  });
+  return taskAttempt > MAX_PATIENT_TASK_ATTEMPTS && !isEncoded;
 }

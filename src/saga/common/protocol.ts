@@ -95,6 +95,8 @@ export const SAGA_FAILURES = {
   stepVoided: 'StepVoided',
   /** The step was not called, because an earlier run has committed the saga. */
   sagaCommitted: 'SagaCommitted',
+  /** For a payload codec that lacks a key. The saga then waits, and is neither compensated nor terminated. */
+  payloadUnreadable: 'PayloadUnreadable',
 } as const;
 
 export interface SagaWrite extends RunContext {

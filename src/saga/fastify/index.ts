@@ -85,12 +85,16 @@ export const idempotentStart = fastifyPlugin(
       const request = keyedRequest(this.request, saga.options.workflowIdPrefix);
       const result = await saga.start(request, inputOf, columns);
       if (result.kind === 'other-body') throw toError({ type: 'idempotency-key-reused' });
+      if (result.kind === 'other-deployment') throw toError({ type: 'idempotency-key-taken' });
       if (result.kind === 'completed') return send(this, result.response, true);
 
       const { resourceId: id } = result;
       const pending = () => saga.options.pending({ id, workflowId: request.workflowId });
       if (result.kind === 'engine-unavailable') {
-        throw toError({ type: result.kind, id, headers: pending().headers, cause: result.cause });
+        const where = result.isTentative
+          ? { headers: { 'retry-after': '1' } }
+          : { id, headers: pending().headers };
+        throw toError({ type: result.kind, ...where, cause: result.cause });
       }
       const preference = readPreference([this.request.headers['prefer'] ?? []].flat().join(', '));
       if (preference !== undefined) void this.header('preference-applied', preference.applied);

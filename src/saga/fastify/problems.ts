@@ -5,6 +5,10 @@ const PROBLEMS = {
     'Send one Idempotency-Key of 1 to 255 visible ASCII characters.',
   ],
   'idempotency-key-reused': [409, 'This Idempotency-Key was used for a different request.'],
+  'idempotency-key-taken': [
+    409,
+    'Another deployment in the same Temporal namespace has used this Idempotency-Key.',
+  ],
   'request-in-progress': [409, 'The request with this Idempotency-Key is still running.'],
   'engine-unavailable': [503, 'Temporal is unavailable. Repeat the request with the same key.'],
 } as const;

@@ -5,6 +5,9 @@ import type { KeyedRequest, OutcomeFeed, Records, StoredResponse } from '../post
 /** The feed misses notices after a lost connection or a failover, so each request also polls its record. */
 const POLL_INTERVAL_MS = 1_000;
 
+/** Behind a pooler, polling is all there is. It waits a tenth of the time so far, and at least this long. */
+const MIN_POLL_INTERVAL_MS = 50;
+
 /** Polling must not crowd out the writes that it waits for. */
 const MAX_POLLS = 10;
 
@@ -36,7 +39,7 @@ export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
       let polling = 0;
       const settle = (stored: StoredResponse | undefined): void => {
         clearTimeout(timeout);
-        clearInterval(interval);
+        clearTimeout(pollTimer);
         waits.delete(end);
         response.off('close', end);
         unsubscribe();
@@ -53,7 +56,18 @@ export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
         if (record?.kind === 'completed') settle(record.response);
       };
       const timeout = setTimeout(end, seconds * 1_000);
-      const interval = setInterval(() => void (polling === 0 && poll()), POLL_INTERVAL_MS);
+      const begunMs = performance.now();
+      const schedulePoll = (): NodeJS.Timeout => {
+        const brisk = Math.max(MIN_POLL_INTERVAL_MS, (performance.now() - begunMs) / 10);
+        return setTimeout(
+          () => {
+            pollTimer = schedulePoll();
+            if (polling === 0) void poll();
+          },
+          Math.min(feed.isDeaf ? brisk : Infinity, POLL_INTERVAL_MS),
+        );
+      };
+      let pollTimer = schedulePoll();
       waits.add(end);
       response.on('close', end);
       const unsubscribe = feed.onSaved(request.workflowId, ({ said }) => {

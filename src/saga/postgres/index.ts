@@ -9,7 +9,7 @@ export {
 export type { Migrations } from './migrate.js';
 export { listenForOutcomes } from './outcome-feed.js';
 export type { OutcomeFeed } from './outcome-feed.js';
-export { prepared } from './prepared.js';
+export { isBehindPooler, prepared, statementName } from './prepared.js';
 export type { KeyedRequest, Records, RecordState, RowWrites, StoredResponse } from './records.js';
 export { sagaStore } from './store.js';
 export type { OpenSaga, SagaStore, StoreListener } from './store.js';

@@ -3,7 +3,7 @@ import { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import { within } from '../common/index.js';
-import { prepared } from './prepared.js';
+import { isBehindPooler, prepared } from './prepared.js';
 import type { StoredResponse } from './records.js';
 
 export const OUTCOME_CHANNEL = 'saved_outcomes';
@@ -54,6 +54,8 @@ export interface OutcomeFeed {
    * @returns the function that unsubscribes.
    */
   readonly onSaved: (workflowId: string, wake: Wake) => () => void;
+  /** True behind a pooler, where the feed has only this process's notices. */
+  readonly isDeaf?: boolean;
   readonly close: () => Promise<void>;
 }
 
@@ -76,6 +78,7 @@ export function listenForOutcomes(
   /** Recent notices by workflow ID, oldest first. */
   const recent = new Map<string, Notice & { readonly heardAt: number }>();
   const closing = new AbortController();
+  let isDeaf = false;
 
   const hear = (notice: Notice): void => {
     const { workflowId } = notice;
@@ -91,7 +94,7 @@ export function listenForOutcomes(
   };
 
   const stayConnected = async (): Promise<void> => {
-    while (!closing.signal.aborted) {
+    while (!closing.signal.aborted && !isDeaf) {
       try {
         await listenUntilLost();
       } catch (error) {
@@ -124,8 +127,10 @@ export function listenForOutcomes(
     try {
       // `pg` 8 never settles a connect that is ended on its way, as by a stop right after the start.
       await Promise.race([one.connect(), once(over.signal, 'abort')]);
+      // A LISTEN would stay on a server session that the pooler lends to others.
+      isDeaf = !over.signal.aborted && (await isBehindPooler(one));
       // Repeated as a ping, because a dead connection behind a proxy stays silent.
-      while (!over.signal.aborted) {
+      while (!over.signal.aborted && !isDeaf) {
         await one.query(`listen ${OUTCOME_CHANNEL}`);
         await sleep(PING_INTERVAL_MS, undefined, { signal: over.signal }).catch(() => undefined);
       }
@@ -140,6 +145,9 @@ export function listenForOutcomes(
   listeners.add(hear);
   const connected = stayConnected();
   return {
+    get isDeaf() {
+      return isDeaf;
+    },
     onSaved: (workflowId, wake) => {
       // Deferred, so that the caller has the unsubscribe function first.
       const heard = recent.get(workflowId);

@@ -180,6 +180,9 @@ export function statementsFor(table: SagaTable<unknown>) {
       )
       select ${withRecord} from o ${joinRecord}`,
 
+    sharesKey: `
+      select from ${name} where tenant = $1 and workflow_id = $3 and ${id} <> $2 limit 1`,
+
     missing: `
       select seen.id from unnest($1::text[], $2::text[]) as seen (tenant, id)
       where not exists (select from ${name} o where o.tenant = seen.tenant and o.${id} = seen.id)`,

@@ -176,6 +176,11 @@ export function sagaStore<Input>(
       return rows.map((row) => toOpenSaga(table, row));
     },
 
+    /** Whether another saga was requested under the same idempotency key, as after the key's expiry. */
+    async sharesKey({ tenant, id, workflowId }: SagaRef): Promise<boolean> {
+      return (await pool.query(sql.sharesKey, [tenant, id, workflowId])).rowCount === 1;
+    },
+
     /** @returns the ids that have no row. */
     async missing(sagas: readonly Omit<SagaRef, 'workflowId'>[]): Promise<ReadonlySet<string>> {
       const values = [sagas.map(({ tenant }) => tenant), sagas.map(({ id }) => id)];

@@ -15,6 +15,7 @@ import {
   REPORT_MARGIN_MS,
   RESTORED_AFTER_MS,
   ROW_CHECK_MS,
+  SAGA_FAILURES,
   stepOf,
 } from '../common/index.js';
 import type {
@@ -88,21 +89,46 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
     const timeoutMs = Math.min(limits.stepTimeoutMs, deadlineMs ?? Infinity);
     const attemptMs = ROW_CHECK_MS + timeoutMs + REPORT_MARGIN_MS;
     const sagaStep: StepContext = { ...context, step: name, direction, timeoutMs, isFirstStart };
-    return scheduleActivity<StepResult>(step[which], [{ ...activityInput, key, sagaStep }], {
-      activityId: key,
-      summary: shorten(`${action}${caveat} · ${key}`),
-      startToCloseTimeout: attemptMs,
-      heartbeatTimeout: HEARTBEAT_TIMEOUT_MS,
-      // The SDK's actual default is TRY_CANCEL, which lets a compensation overtake its step.
-      cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
-      ...(deadlineMs === undefined
-        ? {
-            retry: STUCK_RETRY,
-            ...(!record.interventions?.length && { priority: LOWEST_PRIORITY }),
-          }
-        : retryUntil(Math.max(deadlineMs, attemptMs))),
-    });
+    return schedule(
+      step[which],
+      { ...activityInput, key, sagaStep },
+      {
+        activityId: key,
+        summary: shorten(`${action}${caveat} · ${key}`),
+        startToCloseTimeout: attemptMs,
+        heartbeatTimeout: HEARTBEAT_TIMEOUT_MS,
+        // The SDK's actual default is TRY_CANCEL, which lets a compensation overtake its step.
+        cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
+        ...(deadlineMs === undefined
+          ? {
+              retry: STUCK_RETRY,
+              ...(!record.interventions?.length && { priority: LOWEST_PRIORITY }),
+            }
+          : retryUntil(Math.max(deadlineMs, attemptMs))),
+      },
+    );
   }
+}
+
+/** A deadline that passed because no worker could decode the input says nothing about the service, so it starts over. */
+function schedule(
+  name: string,
+  input: { readonly key: string; readonly sagaStep: StepContext },
+  options: ActivityOptions,
+): Promise<StepResult> {
+  return scheduleActivity<StepResult>(name, [input], options).catch((error: unknown) => {
+    for (let cause = error; cause instanceof TemporalFailure; cause = cause.cause) {
+      if (!(cause instanceof ApplicationFailure) || cause.type !== SAGA_FAILURES.payloadUnreadable)
+        continue;
+      // Attempts count from 1 again, so a rejection must not pass for that of the only call.
+      return schedule(
+        name,
+        { ...input, sagaStep: { ...input.sagaStep, isFirstStart: false } },
+        options,
+      );
+    }
+    throw error;
+  });
 }
 
 function retryUntil(deadlineMs: number): ActivityOptions {

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { ConfigError, parseConfig } from '../../platform/config.js';
+import { parseConfig } from '../../platform/config.js';
 import type { Config, Environment } from '../../platform/config.js';
 import { isLoopback } from '../../platform/http/local-host.js';
 import { mintToken } from '../clients/token.js';
@@ -33,6 +33,8 @@ const sharedDefaults = (set: Environment): Environment =>
 const PASSED_ON = [
   'PAYMENT_TOKEN',
   'INVENTORY_TOKEN',
+  'DATABASE_POOL_SIZE',
+  'PAYLOAD_ENCRYPTION_KEYS',
   'IDEMPOTENCY_TTL_SECONDS',
   'STEP_TIMEOUT_MS',
   'STEP_DEADLINE_MS',
@@ -67,8 +69,6 @@ export interface ServerAddresses {
   readonly temporalConfigFile: string;
 }
 
-const DATABASE_URLS = ['DATABASE_URL', 'PAYMENT_DATABASE_URL', 'INVENTORY_DATABASE_URL'];
-
 /** Reads the environment with the embedded stack's defaults. @throws ConfigError that names what is wrong. */
 export function stackSettings(userEnv: Environment): StackSettings {
   // A variable set to nothing counts as unset, as everywhere.
@@ -78,10 +78,6 @@ export function stackSettings(userEnv: Environment): StackSettings {
   const local = isLoopback(set['HOST'] ?? '127.0.0.1');
   const env = { ...DEFAULTS, ...(local ? LOOPBACK_DEFAULTS : sharedDefaults(set)), ...set };
   const config = parseConfig(env);
-  const databases = DATABASE_URLS.flatMap((name) => set[name] ?? []);
-  if (new Set(databases).size < databases.length) {
-    throw new ConfigError([`${DATABASE_URLS.join(', ')} need a database each.`]);
-  }
   return { config, dataDir: resolve(config.dataDir), host: urlHost(config.host), env };
 }
 

@@ -1,5 +1,6 @@
-import pg from 'pg';
+import type pg from 'pg';
 import type { Config } from '../../../platform/config.js';
+import { DatabaseClient } from '../../../platform/postgres/client.js';
 import { schemaVersions } from '../../../platform/postgres/migrate.js';
 import type { DatabaseName } from '../../../platform/postgres/migrate.js';
 import { WORKFLOW_VERSION, workflowVersion } from '../../../platform/postgres/workflow-version.js';
@@ -79,7 +80,7 @@ async function withClient(
   look: (client: pg.Client) => Promise<Found>,
 ): Promise<Found> {
   if (url === undefined) return warn('DATABASE_URL is not set: not looked at', 'Set DATABASE_URL.');
-  const client = new pg.Client({
+  const client = new DatabaseClient({
     connectionString: url,
     application_name: 'order-saga doctor',
     connectionTimeoutMillis: ANSWER_LIMIT_MS,

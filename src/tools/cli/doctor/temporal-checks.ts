@@ -1,5 +1,5 @@
-import { ScheduleNotFoundError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
+import { ScheduleNotFoundError, WorkflowNotFoundError } from '@temporalio/client';
+import type { Client, ScheduleExecutionResult } from '@temporalio/client';
 import type { Config } from '../../../platform/config.js';
 import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../../platform/temporal/pollers.js';
 import {
@@ -84,7 +84,7 @@ async function schedule(client: Client, type: string, taskQueue: string): Promis
     }
     const last = info.recentActions.at(-1)?.takenAt.toISOString() ?? 'not yet';
     const runs = `runs each ${everyMs / 1_000} s, last ${last}`;
-    const end = await lastEnd(client, type, taskQueue);
+    const end = await lastEnd(client, info.recentActions);
     if (end === undefined || end === 'COMPLETED') return ok(runs);
     return warn(`${runs}; the last to end is ${end}`, 'The Temporal Web UI says why.');
   } catch (error) {
@@ -96,13 +96,17 @@ async function schedule(client: Client, type: string, taskQueue: string): Promis
   }
 }
 
-/** How the newest run ended that is not under way; undefined where there is none. */
+/** How the newest finished run ended. Undefined if there is none, or if Temporal has deleted it. */
 async function lastEnd(
   client: Client,
-  type: string,
-  taskQueue: string,
+  actions: readonly ScheduleExecutionResult[],
 ): Promise<string | undefined> {
-  const query = `WorkflowType = '${type}' and TaskQueue = '${taskQueue}' and ExecutionStatus != 'Running'`;
-  for await (const { status } of client.workflow.list({ query, pageSize: 1 })) return status.name;
+  for (const { action } of actions.toReversed()) {
+    const handle = client.workflow.getHandle(action.workflow.workflowId);
+    const run = await handle.describe().catch((error: unknown) => {
+      if (!(error instanceof WorkflowNotFoundError)) throw error;
+    });
+    if (run?.status.name !== 'RUNNING') return run?.status.name;
+  }
   return undefined;
 }

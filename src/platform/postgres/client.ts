@@ -1,0 +1,49 @@
+import pg from 'pg';
+
+const UNTRUSTED =
+  'The certificate of Postgres is checked in every sslmode, unlike in psql. To keep that, add sslrootcert=/path/to/ca.pem ' +
+  'to the URL, and use a host that the certificate names. For the weaker checks that psql makes with prefer, require ' +
+  'and verify-ca, add uselibpqcompat=true.';
+
+/** What to change in the URL, by the error's code and message. In each of these cases psql may well connect. */
+const ADVICE: readonly (readonly [RegExp, string])[] = [
+  [
+    /SELF_SIGNED_CERT|UNABLE_TO_(VERIFY|GET_ISSUER)|ERR_TLS_CERT_ALTNAME|CERT_HAS_EXPIRED/,
+    UNTRUSTED,
+  ],
+  [
+    /does not support SSL/,
+    'Unlike psql, sslmode=prefer does not fall back on plain text. To connect without TLS, set sslmode=disable in the URL.',
+  ],
+  [
+    /no encryption|SSL off|SSL required|connection is insecure/,
+    'Unlike psql, a URL without sslmode uses no TLS. Add sslmode=verify-full, or uselibpqcompat=true&sslmode=require for what psql does.',
+  ],
+];
+
+type Connected = (error: Error | null, client?: pg.Client) => void;
+
+/** A client whose failure to connect says how to get psql's behaviour. */
+export class DatabaseClient extends pg.Client {
+  override connect(): Promise<pg.Client>;
+  override connect(callback: Connected): void;
+  override connect(callback?: Connected): Promise<pg.Client> | undefined {
+    const connecting = this.open().then(() => this, withAdvice);
+    if (callback === undefined) return connecting;
+    connecting.then((client) => callback(null, client), callback);
+    return undefined;
+  }
+
+  protected async open(): Promise<void> {
+    await super.connect();
+  }
+}
+
+function withAdvice(error: unknown): never {
+  if (error instanceof Error) {
+    const text = `${'code' in error ? String(error.code) : ''} ${error.message}`;
+    const advice = ADVICE.find(([pattern]) => pattern.test(text))?.[1];
+    if (advice !== undefined) error.message = `${error.message}. ${advice}`;
+  }
+  throw error;
+}

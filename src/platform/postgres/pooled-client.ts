@@ -1,0 +1,49 @@
+import type pg from 'pg';
+import { isBehindPooler, statementName } from '../../saga/postgres/index.js';
+import { DatabaseClient } from './client.js';
+
+/** All of our statements touch a handful of rows. A longer wait means a lock or a failing disk. */
+export const STATEMENT_TIMEOUT_MS = 10_000;
+
+/** Leaves a value alone that the URL has set. */
+const SET_TIMEOUT = `
+  select set_config(name, '${STATEMENT_TIMEOUT_MS}', false) from pg_settings
+  where name = 'statement_timeout' and source <> 'client'`;
+
+/**
+ * A connection of the pool. On a session of its own, it prepares frequent statements and sets a statement timeout.
+ * Behind a pooler it does neither, because the next transaction may run on another session.
+ */
+export class PooledClient extends DatabaseClient {
+  /** As when a certificate that the URL names cannot be read. A throw from the pool's callbacks would end the process. */
+  private readonly invalid: Error | undefined;
+
+  constructor(config?: pg.ClientConfig) {
+    try {
+      super(config);
+    } catch (error) {
+      super({ ssl: false });
+      this.invalid = error as Error;
+    }
+  }
+
+  protected override async open(): Promise<void> {
+    if (this.invalid !== undefined) throw this.invalid;
+    await super.open();
+    // The pool adds its own listener only when the connection is open. A query reports the loss too.
+    this.on('error', () => undefined);
+    try {
+      if (await isBehindPooler(this)) return;
+      await this.query(SET_TIMEOUT);
+    } catch (error) {
+      this.end().catch(() => undefined);
+      throw error;
+    }
+    const query = this.query.bind(this) as (...args: unknown[]) => unknown;
+    const preparing = (first: unknown, ...rest: unknown[]): unknown => {
+      const name = statementName(first);
+      return query(name === undefined ? first : { ...(first as object), name }, ...rest);
+    };
+    Object.assign(this, { query: preparing });
+  }
+}

@@ -1,0 +1,61 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { chmod, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { freePort } from '../../src/platform/http/free-port.js';
+import { answers } from '../../src/tools/embedded/ports.js';
+import { fileOfPackage } from './debian-package.js';
+import { until } from './until.js';
+
+const LIBRARIES = { 'libc-ares2': 'libcares.so.2', 'libevent-2.1-7': 'libevent-2.1.so.7' };
+
+/** Debian's PgBouncer in front of a database, in transaction mode and otherwise with its defaults. */
+export async function startPgBouncer(databaseUrl: string) {
+  const program = await fileOfPackage('pgbouncer', (root) =>
+    Promise.resolve([join(root, 'usr/sbin/pgbouncer')].find(existsSync)),
+  );
+  const libraries = await Promise.all(
+    Object.entries(LIBRARIES).map(([name, file]) =>
+      fileOfPackage(name, (root) => findLibrary(root, file)),
+    ),
+  );
+  const url = new URL(databaseUrl);
+  const port = await freePort();
+  const folder = await mkdtemp(join(tmpdir(), 'order-saga-pgbouncer-'));
+  await chmod(folder, 0o755);
+  await writeFile(
+    join(folder, 'users'),
+    `"${url.username}" "${decodeURIComponent(url.password)}"\n`,
+  );
+  const settings = [
+    ...['[databases]', `* = host=${url.hostname} port=${url.port}`, '[pgbouncer]'],
+    ...['pool_mode = transaction', 'listen_addr = 127.0.0.1', `listen_port = ${port}`],
+    ...['unix_socket_dir =', `auth_file = ${join(folder, 'users')}`],
+  ];
+  await writeFile(join(folder, 'pgbouncer.ini'), `${settings.join('\n')}\n`);
+  const user = process.getuid?.() === 0 ? ['--user', 'nobody'] : [];
+  const env = { LD_LIBRARY_PATH: libraries.map(dirname).join(':') };
+  const child = spawn(program, [...user, join(folder, 'pgbouncer.ini')], { env });
+  let log = '';
+  child.stderr.on('data', (text: Buffer) => (log += text.toString()));
+  await until(() => {
+    if (child.exitCode !== null) throw new Error(`PgBouncer ended:\n${log}`);
+    return answers(port);
+  });
+  url.port = String(port);
+  return {
+    url: url.href,
+    log: () => log,
+    stop: async () => {
+      if (child.kill('SIGKILL')) await once(child, 'exit');
+      await rm(folder, { recursive: true });
+    },
+  };
+}
+
+async function findLibrary(root: string, file: string): Promise<string | undefined> {
+  const folders = await readdir(join(root, 'usr/lib')).catch(() => []);
+  return folders.map((folder) => join(root, 'usr/lib', folder, file)).find(existsSync);
+}

@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { Client, Connection } from '@temporalio/client';
+import type { WorkerOptions } from '@temporalio/worker';
+import { NativeConnection, Worker } from '@temporalio/worker';
+import { parseConfig } from '../../src/platform/config.js';
+import { dataConverterOf } from '../../src/platform/temporal/encryption.js';
+import { registerSearchAttributes } from '../../src/platform/temporal/search-attributes.js';
+import { DONE, endOf, eventsOf, taskFailureOf } from '../support/order-runs.js';
+import { anInput, anOrder, boundOrders, memoOf } from '../support/orders.js';
+import { sharedTemporal } from '../support/temporal.js';
+import { until } from '../support/until.js';
+import { workerOptions } from '../support/workflow-worker.js';
+import { createWorld, operationsOf } from '../support/world.js';
+import type { Scenario, World } from '../support/world.js';
+
+const converterOf = (keys: string) =>
+  dataConverterOf(parseConfig({ PAYLOAD_ENCRYPTION_KEYS: keys }).encryptionKeys);
+const WITH_KEY = converterOf(`k1:${Buffer.alloc(32, 1).toString('base64')}`);
+
+describe('an encrypted order', () => {
+  let world: World;
+  let connection: Connection;
+  let native: NativeConnection;
+  let client: Client;
+
+  before(async () => {
+    world = await createWorld();
+    connection = await Connection.connect(await sharedTemporal());
+    native = await NativeConnection.connect(await sharedTemporal());
+    await registerSearchAttributes(connection, 'default');
+    client = new Client({ connection, dataConverter: WITH_KEY });
+  });
+  after(() => Promise.all([connection.close(), native.close(), world.drop()]));
+
+  async function place(scenario: Scenario = DONE) {
+    const taskQueue = randomUUID();
+    const input = anInput(anOrder(), { stepTimeoutMs: 500, stepDeadlineMs: 2_000 });
+    const seen = await world.prepare(input, scenario);
+    const { workflowId } = input;
+    await client.workflow.start('placeOrder', {
+      taskQueue,
+      workflowId,
+      args: [input],
+      memo: memoOf(input),
+    });
+    const options = await workerOptions(boundOrders(world.pool, client, taskQueue), world);
+    const runUntil = async <T>(more: Partial<WorkerOptions>, act: () => Promise<T>) =>
+      (
+        await Worker.create({ ...options, connection: native, dataConverter: WITH_KEY, ...more })
+      ).runUntil(act);
+    return { handle: client.workflow.getHandle(workflowId), seen, runUntil };
+  }
+
+  it('waits with a clear error while its worker lacks the key', async () => {
+    const { handle, runUntil } = await place();
+
+    const message = await runUntil({ dataConverter: converterOf('') }, () => taskFailureOf(handle));
+
+    const failed = (await eventsOf(handle)).find((one) => one.workflowTaskFailedEventAttributes);
+    assert.match(message, /PAYLOAD_ENCRYPTION_KEYS lacks the key "k1"/);
+    assert.equal(
+      failed?.workflowTaskFailedEventAttributes?.failure?.applicationFailureInfo?.type,
+      'PayloadUnreadable',
+    );
+    assert.equal(await runUntil({}, () => endOf(handle)), 'confirmed');
+  });
+
+  it('is not compensated if the key is missing until a step’s deadline', async () => {
+    const { handle, seen, runUntil } = await place();
+    const has =
+      (...fields: string[]) =>
+      () =>
+        until(async () =>
+          (await eventsOf(handle)).some((event) =>
+            fields.some((field) => Reflect.get(event, field)),
+          ),
+        );
+    await runUntil(
+      { enableNonLocalActivities: false, maxCachedWorkflows: 0 },
+      has('activityTaskScheduledEventAttributes'),
+    );
+    await runUntil(
+      { dataConverter: converterOf('') },
+      has('activityTaskFailedEventAttributes', 'activityTaskTimedOutEventAttributes'),
+    );
+
+    assert.equal(await runUntil({}, () => endOf(handle)), 'confirmed');
+
+    assert.equal(operationsOf(seen), 'charge reserve save');
+  });
+
+  it('has no failure message in plain text', async () => {
+    const { handle, runUntil } = await place({ ...DONE, payment: 'refused' });
+
+    assert.equal(await runUntil({}, () => endOf(handle)), 'payment-declined');
+
+    const failures = (await eventsOf(handle)).flatMap(
+      (one) => one.activityTaskFailedEventAttributes?.failure?.message ?? [],
+    );
+    assert.deepEqual(failures, ['Encoded failure']);
+  });
+});
