@@ -44,8 +44,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/saga/postgres/records.ts',
-        find: 'if (await write(INSERT,',
-        replace: 'if (!(await read(request)) && await write(INSERT,',
+        find: 'if (await write(statements.insert,',
+        replace: 'if (!(await read(request)) && await write(statements.insert,',
       },
       {
         file: 'src/saga/postgres/records.ts',
@@ -170,8 +170,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/saga/postgres/records.ts',
-        find: 'from claims where expires_at <= now()',
-        replace: 'from claims where coalesce(expires_at, now()) <= now()',
+        find: 'from ${table} where expires_at <= now()',
+        replace: 'from ${table} where coalesce(expires_at, now()) <= now()',
       },
     ],
   },

@@ -70,10 +70,10 @@ describe('the library with its defaults', () => {
   async function createApp(workflows: BoundWorkflow[]) {
     const one = Fastify();
     await one.register(idempotentStart, { tenantOf: () => 'me', workflows });
-    one.post<{ Body: object }>('/trips', (request, reply) =>
+    one.post<{ Body: Record<string, unknown> }>('/trips', (request, reply) =>
       reply.startOnce(trips, (id) => ({ id, ...request.body })),
     );
-    one.post<{ Body: object }>('/halves', (request, reply) =>
+    one.post<{ Body: Record<string, unknown> }>('/halves', (request, reply) =>
       reply.startOnce(halves, () => request.body),
     );
     return one;

@@ -79,7 +79,11 @@ describe('the test kit', () => {
         'applies twice',
         'over-compensated',
         /compensated twice/,
-        ['lost response at compensation hotel', 'terminate at compensation hotel'],
+        [
+          'terminate at compensation flight',
+          'lost response at compensation hotel',
+          'terminate at compensation hotel',
+        ],
       ],
     ] as const;
 

@@ -39,7 +39,7 @@ declare module 'fastify' {
      */
     startOnce<Input>(
       saga: BoundSaga<Input> | BoundWorkflow<Input>,
-      inputOf: (id: string) => Input,
+      inputOf: (id: string) => NoInfer<Input>,
       columns?: Columns,
     ): Promise<FastifyReply>;
   }

@@ -39,7 +39,7 @@ const LIBRARY: Migrations = {
  *
  * @returns the versions that this call applied.
  * @example
- * const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+ * const pool = new pg.Pool({ connectionString });
  * await migrate(pool);
  */
 export async function migrate(pool: pg.Pool): Promise<readonly number[]> {

@@ -57,6 +57,7 @@ try {
   cpSync(join(ROOT, 'migrations/saga'), join(staging, 'migrations/saga'), { recursive: true });
   cpSync(join(ROOT, 'LICENSE'), join(staging, 'LICENSE'));
   cpSync(join(ROOT, 'docs/library.md'), join(staging, 'README.md'));
+  cpSync(join(ROOT, 'docs/tutorial.md'), join(staging, 'tutorial.md'));
   // On Windows npm is a batch file, which only a shell can run.
   const options = { cwd: staging, encoding: 'utf8', shell: process.platform === 'win32' } as const;
   const name = execFileSync('npm', ['pack', '--silent'], options).trim();
