@@ -43,7 +43,7 @@ declare module 'fastify' {
      */
     startOnce<Input>(
       saga: BoundSaga<Input> | BoundWorkflow<Input>,
-      inputOf: (id: string) => Input,
+      inputOf: (id: string) => NoInfer<Input>,
       columns?: Columns,
     ): Promise<FastifyReply>;
   }
