@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
+import proto from '@temporalio/proto';
 import { command } from '../cli/command.js';
 import { startBrowser } from '../desk/browser.js';
 import { ORDER, SOLD_OUT } from '../faults/orders.js';
@@ -63,23 +64,15 @@ describe('a stack with one database behind PgBouncer, and encrypted payloads,', 
   });
 
   it('has no payment token in the history', async () => {
-    const { events } = await stack.temporal.workflow.getHandle(order.sagaId).fetchHistory();
-    const bytes = JSON.stringify(
-      events,
-      function (this: Record<string, unknown>, name, value: unknown) {
-        const raw = this[name];
-        return raw instanceof Uint8Array ? Buffer.from(raw).toString() : value;
-      },
-    );
+    const history = await stack.temporal.workflow.getHandle(order.sagaId).fetchHistory();
+    const bytes = Buffer.from(proto.temporal.api.history.v1.History.encode(history).finish());
 
-    assert.match(JSON.stringify(events), /encryption-key-id/);
-    assert.ok(
-      !bytes.includes(TOKEN) && !Buffer.from(bytes).includes(Buffer.from(TOKEN).toString('base64')),
-    );
+    assert.ok(bytes.includes('binary/encrypted'));
+    assert.ok(!bytes.includes(TOKEN));
   });
 
   it('repairs a terminated order, and restores lost rows', async () => {
-    await stack.inventory.setFaults([
+    await stack.inventory.faults([
       { operation: 'reserve', fault: 'delay-after', delayMs: 60_000, times: 1 },
     ]);
     const { orderId, sagaId } = idsOf(
@@ -92,10 +85,7 @@ describe('a stack with one database behind PgBouncer, and encrypted payloads,', 
 
     await ended(stack, orderId);
     await until(async () => (await stack.get(`/orders/${order.orderId}`)).status === 200);
-    assert.deepEqual(
-      (await stack.payment.ledger(orderId)).map(({ kind }) => kind),
-      ['charge', 'refund'],
-    );
+    assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
     const explained = await cli('explain', orderId);
     assert.equal(explained.exitCode, 0, explained.out + explained.err);
   });
