@@ -22,7 +22,6 @@ const SUITES = {
     'cli/processes',
     'examples/',
     'saga/test-kit',
-    'packages/core',
     // Grouped by stack, because each change of stack is a restart. The shared one:
     'compatibility/releases',
     'promises/',

@@ -4,7 +4,7 @@ import { readStack } from '../../src/tools/embedded/stack-file.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
 import type { Ground, System } from './system.js';
 
-/** As `npm start` runs it. */
+/** They keep the launcher's own memory small. */
 const LAUNCHER_NODE = ['--max-semi-space-size=2', '--optimize-for-size'];
 
 /** Ours, with the database that its claims and orders are in, and its Temporal server. */

@@ -61,7 +61,7 @@ export const isEngineUnavailable = (error: unknown): boolean =>
 
 /** Whether Temporal has lost part of this one workflow, so that a retry will not help. */
 export const isDamaged = (error: unknown): boolean =>
-  Number(grpcErrorOf(error instanceof EngineUnavailable ? error.cause : error)?.code) === DATA_LOSS;
+  grpcErrorOf(error instanceof EngineUnavailable ? error.cause : error)?.code === DATA_LOSS;
 
 /**
  * Starts a workflow unless Temporal remembers one with this ID.
