@@ -1,6 +1,6 @@
 /** Makes the URLs in responses work behind a proxy that strips a path prefix. */
 import { BlockList, isIPv6 } from 'node:net';
-import type { FastifyRequest } from 'fastify';
+import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Config } from '../platform/config.js';
 import type { HttpApp } from '../platform/http/app.js';
 
@@ -55,23 +55,24 @@ const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6'
  */
 export function usePublicUrls(app: HttpApp, addressOf: AddressOf): void {
   app.addHook('onSend', (request, reply, payload: unknown, done) => {
-    const { base, prefix } = addressOf(request);
-    if (base === '') return done(null, payload);
-    const location = reply.getHeader('location');
-    if (typeof location === 'string' && location.startsWith('/')) {
-      void reply.header('location', base + location);
-    }
-    const type = String(reply.getHeader('content-type'));
-    if (type.startsWith('application/problem+json')) {
-      const problem = JSON.parse(String(payload)) as { readonly type: string };
-      void reply.header('link', `<${base}${problem.type}>; rel="help"`);
-    }
-    const isPage =
-      type.startsWith('text/html') && (typeof payload === 'string' || Buffer.isBuffer(payload));
-    // The prefix alone: a page may load only from the origin that it came from.
-    done(
-      null,
-      isPage ? String(payload).replaceAll(/(?<= (?:src|href)=")(?=\/)/g, () => prefix) : payload,
-    );
+    const address = addressOf(request);
+    done(null, address.base === '' ? payload : relocate(reply, payload, address));
   });
+}
+
+/** Changes the reply's headers. @returns the payload to send. */
+function relocate(reply: FastifyReply, payload: unknown, { base, prefix }: PublicAddress): unknown {
+  const location = reply.getHeader('location');
+  if (typeof location === 'string' && location.startsWith('/')) {
+    void reply.header('location', base + location);
+  }
+  if (typeof payload !== 'string' && !Buffer.isBuffer(payload)) return payload;
+  const type = String(reply.getHeader('content-type'));
+  if (type.startsWith('application/problem+json')) {
+    const problem = JSON.parse(String(payload)) as { readonly type: string };
+    void reply.header('link', `<${base}${problem.type}>; rel="help"`);
+  }
+  if (!type.startsWith('text/html')) return payload;
+  // The prefix alone: a page may load only from the origin that it came from.
+  return String(payload).replaceAll(/(?<= (?:src|href)=")(?=\/)/g, () => prefix);
 }

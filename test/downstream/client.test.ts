@@ -139,7 +139,7 @@ describe('the downstream client', () => {
     ]) {
       respondWith(503, '', { date, 'retry-after': value });
 
-      assert.equal((await charge()).retryAfterMs, 7_000, String(value));
+      assert.equal((await charge()).retryAfterMs, 7_000, value);
     }
   });
 

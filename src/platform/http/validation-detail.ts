@@ -25,9 +25,9 @@ export function validationDetail(error: VerboseError, context = 'request'): stri
     return `${where} must be ${[params['type']].flat().join(' or ')}, not ${typeOf(data)}`;
   }
   if (data === '') return `${where} must not be empty`;
-  const values = [params['allowedValues'] ?? []].flat().filter((value) => value !== null);
+  const values = ((params['allowedValues'] ?? []) as unknown[]).filter((value) => value !== null);
   if (keyword === 'enum' && values.length <= MAX_VALUES) {
-    return `${where} must be one of ${(values as string[]).join(', ')}`;
+    return `${where} must be one of ${values.map(String).join(', ')}`;
   }
   const isOpaque = keyword === 'enum' || keyword === 'pattern';
   if (typeof data === 'string' && data.includes('\0')) return `${where} contains U+0000`;
