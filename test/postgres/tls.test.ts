@@ -11,6 +11,7 @@ import type { TestDatabase } from '../support/postgres.js';
 describe('a URL with which psql connects', () => {
   let database: TestDatabase;
   let server: Server;
+  let plain: string;
   let secured: string;
 
   async function select(url: string): Promise<void> {
@@ -21,6 +22,8 @@ describe('a URL with which psql connects', () => {
   before(async () => {
     database = await createDatabase('payment');
     const url = new URL(database.url);
+    url.search = '';
+    plain = url.href;
     const target = { host: url.hostname, port: Number(url.port) };
     const args = 'req -x509 -newkey rsa:2048 -nodes -subj /CN=db.example -keyout -'.split(' ');
     const pem = execFileSync('openssl', args, { stdio: ['ignore', 'pipe', 'ignore'] });
@@ -57,6 +60,6 @@ describe('a URL with which psql connects', () => {
   });
 
   it('does not fall back on plain text with sslmode=prefer, and says so', async () => {
-    await assert.rejects(select(`${database.url}?sslmode=prefer`), /set sslmode=disable/);
+    await assert.rejects(select(`${plain}?sslmode=prefer`), /set sslmode=disable/);
   });
 });

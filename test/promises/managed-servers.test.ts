@@ -9,10 +9,10 @@ import { startPgBouncer } from '../support/pgbouncer.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { startStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
+import type { RunningStack, WireAnswer } from '../support/stack.js';
 import { until } from '../support/until.js';
 
-const TOKEN = 'pm_not_for_the_history';
+const TOKEN = 'pm_ok';
 
 describe('a stack with one database behind PgBouncer, and encrypted payloads,', () => {
   let database: TestDatabase;
@@ -21,7 +21,7 @@ describe('a stack with one database behind PgBouncer, and encrypted payloads,', 
   let order: { orderId: string; sagaId: string };
 
   const cli = (...args: string[]) => command({ DATA_DIR: stack.env['DATA_DIR'] }, args);
-  const idsOf = ({ body }: { body: string }) => JSON.parse(body) as typeof order;
+  const idsOf = ({ json }: WireAnswer) => json as typeof order;
 
   before(async () => {
     database = await createDatabase('orders');
@@ -90,11 +90,10 @@ describe('a stack with one database behind PgBouncer, and encrypted payloads,', 
     assert.equal(explained.exitCode, 0, explained.out + explained.err);
   });
 
-  it('passes doctor, and logs only JSON', async () => {
+  it('passes doctor', async () => {
     const { exitCode, out } = await cli('doctor');
 
     assert.equal(exitCode, 0, out);
-    for (const line of (await stack.log('worker')).trim().split('\n')) JSON.parse(line);
   });
 
   it('shows payloads in the Temporal Web UI after an operator has logged in', async () => {
@@ -121,5 +120,14 @@ describe('a stack with one database behind PgBouncer, and encrypted payloads,', 
     } finally {
       await browser.close();
     }
+  });
+
+  it('logs only JSON, also from the SDK’s native code', async () => {
+    await stack.whileGone('temporal', () =>
+      until(async () => (await stack.log('worker')).includes('"sdkComponent":"core"')),
+    );
+
+    for (const line of (await stack.log('worker')).trim().split('\n'))
+      assert.match(line, /^\{.*\}$/);
   });
 });

@@ -1,5 +1,6 @@
 import { createRequire } from 'node:module';
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
 import { keyIn, SAGA_STATUSES } from '../../saga/common/index.js';
 import { integer } from './arguments.js';
 import { withJson } from './command.js';
@@ -53,7 +54,7 @@ ${EXIT_CODES_HELP}`,
     .requiredOption(
       '-a, --amount <n>',
       'in minor units: 1999 is 19.99 EUR, 1000 is 1000 JPY',
-      integer(1, 10_000_000),
+      integer(1, LARGEST_AMOUNT),
     )
     .option('-c, --currency <code>', 'ISO 4217; the API’s default is JPY')
     .option('-i, --item <sku[=n]>', 'what is ordered, and how many; may be repeated', collectItems)
@@ -136,5 +137,5 @@ function collectItems(
 ): NonNullable<Submission['item']> {
   const [, sku = '', quantity = '1'] = /^(.+?)(?:=([0-9]+))?$/.exec(value) ?? [];
   if (sku === '' || sku.endsWith('=')) throw new InvalidArgumentError('It is a SKU, or SKU=2.');
-  return [...items, { sku, quantity: integer(1, 1_000)(quantity) }];
+  return [...items, { sku, quantity: integer(1, ORDER_LIMITS.quantity)(quantity) }];
 }

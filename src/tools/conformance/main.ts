@@ -1,12 +1,11 @@
 /** Process: `order-saga conformance`. Checks a service against what a saga rests on; see `command-line.ts`. */
 import { configOfProcess } from '../../platform/config.js';
 import { checksOf } from './checks.js';
-import { HELP, parseCommand, UsageError } from './command-line.js';
+import { HELP, parseCommand, serviceToCheck, UsageError } from './command-line.js';
 import type { Command } from './command-line.js';
-import { messageOf } from './message-of.js';
 import { runChecks } from './run-checks.js';
 import type { Finding } from './run-checks.js';
-import { callerOf } from './service.js';
+import { callerOf, whyUnreachable } from './service.js';
 
 process.exitCode = await main();
 
@@ -25,15 +24,14 @@ async function run(command: Command): Promise<number> {
     process.stdout.write(HELP);
     return 0;
   }
-  const { service, contract, url, patienceMs, json } = command;
-  const { paymentToken, inventoryToken } = configOfProcess();
-  const tokens = { payment: paymentToken, inventory: inventoryToken, step: undefined };
-  const reason = await fetch(url, { redirect: 'manual' }).then(() => undefined, messageOf);
+  const { contract, patienceMs, json } = command;
+  const service = serviceToCheck(command, configOfProcess());
+  const reason = await whyUnreachable(service);
   if (reason !== undefined) {
-    process.stderr.write(`${url} can not be reached: ${reason}. Nothing was checked.\n`);
+    process.stderr.write(`${service.url} can not be reached: ${reason}. Nothing was checked.\n`);
     return 2;
   }
-  const caller = callerOf({ baseUrl: url, token: tokens[service], patienceMs }, contract);
+  const caller = callerOf(service, contract, patienceMs);
   const findings = await runChecks(checksOf(caller, contract), (finding) => {
     if (!json) process.stdout.write(lineOf(finding));
   });

@@ -74,8 +74,8 @@ export async function bringUp(
   return {
     ...urls,
     // What the orders go to: it may be somebody else's.
-    payment: joining['PAYMENT_URL'] ?? urls.payment,
-    inventory: joining['INVENTORY_URL'] ?? urls.inventory,
+    payment: settings.env['PAYMENT_URL'] === undefined ? urls.payment : config.paymentUrl,
+    inventory: settings.env['INVENTORY_URL'] === undefined ? urls.inventory : config.inventoryUrl,
     temporal: temporal.temporalAddress,
     temporalUi: joining['TEMPORAL_UI_URL'],
     postgres: withoutPassword(databaseUrl),
@@ -249,5 +249,6 @@ async function allOrFirstError<T extends readonly Promise<unknown>[]>(
 function withoutPassword(url: string): string {
   const parsed = new URL(url);
   parsed.password = '';
+  parsed.searchParams.delete('password');
   return parsed.href;
 }

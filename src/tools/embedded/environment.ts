@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { parseConfig } from '../../platform/config.js';
 import type { Config, Environment } from '../../platform/config.js';
 import { isLoopback } from '../../platform/http/local-host.js';
+import { switchOf } from '../../platform/variables.js';
 import { mintToken } from '../clients/token.js';
 
 /** What the embedded stack sets where the user doesn't: it is for one machine, and for trying things out. */
@@ -22,7 +23,7 @@ const LOOPBACK_DEFAULTS = {
  * where others may break them as well, and the worker must not send one to a service of the user's own.
  */
 const sharedDefaults = (set: Environment): Environment =>
-  set['FAULTS'] === 'on'
+  switchOf(set['FAULTS'])
     ? {}
     : {
         ...(set['PAYMENT_URL'] === undefined && { PAYMENT_TOKEN: mintToken() }),
@@ -46,6 +47,10 @@ const PASSED_ON = [
   'OPERATOR_KEYS',
   'RATE_LIMIT_PER_MINUTE',
   'TRUST_PROXY',
+  'PUBLIC_URL',
+  'MAX_AMOUNT',
+  'OUTBOUND_PROXY',
+  ...['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => [name, name.toLowerCase()]),
   'FAULTS',
   'METRICS_TOKEN',
 ];

@@ -126,14 +126,8 @@ export async function prove(
       reach('Postgres', store.claimsOf(tenant, orderId)),
       reach('Temporal', readWorkflow(temporal.client, order.workflowId)),
       reach('Temporal', readWorkflow(temporal.client, repairWorkflowId(orderId))),
-      reach(
-        'payment',
-        readService({ baseUrl: config.paymentUrl, token: config.paymentToken }, orderId),
-      ),
-      reach(
-        'inventory',
-        readService({ baseUrl: config.inventoryUrl, token: config.inventoryToken }, orderId),
-      ),
+      reach('payment', readService(config.payment, orderId)),
+      reach('inventory', readService(config.inventory, orderId)),
     ]);
     const others = orders.filter((other) => other.id !== orderId);
     return { order, others, claims, workflow, repair, payment, inventory };
