@@ -88,7 +88,9 @@ export function migratorOf(db: pg.ClientBase, { folder, table, edit }: Migration
     driver: 'pg',
     schemaTable: table,
     execQuery: (query) => db.query(query),
-    execSqlScript: async (script) => void (await db.query(edit?.(script) ?? script)),
+    execSqlScript: async (script) => {
+      await db.query(edit?.(script) ?? script);
+    },
   });
 }
 
