@@ -40,6 +40,8 @@ export const placeOrderBody = (maxAmount: number) =>
       }),
       amount: Type.Integer({
         minimum: 1,
+        // Without it, generated clients use 32 bits.
+        format: 'int64',
         maximum: maxAmount,
         description: 'Minor units, without a decimal point: 1999 is 19.99 EUR, 1000 is 1000 JPY.',
         examples: [1_000],
@@ -93,7 +95,7 @@ export const EventsQuery = Type.Object(
 /** 20 orders a page: a screen of them. 100 at most, some 100 KB. */
 export const DEFAULT_PAGE_SIZE = 20;
 
-/** The query of `GET /orders`. Numbers come as text: nothing is coerced, in a query neither. */
+/** The query of `GET /orders`. Numbers come as text. `cleanRequests` removes an empty `cursor` or `limit`. */
 export const ListQuery = Type.Object(
   {
     status: Type.Optional(
@@ -106,13 +108,13 @@ export const ListQuery = Type.Object(
     userId: Type.Optional(text(ORDER_LIMITS.userIdLength, 'Who ordered.')),
     cursor: Type.Optional(
       Type.String({
-        pattern: CURSOR_PATTERN,
+        pattern: `^$|${CURSOR_PATTERN}`,
         description: 'nextCursor of the page before, with the same filters.',
       }),
     ),
     limit: Type.Optional(
       Type.String({
-        pattern: '^([1-9][0-9]?|100)$',
+        pattern: '^([1-9][0-9]?|100)?$',
         description: `How many orders, 1–100. Default ${DEFAULT_PAGE_SIZE}.`,
       }),
     ),

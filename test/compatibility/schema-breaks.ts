@@ -111,6 +111,7 @@ function isNarrowed(keyword: string, old: Schema, now: Schema): boolean {
   if (LOWER_LIMITS.includes(keyword)) return Number(is) > Number(was ?? -Infinity);
   if (UPPER_LIMITS.includes(keyword)) return Number(is) < Number(was ?? Infinity);
   if (keyword === 'additionalProperties') return was !== false && is !== true;
+  if (keyword === 'format' && is === 'int64') return !(Number(old['maximum']) < 2 ** 63);
   if (keyword === 'uniqueItems') return is === true;
   if (keyword === 'pattern' && old.pattern !== undefined) {
     // Patterns are compared on a fixed sample of what the released schema accepted.

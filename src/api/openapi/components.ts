@@ -61,7 +61,7 @@ const order = Type.Object({
   sagaId,
   status: oneOf(SAGA_STATUSES, '`confirmed` and `cancelled` are final.'),
   userId: orNull(Type.String({ description: 'Null where the row was rebuilt from Temporal.' })),
-  amount: Type.Integer({ minimum: 1, description: 'Minor units.' }),
+  amount: Type.Integer({ minimum: 1, format: 'int64', description: 'Minor units.' }),
   currency: Type.String({ description: 'ISO 4217.' }),
   items: Type.Array(Type.Object({ sku: Type.String(), quantity: Type.Integer({ minimum: 1 }) })),
   steps: Type.Array(step),

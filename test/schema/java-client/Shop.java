@@ -14,8 +14,8 @@ public class Shop {
     client.setBearerToken("demo-token");
     OrdersApi api = new OrdersApi(client);
     String key = UUID.randomUUID().toString();
-    PlaceOrderRequest order = new PlaceOrderRequest().userId("user-java").amount(1000);
-    PlaceOrderRequest other = new PlaceOrderRequest().userId("user-java").amount(2000);
+    PlaceOrderRequest order = new PlaceOrderRequest().userId("user-java").amount(1000L);
+    PlaceOrderRequest other = new PlaceOrderRequest().userId("user-java").amount(999_999_999_999L);
 
     PlacedOrder placed = api.placeOrder(key, order, "respond-async");
     String id = placed.getOrderId();

@@ -29,6 +29,11 @@
     </dependency>
     <dependency>
       <groupId>org.openapitools</groupId>
+      <artifactId>jackson-databind-nullable</artifactId>
+      <version>0.2.13</version>
+    </dependency>
+    <dependency>
+      <groupId>org.openapitools</groupId>
       <artifactId>openapi-generator-cli</artifactId>
       <version>7.27.0</version>
       <exclusions>
