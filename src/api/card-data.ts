@@ -19,6 +19,9 @@ const MAX_LENGTH = 128;
 
 const SEPARATORS = /[\s\p{Pd}\p{Cf}\u2212._/|,;]+/gu;
 
+/** Two numbers that punctuation joins, such as 5512345678907_001. No card is written in such long groups. */
+const COMPOSITE_ID = /^(?:\d{7,13}[._/]\d+|\d+[._/]\d{7,})$/;
+
 /** What may follow the number, with each run of separators as one space. Either part may have a label. */
 const EXPIRY = String.raw`(?:exp[a-z]*[ :=]*)?(?:(?:0?[1-9]|1[0-2]) ?(?:20)?\d\d|20\d\d (?:0[1-9]|1[0-2]))`;
 const CVC = String.raw`(?:(?:cv[cv]2?|cid)[ :=]*)?\d{3,4}`;
@@ -53,6 +56,7 @@ export function findCardNumber(
  */
 export function isCardNumber(text: string): boolean {
   if (text.length < MIN_LENGTH || text.length > MAX_LENGTH) return false;
+  if (COMPOSITE_ID.test(text)) return false;
   // NFKC turns full-width digits into plain ones.
   const plain = text.normalize('NFKC').replaceAll(SEPARATORS, ' ').trim();
   return Object.entries(ISSUERS).some(([length, issuer]) => {
