@@ -60,6 +60,10 @@ x-order-env: &order-env
   RECONCILE_INTERVAL_SECONDS: ${RECONCILE_INTERVAL_SECONDS:-20}
   ATTENTION_AFTER_SECONDS: ${ATTENTION_AFTER_SECONDS:-900}
   PURGE_INTERVAL_SECONDS: ${PURGE_INTERVAL_SECONDS:-3600}
+  OUTBOUND_PROXY: ${OUTBOUND_PROXY:-off}
+  HTTPS_PROXY: ${HTTPS_PROXY:-}
+  HTTP_PROXY: ${HTTP_PROXY:-}
+  NO_PROXY: payment,inventory,${NO_PROXY:-}
 
 x-health: &health
   interval: 10s
@@ -188,6 +192,8 @@ services:
       OPERATOR_KEYS: ${OPERATOR_KEYS-ops:ops-token}
       RATE_LIMIT_PER_MINUTE: ${RATE_LIMIT_PER_MINUTE:-600}
       TRUST_PROXY: ${TRUST_PROXY:-}
+      PUBLIC_URL: ${PUBLIC_URL:-}
+      MAX_AMOUNT: ${MAX_AMOUNT:-}
       WAIT_SECONDS: ${WAIT_SECONDS:-10}
       TEMPORAL_UI_URL: ${TEMPORAL_UI_URL:-http://127.0.0.1:${TEMPORAL_UI_PORT:-8233}}
       # For the experiments and the books on the order desk. All else needs no way from here to the services.

@@ -55,6 +55,7 @@ const SUITES = {
     'promises/crowd',
     'promises/managed-servers',
     'desk/desk',
+    'desk/behind-proxy',
     'promises/interrupted/long-outage',
     'promises/interrupted/lost-answers',
     'promises/interrupted/races',

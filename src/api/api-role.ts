@@ -92,6 +92,6 @@ async function demandStoredTenants(pool: pg.Pool, logger: FastifyBaseLogger): Pr
   }
   throw new ConfigError([
     'API_KEYS must be set: tenant:token pairs, comma-separated. ' +
-      'Or store a client in Postgres first, with "npm run clients -- add <name>".',
+      'Or store a client in Postgres first, with "npx order-saga clients add <name>".',
   ]);
 }

@@ -15,7 +15,7 @@ const KNOWN_TO_ALL: ReadonlySet<string> = new Set(['demo-token', 'ops-token']);
 
 const USE_YOUR_OWN =
   'All the world knows this token, so it is taken at local addresses only. Set tokens of your own in API_KEYS and ' +
-  'OPERATOR_KEYS, or make them with "npm run clients".';
+  'OPERATOR_KEYS, or make them with "npx order-saga clients".';
 
 /** Whose token it is: one token of the environment may be a tenant's and an operator's. */
 interface Bearer {

@@ -258,9 +258,9 @@ describe('explain and doctor', () => {
 
     assert.equal(ran.exitCode, 5);
     for (const line of [
-      /^fail +token +not known to the API\n +→ Make one with "npm run clients -- add"/m,
+      /^fail +token +not known to the API\n +→ Make one with "npx order-saga clients add"/m,
       /^fail +payment +http:\/\/127\.0\.0\.1:[0-9]+\/readyz can not be reached/m,
-      /^fail +schema of orders +at version 1 of [0-9]+\n +→ .*npx order-saga migrate/m,
+      /^fail +schema of orders +at version [0-9]+ of [0-9]+\n +→ .*npx order-saga migrate/m,
       /^warn +retention .*\n +→ temporal operator namespace update .*--retention 31536000s/m,
       /^fail +worker +none polled nobody-polls-this/m,
       /^fail +schedule purgeClaims +purgeClaims-nobody-polls-this is missing/m,

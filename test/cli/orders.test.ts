@@ -344,7 +344,11 @@ describe('the command line', () => {
     ['no command', [], /Usage: order-saga/],
     ['an unknown command', ['submmit'], /Did you mean submit\?/],
     ['an order without an amount', ['submit', '-u', 'a'], /'-a, --amount <n>' not specified/],
-    ['an amount with a fraction', ['submit', '-u', 'a', '-a', '1.5'], /integer from 1 to 10000000/],
+    [
+      'an amount with a fraction',
+      ['submit', '-u', 'a', '-a', '1.5'],
+      /integer from 1 to 9007199254740991/,
+    ],
     ['a quantity of none', ['submit', '-u', 'a', '-a', '1', '-i', 'A=0'], /integer from 1 to 1000/],
     ['a quantity that is left out', ['submit', '-u', 'a', '-a', '1', '-i', 'A='], /SKU=2/],
     ['a key that no header takes', ['submit', '-u', 'a', '-a', '1', '-k', 'é'], /visible ASCII/],

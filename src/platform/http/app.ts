@@ -190,7 +190,7 @@ function toProblem(error: unknown, request: FastifyRequest): Problem {
     return unavailable('store-unavailable', error);
   }
   if (isNotMigrated(error)) {
-    request.log.error({ err: error }, 'the database is not migrated: run "npm run migrate"');
+    request.log.error({ err: error }, 'the database is not migrated: run "npx order-saga migrate"');
     return unavailable('store-unavailable', error);
   }
   if (validation !== undefined) {

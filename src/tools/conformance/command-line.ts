@@ -8,7 +8,7 @@ import { reasonOf } from '../../saga/common/index.js';
 import { CONTRACTS } from './contract.js';
 import type { Contract } from './contract.js';
 
-export const HELP = `Usage: npm run conformance -- <payment|inventory|step> --url <address> [options]
+export const HELP = `Usage: order-saga conformance <payment|inventory|step> --url <address> [options]
 
 Checks a service, clause by clause, against what a saga rests on; docs/downstream.md explains each clause and
 what to do where a service can't keep one. It really calls the service, on orders named CHECK-…, and undoes

@@ -27,7 +27,7 @@ export function httpChecks(surroundings: Surroundings): readonly Promise<Check>[
   const { payment, inventory } = surroundings.config;
   const api = { url: surroundings.api, token: undefined };
   return [
-    check('API', 'Start it: npm start, or npm run start:api.', async () =>
+    check('API', 'Start it: npx order-saga start, or start api.', async () =>
       readiness(api, await get(api, '/readyz')),
     ),
     check('token', 'See ORDER_SAGA_TOKEN.', () => token(surroundings)),
@@ -83,7 +83,7 @@ async function token(surroundings: Surroundings): Promise<Found> {
     if (status === 401) {
       return fail(
         'not known to the API',
-        'Make one with "npm run clients -- add", and set ORDER_SAGA_TOKEN.',
+        'Make one with "npx order-saga clients add", and set ORDER_SAGA_TOKEN.',
       );
     }
     return warn(`could not be tried: ${status}`, 'See "API".');
