@@ -503,7 +503,7 @@ describe('step activities', () => {
       },
       {
         logger: new DefaultLogger('ERROR', () => undefined),
-        interceptors: [version1Steps, stepInterceptor(() => saga as unknown as BoundSaga)],
+        interceptors: [version1Steps, stepInterceptor(() => saga)],
       },
     );
   }

@@ -76,7 +76,7 @@ describe('a token that all the world knows', () => {
     const { headers, body } = await ask({ host: 'evil.example' });
 
     assert.equal(headers['www-authenticate'], 'Bearer');
-    assert.match(body, /\/problems\/unauthorized.*API_KEYS.*npm run clients/);
+    assert.match(body, /\/problems\/unauthorized.*API_KEYS.*order-saga clients/);
     assert.doesNotMatch(body, /evil|demo-token/);
   });
 

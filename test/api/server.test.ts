@@ -60,7 +60,7 @@ describe('an API process without API_KEYS', () => {
     const api = await start(database.url);
 
     assert.equal(await api.exited, 1);
-    assert.match(api.output(), /API_KEYS must be set.*npm run clients -- add/);
+    assert.match(api.output(), /API_KEYS must be set.*order-saga clients add/);
     assert.doesNotMatch(api.output(), /\n +at /);
   });
 
