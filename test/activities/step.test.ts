@@ -12,7 +12,6 @@ import { defaultActivityInfo, MockActivityEnvironment } from '@temporalio/testin
 import { DefaultLogger } from '@temporalio/worker';
 import { createActivities } from '../../src/activities/index.js';
 import { version1Steps } from '../../src/orders/legacy/activities.js';
-import type { BoundSaga } from '../../src/saga/client/index.js';
 import type { StepContext, StepRecord } from '../../src/saga/common/index.js';
 import { stepInterceptor } from '../../src/saga/worker/step-interceptor.js';
 import type { OrderRow } from '../../src/store/order-rows.js';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { fileURLToPath } from 'node:url';
 import { Client, Connection } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection, Worker } from '@temporalio/worker';
@@ -10,6 +11,7 @@ import type { BoundSaga, BoundWorkflow } from '../../src/saga/client/index.js';
 import { idempotentStart } from '../../src/saga/fastify/index.js';
 import { migrate } from '../../src/saga/postgres/index.js';
 import { sagaPlugin } from '../../src/saga/worker/index.js';
+import { requireWorkflows } from '../../src/saga/worker/setup-checks.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { resetToStart } from '../support/reset.js';
@@ -165,6 +167,32 @@ describe('the library with its defaults', () => {
       // @ts-expect-error -- no pool
       assert.throws(() => bindSaga(tripSaga, { client, taskQueue }), /needs the option `pool`/);
       await assert.rejects(createWorker(trips, 'another'), /but the worker polls "another"/);
+    });
+
+    it('the workflows that a worker exports', async () => {
+      const workflowsPath = fileURLToPath(new URL('../support/trip-workflows.ts', import.meta.url));
+
+      await requireWorkflows(workflowsPath, ['bookTrip', 'repairTrip']);
+      await assert.rejects(
+        requireWorkflows(workflowsPath, ['bookTrip', 'reconcileSagas']),
+        /must export reconcileSagas\.$/,
+      );
+    });
+
+    it('an operator’s action, and knows no id with a NUL', async () => {
+      const [saga, command] = [
+        { tenant: 'me', id: 'a\0' },
+        { step: 'flight', who: '', why: '' },
+      ];
+
+      await assert.rejects(
+        trips.signalOperator(saga, 'retyr' as 'retry', command),
+        /"retry" or "resolve"/,
+      );
+      assert.deepEqual(
+        [await trips.read('me', saga.id), await trips.cancel('me', saga.id)],
+        [undefined, undefined],
+      );
     });
 
     it('a plain workflow that the plugin does not know', async () => {

@@ -9,7 +9,8 @@ import { tripBundle } from '../support/trip-bundle.js';
 import { tripSaga } from '../support/trip-workflows.js';
 import type { Trip, TripActivities } from '../support/trip-workflows.js';
 
-type Mistake = 'ignores its key' | 'no tombstone' | 'applies twice' | 'rejects';
+type Mistake =
+  'ignores its key' | 'no tombstone' | 'applies twice' | 'returns too little' | 'rejects';
 
 /** Two services with a shared stock each. Only the hotel makes the mistake. */
 function services(mistake?: Mistake) {
@@ -30,7 +31,7 @@ function services(mistake?: Mistake) {
       const state = keys.get(stepKey);
       if (state === 'booked' || (state === 'returned' && has(what, 'applies twice'))) {
         keys.set(stepKey, 'returned');
-        stock[what]! += 3;
+        stock[what]! += has(what, 'returns too little') ? 1 : 3;
       } else if (state === undefined && !has(what, 'no tombstone')) keys.set(stepKey, 'voided');
       return Promise.resolve();
     },
@@ -114,6 +115,13 @@ describe('the test kit', () => {
         assert.match(error.message, /Calls: book \(delayed\) → unbook → book \(arrived late\)\.$/);
         return true;
       });
+    });
+
+    it('does not blame a late call that had no effect', async () => {
+      await assert.rejects(
+        (await open('returns too little')).check(pointNamed('late duplicate at step hotel')),
+        /did not reverse all of it/,
+      );
     });
 
     it('reports a stuck compensation', async () => {

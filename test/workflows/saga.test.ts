@@ -26,12 +26,12 @@ describe('a saga of one’s own', () => {
     Promise.resolve(calls.push(call)).then(() => result);
 
   before(async () => {
-    // Without the plugin, a step's activity returns the envelope itself.
+    // Without the plugin, as when a user has forgotten it.
     const activities = {
       double: ({ key, value }: { key: string; value: number }) =>
         value < 0
           ? Promise.reject(ApplicationFailure.nonRetryable('negative'))
-          : note(`${key} ${value}`, { result: 2 * value }),
+          : note(`${key} ${value}`, 2 * value),
       reverse: () => note('reverse'),
       abortSaga: () => note('abort'),
       commitSaga: () => Promise.resolve({ decision: 'keep' }),

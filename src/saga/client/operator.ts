@@ -40,10 +40,8 @@ export function createOperatorActions<Input>(
   const actions = {
     /** @returns undefined for an unknown id, and for another tenant's. */
     async read(tenant: string, id: string): Promise<SagaView<Input> | undefined> {
-      const row = await store.read(tenant, id);
-      if (row === undefined) return undefined;
-      const live = isFinal(row.status) ? undefined : await actions.progressOf(row);
-      return { ...viewOf(row), ...(live && { steps: live.steps }) };
+      const row = await find(tenant, id);
+      return row && viewOf(row);
     },
 
     /**
@@ -52,8 +50,8 @@ export function createOperatorActions<Input>(
      * @returns the status at that time, or undefined for an unknown id. `confirmed` means too late.
      */
     async cancel(tenant: string, id: string): Promise<SagaStatus | undefined> {
-      await store.requestCancel(tenant, id);
-      const row = await store.read(tenant, id);
+      if (!id.includes('\0')) await store.requestCancel(tenant, id);
+      const row = await find(tenant, id);
       if (row === undefined) return undefined;
       await recover(row).catch((error: unknown) => {
         if (!isEngineUnavailable(error)) throw error;
@@ -63,7 +61,7 @@ export function createOperatorActions<Input>(
 
     /** The sagas of all tenants that wait for an operator, oldest first. */
     needingAttention: async (limit = 100): Promise<readonly SagaView<Input>[]> =>
-      (await store.needingAttention(limit)).map(viewOf),
+      Promise.all((await store.needingAttention(limit)).map(viewOf)),
 
     /** What the workflow or its repair knows beyond the row. Undefined if no worker responds in time. */
     progressOf: (row: SagaRow<Input>) => query(row.compensatedBy ?? row.workflowId),
@@ -81,7 +79,10 @@ export function createOperatorActions<Input>(
       action: Intervention['action'],
       command: OperatorCommand,
     ): Promise<boolean> {
-      const row = await store.read(tenant, id);
+      if (!Object.hasOwn(OPERATOR_SIGNALS, action)) {
+        throw new TypeError(`The action must be "retry" or "resolve", not "${action}".`);
+      }
+      const row = await find(tenant, id);
       if (row === undefined) return false;
       const workflowIds = await stuckWorkflows(row, command.step);
       if (workflowIds.length === 0) return false;
@@ -103,9 +104,15 @@ export function createOperatorActions<Input>(
   };
   return actions;
 
-  function viewOf(row: SagaRow<Input>): SagaView<Input> {
+  /** An id may come from a URL, and Postgres rejects text with a NUL. */
+  async function find(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
+    return id.includes('\0') ? undefined : store.read(tenant, id);
+  }
+
+  async function viewOf(row: SagaRow<Input>): Promise<SagaView<Input>> {
     const { id, tenant, workflowId, input, status, reason } = row;
-    const steps = row.steps ?? pendingSteps(definition, id, row.plan ?? []);
+    const live = isFinal(status) ? undefined : await actions.progressOf(row);
+    const steps = live?.steps ?? row.steps ?? pendingSteps(definition, id, row.plan ?? []);
     return { id, tenant, workflowId, input, status, reason, steps };
   }
 

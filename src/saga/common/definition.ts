@@ -134,7 +134,9 @@ function requireComplete({ workflow, repair, steps }: SagaDefinition): void {
 export function stepOf<Input>(saga: SagaDefinition<Input>, name: string): StepDefinition<Input> {
   const step = Object.hasOwn(saga.steps, name) ? saga.steps[name] : undefined;
   if (step !== undefined) return step;
-  throw new TypeError(`This build of ${saga.workflow} has no step "${name}".`);
+  throw new TypeError(
+    `This build of ${saga.workflow} has no step "${name}". It has: ${Object.keys(saga.steps).join(', ')}.`,
+  );
 }
 
 /**

@@ -120,7 +120,13 @@ export const idempotentStart = fastifyPlugin(
       const { method, body } = request;
       const route = request.routeOptions.url ?? request.url;
       const key = idempotencyKeyOf(request.raw.rawHeaders, (type) => toError({ type }));
-      const owner = { tenant: tenantOf(request), scope: `${method}:${route}`, key };
+      const tenant: unknown = tenantOf(request);
+      if (typeof tenant !== 'string' || tenant === '') {
+        throw new TypeError(
+          `tenantOf must return a string that is not empty, not ${JSON.stringify(tenant)}.`,
+        );
+      }
+      const owner = { tenant, scope: `${method}:${route}`, key };
       const query = { ...(request.query as object), ...(request.params as object) };
       return {
         ...owner,

@@ -21,17 +21,23 @@ export interface Finding {
   readonly message: string;
 }
 
+interface Evidence {
+  readonly calls: readonly Call[];
+  /** Whether the call that was held back has changed anything. */
+  readonly hasLateEffect: boolean;
+}
+
 /** @param times the step's net effect, in multiples of the effect that it has when nothing fails. */
 export function judgeStep(
   point: FailurePoint,
   step: string,
   times: number,
-  allCalls: readonly Call[],
+  evidence: Evidence,
 ): Finding[] {
   const expected = point.ends === 'confirmed' ? 1 : 0;
   if (times === expected) return [];
-  const calls = allCalls.filter((call) => call.step === step);
-  const [kind, what] = explain(times, expected, calls);
+  const calls = evidence.calls.filter((call) => call.step === step);
+  const [kind, what] = explain(times, expected, { ...evidence, calls });
   const message =
     `${point.name}: step "${step}" ${what}. ` +
     `The saga is ${point.ends}, with a net effect of ${times}× instead of ${expected}×. ${describeCalls(calls)}`;
@@ -66,7 +72,7 @@ function describeCalls(calls: readonly Call[]): string {
 function explain(
   times: number,
   expected: number,
-  calls: readonly Call[],
+  { calls, hasLateEffect }: Evidence,
 ): [Finding['kind'], string] {
   const arrived = calls.filter(({ hasArrived }) => hasArrived);
   const applied = arrived.filter(({ at }) => at === 'step').length;
@@ -78,7 +84,7 @@ function explain(
   }
   if (times < expected) return ['missing', 'lost its effect'];
   if (expected === 1) return ['doubled', 'doubled its effect: the step ignores its key'];
-  if (arrived.at(-1)?.at !== 'step' || applied === arrived.length) {
+  if (!hasLateEffect || arrived.at(-1)?.at !== 'step') {
     return ['leaked', 'leaked its effect: the compensation did not reverse all of it'];
   }
   return applied === 1

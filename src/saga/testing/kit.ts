@@ -103,14 +103,14 @@ export async function createTestKit<Input, Step extends string>(
   function find(point: FailurePoint): Promise<readonly Finding[]> {
     return inTurn(async () => {
       const unit = await (units ??= calibrate());
-      const { changes, calls, problems } = await measure(point);
+      const { changes, problems, ...evidence } = await measure(point);
       if (problems.length > 0) return problems;
       return plan.flatMap((step, index) => {
         const [change = 0, once = 0] = [changes[index], unit[index]];
         // A step that this input skips has no unit, and any change is one too many.
         if (once === 0)
-          return judgeStep({ ...point, ends: 'cancelled' }, step, Math.abs(change), calls);
-        return judgeStep(point, step, Math.round((change / once) * 1e6) / 1e6 + 0, calls);
+          return judgeStep({ ...point, ends: 'cancelled' }, step, Math.abs(change), evidence);
+        return judgeStep(point, step, Math.round((change / once) * 1e6) / 1e6 + 0, evidence);
       });
     });
   }
@@ -140,8 +140,17 @@ export async function createTestKit<Input, Step extends string>(
     trials.set(id, trial);
     const before = await readEffects(input);
     const ending = await runTrial(client, taskQueue, saga, start, trial);
-    const changes = (await readEffects(input)).map((after, index) => after - (before[index] ?? 0));
-    return { changes, calls: trial.calls, problems: judgeWorkflow(point, ending, trial) };
+    const atEnd = await readEffects(input);
+    await trial.settle();
+    const after = await readEffects(input);
+    const changes = after.map((value, index) => value - (before[index] ?? 0));
+    const hasLateEffect = after.some((value, index) => value !== atEnd[index]);
+    return {
+      changes,
+      hasLateEffect,
+      calls: trial.calls,
+      problems: judgeWorkflow(point, ending, trial),
+    };
   }
 
   function readEffects(input: Input): Promise<number[]> {

@@ -18,7 +18,7 @@ const FATAL_TASK_CAUSES: ReadonlySet<unknown> = new Set([14, 23, 24]);
 export type Ending =
   SagaOutcome | { readonly status: 'terminated' | 'broken'; readonly why: string };
 
-/** Runs the saga's workflow, its repair after a terminate, and then the call that was held back. */
+/** Runs the saga's workflow, and its repair after a terminate. */
 export async function runTrial(
   client: Client,
   taskQueue: string,
@@ -30,7 +30,6 @@ export async function runTrial(
   if (ending.status === 'terminated') {
     ending = await run(saga.repair, repairWorkflowId(start.id), { ...start, isFirstStart: false });
   }
-  await trial.settle();
   return ending;
 
   async function run(type: string, workflowId: string, input: SagaStart): Promise<Ending> {

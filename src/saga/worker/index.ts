@@ -2,10 +2,10 @@
 import type { WorkerPlugin } from '@temporalio/worker';
 import type { BoundSaga, MaintenanceOptions } from '../client/index.js';
 import { HEARTBEAT_INTERVAL_MS } from '../common/index.js';
-import type { SagaDefinition } from '../common/index.js';
 import { createMaintenance } from './maintenance-activities.js';
 import { keepSchedules } from './schedules.js';
 import type { ScheduleSettings } from './schedules.js';
+import { requireActivities, requireWorkflows } from './setup-checks.js';
 import { stepInterceptor } from './step-interceptor.js';
 import type { AttemptListener, AttemptReport } from './step-interceptor.js';
 import { createStoreActivities } from './store-activities.js';
@@ -71,9 +71,15 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
       const stopped = new AbortController();
       const keeping =
         schedules && keepSchedules(client, taskQueue, schedules, isRunning, stopped.signal);
+      const types = sagas.flatMap(({ definition }) => [definition.workflow, definition.repair]);
+      const scheduled = Object.keys(schedules ? schedules.everySeconds : {});
       const running = next(worker);
       try {
-        await Promise.all([running, ...sagas.map((saga) => saga.options.store.requireTables())]);
+        await Promise.all([
+          running,
+          requireWorkflows(worker.options.workflowsPath, [...types, ...scheduled]),
+          ...sagas.map((saga) => saga.options.store.requireTables()),
+        ]);
       } catch (error) {
         // Only a worker that has run releases its connection and its task queue.
         if (worker.getState() === 'RUNNING') worker.shutdown();
@@ -85,15 +91,4 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
       }
     },
   };
-}
-
-/** @throws TypeError if a step or a compensation has no activity. */
-function requireActivities(definition: SagaDefinition, activities: object): void {
-  for (const [name, { run, compensate }] of Object.entries(definition.steps)) {
-    const missing = [run, compensate].find((activity) => !(activity in activities));
-    if (missing === undefined) continue;
-    throw new TypeError(
-      `The step "${name}" of ${definition.workflow} needs the activity ${missing}.`,
-    );
-  }
 }

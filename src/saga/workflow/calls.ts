@@ -3,6 +3,7 @@ import {
   ActivityFailure,
   ApplicationFailure,
   CancellationScope,
+  log,
   proxyActivities,
   proxyLocalActivities,
   scheduleActivity,
@@ -116,7 +117,7 @@ function schedule(
   input: { readonly key: string; readonly sagaStep: StepContext },
   options: ActivityOptions,
 ): Promise<StepResult> {
-  return scheduleActivity<StepResult>(name, [input], options).catch((error: unknown) => {
+  return scheduleActivity<unknown>(name, [input], options).then(toStepResult, (error: unknown) => {
     for (let cause = error; cause instanceof TemporalFailure; cause = cause.cause) {
       if (!(cause instanceof ApplicationFailure) || cause.type !== SAGA_FAILURES.payloadUnreadable)
         continue;
@@ -129,6 +130,17 @@ function schedule(
     }
     throw error;
   });
+}
+
+/** A worker without the plugin returns the bare result. The history keeps it, so the saga must be able to go on. */
+function toStepResult(returned: unknown): StepResult {
+  const { attempts, ...rest } = Object(returned) as Record<string, unknown>;
+  const isWrapped =
+    typeof attempts === 'number' &&
+    Object.keys(rest).every((field) => ['result', 'before'].includes(field));
+  if (isWrapped) return returned as StepResult;
+  log.error('this saga cannot end until its worker has sagaPlugin among its plugins');
+  return { attempts: 1, result: returned };
 }
 
 function retryUntil(deadlineMs: number): ActivityOptions {

@@ -1,0 +1,29 @@
+/** Finds mistakes in a worker's options at its start, which would otherwise show only in an incident. */
+import { pathToFileURL } from 'node:url';
+import type { SagaDefinition } from '../common/index.js';
+
+/** @throws TypeError if a step or a compensation has no activity. */
+export function requireActivities(definition: SagaDefinition, activities: object): void {
+  for (const [name, { run, compensate }] of Object.entries(definition.steps)) {
+    const missing = [run, compensate].find((activity) => !(activity in activities));
+    if (missing === undefined) continue;
+    throw new TypeError(
+      `The step "${name}" of ${definition.workflow} needs the activity ${missing}.`,
+    );
+  }
+}
+
+/** It cannot check a prebuilt bundle, or a file that only the bundler can load. @throws TypeError */
+export async function requireWorkflows(
+  workflowsPath: string | undefined,
+  types: readonly string[],
+): Promise<void> {
+  if (workflowsPath === undefined) return;
+  const exported = (await import(pathToFileURL(workflowsPath).href).catch(() => undefined)) as
+    { readonly default?: unknown } | undefined;
+  // A default export is either a CommonJS module, or a workflow that serves every type.
+  if (exported === undefined || typeof exported.default === 'function') return;
+  const missing = types.filter((type) => !(type in exported || type in Object(exported.default)));
+  if (missing.length > 0)
+    throw new TypeError(`${workflowsPath} must export ${missing.join(', ')}.`);
+}
