@@ -44,8 +44,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/saga/postgres/records.ts',
-        find: 'if (await write(statements.insert,',
-        replace: 'if (!(await read(request)) && await write(statements.insert,',
+        find: 'await write(statements.insert,',
+        replace: '!(await read(request)) && await write(statements.insert,',
       },
       {
         file: 'src/saga/postgres/records.ts',

@@ -34,7 +34,9 @@ describe('the house is tidy:', () => {
 
   it('.env.example has the variables that are read, and no others', () => {
     const known = namesIn(
-      read('src/platform/config.ts') + read('src/platform/downstream/service.ts'),
+      ['config', 'downstream/service', 'temporal/encryption-keys']
+        .map((name) => read(`src/platform/${name}.ts`))
+        .join(),
       /'([A-Z][A-Z0-9_]*_[A-Z0-9_]+|HOST|PORT|FAULTS)'/g,
     );
     const shown = namesIn(read('.env.example'), /^(?:# )?([A-Z][A-Z0-9_]*)=/gm);

@@ -272,6 +272,12 @@ describe('/openapi.json', () => {
           await send('placeOrder', { headers: key });
           return sendBody('placeOrder', { ...A_BODY, amount: 1 }, key);
         },
+        'idempotency-key-taken': async () => {
+          const key = randomUUID();
+          const other = await startApi();
+          await other.post({ key, headers: { prefer: 'respond-async' } }).finally(other.stop);
+          return send('placeOrder', { headers: { 'idempotency-key': key } });
+        },
         'request-in-progress': async () => {
           const headers = { 'idempotency-key': randomUUID() };
           const body = { ...A_BODY, paymentMethod: 'pm_hold' };

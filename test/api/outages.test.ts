@@ -48,21 +48,6 @@ describe('while Temporal is away', () => {
     assert.equal(back.json['orderId'], away.json['orderId']);
   });
 
-  it('names no order for a purged key, which may still belong to its earlier order', async () => {
-    await line.heal();
-    const key = randomUUID();
-    let first: ApiAnswer = await api.post({ key });
-    await until(async () => (first = await api.post({ key })).status === 201);
-    await api.database.pool.query('delete from claims where key_digest = $1', [digestOf(key)]);
-    await line.close();
-
-    const { status, json, headers } = await api.post({ key });
-
-    assert.deepEqual([status, json['orderId'], headers['location']], [503, undefined, undefined]);
-    await line.heal();
-    await until(async () => (await api.post({ key })).body === first.body);
-  });
-
   it('names the order of each client in a crowd, also of those who get no turn to ask Temporal', async () => {
     await line.close();
 
@@ -99,7 +84,7 @@ describe('while Temporal is away', () => {
     });
   }
 
-  it('promises no cancel where the key may be that of an earlier order, and names that when it is back', async () => {
+  it('names no order and promises no cancel if a purged key may still belong to its earlier order', async () => {
     await line.heal();
     const key = randomUUID();
     let first: ApiAnswer = await api.post({ key });
@@ -108,9 +93,14 @@ describe('while Temporal is away', () => {
     await api.database.pool.query('delete from claims where key_digest = $1', [digestOf(key)]);
     await line.close();
     const away = await api.post({ key });
-    assert.notEqual(away.json['orderId'], first.json['orderId']);
+    assert.deepEqual(
+      [away.status, away.json['orderId'], away.headers['location']],
+      [503, undefined, undefined],
+    );
+    const sql = 'select resource_id as id from claims where key_digest = $1';
+    const { rows } = await api.database.pool.query<{ id: string }>(sql, [digestOf(key)]);
 
-    const cancelled = await api.post({ url: `${away.headers['location']}/cancel`, body: {} });
+    const cancelled = await api.post({ url: `/orders/${rows[0]!.id}/cancel`, body: {} });
 
     assert.deepEqual(
       [cancelled.status, cancelled.json['type']],

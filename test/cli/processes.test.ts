@@ -34,7 +34,7 @@ describe('order-saga, as a process,', () => {
     ['start everything', 2, /Allowed choices are app, api, worker, payment, inventory/],
     ['migrate', 1, /One of DATABASE_URL, .* must be set/],
     ['demo --kep', 2, /^Usage: order-saga demo/],
-    ['conformance payment --url ftp://x', 2, /^--url must begin with http/],
+    ['conformance payment --url ftp://x', 2, /^--url must be a URL that begins with http/],
   ] as const) {
     it(`ends "${line}" with ${exitCode}`, async () => {
       const ran = start(line);

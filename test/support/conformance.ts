@@ -82,9 +82,13 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
     assert.ok(media.examples?.[slug], `${said}: a problem that the document does not have there`);
     const example = document.components?.examples?.[slug] as OpenAPIV3_1.ExampleObject;
     assert.equal(problem.status, status, said);
+    // It names no order if the key may belong to an earlier one.
+    const isUnnamed = slug === 'engine-unavailable' && header('location') === undefined;
     assert.deepEqual(
       Object.keys(problem).sort(),
-      Object.keys(example.value as object).sort(),
+      Object.keys(example.value as object)
+        .filter((field) => !(isUnnamed && field === 'orderId'))
+        .sort(),
       said,
     );
   };

@@ -19,7 +19,9 @@ describe('the way to Temporal', () => {
       TEMPORAL_TLS_CLIENT_CERT_PATH: '',
     };
 
-    assert.deepEqual(temporalConfig({ ...set, ...nothing }), temporalConfig(set));
+    const { dataConverter, ...config } = temporalConfig({ ...set, ...nothing });
+
+    assert.deepEqual({ ...temporalConfig(set), dataConverter }, { ...config, dataConverter });
     await rm(folder, { recursive: true });
   });
 });

@@ -47,7 +47,13 @@ describe('an encrypted order', () => {
     const options = await workerOptions(boundOrders(world.pool, client, taskQueue), world);
     const runUntil = async <T>(more: Partial<WorkerOptions>, act: () => Promise<T>) =>
       (
-        await Worker.create({ ...options, connection: native, dataConverter: WITH_KEY, ...more })
+        await Worker.create({
+          ...options,
+          connection: native,
+          dataConverter: WITH_KEY,
+          maxCachedWorkflows: 0,
+          ...more,
+        })
       ).runUntil(act);
     return { handle: client.workflow.getHandle(workflowId), seen, runUntil };
   }
@@ -77,7 +83,7 @@ describe('an encrypted order', () => {
           ),
         );
     await runUntil(
-      { enableNonLocalActivities: false, maxCachedWorkflows: 0 },
+      { enableNonLocalActivities: false },
       has('activityTaskScheduledEventAttributes'),
     );
     await runUntil(
