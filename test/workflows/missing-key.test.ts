@@ -43,6 +43,8 @@ describe('an encrypted order', () => {
       workflowId,
       args: [input],
       memo: memoOf(input),
+      // A task that has failed twice is retried only after this timeout.
+      workflowTaskTimeout: '3s',
     });
     const options = await workerOptions(boundOrders(world.pool, client, taskQueue), world);
     const runUntil = async <T>(more: Partial<WorkerOptions>, act: () => Promise<T>) =>
