@@ -110,7 +110,7 @@ export async function createTestKit<Input, Step extends string>(
         // A step that this input skips has no unit, and any change is one too many.
         if (once === 0)
           return judgeStep({ ...point, ends: 'cancelled' }, step, Math.abs(change), evidence);
-        return judgeStep(point, step, Math.round((change / once) * 1e6) / 1e6 + 0, evidence);
+        return judgeStep(point, step, Math.round((change / once) * 1e6) / 1e6, evidence);
       });
     });
   }

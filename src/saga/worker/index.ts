@@ -5,7 +5,12 @@ import { HEARTBEAT_INTERVAL_MS } from '../common/index.js';
 import { createMaintenance } from './maintenance-activities.js';
 import { keepSchedules } from './schedules.js';
 import type { ScheduleSettings } from './schedules.js';
-import { requireActivities, requireWorkflows } from './setup-checks.js';
+import {
+  requireActivities,
+  requireFreeNames,
+  requireTaskQueue,
+  requireWorkflows,
+} from './setup-checks.js';
 import { stepInterceptor } from './step-interceptor.js';
 import type { AttemptListener, AttemptReport } from './step-interceptor.js';
 import { createStoreActivities } from './store-activities.js';
@@ -43,20 +48,12 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
   return {
     name: 'order-saga',
     configureWorker: ({ activities = {}, interceptors, ...rest }) => {
-      for (const {
-        definition,
-        options: { taskQueue },
-      } of sagas) {
-        requireActivities(definition, activities);
-        if (taskQueue === rest.taskQueue) continue;
-        throw new TypeError(
-          `${definition.workflow} is bound to the task queue "${taskQueue}", but the worker polls "${rest.taskQueue}".`,
-        );
-      }
       const own = { ...createStoreActivities(sagaNamed), ...createMaintenance(sagas, options) };
-      const taken = Object.keys(own).find((name) => name in activities);
-      if (taken !== undefined)
-        throw new TypeError(`Rename your activity ${taken}: sagaPlugin needs that name.`);
+      requireFreeNames(activities, own);
+      for (const saga of sagas) {
+        requireActivities(saga.definition, activities);
+        requireTaskQueue(saga, rest.taskQueue);
+      }
       const steps = stepInterceptor(sagaNamed, options.onAttempt);
       return {
         maxHeartbeatThrottleInterval: HEARTBEAT_INTERVAL_MS,

@@ -1,5 +1,6 @@
 /** Finds mistakes in a worker's options at its start, which would otherwise show only in an incident. */
 import { pathToFileURL } from 'node:url';
+import type { BoundSaga } from '../client/index.js';
 import type { SagaDefinition } from '../common/index.js';
 
 /** @throws TypeError if a step or a compensation has no activity. */
@@ -11,6 +12,19 @@ export function requireActivities(definition: SagaDefinition, activities: object
       `The step "${name}" of ${definition.workflow} needs the activity ${missing}.`,
     );
   }
+}
+
+export function requireFreeNames(activities: object, own: object): void {
+  const taken = Object.keys(own).find((name) => name in activities);
+  if (taken === undefined) return;
+  throw new TypeError(`Rename your activity ${taken}: sagaPlugin needs that name.`);
+}
+
+export function requireTaskQueue({ definition, options }: BoundSaga, polled: string): void {
+  if (options.taskQueue === polled) return;
+  throw new TypeError(
+    `${definition.workflow} is bound to the task queue "${options.taskQueue}", but the worker polls "${polled}".`,
+  );
 }
 
 /** It cannot check a prebuilt bundle, or a file that only the bundler can load. @throws TypeError */
