@@ -29,9 +29,9 @@ export class PooledClient extends DatabaseClient {
 
   protected override async open(): Promise<void> {
     if (this.invalid !== undefined) throw this.invalid;
-    await super.open();
-    // The pool adds its own listener only when the connection is open. A query reports the loss too.
+    // First, because a loss may arrive in the same packet as the login. The next query reports it.
     this.on('error', () => undefined);
+    await super.open();
     try {
       if (await isBehindPooler(this)) return;
       await this.query(SET_TIMEOUT);

@@ -1,6 +1,6 @@
 /** The participant's rules on the library's own tables. */
 import type pg from 'pg';
-import { explainMissingTable } from '../postgres/index.js';
+import { borrow, explainMissingTable } from '../postgres/index.js';
 import { participant } from './ledger.js';
 import type { Compensated, KeyedCall } from './ledger.js';
 
@@ -100,26 +100,13 @@ async function atomically<T>(
   return atomic.catch(explainMissingTable);
 }
 
-async function inTransaction<T>(
-  pool: pg.Pool,
-  work: (tx: pg.ClientBase) => Promise<T>,
-): Promise<T> {
-  const tx = await pool.connect();
-  // The query that loses its connection reports that. Without a listener, the process would end too.
-  const ignore = (): void => undefined;
-  tx.on('error', ignore);
-  let isCommitted = false;
-  try {
+function inTransaction<T>(pool: pg.Pool, work: (tx: pg.ClientBase) => Promise<T>): Promise<T> {
+  return borrow(pool, async (tx) => {
     await tx.query('begin isolation level read committed');
     const result = await work(tx);
     await tx.query('commit');
-    isCommitted = true;
     return result;
-  } finally {
-    tx.off('error', ignore);
-    // Closing the connection rolls back.
-    tx.release(!isCommitted);
-  }
+  });
 }
 
 /** Postgres rejects the savepoint outside a transaction, before a key could be stored without its effect. */

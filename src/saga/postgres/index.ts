@@ -1,4 +1,5 @@
 /** The idempotency records and saga rows in Postgres. */
+export { borrow } from './borrow.js';
 export {
   applyMigrations,
   explainMissingTable,

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import Postgrator from 'postgrator';
+import { borrow } from './borrow.js';
 
 /** Numbered SQL files, and the table that records which of them have run. */
 export interface Migrations {
@@ -42,16 +43,8 @@ const LIBRARY: Migrations = {
  * const pool = new pg.Pool({ connectionString });
  * await migrate(pool);
  */
-export async function migrate(pool: pg.Pool): Promise<readonly number[]> {
-  const client = await pool.connect();
-  // The query that loses its connection reports that. Without a listener, the process would end too.
-  client.on('error', () => undefined);
-  try {
-    return await applyMigrations(client, () => Promise.resolve(LIBRARY));
-  } finally {
-    // Closing the connection rolls back a failed version.
-    client.release(true);
-  }
+export function migrate(pool: pg.Pool): Promise<readonly number[]> {
+  return borrow(pool, (client) => applyMigrations(client, () => Promise.resolve(LIBRARY)));
 }
 
 /**
