@@ -14,7 +14,6 @@ import { idempotentStart } from '../saga/fastify/index.js';
 import type { OutcomeFeed } from '../saga/postgres/index.js';
 import { createClientStore } from '../store/clients.js';
 import { createOrderChanges } from '../store/order-changes.js';
-import { createOrderEvidence } from '../store/order-evidence.js';
 import { createOrderLists } from '../store/order-lists.js';
 import { createOrderReader } from '../store/orders.js';
 import { createAuthentication } from './auth.js';
@@ -110,8 +109,7 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
       draining,
     });
     addOrderListRoutes(app, { authentication, lists: createOrderLists(pool), documents });
-    const evidence = createOrderEvidence(pool);
-    addOrderActionRoutes(app, { authentication, orders, readOrder, evidence });
+    addOrderActionRoutes(app, { authentication, orders, readOrder });
     if (config.encryptionKeys.byId.size > 0) {
       const codec = encryptionCodec(config.encryptionKeys);
       addCodecRoutes(app, { authentication, codec, temporalUiUrl });

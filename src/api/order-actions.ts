@@ -9,7 +9,6 @@ import { Problem } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import { isEngineUnavailable } from '../saga/client/index.js';
 import type { SagaRow } from '../saga/postgres/index.js';
-import type { OrderEvidence } from '../store/order-evidence.js';
 import type { Authentication } from './auth.js';
 import { API_PROBLEMS } from './problems.js';
 import type { ReadOrder } from './read-order.js';
@@ -26,7 +25,6 @@ export interface OrderActionDependencies {
   readonly authentication: Authentication;
   readonly orders: Orders;
   readonly readOrder: ReadOrder;
-  readonly evidence: OrderEvidence;
 }
 
 /** `POST /orders/{orderId}/cancel` for clients, `…/undo/retry` and `…/undo/resolve` for operators. */
@@ -71,7 +69,7 @@ export function addOrderActionRoutes(app: HttpApp, dependencies: OrderActionDepe
 
 /** Stores the request first, so that the reconciler sends the cancel again if it gets lost. */
 async function cancel(
-  { authentication, orders, evidence }: OrderActionDependencies,
+  { authentication, orders }: OrderActionDependencies,
   request: FastifyRequest,
   orderId: string,
   reply: FastifyReply,
@@ -84,8 +82,7 @@ async function cancel(
   await orders.recover(order).catch(async (err: unknown) => {
     if (!isEngineUnavailable(err)) throw err;
     // If a key has had several orders, only Temporal knows which one is real.
-    const ofSameKey = await evidence.ordersOf(tenant, order.workflowId);
-    if (ofSameKey.length > 1) throw engineUnavailable(orderId, WHOSE_KEY, err);
+    if (await store.sharesKey(order)) throw engineUnavailable(orderId, WHOSE_KEY, err);
     request.log.warn({ err, orderId }, 'a cancel is stored and will be sent later');
   });
   const row = await store.read(tenant, orderId);

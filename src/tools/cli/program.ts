@@ -1,6 +1,6 @@
-import { createRequire } from 'node:module';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
+import { VERSION } from '../../platform/version.js';
 import { keyIn, SAGA_STATUSES } from '../../saga/common/index.js';
 import { integer } from './arguments.js';
 import { withJson } from './command.js';
@@ -14,8 +14,6 @@ import { addProcessCommands } from './process-commands.js';
 import { submit } from './submit.js';
 import type { Submission } from './submit.js';
 
-const { version } = createRequire(import.meta.url)('../../../package.json') as { version: string };
-
 const SERVERS_HELP = `
 The API is ORDER_SAGA_URL, with the token of a tenant in ORDER_SAGA_TOKEN and that of an operator in
 ORDER_SAGA_OPERATOR_TOKEN. Commands use the stack that runs on DATA_DIR (default .data) and its first tokens,
@@ -27,7 +25,7 @@ export function createProgram(run: Run): Command {
   const program = new Command('order-saga')
     .description('Runs Order Saga, places orders, and proves what was done for them.')
     .usage('<command> [options]')
-    .version(version, '--version', 'show the version')
+    .version(VERSION, '--version', 'show the version')
     .helpOption('-h, --help', 'show this text, or that of a command')
     .helpCommand('help [command]', 'show the text of a command')
     .addHelpText(
