@@ -49,8 +49,8 @@ describe('order-saga stock', () => {
     [['set', 'A', '1.5'], 2, /'on-hand'.* from 0 to 1000000000/],
     [['set', 'A', '-1'], 2, /'on-hand'.* from 0 to 1000000000/],
     [['set', 'A', '1000000001'], 2, /'on-hand'.* from 0 to 1000000000/],
-    [['set', '..', '1'], 2, /'sku'.* 1 to 64 characters/],
-    [['get', 'x'.repeat(65)], 2, /'sku'.* 1 to 64 characters/],
+    [['set', '..', '1'], 2, /'sku'.* 1 to 255 characters/],
+    [['get', 'x'.repeat(256)], 2, /'sku'.* 1 to 255 characters/],
   ] as const) {
     it(`ends "${args.join(' ')}" with ${exitCode}`, async () => {
       const ran = await command(local, ['stock', ...args]);

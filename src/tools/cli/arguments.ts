@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from 'commander';
+import { ORDER_LIMITS } from '../../domain/limits.js';
 
 /** Digits only: what looks like a number in another notation is a mistake. */
 export function integer(min: number, max: number): (value: string) => number {
@@ -11,6 +12,7 @@ export function integer(min: number, max: number): (value: string) => number {
 
 /** A SKU that can be a URL path segment, which "." and ".." cannot. */
 export function sku(value: string): string {
-  if (/^(?!\.\.?$).{1,64}$/su.test(value)) return value;
-  throw new InvalidArgumentError('It must be 1 to 64 characters, and not "." or "..".');
+  const { skuLength } = ORDER_LIMITS;
+  if (!/^\.{0,2}$/.test(value) && Array.from(value).length <= skuLength) return value;
+  throw new InvalidArgumentError(`It must be 1 to ${skuLength} characters, and not "." or "..".`);
 }
