@@ -18,7 +18,7 @@ const LAYERS = {
   'saga/testing': ['saga/common', 'saga/worker'],
   domain: ['saga/common'],
   platform: ['saga/common', 'saga/runtime', 'saga/postgres', 'saga/client', 'domain'],
-  services: ['saga/runtime', 'saga/postgres', 'saga/participant', 'domain/limits.ts', 'platform'],
+  services: ['saga/runtime', 'saga/postgres', 'saga/participant', 'domain', 'platform'],
   store: ['saga/common', 'saga/postgres', 'domain', 'platform'],
   activities: ['saga/common', 'domain', 'platform'],
   workflows: ['saga/common', 'saga/workflow', 'domain', 'activities'],

@@ -7,11 +7,9 @@ import { isFromOutside } from '../platform/http/local-host.js';
 import { Problem } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import { rawValues } from '../platform/http/well-formed.js';
+import { DEMO_TOKENS } from '../platform/payment-config.js';
 import type { RateLimits } from './rate-limits.js';
 import type { StoredTokens } from './stored-tokens.js';
-
-/** The defaults of `npm start` and Docker Compose, for trying things out where no stranger comes by. */
-const KNOWN_TO_ALL: ReadonlySet<string> = new Set(['demo-token', 'ops-token']);
 
 const USE_YOUR_OWN =
   'All the world knows this token, so it is taken at local addresses only. Set tokens of your own in API_KEYS and ' +
@@ -66,7 +64,7 @@ export function createAuthentication(dependencies: AuthenticationDependencies): 
     const tenant = nameOf(tenants, digest);
     const operator = nameOf(operators, digest);
     if (tenant !== undefined || operator !== undefined) {
-      if (!KNOWN_TO_ALL.has(token) || !isFromOutside(request)) return { tenant, operator };
+      if (!DEMO_TOKENS.has(token) || !isFromOutside(request)) return { tenant, operator };
       limits.countUnknown(request);
       throw unauthorized(USE_YOUR_OWN);
     }

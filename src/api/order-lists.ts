@@ -5,7 +5,7 @@ import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import type { OrderLists } from '../store/order-lists.js';
 import type { Authentication } from './auth.js';
 import { readCursor, writeCursor } from './list-cursor.js';
-import { documentOfRow } from './order-document.js';
+import { documentOfRow } from '../orders/documents.js';
 import type { OrderDocuments } from './order-document.js';
 import { DEFAULT_PAGE_SIZE, ListQuery } from './schemas.js';
 

@@ -5,7 +5,7 @@ import type { SagaProgress } from '../saga/common/index.js';
 import type { OutcomeFeed } from '../saga/postgres/index.js';
 import type { OrderChanges } from '../store/order-changes.js';
 import type { OrderRow } from '../store/order-rows.js';
-import { documentOfRow } from './order-document.js';
+import { documentOfRow } from '../orders/documents.js';
 import type { OrderDocuments } from './order-document.js';
 
 /** 500 ms between two looks at all watched rows: what a person takes for "at once", for one statement. */

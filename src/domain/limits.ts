@@ -14,10 +14,17 @@ export const ORDER_LIMITS = {
   /** An email address has up to 254 characters, and an OpenID Connect subject 255. */
   userIdLength: 255,
   paymentMethodLength: 2_048,
+  paymentCustomerLength: 255,
+  returnUrlLength: 2_048,
+  referenceLength: 255,
+  /** As at Stripe. */
+  metadataKeys: 50,
+  metadataKeyLength: 40,
+  metadataValueLength: 500,
   skuLength: 255,
   items: 1_000,
   quantity: 1_000_000,
-  /** `who` and `why` of an operator action. */
+  /** `who` and `why` of an operator action. A refund's `reason` is as long as `why`. */
   whoLength: 255,
   whyLength: 1_000,
 } as const;

@@ -18,6 +18,12 @@ export interface Order {
   readonly items: readonly OrderItem[];
   /** A token of the payment provider, never a card number. */
   readonly paymentMethod: string;
+  /** The provider's id of the customer who owns a saved payment method. */
+  readonly paymentCustomer?: string;
+  /** Where the provider sends the customer after an approval. */
+  readonly returnUrl?: string;
+  /** Set if the payment is only authorized at first, and captured once the items are reserved. */
+  readonly capture?: 'manual';
 }
 
 /** Search attributes, both of type Keyword. */

@@ -2,6 +2,8 @@ import { DEFAULT_MAX_AMOUNT, LARGEST_AMOUNT } from '../domain/limits.js';
 import type { Limits } from '../saga/common/index.js';
 import { readProxy, readService } from './downstream/service.js';
 import type { OutboundProxy, Service, ServiceNames } from './downstream/service.js';
+import { readPaymentConfig } from './payment-config.js';
+import type { PaymentConfig } from './payment-config.js';
 import { readEncryptionKeys } from './temporal/encryption-keys.js';
 import type { EncryptionKeys } from './temporal/encryption-keys.js';
 import { ConfigError, HTTP, POSTGRES, readVariables } from './variables.js';
@@ -29,6 +31,7 @@ export interface Config {
   readonly databasePoolSize: number | undefined;
   readonly payment: Service;
   readonly inventory: Service;
+  readonly payments: PaymentConfig;
   /** Set if calls to downstream services go through a proxy. */
   readonly outboundProxy: OutboundProxy | undefined;
   /** Safe to print. To call a service, pass `payment` or `inventory` to the downstream client. */
@@ -49,6 +52,10 @@ export interface Config {
   readonly encryptionKeys: EncryptionKeys;
   /** The largest amount of a new order, in minor units. */
   readonly maxAmount: number;
+  /** Whether an order may leave out `currency`, `items` and `paymentMethod`. */
+  readonly orderDefaults: boolean;
+  /** Whether webhooks may go to private, loopback and link-local addresses. */
+  readonly webhookAllowPrivate: boolean;
   readonly idempotencyTtlSeconds: number;
   readonly stepTimeoutMs: number;
   readonly stepDeadlineMs: number;
@@ -72,7 +79,7 @@ export interface Config {
   /** Whether traces are sent: where a variable of OpenTelemetry's names a collector. */
   readonly tracing: boolean;
   readonly logLevel: string;
-  /** What the command line calls, and the tokens that it shows there. */
+  /** Where the command line and the demo payment service reach the API, and the command line's tokens. */
   readonly orderSagaUrl: string | undefined;
   readonly orderSagaToken: string | undefined;
   readonly orderSagaOperatorToken: string | undefined;
@@ -129,6 +136,9 @@ function configOf(variables: Variables): Config {
   });
   const payment = service({ url: 'PAYMENT_URL', token: 'PAYMENT_TOKEN' }, paymentPort);
   const inventory = service({ url: 'INVENTORY_URL', token: 'INVENTORY_TOKEN' }, inventoryPort);
+  const apiKeys = credentials('API_KEYS');
+  const operatorKeys = credentials('OPERATOR_KEYS');
+  const payments = readPaymentConfig(variables, { API_KEYS: apiKeys, OPERATOR_KEYS: operatorKeys });
   const isTracingDisabled = flag('OTEL_SDK_DISABLED');
   // Checked here too, so that a wrong value stops every process and the launcher.
   for (const name of TEMPORAL_SWITCHES) flag(name);
@@ -149,6 +159,7 @@ function configOf(variables: Variables): Config {
     databasePoolSize: integer('DATABASE_POOL_SIZE', 0, 1, 1_000) || undefined,
     payment,
     inventory,
+    payments,
     outboundProxy,
     paymentUrl: payment.url,
     inventoryUrl: inventory.url,
@@ -163,6 +174,8 @@ function configOf(variables: Variables): Config {
     taskQueue: text('TASK_QUEUE') ?? 'orders',
     encryptionKeys: readEncryptionKeys(variables),
     maxAmount: integer('MAX_AMOUNT', DEFAULT_MAX_AMOUNT, 1, LARGEST_AMOUNT),
+    orderDefaults: flag('ORDER_DEFAULTS') ?? payments.provider === 'demo',
+    webhookAllowPrivate: flag('WEBHOOK_ALLOW_PRIVATE') ?? false,
     idempotencyTtlSeconds: integer('IDEMPOTENCY_TTL_SECONDS', 86_400, 1, YEAR_SECONDS),
     stepTimeoutMs: integer('STEP_TIMEOUT_MS', 10_000, 1, MAX_TIMER_MS),
     stepDeadlineMs: integer('STEP_DEADLINE_MS', 300_000, 1, MAX_TIMER_MS),
@@ -170,13 +183,13 @@ function configOf(variables: Variables): Config {
     reconcileIntervalSeconds: integer('RECONCILE_INTERVAL_SECONDS', 20, 1, YEAR_SECONDS),
     attentionAfterSeconds: integer('ATTENTION_AFTER_SECONDS', 900, 1, YEAR_SECONDS),
     purgeIntervalSeconds: integer('PURGE_INTERVAL_SECONDS', 3_600, 1, YEAR_SECONDS),
-    apiKeys: credentials('API_KEYS'),
-    operatorKeys: credentials('OPERATOR_KEYS'),
+    apiKeys,
+    operatorKeys,
     rateLimitPerMinute: integer('RATE_LIMIT_PER_MINUTE', 600, 1, 1_000_000_000),
     trustProxy: addresses('TRUST_PROXY'),
     publicUrl: apiUrl('PUBLIC_URL'),
     splitRoles: flag('SPLIT_ROLES') ?? false,
-    faults: flag('FAULTS') ?? false,
+    faults: flag('FAULTS') === true && !payments.isLive,
     metricsToken: text('METRICS_TOKEN'),
     tracing: collector !== undefined && !isTracingDisabled,
     logLevel: oneOf('LOG_LEVEL', 'info', LOG_LEVELS).replace('warning', 'warn'),
@@ -220,7 +233,7 @@ export function serviceOf(config: Config, name: string, env: Environment = proce
 export const processEnvironment = (): Environment => process.env;
 
 /** A variable a role can't do without. @throws ConfigError that names it. */
-export function required(name: string, value: string | undefined): string {
-  if (value === undefined) throw new ConfigError([`${name} must be set for this role.`]);
+export function required(name: string, value: string | undefined, by = 'this role'): string {
+  if (value === undefined) throw new ConfigError([`${name} must be set for ${by}.`]);
   return value;
 }

@@ -8,12 +8,17 @@ export const ORDERS_TABLE: SagaTable<Order> = {
   name: 'orders',
   id: 'order_id',
   support: { records: 'claims', comparisons: 'compared_workflows' },
-  columns: ['user_id', 'amount_minor', 'amount_minor_64', 'currency', 'items', 'payment_method'],
-  toColumns: ({ amountMinor, currency, items, paymentMethod }) => ({
+  columns: [
+    ...['user_id', 'reference', 'metadata', 'amount_minor', 'amount_minor_64', 'currency', 'items'],
+    ...['payment_method', 'payment_customer', 'return_url'],
+  ],
+  toColumns: ({ amountMinor, currency, items, paymentMethod, paymentCustomer, returnUrl }) => ({
     ...amountColumns(amountMinor),
     currency,
     items,
     payment_method: paymentMethod,
+    payment_customer: paymentCustomer,
+    return_url: returnUrl,
   }),
   fromRow: (row) => ({
     orderId: row['order_id'] as string,
@@ -22,18 +27,43 @@ export const ORDERS_TABLE: SagaTable<Order> = {
     currency: row['currency'] as string,
     items: row['items'] as readonly OrderItem[],
     paymentMethod: row['payment_method'] as string,
+    ...(row['payment_customer'] !== null && { paymentCustomer: row['payment_customer'] as string }),
+    ...(row['return_url'] !== null && { returnUrl: row['return_url'] as string }),
+    ...((row['plan'] as string[] | null)?.includes('capture') && { capture: 'manual' }),
   }),
 };
 
 /** The select list of an `OrderRow`, for the alias `o`. */
-export const ORDER_COLUMNS = columnsOf(ORDERS_TABLE);
+export const ORDER_COLUMNS = `${columnsOf(ORDERS_TABLE)}, o.cancelled_by, o.last_errors, (
+  select sum(r.amount_minor) from order_refunds r
+  where r.order_id = o.order_id and r.status = 'confirmed' and r.failed_later_at is null) as amount_refunded`;
+
+/** Who acted: the name of an operator's token, and the name that the caller gave. */
+export interface Actor {
+  readonly operator?: string;
+  readonly who?: string;
+}
+
+/** Error messages by step and direction, such as `payment:forward`. */
+export type LastErrors = Readonly<Record<string, string>>;
 
 export interface OrderRow extends SagaRow<Order> {
-  /** Null if the row was rebuilt from Temporal, which never sees the user. */
+  /** Null if the row was rebuilt from Temporal, which never sees the user, the reference or the metadata. */
   readonly userId: string | null;
+  readonly reference: string | null;
+  readonly metadata: Readonly<Record<string, string>>;
+  /** The sum of the refunds that succeeded after the order was confirmed. */
+  readonly amountRefunded: number;
+  readonly cancelledBy: Actor;
+  readonly lastErrors: LastErrors;
 }
 
 export const toOrderRow = (row: Columns): OrderRow => ({
   ...toSagaRow(ORDERS_TABLE, row),
   userId: row['user_id'] as string | null,
+  reference: row['reference'] as string | null,
+  metadata: (row['metadata'] ?? {}) as OrderRow['metadata'],
+  amountRefunded: Number(row['amount_refunded'] ?? 0),
+  cancelledBy: row['cancelled_by'] ?? {},
+  lastErrors: (row['last_errors'] ?? {}) as LastErrors,
 });

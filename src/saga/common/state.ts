@@ -33,6 +33,18 @@ export interface StepRecord {
   /** Forward calls made, if known. */
   readonly attempts?: number;
   readonly interventions?: readonly Intervention[];
+  /** ISO 8601, by the workflow's clock, like the other times. */
+  readonly startedAt?: string;
+  /** When the step began to wait for an outside event. It waits for as long as it has no `endedAt`. */
+  readonly waitingSince?: string;
+  readonly endedAt?: string;
+  /** The error that ended the step. The workflow does not see attempts that were retried. */
+  readonly lastError?: string;
+  readonly compensationStartedAt?: string;
+  readonly compensationEndedAt?: string;
+  readonly compensationLastError?: string;
+  /** The fields that the step's definition lists in `details`, as its activities reported them. */
+  readonly details?: Readonly<Record<string, unknown>>;
 }
 
 /** The audit record of an operator's action on a stuck compensation. */

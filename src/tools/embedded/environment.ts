@@ -1,7 +1,8 @@
 import { resolve } from 'node:path';
-import { parseConfig } from '../../platform/config.js';
+import { parseConfig, required } from '../../platform/config.js';
 import type { Config, Environment } from '../../platform/config.js';
 import { isLoopback } from '../../platform/http/local-host.js';
+import { isLiveKey } from '../../platform/payment-config.js';
 import { switchOf } from '../../platform/variables.js';
 import { mintToken } from '../clients/token.js';
 
@@ -16,6 +17,7 @@ const LOOPBACK_DEFAULTS = {
   API_KEYS: 'demo:demo-token',
   OPERATOR_KEYS: 'ops:ops-token',
   FAULTS: 'on',
+  WEBHOOK_ALLOW_PRIVATE: 'on',
 };
 
 /**
@@ -51,6 +53,11 @@ const PASSED_ON = [
   'MAX_AMOUNT',
   'OUTBOUND_PROXY',
   ...['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => [name, name.toLowerCase()]),
+  'PAYMENT_PROVIDER',
+  'PAYMENT_CAPTURE',
+  'PAYMENT_ACTION_TIMEOUT_SECONDS',
+  'ORDER_DEFAULTS',
+  'WEBHOOK_ALLOW_PRIVATE',
   'FAULTS',
   'METRICS_TOKEN',
 ];
@@ -80,9 +87,19 @@ export function stackSettings(userEnv: Environment): StackSettings {
   const set = Object.fromEntries(
     Object.entries(userEnv).filter(([, value]) => value !== undefined && value.trim() !== ''),
   );
-  const local = isLoopback(set['HOST'] ?? '127.0.0.1');
-  const env = { ...DEFAULTS, ...(local ? LOOPBACK_DEFAULTS : sharedDefaults(set)), ...set };
+  const isStripe = set['PAYMENT_PROVIDER']?.trim().toLowerCase() === 'stripe';
+  const isLive = isStripe && isLiveKey(set['STRIPE_SECRET_KEY']);
+  const isTrial = isLoopback(set['HOST'] ?? '127.0.0.1') && !isLive;
+  const env = {
+    ...DEFAULTS,
+    ...(isTrial ? LOOPBACK_DEFAULTS : sharedDefaults(set)),
+    ...(isStripe && set['PAYMENT_URL'] === undefined && { PAYMENT_TOKEN: mintToken() }),
+    ...set,
+  };
   const config = parseConfig(env);
+  if (isStripe && set['PAYMENT_URL'] === undefined) {
+    required('STRIPE_SECRET_KEY', config.payments.stripe.secretKey, 'PAYMENT_PROVIDER=stripe');
+  }
   return { config, dataDir: resolve(config.dataDir), host: urlHost(config.host), env };
 }
 
@@ -113,6 +130,7 @@ export function joiningEnvironment(
     PAYMENT_DATABASE_URL: servers.paymentDatabaseUrl,
     INVENTORY_DATABASE_URL: servers.inventoryDatabaseUrl,
     PAYMENT_URL: env['PAYMENT_URL'] ?? port('paymentPort'),
+    PAYMENT_CAPABILITIES: config.payments.capabilities.join() || 'none',
     INVENTORY_URL: env['INVENTORY_URL'] ?? port('inventoryPort'),
     TEMPORAL_ADDRESS: servers.temporalAddress,
     TEMPORAL_NAMESPACE: config.temporalNamespace,

@@ -1,0 +1,13 @@
+/** What the workflow knows of a refund. The free-text reason stays in Postgres. */
+export interface Refund {
+  /** `REF-` and 32 hex digits. */
+  readonly refundId: string;
+  readonly orderId: string;
+  readonly amountMinor: number;
+  readonly currency: string;
+  /** Whether the order's reservation is released afterwards. */
+  readonly restock: boolean;
+}
+
+export const REFUND_STATUSES = ['pending', 'succeeded', 'failed'] as const;
+export type RefundStatus = (typeof REFUND_STATUSES)[number];

@@ -1,0 +1,119 @@
+/** Orders and refunds as clients see them: in responses, in event streams and in webhooks. */
+import type { NextAction } from '../domain/payment.js';
+import type { RefundStatus } from '../domain/refund.js';
+import { isFinal } from '../saga/common/index.js';
+import type { SagaProgress, StepRecord } from '../saga/common/index.js';
+import type { LastErrors, OrderRow } from '../store/order-rows.js';
+import type { RefundRow } from '../store/refund-rows.js';
+import { stepsOf } from './steps.js';
+
+export interface TemporalUi {
+  readonly namespace: string;
+  /** Undefined if there is no Web UI to link to. */
+  readonly temporalUiUrl: string | undefined;
+}
+
+export type OrderDocument = ReturnType<typeof documentOfRow>;
+export type RefundDocument = ReturnType<typeof documentOfRefund>;
+export type StepDocument = ReturnType<typeof documentOfStep>;
+
+/** @param progress what the workflow of an open order knows beyond its row. */
+export function documentOfRow(ui: TemporalUi, row: OrderRow, progress?: SagaProgress) {
+  const { input: order, workflowId, cancelRequestedAt } = row;
+  // Only the row says that an order has ended: until it is written, no response is.
+  const status = progress === undefined || isFinal(progress.status) ? row.status : progress.status;
+  const steps = progress?.steps ?? stepsOf(row);
+  const { paymentId, declineCode, skus } = detailsOf(steps);
+  const payment = steps.find(({ name }) => name === 'payment');
+  const isCompensated = payment !== undefined && outcomeOf(payment) === 'refunded';
+  return {
+    orderId: order.orderId,
+    sagaId: workflowId,
+    tenant: row.tenant,
+    status,
+    userId: row.userId,
+    reference: row.reference,
+    metadata: row.metadata,
+    amount: order.amountMinor,
+    amountRefunded: isCompensated ? order.amountMinor : row.amountRefunded,
+    currency: order.currency,
+    items: order.items,
+    paymentId: paymentId ?? null,
+    nextAction: null as NextAction | null,
+    steps: steps.map((step) => documentOfStep(step, row.lastErrors)),
+    reason: status === 'cancelled' ? row.reason : null,
+    failure:
+      (declineCode ?? skus) === undefined
+        ? null
+        : { ...(declineCode && { declineCode }), ...(skus && { skus }) },
+    cancelRequest: cancelRequestedAt && { at: cancelRequestedAt.toISOString(), ...row.cancelledBy },
+    createdAt: row.createdAt.toISOString(),
+    updatedAt: row.updatedAt.toISOString(),
+    temporalUi: linkTo(ui, workflowId),
+  };
+}
+
+export function documentOfRefund(ui: TemporalUi, row: RefundRow) {
+  const { refundId, orderId, amountMinor, currency, restock } = row.input;
+  const { reason = null, operator = null, who = null } = row.request;
+  const steps = row.steps ?? [];
+  return {
+    refundId,
+    orderId,
+    amount: amountMinor,
+    currency,
+    status: refundStatusOf(row),
+    needsAttention: row.status === 'needs_attention',
+    failureCode: row.failedLaterCode ?? detailsOf(steps).failureCode ?? null,
+    reason,
+    restock,
+    operator,
+    who,
+    steps: steps.map((step) => documentOfStep(step, row.lastErrors)),
+    createdAt: row.createdAt.toISOString(),
+    updatedAt: row.updatedAt.toISOString(),
+    temporalUi: linkTo(ui, row.workflowId),
+  };
+}
+
+export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundStatus {
+  if (status === 'cancelled' || hasFailedLater) return 'failed';
+  return status === 'confirmed' ? 'succeeded' : 'pending';
+}
+
+/** The workflow knows the error that ended a call. The row knows the errors that were retried. */
+function documentOfStep(step: StepRecord, errors: LastErrors) {
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the details have fields of their own in the document
+  const { details, ...shown } = step;
+  const lastError = step.lastError ?? errors[`${step.name}:forward`];
+  const compensationError = step.compensationLastError ?? errors[`${step.name}:compensation`];
+  const outcome = outcomeOf(step);
+  return {
+    ...shown,
+    ...(lastError !== undefined && { lastError }),
+    ...(compensationError !== undefined && { compensationLastError: compensationError }),
+    ...(outcome !== undefined && { compensationOutcome: outcome }),
+  };
+}
+
+/** What the services have reported. The activities check the types. */
+interface Details {
+  readonly paymentId?: string;
+  readonly declineCode?: string;
+  readonly failureCode?: string;
+  readonly skus?: readonly string[];
+  readonly outcome?: string;
+}
+
+const detailsOf = (steps: readonly StepRecord[]): Details =>
+  Object.assign({}, ...steps.map(({ details }) => details)) as Details;
+
+/** `refunded`, `released` or `voided`, also if the service saw the call before. */
+const outcomeOf = (step: StepRecord): string | undefined =>
+  detailsOf([step]).outcome?.replace(/^already-/, '');
+
+function linkTo({ namespace, temporalUiUrl }: TemporalUi, workflowId: string): string | null {
+  if (temporalUiUrl === undefined) return null;
+  const path = `namespaces/${encodeURIComponent(namespace)}/workflows/${encodeURIComponent(workflowId)}`;
+  return `${temporalUiUrl.replace(/\/+$/, '')}/${path}`;
+}

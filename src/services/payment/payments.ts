@@ -1,0 +1,83 @@
+/** What the payment service's routes need. The demo ledger and the provider adapter each implement it. */
+import type { NextAction } from '../../domain/payment.js';
+
+export interface ChargeRequest {
+  readonly orderId: string;
+  /** Minor units by ISO 4217. */
+  readonly amount: number;
+  readonly currency: string;
+  readonly paymentMethod: string;
+  readonly paymentCustomer?: string;
+  readonly returnUrl?: string;
+}
+
+/** Names the charge that a capture, a compensation or a refund applies to. */
+export interface ChargeRef {
+  readonly orderId: string;
+  readonly chargeKey: string;
+}
+
+export interface Charge extends ChargeRef {
+  readonly amount: number;
+  readonly currency: string | null;
+  readonly createdAt: Date;
+  /** The provider's id. The demo ledger has none. */
+  readonly paymentId?: string;
+}
+
+export interface Refund {
+  readonly refundKey: string;
+  readonly amount: number;
+  readonly status: 'pending' | 'succeeded' | 'failed';
+  readonly failureCode?: string;
+}
+
+export interface ChargeDetails extends Charge {
+  /** `refunded` means compensated. A charge with partial refunds stays `charged`. */
+  readonly state: 'pending' | 'authorized' | 'charged' | 'refunded' | 'declined' | 'voided';
+  /** Only while it is pending. Never store or log it. */
+  readonly nextAction?: NextAction;
+  readonly declineCode?: string;
+  /** Absent if there are none. */
+  readonly refunds?: readonly Refund[];
+}
+
+export interface LedgerEntry {
+  readonly kind: 'authorize' | 'charge' | 'refund' | 'void';
+  /** The charge's key. A `refund` has the key of the call that made it. */
+  readonly key: string;
+  readonly orderId: string;
+  readonly amount: number;
+  readonly currency: string | null;
+  readonly createdAt: Date;
+}
+
+interface Effect {
+  /** Whether this call, and not an earlier one, changed the ledger. */
+  readonly isFirst: boolean;
+}
+
+/** Each method is safe to repeat and to run concurrently. A rejection is thrown as a `Problem`. */
+export interface Payments {
+  /** With `manual` it only places a hold. A repeat reports the current state. */
+  charge(
+    key: string,
+    request: ChargeRequest,
+    capture: 'automatic' | 'manual',
+  ): Promise<Effect & { readonly charge: Charge; readonly isPending: boolean }>;
+  capture(key: string, ref: ChargeRef): Promise<Effect & { readonly charge: Charge }>;
+  /** Cancels, refunds or blocks the charge, whichever its state needs. */
+  compensate(
+    key: string,
+    ref: ChargeRef,
+  ): Promise<Effect & { readonly outcome: string; readonly paymentId?: string }>;
+  /** Refunds part of a charge. A repeat reports the current state, and a failed refund is thrown. */
+  refund(
+    key: string,
+    request: ChargeRef & { readonly amount: number },
+  ): Promise<Effect & { readonly refund: Refund }>;
+  /** The current state, from the provider if there is one. */
+  read(chargeKey: string): Promise<ChargeDetails | undefined>;
+  /** @returns the newest entries of one order or of all, the oldest of them first. */
+  entries(orderId: string | undefined): Promise<readonly LedgerEntry[]>;
+}
