@@ -2,6 +2,9 @@ import js from '@eslint/js';
 import { createNodeResolver, importX } from 'eslint-plugin-import-x';
 import tseslint from 'typescript-eslint';
 
+/** The saga definitions, which are plain data outside the workflow sandbox too. */
+const SAGAS = ['workflows/order-saga.ts', 'workflows/refund-saga.ts'];
+
 /**
  * What each folder of `src` may import besides itself. It applies to types too.
  * The library's folders are open to others only through their `index.ts`.
@@ -23,20 +26,11 @@ const LAYERS = {
   activities: ['saga/common', 'domain', 'platform'],
   workflows: ['saga/common', 'saga/workflow', 'domain', 'activities'],
   'workflows/legacy': [],
-  orders: ['saga', 'domain', 'platform', 'store', 'workflows/order-saga.ts'],
-  api: ['saga', 'domain', 'platform', 'store', 'workflows/order-saga.ts', 'orders'],
-  worker: ['saga', 'domain', 'platform', 'activities', 'workflows/order-saga.ts', 'orders'],
+  orders: ['saga', 'domain', 'platform', 'store', ...SAGAS],
+  api: ['saga', 'domain', 'platform', 'store', ...SAGAS, 'orders'],
+  worker: ['saga', 'domain', 'platform', 'activities', ...SAGAS, 'orders'],
   app: ['platform', 'api', 'worker'],
-  tools: [
-    'saga',
-    'domain',
-    'platform',
-    'services',
-    'store',
-    'workflows/order-saga.ts',
-    'orders',
-    'api',
-  ],
+  tools: ['saga', 'domain', 'platform', 'services', 'store', ...SAGAS, 'orders', 'api'],
 };
 
 const LIBRARY = Object.keys(LAYERS).filter((folder) => folder.startsWith('saga/'));

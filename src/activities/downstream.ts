@@ -5,6 +5,7 @@ import { FAILURES } from '../domain/failures.js';
 import type { Service } from '../platform/config.js';
 import { callService } from '../platform/downstream/client.js';
 import {
+  factsOf,
   isApplied,
   isDefiniteError,
   isVoided,
@@ -12,9 +13,11 @@ import {
   rejectionOf,
   summaryOf,
 } from '../platform/downstream/meaning.js';
+import type { Facts } from '../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../platform/downstream/response.js';
 import { addFacts, inSpan, traceHeaders } from '../platform/tracing/tracing.js';
-import type { StepAttempt } from '../saga/common/index.js';
+import { pending } from '../saga/common/index.js';
+import type { Pending, StepAttempt } from '../saga/common/index.js';
 
 /** The fields that every step and compensation gets. The saga adds the key. */
 export interface Keyed {
@@ -33,20 +36,23 @@ interface KeyedPost {
 /**
  * Makes a forward call.
  *
- * @param call `isDone` checks the body of a success. `rejections` maps the service's problem types to failure types.
- * @returns the response body.
+ * @param call `isDone` checks the body of a success, and `isPending` that of a 202. `rejections` maps the service's
+ *   problem types to failure types.
  */
 export async function postStep(
   service: Service,
   attempt: StepAttempt,
   call: KeyedPost & {
     readonly isDone: (body: Body) => boolean;
+    readonly isPending?: (body: Body) => boolean;
     readonly rejections?: Readonly<Record<string, string>>;
   },
-): Promise<Body> {
+): Promise<Facts | Pending> {
   const response = await post(service, call, attempt);
   const { body = {} } = response;
-  if (isApplied(response, call) && call.isDone(body)) return body;
+  if (isApplied(response, call) && call.isDone(body)) return factsOf(body);
+  const isAccepted = response.status === 202 && body['status'] === 'pending';
+  if (isAccepted && call.isPending?.(body)) return pending(factsOf(body));
   if (!isDefiniteError(response)) throw unknownOutcome(call, response, attempt);
   const rejections = new Map(Object.entries(call.rejections ?? {}));
   const type = isVoided(response)
@@ -54,7 +60,13 @@ export async function postStep(
     : rejections.get(rejectionOf(response) ?? '');
   if (type === undefined) throw unexpected(FAILURES.stepRejected, call, response);
   const message = describe(call, response);
-  throw ApplicationFailure.create({ type, message, nonRetryable: true, category: 'BENIGN' });
+  throw ApplicationFailure.create({
+    type,
+    message,
+    details: [factsOf(body)],
+    nonRetryable: true,
+    category: 'BENIGN',
+  });
 }
 
 /** Makes a compensating call. @param call `outcome` is what the service returns if this call takes effect. */
@@ -62,7 +74,7 @@ export async function postCompensation(
   service: Service,
   attempt: StepAttempt,
   call: KeyedPost & { readonly name: string; readonly outcome: string },
-): Promise<{ outcome: string }> {
+): Promise<Facts & { outcome: string }> {
   const response = await post(service, call, attempt);
   if (isDefiniteError(response)) throw unexpected(FAILURES.undoRefused, call, response);
   const repeated = `already-${call.outcome}`;
@@ -70,7 +82,7 @@ export async function postCompensation(
   if (outcome === undefined) throw unknownOutcome(call, response, attempt);
   if (outcome === repeated)
     log.info(`${call.name} skipped (already compensated)`, { key: call.key });
-  return { outcome };
+  return { ...factsOf(response.body ?? {}), outcome };
 }
 
 function post(

@@ -4,10 +4,16 @@ import { paymentActivities } from './payment.js';
 
 export type Activities = ReturnType<typeof createActivities>;
 
-/** @param service reads `<NAME>_URL` and `<NAME>_TOKEN` from the configuration. */
-export function createActivities(service: (name: string) => Service) {
+/**
+ * @param service reads `<NAME>_URL` and `<NAME>_TOKEN` from the configuration.
+ * @param capabilities of the payment service.
+ */
+export function createActivities(
+  service: (name: string) => Service,
+  capabilities: readonly string[] = [],
+) {
   return {
-    ...paymentActivities(service('PAYMENT')),
+    ...paymentActivities(service('PAYMENT'), capabilities.includes('pending')),
     ...inventoryActivities(service('INVENTORY')),
   };
 }

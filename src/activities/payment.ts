@@ -5,32 +5,60 @@ import type { StepAttempt } from '../saga/common/index.js';
 import { postCompensation, postStep } from './downstream.js';
 import type { Keyed } from './downstream.js';
 
-export type Charge = Keyed & Pick<Order, 'amountMinor' | 'currency' | 'paymentMethod'>;
-export type Refund = Keyed & { readonly chargeKey: string };
+export type Charge = Keyed & Omit<Order, 'tenant' | 'items'>;
+export type ChargeRef = Keyed & { readonly chargeKey: string };
+export type PartialRefund = ChargeRef & { readonly amountMinor: number };
 
-export function paymentActivities(payment: Service) {
+const DECLINE = { 'payment-declined': FAILURES.paymentDeclined };
+
+const pathOf = (chargeKey: string): string => `/charges/${encodeURIComponent(chargeKey)}`;
+
+/** @param hasPending whether the service has that capability. Without it, a 202 is an unknown result. */
+export function paymentActivities(payment: Service, hasPending: boolean) {
   return {
-    /** Charges once, however often it is called with the key. */
-    async chargePayment(charge: Charge, attempt: StepAttempt): Promise<{ chargeKey: string }> {
+    /** Charges once, however often it is called with the key. With manual capture it only places a hold. */
+    chargePayment(charge: Charge, attempt: StepAttempt) {
       const { key, orderId, amountMinor: amount, currency, paymentMethod } = charge;
-      await postStep(payment, attempt, {
-        path: '/charges',
+      const { paymentCustomer, returnUrl } = charge;
+      return postStep(payment, attempt, {
+        path: charge.capture === 'manual' ? '/authorizations' : '/charges',
         key,
-        body: { orderId, amount, currency, paymentMethod },
+        body: { orderId, amount, currency, paymentMethod, paymentCustomer, returnUrl },
         isDone: (body) => body['chargeKey'] === key && body['amount'] === amount,
-        rejections: { 'payment-declined': FAILURES.paymentDeclined },
+        isPending: (body) => hasPending && body['chargeKey'] === key,
+        rejections: DECLINE,
       });
-      return { chargeKey: key };
     },
 
-    /** Refunds the charge, or blocks it if it has not arrived. */
-    refundPayment: ({ key, orderId, chargeKey }: Refund, attempt: StepAttempt) =>
+    /** Takes the money of a hold. */
+    capturePayment: ({ key, orderId, chargeKey }: ChargeRef, attempt: StepAttempt) =>
+      postStep(payment, attempt, {
+        path: `${pathOf(chargeKey)}/capture`,
+        key,
+        body: { orderId },
+        isDone: (body) => body['chargeKey'] === chargeKey,
+        rejections: DECLINE,
+      }),
+
+    /** Refunds the charge, cancels it if it has taken no money, or blocks it if it has not arrived. */
+    refundPayment: ({ key, orderId, chargeKey }: ChargeRef, attempt: StepAttempt) =>
       postCompensation(payment, attempt, {
         path: '/refunds',
         key,
         body: { orderId, chargeKey },
         name: 'refund',
         outcome: 'refunded',
+      }),
+
+    /** Refunds an amount of a confirmed order's charge, once per key. */
+    refundAmount: (refund: PartialRefund, attempt: StepAttempt) =>
+      postStep(payment, attempt, {
+        path: `${pathOf(refund.chargeKey)}/refunds`,
+        key: refund.key,
+        body: { orderId: refund.orderId, amount: refund.amountMinor },
+        isDone: (body) => body['refundKey'] === refund.key && body['amount'] === refund.amountMinor,
+        isPending: (body) => body['refundKey'] === refund.key,
+        rejections: { 'refund-failed': FAILURES.refundFailed },
       }),
   };
 }

@@ -2,6 +2,8 @@ import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import { bindOrders } from '../orders/bind-orders.js';
+import { bindRefunds } from '../orders/bind-refunds.js';
+import { createPaymentUpdates } from '../orders/payment-updates.js';
 import type { Config } from '../platform/config.js';
 import { createHttpApp } from '../platform/http/app.js';
 import type { HttpApp } from '../platform/http/app.js';
@@ -15,7 +17,9 @@ import type { OutcomeFeed } from '../saga/postgres/index.js';
 import { createClientStore } from '../store/clients.js';
 import { createOrderChanges } from '../store/order-changes.js';
 import { createOrderLists } from '../store/order-lists.js';
+import { createOrderNotes } from '../store/order-notes.js';
 import { createOrderReader } from '../store/orders.js';
+import { createRefundStore } from '../store/refunds.js';
 import { createAuthentication } from './auth.js';
 import { cleanRequests } from './clean-requests.js';
 import { urlCleaner } from './clean-url.js';
@@ -31,10 +35,12 @@ import { addOrderListRoutes } from './order-lists.js';
 import { createOrderWatch } from './order-watch.js';
 import { addOrderRoutes } from './orders.js';
 import { protectPages } from './pages.js';
+import { addPaymentNotificationRoutes } from './payment-notifications.js';
 import { ALL_PROBLEMS, toProblem } from './problems.js';
 import { prefixOf, publicAddresses, usePublicUrls } from './public-url.js';
 import { addRateLimits } from './rate-limits.js';
 import { createReadOrder } from './read-order.js';
+import { addRefundRoutes } from './refunds.js';
 import { logRequests } from './request-log.js';
 import { createStoredTokens } from './stored-tokens.js';
 
@@ -59,9 +65,12 @@ export interface ApiDependencies {
  */
 export function buildApp(dependencies: ApiDependencies): HttpApp {
   const { config, logger, pool, outcomes, client, namespace, draining } = dependencies;
-  const { taskQueue, waitSeconds, temporalUiUrl, maxAmount } = config;
+  const { taskQueue, waitSeconds, temporalUiUrl, payment } = config;
   const orders = bindOrders(config, logger, pool, client, dependencies.eagerClient);
   const reader = createOrderReader(pool);
+  const refunds = bindRefunds(config, logger, pool, client);
+  const refundStore = createRefundStore(pool);
+  const payments = createPaymentUpdates({ payment, orders, refunds, refundStore, logger });
   const storedTokens = createStoredTokens(createClientStore(pool));
   const documents = { orders, namespace, temporalUiUrl };
   const addressOf = publicAddresses(config);
@@ -70,7 +79,8 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
     app.addHook('onRequest', (request, reply, done) => {
       // Errors as well: a cache must not answer a retry for us.
       const address = request.routeOptions.url ?? request.url;
-      if (/^\/orders(?:[/?]|$)/.test(address)) void reply.header('cache-control', 'no-store');
+      if (/^\/(?:orders|refunds)(?:[/?]|$)/.test(address))
+        void reply.header('cache-control', 'no-store');
       done();
     });
     const authentication = createAuthentication({
@@ -88,7 +98,7 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
     addMetricsRoute(app, {
       token: config.metricsToken,
       sources: [
-        createOpenOrderMetrics(reader),
+        createOpenOrderMetrics(reader, refundStore),
         ...(dependencies.metrics ? [dependencies.metrics] : []),
       ],
     });
@@ -101,7 +111,7 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
       toError: toProblem,
       onReplay: () => replays.inc(),
     });
-    addOrderRoutes(app, { authentication, orders, readOrder, documents, maxAmount });
+    addOrderRoutes(app, { authentication, orders, readOrder, documents, payments, rules: config });
     addOrderEventRoutes(app, {
       authentication,
       readOrder,
@@ -109,7 +119,18 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
       draining,
     });
     addOrderListRoutes(app, { authentication, lists: createOrderLists(pool), documents });
-    addOrderActionRoutes(app, { authentication, orders, readOrder });
+    addOrderActionRoutes(app, { authentication, orders, readOrder, notes: createOrderNotes(pool) });
+    const isSupported = config.payments.capabilities.includes('refunds');
+    addRefundRoutes(app, {
+      authentication,
+      readOrder,
+      orders,
+      refunds,
+      refundStore,
+      documents,
+      isSupported,
+    });
+    addPaymentNotificationRoutes(app, { config, reader, payments });
     if (config.encryptionKeys.byId.size > 0) {
       const codec = encryptionCodec(config.encryptionKeys);
       addCodecRoutes(app, { authentication, codec, temporalUiUrl });

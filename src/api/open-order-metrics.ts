@@ -1,5 +1,6 @@
 import { Gauge, Registry } from 'prom-client';
 import type { OpenOrderCount, OrderReader } from '../store/orders.js';
+import type { RefundStore } from '../store/refunds.js';
 
 /** 5 s: scrapers come each 15 s or so; however many come, Postgres is asked once in this time. */
 const MAX_AGE_MS = 5_000;
@@ -12,9 +13,10 @@ const OPEN_STATUSES = ['processing', 'compensating', 'needs_attention'];
  *
  * @returns the metrics as text. @throws what Postgres threw.
  */
-export function createOpenOrderMetrics({
-  countByStatus,
-}: Pick<OrderReader, 'countByStatus'>): () => Promise<string> {
+export function createOpenOrderMetrics(
+  { countByStatus }: Pick<OrderReader, 'countByStatus'>,
+  { countNeedingAttention }: Pick<RefundStore, 'countNeedingAttention'>,
+): () => Promise<string> {
   const registry = new Registry();
   const registers = [registry];
   const open = new Gauge({
@@ -35,6 +37,11 @@ export function createOpenOrderMetrics({
     labelNames: ['currency'],
     registers,
   });
+  const refunds = new Gauge({
+    name: 'order_saga_attention_refunds',
+    help: 'Refunds of confirmed orders that need an operator.',
+    registers,
+  });
   let last: { readonly at: number; readonly text: Promise<string> } | undefined;
 
   async function read(): Promise<string> {
@@ -47,6 +54,7 @@ export function createOpenOrderMetrics({
       );
       oldest.set({ status }, Math.max(0, ...ofStatus.map(({ oldestSeconds }) => oldestSeconds)));
     }
+    refunds.set(await countNeedingAttention());
     amount.reset();
     for (const { status, currency, amountMinor } of rows) {
       if (status === 'needs_attention') amount.set({ currency }, amountMinor);

@@ -1,5 +1,4 @@
-import type { FastifyReply, FastifyRequest } from 'fastify';
-import { isOrderId } from '../domain/order-id.js';
+import type { FastifyReply } from 'fastify';
 import type { Orders } from '../orders/bind-orders.js';
 import { pendingResponse } from '../orders/responses.js';
 import { RETRY_AFTER_SECONDS } from '../platform/http/app.js';
@@ -9,11 +8,12 @@ import { Problem } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import { isEngineUnavailable } from '../saga/client/index.js';
 import type { SagaRow } from '../saga/postgres/index.js';
+import type { OrderNotes } from '../store/order-notes.js';
 import type { Authentication } from './auth.js';
 import { API_PROBLEMS } from './problems.js';
 import type { ReadOrder } from './read-order.js';
 import { refuseCardData } from './refuse-card-data.js';
-import { NoBody, NoQuery, OrderParams, UndoBody } from './schemas.js';
+import { CancelBody, NoQuery, OrderParams, UndoBody } from './schemas.js';
 
 const NOT_SIGNALLED =
   'The operator action did not reach the workflow. Repeat it after the time in Retry-After.';
@@ -25,19 +25,27 @@ export interface OrderActionDependencies {
   readonly authentication: Authentication;
   readonly orders: Orders;
   readonly readOrder: ReadOrder;
+  readonly notes: OrderNotes;
 }
 
-/** `POST /orders/{orderId}/cancel` for clients, `…/undo/retry` and `…/undo/resolve` for operators. */
+/** `POST /orders/{orderId}/cancel`, and for operators `…/undo/retry` and `…/undo/resolve`. */
 export function addOrderActionRoutes(app: HttpApp, dependencies: OrderActionDependencies): void {
-  const { authentication, orders, readOrder } = dependencies;
+  const { authentication, orders, readOrder, notes } = dependencies;
 
   app.post(
     '/orders/:orderId/cancel',
     {
-      schema: { params: OrderParams, querystring: NoQuery, body: NoBody },
-      onRequest: [authentication.requireTenant, forgetTypeOfNoBody],
+      schema: { params: OrderParams, querystring: NoQuery, body: CancelBody },
+      onRequest: [authentication.requireAnyone, forgetTypeOfNoBody],
+      preValidation: refuseCardData(),
     },
-    (request, reply) => cancel(dependencies, request, request.params.orderId, reply),
+    async (request, reply) => {
+      const row = await readOrder(request, request.params.orderId);
+      const [operator, who] = [authentication.operatorOf(request), request.body?.who];
+      if (operator ?? who)
+        await notes.noteCanceller(row, { ...(operator && { operator }), ...(who && { who }) });
+      return cancel(orders, row, reply);
+    },
   );
 
   for (const action of ['retry', 'resolve'] as const) {
@@ -55,11 +63,7 @@ export function addOrderActionRoutes(app: HttpApp, dependencies: OrderActionDepe
         const { step, why, who = operator } = request.body;
         const isStuck = await orders
           .signalOperator(row, action, { step, who, operator, why })
-          .catch((cause: unknown) => {
-            throw isEngineUnavailable(cause)
-              ? engineUnavailable(orderId, NOT_SIGNALLED, cause)
-              : cause;
-          });
+          .catch(signalFailure(orderId));
         if (!isStuck) throw new Problem(API_PROBLEMS['undo-not-stuck'], { members: { orderId } });
         return reply.code(202).send(stateOf(row));
       },
@@ -69,21 +73,19 @@ export function addOrderActionRoutes(app: HttpApp, dependencies: OrderActionDepe
 
 /** Stores the request first, so that the reconciler sends the cancel again if it gets lost. */
 async function cancel(
-  { authentication, orders }: OrderActionDependencies,
-  request: FastifyRequest,
-  orderId: string,
+  orders: Orders,
+  { tenant, id: orderId }: SagaRow,
   reply: FastifyReply,
 ): Promise<FastifyReply> {
   const { store } = orders.options;
-  const tenant = authentication.tenantOf(request);
-  const isKnown = isOrderId(orderId) && (await store.requestCancel(tenant, orderId)) !== undefined;
-  const order = isKnown ? await store.read(tenant, orderId) : undefined;
+  await store.requestCancel(tenant, orderId);
+  const order = await store.read(tenant, orderId);
   if (order === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
   await orders.recover(order).catch(async (err: unknown) => {
     if (!isEngineUnavailable(err)) throw err;
     // If a key has had several orders, only Temporal knows which one is real.
     if (await store.sharesKey(order)) throw engineUnavailable(orderId, WHOSE_KEY, err);
-    request.log.warn({ err, orderId }, 'a cancel is stored and will be sent later');
+    reply.log.warn({ err, orderId }, 'a cancel is stored and will be sent later');
   });
   const row = await store.read(tenant, orderId);
   if (row === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
@@ -95,6 +97,13 @@ async function cancel(
     .headers(pendingResponse(orderId, row.workflowId).headers)
     .send(stateOf(row));
 }
+
+/** Rethrows the failure of an operator's signal, as a 503 if Temporal is down. */
+export const signalFailure =
+  (orderId: string) =>
+  (cause: unknown): never => {
+    throw isEngineUnavailable(cause) ? engineUnavailable(orderId, NOT_SIGNALLED, cause) : cause;
+  };
 
 const engineUnavailable = (orderId: string, detail: string, cause: unknown): Problem =>
   new Problem(API_PROBLEMS['engine-unavailable'], {

@@ -1,24 +1,40 @@
-/** The limits of a new order that depend on the deployment, and so are not in the schema. */
+/** The rules for a new order that depend on the deployment, and so are not in the schema. */
 import { VERSION_1_LIMITS } from '../domain/limits.js';
 import type { Orders } from '../orders/bind-orders.js';
+import type { Config } from '../platform/config.js';
+import { UNTIL_UPGRADE } from './problems.js';
 import type { PlaceOrderBody } from './schemas.js';
+
+export type OrderRules = Pick<Config, 'maxAmount' | 'orderDefaults' | 'payments'>;
+
+/** `ORDER_DEFAULTS=off` makes these required. */
+export const FIELDS_WITH_DEFAULTS = ['currency', 'items', 'paymentMethod'] as const;
 
 /** @returns the detail of the error, or undefined if the order is within all limits. */
 export async function exceededLimit(
   body: PlaceOrderBody,
-  maxAmount: number,
+  { maxAmount, orderDefaults, payments }: OrderRules,
   orders: Orders,
 ): Promise<string | undefined> {
   if (body.amount > maxAmount) return `body/amount must be <= ${maxAmount} (MAX_AMOUNT).`;
-  const exceeded = exceededInVersion1(body);
+  const missing = FIELDS_WITH_DEFAULTS.filter((name) => !orderDefaults && body[name] === undefined);
+  if (missing.length > 0) {
+    return `${missing.map((name) => `body/${name}`).join(', ')} must be set, because ORDER_DEFAULTS is off.`;
+  }
+  const exceeded =
+    payments.capture === 'manual'
+      ? 'PAYMENT_CAPTURE=manual takes no orders'
+      : exceededInVersion1(body);
   if (exceeded === undefined || !(await orders.options.legacy?.isRequired())) return undefined;
-  return `${exceeded} until an operator has switched to workflow version 2 with "order-saga upgrade".`;
+  return `${exceeded} ${UNTIL_UPGRADE}`;
 }
 
 function exceededInVersion1(body: PlaceOrderBody): string | undefined {
   const { amount, paymentMethod = '', items = [] } = body;
   const max = VERSION_1_LIMITS;
   const lengthOf = (text: string): number => Array.from(text).length;
+  const added = (['paymentCustomer', 'returnUrl'] as const).find((name) => name in body);
+  if (added !== undefined) return `body/${added} must be left out`;
   if (amount > max.amount) return `body/amount must be <= ${max.amount}`;
   if (lengthOf(paymentMethod) > max.paymentMethodLength) {
     return `body/paymentMethod must have at most ${max.paymentMethodLength} characters`;

@@ -1,15 +1,18 @@
 import type { FastifyRequest } from 'fastify';
 import type { Order } from '../domain/order.js';
 import type { Orders } from '../orders/bind-orders.js';
+import type { PaymentUpdates } from '../orders/payment-updates.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { readIdempotencyKey } from '../platform/http/idempotency-key.js';
 import { Problem } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
+import { isWaiting } from '../saga/common/index.js';
 import type { Authentication } from './auth.js';
 import type { JsonPath } from './card-data.js';
 import { orderDocument } from './order-document.js';
 import type { OrderDocuments } from './order-document.js';
-import { exceededLimit } from './order-limits.js';
+import { exceededLimit, FIELDS_WITH_DEFAULTS } from './order-limits.js';
+import type { OrderRules } from './order-limits.js';
 import type { ReadOrder } from './read-order.js';
 import { refuseCardData } from './refuse-card-data.js';
 import {
@@ -22,20 +25,21 @@ import {
   placeOrderBody,
 } from './schemas.js';
 
-/** A shop makes its own SKUs, and some look like card numbers. */
-const IS_SKU = (path: JsonPath): boolean => /^items,\d+,sku$/.test(path.join());
+/** A shop makes its own SKUs and order numbers, and some look like card numbers. */
+const IS_SHOPS_ID = (path: JsonPath): boolean => /^(?:items,\d+,sku|reference)$/.test(path.join());
 
 export interface OrderRouteDependencies {
   readonly authentication: Authentication;
   readonly orders: Orders;
   readonly readOrder: ReadOrder;
   readonly documents: OrderDocuments;
-  readonly maxAmount: number;
+  readonly payments: PaymentUpdates;
+  readonly rules: OrderRules;
 }
 
 /** `POST /orders` and `GET /orders/{orderId}`. */
 export function addOrderRoutes(app: HttpApp, dependencies: OrderRouteDependencies): void {
-  const { authentication, orders, readOrder, documents, maxAmount } = dependencies;
+  const { authentication, orders, readOrder, documents, payments, rules } = dependencies;
 
   app.post(
     '/orders',
@@ -44,20 +48,23 @@ export function addOrderRoutes(app: HttpApp, dependencies: OrderRouteDependencie
       config: {
         swaggerTransform: ({ schema, url }) => ({
           url,
-          schema: { ...schema, body: placeOrderBody(maxAmount) },
+          schema: { ...schema, body: documentedBody(rules) },
         }),
       },
       onRequest: [authentication.requireTenant, requireKey],
-      preValidation: refuseCardData(({ raw }) => readIdempotencyKey(raw), IS_SKU),
+      preValidation: refuseCardData(({ raw }) => readIdempotencyKey(raw), IS_SHOPS_ID),
     },
     async (request, reply) => {
       const { body } = request;
       requireDistinctSkus(body);
-      const detail = await exceededLimit(body, maxAmount, orders);
+      const detail = await exceededLimit(body, rules, orders);
       // A client that got an error for an accepted order would place it again under a new key.
       if (detail !== undefined && !(await request.isRepeat(orders))) throw invalid(detail);
       const tenant = authentication.tenantOf(request);
-      return reply.startOnce(orders, (id) => orderOf(body, id, tenant), { user_id: body.userId });
+      return reply.startOnce(orders, (id) => orderOf(body, id, tenant, rules), {
+        columns: { user_id: body.userId, reference: body.reference, metadata: body.metadata },
+        whileWaiting: (order) => payments.actionOf(order),
+      });
     },
   );
 
@@ -67,13 +74,24 @@ export function addOrderRoutes(app: HttpApp, dependencies: OrderRouteDependencie
       schema: { params: OrderParams, querystring: NoQuery },
       onRequest: authentication.requireAnyone,
     },
-    async (request) => orderDocument(documents, await readOrder(request, request.params.orderId)),
+    async (request) => {
+      const row = await readOrder(request, request.params.orderId);
+      const document = await orderDocument(documents, row);
+      const isOwner = authentication.operatorOf(request) === undefined;
+      const mustAct = isOwner && document.status === 'processing' && document.steps.some(isWaiting);
+      return mustAct ? { ...document, ...(await payments.actionOf(row)) } : document;
+    },
   );
+}
+
+function documentedBody({ maxAmount, orderDefaults }: OrderRules): object {
+  const body = placeOrderBody(maxAmount);
+  return orderDefaults ? body : { ...body, required: [...body.required, ...FIELDS_WITH_DEFAULTS] };
 }
 
 /** Runs before the body is read. */
 // eslint-disable-next-line @typescript-eslint/require-await -- async, so that a throw reaches the error handler
-async function requireKey(request: FastifyRequest): Promise<void> {
+export async function requireKey(request: FastifyRequest): Promise<void> {
   readIdempotencyKey(request.raw);
 }
 
@@ -90,7 +108,8 @@ const invalid = (detail: string): Problem =>
   new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
 
 /** Fills in the defaults. The fingerprint is of the body without them. */
-function orderOf(body: PlaceOrderBody, orderId: string, tenant: string): Order {
+function orderOf(body: PlaceOrderBody, orderId: string, tenant: string, rules: OrderRules): Order {
+  const { paymentCustomer, returnUrl } = body;
   return {
     orderId,
     tenant,
@@ -99,5 +118,8 @@ function orderOf(body: PlaceOrderBody, orderId: string, tenant: string): Order {
     // A fixed field order, or a service could take a retry for another request.
     items: (body.items ?? DEFAULT_ITEMS).map(({ sku, quantity }) => ({ sku, quantity })),
     paymentMethod: body.paymentMethod ?? DEFAULT_PAYMENT_METHOD,
+    ...(paymentCustomer !== undefined && { paymentCustomer }),
+    ...(returnUrl !== undefined && { returnUrl }),
+    ...(rules.payments.capture === 'manual' && { capture: 'manual' }),
   };
 }

@@ -1,8 +1,13 @@
+import { isOrderId } from '../domain/order-id.js';
+import { REFUND_FAILED } from '../orders/refund-responses.js';
 import { OUTCOME_PROBLEMS } from '../orders/responses.js';
 import { Problem } from '../platform/http/problem.js';
 import type { ProblemType } from '../platform/http/problem.js';
 import { problemTypes, PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import type { StartProblem } from '../saga/fastify/index.js';
+
+export const UNTIL_UPGRADE =
+  'until an operator has switched to workflow version 2 with "order-saga upgrade".';
 
 /** The problems of this API that are neither the protocol's nor the end of an order. */
 export const API_PROBLEMS = problemTypes({
@@ -27,13 +32,47 @@ export const API_PROBLEMS = problemTypes({
   'order-not-cancellable': {
     status: 409,
     title: 'The order cannot be cancelled any more',
-    detail: 'The order is confirmed. Read it at its address; a return is a matter of its own.',
+    detail:
+      'The order is confirmed. To return its money, refund it with POST /orders/{orderId}/refunds.',
   },
   'undo-not-stuck': {
     status: 409,
     title: 'This undo does not need a person',
     detail:
       'Read the order: only an undo whose compensationState is "stuck" can be retried or resolved.',
+  },
+  'order-not-refundable': {
+    status: 409,
+    title: 'The order is not confirmed',
+    detail:
+      'Only a confirmed order can be refunded. Cancel an open order instead. A cancelled order keeps no money.',
+  },
+  'refund-exceeds-charge': {
+    status: 422,
+    title: 'The refund is more than remains of the charge',
+    detail: 'Pending refunds count too. The field refundable says how much remains.',
+  },
+  'refunds-not-supported': {
+    status: 422,
+    title: 'This deployment cannot refund confirmed orders',
+    detail: 'The payment service must offer refunds, and PAYMENT_CAPABILITIES must list "refunds".',
+  },
+  'refund-not-stuck': {
+    status: 409,
+    title: 'This refund does not need an operator',
+    detail: 'Only a refund whose needsAttention is true can be retried or resolved.',
+  },
+  'signature-invalid': {
+    status: 400,
+    title: 'The Stripe-Signature header is missing, wrong or too old',
+    detail:
+      'STRIPE_WEBHOOK_SECRET must be the signing secret of this endpoint, and no proxy may change the body.',
+  },
+  'notification-deferred': {
+    status: 503,
+    title: 'The payment notification cannot be handled now',
+    detail:
+      'The payment service is down, or the refund is still being stored. Send the notification again later.',
   },
   'rate-limited': {
     status: 429,
@@ -44,7 +83,7 @@ export const API_PROBLEMS = problemTypes({
     status: 503,
     title: 'The workflow engine cannot be reached',
     detail:
-      'The order is kept and may yet start. Repeat the request with the same key after the time in Retry-After to get its answer.',
+      'The order or refund is stored and may yet start. Repeat the request with the same key after the time in Retry-After to get its answer.',
   },
 });
 
@@ -57,10 +96,16 @@ const OUTCOMES: Readonly<Record<string, ProblemType>> = Object.fromEntries(
 
 /** Every problem that this API may answer, by slug. */
 export const ALL_PROBLEMS: ReadonlyMap<string, ProblemType> = new Map(
-  Object.entries({ ...PROTOCOL_PROBLEMS, ...API_PROBLEMS, ...OUTCOMES }),
+  Object.entries({
+    ...PROTOCOL_PROBLEMS,
+    ...API_PROBLEMS,
+    ...OUTCOMES,
+    [REFUND_FAILED.slug]: REFUND_FAILED,
+  }),
 );
 
 export function toProblem({ type, id, ...options }: StartProblem): Problem {
   const problemType = { ...PROTOCOL_PROBLEMS, ...API_PROBLEMS }[type];
-  return new Problem(problemType, { ...options, ...(id && { members: { orderId: id } }) });
+  const members = id && { [isOrderId(id) ? 'orderId' : 'refundId']: id };
+  return new Problem(problemType, { ...options, ...(members && { members }) });
 }

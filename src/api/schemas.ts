@@ -4,12 +4,12 @@ import { CURRENCIES } from '../domain/currencies.js';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../domain/limits.js';
 import { SAGA_STATUSES } from '../saga/common/index.js';
 import type { SagaStatus } from '../saga/common/index.js';
-import { STEP_NAMES } from '../workflows/order-saga.js';
+import { STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
 import type { StepName } from '../workflows/order-saga.js';
 import { CURSOR_PATTERN } from './list-cursor.js';
 
 /** An unknown member is refused, never dropped: it may be the one that matters to its sender. */
-const closed = { additionalProperties: false };
+export const closed = { additionalProperties: false };
 
 /**
  * U+0000 has been refused with the body; a document that takes it would promise too much. Written as all regular
@@ -17,11 +17,11 @@ const closed = { additionalProperties: false };
  */
 const NO_NUL = '^[^\\x00]*$';
 
-const text = (maxLength: number, description: string, options: TStringOptions = {}) =>
+export const text = (maxLength: number, description: string, options: TStringOptions = {}) =>
   Type.String({ minLength: 1, maxLength, pattern: NO_NUL, description, ...options });
 
 /** A body field that may be absent or null. `cleanRequests` removes a null, so a handler never sees one. */
-function optional<T extends TSchema>(schema: T) {
+export function optional<T extends TSchema>(schema: T) {
   const { type, enum: values } = schema as { type?: string; enum?: readonly unknown[] };
   const nullable = { ...schema, type: [type, 'null'], ...(values && { enum: [...values, null] }) };
   return Type.Optional(Type.Unsafe<Static<T>>(nullable));
@@ -69,6 +69,46 @@ export const placeOrderBody = (maxAmount: number) =>
       paymentMethod: optional(
         text(ORDER_LIMITS.paymentMethodLength, 'A token of the payment provider.', {
           default: DEFAULT_PAYMENT_METHOD,
+        }),
+      ),
+      paymentCustomer: optional(
+        text(
+          ORDER_LIMITS.paymentCustomerLength,
+          'The provider’s id of the customer who owns a saved payment method.',
+        ),
+      ),
+      returnUrl: optional(
+        text(
+          ORDER_LIMITS.returnUrlLength,
+          'Where the customer goes after approving a pending payment.',
+          {
+            pattern: '^[A-Za-z][A-Za-z0-9+.-]*://[^\\x00-\\x20]+$',
+            examples: ['https://shop.example.com/checkout/done'],
+          },
+        ),
+      ),
+      reference: optional(
+        text(
+          ORDER_LIMITS.referenceLength,
+          'Your own order number. It is searchable, and need not be unique.',
+        ),
+      ),
+      metadata: optional(
+        Type.Unsafe<Readonly<Record<string, string>>>({
+          type: 'object',
+          maxProperties: ORDER_LIMITS.metadataKeys,
+          propertyNames: {
+            minLength: 1,
+            maxLength: ORDER_LIMITS.metadataKeyLength,
+            pattern: NO_NUL,
+          },
+          additionalProperties: {
+            type: 'string',
+            maxLength: ORDER_LIMITS.metadataValueLength,
+            pattern: NO_NUL,
+          },
+          description:
+            'Your own data. It is returned with the order and its events, and never sent to Temporal.',
         }),
       ),
     },
@@ -125,26 +165,34 @@ export const ListQuery = Type.Object(
 /** Any text: an id of the wrong form is an unknown order, with the same answer. */
 export const OrderParams = Type.Object({ orderId: Type.String() });
 
-/** The body of a cancel: none, or an empty object, which some clients send for none. */
-export const NoBody = Type.Unsafe<null | Record<string, never>>({
+export const Who = optional(
+  text(ORDER_LIMITS.whoLength, 'Who asks. It is stored beside the name of the token.', {
+    examples: ['ada'],
+  }),
+);
+
+/** The body of a cancel, which may be left out. */
+export const CancelBody = Type.Unsafe<null | undefined | { readonly who?: string }>({
   type: ['object', 'null'],
+  properties: { who: Who },
   additionalProperties: false,
 });
 
-/** What an operator says about a stuck undo. */
-export const UndoBody = Type.Object(
+/** What an operator says about a stuck call. */
+export const OperatorBody = Type.Object(
   {
-    step: Type.Unsafe<StepName>({ type: 'string', enum: STEP_NAMES }),
-    who: optional(
-      text(
-        ORDER_LIMITS.whoLength,
-        'Who asks. It is stored beside the name of the token, which is also the default.',
-        { examples: ['ada'] },
-      ),
-    ),
+    who: Who,
     why: text(ORDER_LIMITS.whyLength, 'Kept for the auditor.', {
       examples: ['the payment service is repaired'],
     }),
+  },
+  closed,
+);
+
+export const UndoBody = Type.Object(
+  {
+    step: Type.Unsafe<StepName>({ type: 'string', enum: STEPS_WITH_COMPENSATION }),
+    ...OperatorBody.properties,
   },
   closed,
 );

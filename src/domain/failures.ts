@@ -4,6 +4,7 @@ import { SAGA_FAILURES } from '../saga/common/index.js';
 export const FAILURES = {
   paymentDeclined: 'PaymentDeclined',
   outOfStock: 'OutOfStock',
+  refundFailed: 'RefundFailed',
   ...SAGA_FAILURES,
   /** The service does not understand the request: a bug on our side. */
   stepRejected: 'StepRejected',

@@ -17,8 +17,10 @@ export function formatMoney(
 /** Says where an order's money is. @param amount formatted, with its currency. */
 export function moneyAtStake(amount: string, steps: readonly StepRecord[]): string {
   const payment = steps.find(({ name }) => name === 'payment');
+  const capture = steps.find(({ name }) => name === 'capture');
   switch (payment?.compensationState) {
     case 'done':
+      if (payment.details?.['outcome'] === 'voided') return 'nothing was charged';
       return payment.state === 'done'
         ? `${amount} refunded`
         : `nothing is held; a charge of ${amount} was refunded or blocked`;
@@ -31,7 +33,9 @@ export function moneyAtStake(amount: string, steps: readonly StepRecord[]): stri
       return `${amount} may be held and is being refunded`;
     default:
   }
-  if (payment?.state === 'done') return `${amount} charged`;
+  if (payment?.state === 'done') {
+    return `${amount} ${capture === undefined || capture.state === 'done' ? 'charged' : 'authorized'}`;
+  }
   const isOpen = payment?.state === 'running' || payment?.state === 'unknown';
   return isOpen ? `${amount} may be charged` : 'nothing is held';
 }

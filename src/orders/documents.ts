@@ -1,10 +1,11 @@
 /** Orders and refunds as clients see them: in responses, in event streams and in webhooks. */
 import type { NextAction } from '../domain/payment.js';
 import type { RefundStatus } from '../domain/refund.js';
-import { isFinal } from '../saga/common/index.js';
+import { isFinal, pendingSteps } from '../saga/common/index.js';
 import type { SagaProgress, StepRecord } from '../saga/common/index.js';
 import type { LastErrors, OrderRow } from '../store/order-rows.js';
 import type { RefundRow } from '../store/refund-rows.js';
+import { refundSaga } from '../workflows/refund-saga.js';
 import { stepsOf } from './steps.js';
 
 export interface TemporalUi {
@@ -56,7 +57,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow, progress?: SagaProg
 export function documentOfRefund(ui: TemporalUi, row: RefundRow) {
   const { refundId, orderId, amountMinor, currency, restock } = row.input;
   const { reason = null, operator = null, who = null } = row.request;
-  const steps = row.steps ?? [];
+  const steps = row.steps ?? pendingSteps(refundSaga, refundId, row.plan ?? []);
   return {
     refundId,
     orderId,

@@ -44,7 +44,15 @@ export const healedOrders = new Counter({
   registers: [registry],
 });
 
+export const refundsEnded = new Counter({
+  name: 'order_saga_refunds_ended_total',
+  help: 'Refunds of confirmed orders that ended. One that failed later was counted as succeeded before.',
+  labelNames: ['outcome'],
+  registers: [registry],
+});
+
 // Shown as 0 from the start: a rate needs a value before the first one.
+for (const outcome of ['succeeded', 'failed', 'failed-later']) refundsEnded.inc({ outcome }, 0);
 for (const kind of REQUEST_KINDS) claims.inc({ kind: requestLabel(kind) }, 0);
 ordersEnded.inc({ outcome: 'confirmed', reason: 'none' }, 0);
 for (const reason of Object.keys(OUTCOME_PROBLEMS)) {

@@ -1,5 +1,5 @@
 import { mintedAtMs } from '../domain/order-id.js';
-import { stepOf, unavailableReason } from '../saga/common/index.js';
+import { expiredReason, stepOf, unavailableReason } from '../saga/common/index.js';
 import type { SagaOutcome } from '../saga/common/index.js';
 import type { StoredResponse } from '../saga/postgres/index.js';
 import { orderSaga, STEP_NAMES } from '../workflows/order-saga.js';
@@ -21,14 +21,33 @@ const ORDER_CANCELLED: OutcomeProblem = {
     'The order was cancelled and everything done for it was undone. To order again use a new key.',
 };
 
+const PAYMENT_DECLINED: OutcomeProblem = {
+  slug: 'payment-declined',
+  status: 402,
+  title: 'The payment was declined',
+  detail:
+    'The payment service declined the charge; nothing was taken. To try another payment method use a new key.',
+};
+
+const PAYMENT_UNAVAILABLE: OutcomeProblem = {
+  slug: 'payment-unavailable',
+  status: 502,
+  title: 'The payment service gave no usable answer in time',
+  detail:
+    'The charge could not be confirmed before its deadline and was undone; to try again use a new key.',
+  final: true,
+};
+
 /** Stored responses contain these texts, so they never change. */
 const PROBLEMS = {
-  'payment-declined': {
-    slug: 'payment-declined',
+  'payment-declined': PAYMENT_DECLINED,
+  'capture-declined': PAYMENT_DECLINED,
+  'payment-expired': {
+    slug: 'payment-expired',
     status: 402,
-    title: 'The payment was declined',
+    title: 'The payment was not completed in time',
     detail:
-      'The payment service declined the charge; nothing was taken. To try another payment method use a new key.',
+      'The payment was still pending at its deadline and was cancelled. Nothing stays charged. To try again, use a new key.',
   },
   'out-of-stock': {
     slug: 'out-of-stock',
@@ -39,14 +58,8 @@ const PROBLEMS = {
   },
   'order-cancelled': ORDER_CANCELLED,
   'resolved-by-operator': ORDER_CANCELLED,
-  'payment-unavailable': {
-    slug: 'payment-unavailable',
-    status: 502,
-    title: 'The payment service gave no usable answer in time',
-    detail:
-      'The charge could not be confirmed before its deadline and was undone; to try again use a new key.',
-    final: true,
-  },
+  'payment-unavailable': PAYMENT_UNAVAILABLE,
+  'capture-unavailable': PAYMENT_UNAVAILABLE,
   'inventory-unavailable': {
     slug: 'inventory-unavailable',
     status: 502,
@@ -65,6 +78,12 @@ const DEFAULT_PROBLEMS = STEP_NAMES.flatMap((name): OutcomeProblem[] => [
     slug,
     status: 422,
     title: `The ${name} service rejected the order`,
+    detail: COMPENSATED,
+  })),
+  ...(stepOf(orderSaga, name).wait ? [expiredReason(name)] : []).map((slug) => ({
+    slug,
+    status: 422,
+    title: `The ${name} step was still pending at its deadline`,
     detail: COMPENSATED,
   })),
   {

@@ -216,6 +216,7 @@ export function limitsOf(config: Config): Limits {
     stepTimeoutMs: config.stepTimeoutMs,
     stepDeadlineMs: config.stepDeadlineMs,
     attentionAfterSeconds: config.attentionAfterSeconds,
+    waitDeadlineSeconds: config.payments.actionTimeoutSeconds,
     recordTtlSeconds: config.idempotencyTtlSeconds,
   };
 }

@@ -39,8 +39,8 @@ export function readPaymentConfig(
 ): PaymentConfig {
   const { text, oneOf, integer, url, reject } = variables;
   const provider = oneOf('PAYMENT_PROVIDER', 'demo', ['demo', 'stripe']);
-  const isOurs = provider === 'stripe' || text('PAYMENT_URL') === undefined;
-  const capabilities = readCapabilities(variables) ?? (isOurs ? PAYMENT_CAPABILITIES : []);
+  const capabilities =
+    readCapabilities(variables) ?? (provider === 'stripe' ? PAYMENT_CAPABILITIES : []);
   const capture = oneOf('PAYMENT_CAPTURE', 'automatic', ['automatic', 'manual']);
   if (capture === 'manual' && !capabilities.includes('capture')) {
     reject('PAYMENT_CAPTURE=manual needs a service with "capture" in PAYMENT_CAPABILITIES.');

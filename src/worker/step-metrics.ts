@@ -2,9 +2,9 @@ import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
 import { Counter, Histogram } from 'prom-client';
 import { FAILURES } from '../domain/failures.js';
 import { DURATION_BUCKETS_SECONDS, registry } from '../platform/metrics/registry.js';
-import { stepOf } from '../saga/common/index.js';
+import { isPending, stepOf } from '../saga/common/index.js';
 import type { AttemptReport } from '../saga/worker/index.js';
-import { orderSaga, STEP_NAMES } from '../workflows/order-saga.js';
+import { orderSaga, STEP_NAMES, STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
 
 const attemptSeconds = new Histogram({
   name: 'order_saga_step_duration_seconds',
@@ -25,6 +25,7 @@ const RESULTS: ReadonlyMap<unknown, string> = new Map([
   ...STEP_NAMES.flatMap((name) => Object.keys(stepOf(orderSaga, name).rejections ?? {})).map(
     (type) => [type, 'refused'] as const,
   ),
+  [FAILURES.refundFailed, 'refused'],
   [FAILURES.sagaCommitted, 'done'],
   [FAILURES.stepVoided, 'voided'],
   [FAILURES.stepRejected, 'rejected'],
@@ -36,6 +37,8 @@ const RESULTS: ReadonlyMap<unknown, string> = new Map([
 for (const step of STEP_NAMES) {
   for (const result of RESULTS.values())
     attemptSeconds.zero({ step, direction: 'forward', result });
+}
+for (const step of STEPS_WITH_COMPENSATION) {
   for (const outcome of ['voided', 'refused']) compensations.inc({ step, outcome }, 0);
 }
 for (const [step, done] of Object.entries({ payment: 'refunded', inventory: 'released' })) {
@@ -45,8 +48,9 @@ for (const [step, done] of Object.entries({ payment: 'refunded', inventory: 'rel
 export function measureAttempt({ step, direction, seconds, result, error }: AttemptReport): void {
   const type = error instanceof ApplicationFailure ? error.type : undefined;
   const failed = error instanceof CancelledFailure ? 'cancelled' : (RESULTS.get(type) ?? 'error');
+  const succeeded = isPending(result) ? 'pending' : 'done';
   const labels = { step, direction: direction === 'forward' ? direction : 'undo' };
-  attemptSeconds.observe({ ...labels, result: error === undefined ? 'done' : failed }, seconds);
+  attemptSeconds.observe({ ...labels, result: error === undefined ? succeeded : failed }, seconds);
   const outcome =
     type === FAILURES.undoRefused ? 'refused' : (Object(result) as { outcome?: string }).outcome;
   if (direction === 'compensation' && outcome !== undefined) compensations.inc({ step, outcome });

@@ -7,8 +7,10 @@ import type { WorkerOptions } from '@temporalio/worker';
 import type { FastifyBaseLogger } from 'fastify';
 import { createActivities } from '../activities/index.js';
 import { bindOrders } from '../orders/bind-orders.js';
+import { bindRefunds } from '../orders/bind-refunds.js';
 import { version1Activities, version1Steps } from '../orders/legacy/activities.js';
 import { healedOrders } from '../orders/metrics.js';
+import { noteRetriedErrors } from '../orders/retried-errors.js';
 import { processEnvironment, required, serviceOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
@@ -84,7 +86,10 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
   });
   const graceMs = config.stepTimeoutMs + GRACE_MARGIN_MS;
   const { taskQueue } = config;
-  const activities = createActivities((name) => serviceOf(config, name));
+  const activities = createActivities(
+    (name) => serviceOf(config, name),
+    config.payments.capabilities,
+  );
   /** Empty until Temporal is reached; a stop may come before. */
   let worker: Worker | undefined;
   let eagerClient: WorkerRole['eagerClient'] | undefined;
@@ -122,8 +127,9 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
 
   function createWorker(connection: NativeConnection): Promise<Worker> {
     const orders = bindOrders(config, logger, pool, client);
+    const noteError = noteRetriedErrors(pool, logger);
     const sagas = sagaPlugin({
-      sagas: [orders],
+      sagas: [orders, bindRefunds(config, logger, pool, client)],
       schedules: {
         everySeconds: {
           reconcileOrders: config.reconcileIntervalSeconds,
@@ -133,7 +139,10 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
       },
       untouchedSeconds: config.reconcileIntervalSeconds,
       isStoreDown: isDatabaseUnavailable,
-      onAttempt: measureAttempt,
+      onAttempt: (report) => {
+        measureAttempt(report);
+        noteError(report);
+      },
       onRecovered: (what) => healedOrders.inc({ what }),
     });
     const { interceptors, ...code } = workflows();

@@ -1,15 +1,19 @@
 /** The workflow types. An order stays on the code of its input version, also after a reset or in a repair. */
 import type { Order } from '../domain/order.js';
-import { repairWorkflow } from '../saga/workflow/index.js';
+import { forwardWorkflow, repairWorkflow } from '../saga/workflow/index.js';
 import type { SagaOutcome, SagaStart } from '../saga/workflow/index.js';
 import * as legacy from './legacy/index.js';
 import { orderSaga } from './order-saga.js';
 import { placeOrder as placeOrderV2 } from './place-order.js';
+import { refundSaga } from './refund-saga.js';
 
 export {
   purgeRecords as purgeClaims,
   reconcileSagas as reconcileOrders,
 } from '../saga/workflow/index.js';
+
+export const refundOrder = forwardWorkflow(refundSaga);
+export const repairRefund = forwardWorkflow(refundSaga);
 
 const repairOrderV2 = repairWorkflow(orderSaga);
 

@@ -3,7 +3,7 @@ import { FAILURES } from '../domain/failures.js';
 import { formatMoney, moneyAtStake } from '../domain/money.js';
 import { itemsInWords, ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../domain/order.js';
 import type { Order } from '../domain/order.js';
-import { defineSaga } from '../saga/common/index.js';
+import { defineSaga, stepKeys } from '../saga/common/index.js';
 
 const amountOf = ({ amountMinor, currency }: Order): string => formatMoney(amountMinor, currency);
 
@@ -18,8 +18,10 @@ export const orderSaga = defineSaga<Order, Activities>()({
       compensate: 'refundPayment',
       compensationInput: ({ orderId }, chargeKey) => ({ orderId, chargeKey }),
       rejections: { [FAILURES.paymentDeclined]: 'payment-declined' },
+      wait: { pollSeconds: 60 },
+      details: ['paymentId', 'declineCode', 'outcome'],
       labels: { run: 'Charge', compensate: 'Refund' },
-      subject: amountOf,
+      subject: (order) => `${amountOf(order)}${order.capture ? ' (hold)' : ''}`,
     },
     inventory: {
       key: 'inv',
@@ -27,8 +29,20 @@ export const orderSaga = defineSaga<Order, Activities>()({
       compensate: 'releaseInventory',
       compensationInput: ({ orderId }, reservationKey) => ({ orderId, reservationKey }),
       rejections: { [FAILURES.outOfStock]: 'out-of-stock' },
+      details: ['skus', 'outcome'],
       labels: { run: 'Reserve', compensate: 'Release' },
       subject: ({ items }) => itemsInWords(items),
+    },
+    capture: {
+      key: 'cap',
+      when: ({ capture }) => capture === 'manual',
+      run: 'capturePayment',
+      // It cancels the hold or refunds the money, and blocks a late capture.
+      compensatedBy: 'payment',
+      rejections: { [FAILURES.paymentDeclined]: 'capture-declined' },
+      details: ['declineCode'],
+      labels: { run: 'Capture' },
+      subject: amountOf,
     },
   },
   cancelReason: 'order-cancelled',
@@ -43,6 +57,17 @@ export type StepName = keyof (typeof orderSaga)['steps'];
 
 export const STEP_NAMES: readonly StepName[] = Object.keys(orderSaga.steps);
 
+export const STEPS_WITH_COMPENSATION = STEP_NAMES.filter(
+  (name) => orderSaga.steps[name]?.compensate,
+);
+
+/** The idempotency key of an order's step. */
+export const keyOf = (orderId: string, step: StepName): string =>
+  stepKeys(orderSaga, orderId, step).key;
+
 /** A step's verbs, such as "Charge" and "Refund". A newer release may have steps that this one does not know. */
-export const labelsOf = (name: string): { readonly run: string; readonly compensate: string } =>
-  orderSaga.steps[name]?.labels ?? { run: name, compensate: `Compensate ${name}` };
+export const labelsOf = (name: string): { readonly run: string; readonly compensate: string } => ({
+  run: name,
+  compensate: `Compensate ${name}`,
+  ...orderSaga.steps[name]?.labels,
+});

@@ -1,15 +1,19 @@
 import type { Order } from '../domain/order.js';
 import { openSaga } from '../saga/workflow/index.js';
 import type { SagaOutcome, SagaStart } from '../saga/workflow/index.js';
-import { orderSaga } from './order-saga.js';
+import { keyOf, orderSaga } from './order-saga.js';
 
 /** Charges, then reserves. Each step is one activity with its own idempotency key. */
 export async function placeOrder(start: SagaStart<Order>): Promise<SagaOutcome> {
-  const { orderId, amountMinor, currency, paymentMethod, items } = start.input;
+  const { items, ...charge } = start.input;
+  const { orderId } = charge;
   const saga = openSaga(orderSaga, start);
   try {
-    await saga.step('payment', { orderId, amountMinor, currency, paymentMethod }); // chargePayment
+    await saga.step('payment', charge); // chargePayment; waits for 3-D Secure
     await saga.step('inventory', { orderId, items }); // reserveInventory
+    if (charge.capture === 'manual') {
+      await saga.step('capture', { orderId, chargeKey: keyOf(orderId, 'payment') });
+    }
     await saga.commit(); // stores the 201, or throws if a cancel came first
   } catch (error) {
     saga.abort(error); // notes the reason; rethrows a bug, which only fails the workflow task

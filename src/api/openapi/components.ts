@@ -1,18 +1,25 @@
 import type { OpenAPIV3, OpenAPIV3_1 } from 'openapi-types';
 import { Type } from 'typebox';
 import type { TSchema } from 'typebox';
+import { REFUND_STATUSES } from '../../domain/refund.js';
 import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
-import { COMPENSATION_STATES, SAGA_STATUSES, STEP_STATES } from '../../saga/common/index.js';
+import {
+  COMPENSATION_STATES,
+  FORWARD_STEP_STATES,
+  SAGA_STATUSES,
+  STEP_STATES,
+} from '../../saga/common/index.js';
 import { STEP_NAMES } from '../../workflows/order-saga.js';
 
 /** Of `Location`, if the API is at the root of its host. */
-export const LOCATION_PATTERN = '^/orders/ORD-[0-9a-f]{32}$';
+export const LOCATION_PATTERN = '^/orders/ORD-[0-9a-f]{32}(/refunds/REF-[0-9a-f]{32})?$';
 
 /** For what stays as it is: a client that is generated from it may throw at any other value. */
 const oneOf = <Value extends string>(values: readonly Value[], description: string) =>
   Type.Unsafe<Value>({ type: 'string', enum: values, description });
 
 export const EXAMPLE_ORDER_ID = 'ORD-019ade0f6b1c7d20a4e81f0c2b3d4e5f';
+export const EXAMPLE_REFUND_ID = 'REF-7d1c0b5e2a9f48c3b6e0d4a1f8c2e957';
 export const EXAMPLE_SAGA_ID = 'order-5f0c1a7e9b2d4836a1c0e7f2d3b4a596';
 
 const orderId = Type.String({
@@ -23,6 +30,8 @@ const sagaId = Type.String({
   pattern: '^order-[0-9a-f]{32}$',
   description: 'The ID of the order’s workflow in Temporal.',
 });
+
+const refundId = Type.String({ pattern: '^REF-[0-9a-f]{32}$' });
 
 const time = (description: string) => Type.String({ format: 'date-time', description });
 const orNull = (schema: TSchema) => Type.Union([schema, Type.Null()]);
@@ -54,15 +63,99 @@ const step = Type.Object({
   compensationState: oneOf(COMPENSATION_STATES, '`stuck`: an operator has to look.'),
   attempts: Type.Optional(Type.Integer({ minimum: 0, description: 'Calls so far, where known.' })),
   interventions: Type.Optional(Type.Array(intervention)),
+  startedAt: Type.Optional(time('When the step began.')),
+  waitingSince: Type.Optional(
+    time('When it became pending. It waits for as long as it has no `endedAt`.'),
+  ),
+  endedAt: Type.Optional(time('When the step ended.')),
+  lastError: Type.Optional(
+    Type.String({ description: 'Of its last failed call, even if a retry succeeded.' }),
+  ),
+  compensationStartedAt: Type.Optional(time('When the compensation began.')),
+  compensationEndedAt: Type.Optional(time('When the compensation ended.')),
+  compensationLastError: Type.Optional(Type.String()),
+  compensationOutcome: Type.Optional(
+    Type.String({
+      description: '`voided` means that the step had taken nothing.',
+      examples: ['refunded', 'released', 'voided'],
+    }),
+  ),
+});
+
+const nextAction = Type.Object(
+  {
+    type: oneOf(['redirect', 'client_secret'], 'Which of the other two fields is set.'),
+    url: Type.Optional(Type.String({ description: 'Send the customer there.' })),
+    clientSecret: Type.Optional(
+      Type.String({ description: 'For the provider’s library in the browser.' }),
+    ),
+  },
+  {
+    description: 'What the customer must do for a pending payment. Only the owning tenant gets it.',
+  },
+);
+
+const placedRefund = Type.Object({
+  refundId,
+  orderId,
+  amount: Type.Integer({ minimum: 1, format: 'int64', description: 'Minor units.' }),
+  currency: Type.String({ description: 'ISO 4217.' }),
+  status: oneOf(REFUND_STATUSES, 'A provider may turn `succeeded` into `failed` later.'),
+});
+
+const refund = Type.Object({
+  ...placedRefund.properties,
+  needsAttention: Type.Boolean({ description: 'A step is stuck, and an operator has to look.' }),
+  failureCode: orNull(Type.String({ description: 'The provider’s.' })),
+  reason: orNull(Type.String()),
+  restock: Type.Boolean(),
+  operator: orNull(Type.String({ description: 'The name of the token, if an operator asked.' })),
+  who: orNull(Type.String()),
+  steps: Type.Array(
+    Type.Object({
+      ...step.properties,
+      name: Type.String({ examples: ['refund', 'restock'] }),
+      state: oneOf(FORWARD_STEP_STATES, '`resolved`: settled by an operator.'),
+    }),
+    { description: 'As they were when the refund last ended, waited or got stuck.' },
+  ),
+  createdAt: time('When the refund was requested.'),
+  updatedAt: time('When it last changed.'),
+  temporalUi: orNull(Type.String({ description: 'The workflow in the Temporal Web UI.' })),
 });
 
 const order = Type.Object({
   orderId,
   sagaId,
+  tenant: Type.String(),
   status: oneOf(SAGA_STATUSES, '`confirmed` and `cancelled` are final.'),
   userId: orNull(Type.String({ description: 'Null where the row was rebuilt from Temporal.' })),
+  reference: orNull(Type.String()),
+  metadata: Type.Unsafe({ type: 'object', additionalProperties: { type: 'string' } }),
   amount: Type.Integer({ minimum: 1, format: 'int64', description: 'Minor units.' }),
+  amountRefunded: Type.Integer({
+    minimum: 0,
+    format: 'int64',
+    description: 'By refunds that succeeded, or by the compensation.',
+  }),
   currency: Type.String({ description: 'ISO 4217.' }),
+  paymentId: orNull(Type.String({ description: 'The provider’s id of the payment.' })),
+  nextAction: orNull(nextAction),
+  failure: orNull(
+    Type.Object({
+      declineCode: Type.Optional(Type.String()),
+      skus: Type.Optional(
+        Type.Array(Type.String(), { description: 'The unavailable ones, at most 100.' }),
+      ),
+    }),
+  ),
+  cancelRequest: orNull(
+    Type.Object({
+      at: time('When a cancel was first requested.'),
+      operator: Type.Optional(Type.String()),
+      who: Type.Optional(Type.String()),
+    }),
+  ),
   items: Type.Array(Type.Object({ sku: Type.String(), quantity: Type.Integer({ minimum: 1 }) })),
   steps: Type.Array(step),
   reason: orNull(
@@ -96,6 +189,7 @@ export const ANSWER_SCHEMAS = {
       ['confirmed', 'processing'],
       '`processing`, with 202: it goes on; read the order to see how far it is.',
     ),
+    nextAction: Type.Optional(orNull(nextAction)),
   }),
   AcceptedRequest: Type.Object({
     orderId,
@@ -107,6 +201,9 @@ export const ANSWER_SCHEMAS = {
     orders: Type.Array(ref('Order')),
     nextCursor: orNull(Type.String({ description: 'For the next page; null on the last one.' })),
   }),
+  PlacedRefund: placedRefund,
+  Refund: refund,
+  RefundList: Type.Object({ refunds: Type.Array(ref('Refund')) }),
   OrderEvent: Type.Object({
     id: Type.Optional(Type.String({ description: 'To be sent back as Last-Event-ID.' })),
     retry: Type.Optional(
@@ -136,6 +233,10 @@ export const ANSWER_SCHEMAS = {
     ),
     orderId: Type.Optional(orderId),
     sagaId: Type.Optional(sagaId),
+    refundId: Type.Optional(refundId),
+    refundable: Type.Optional(
+      Type.Integer({ format: 'int64', description: 'What can still be refunded, in minor units.' }),
+    ),
     final: Type.Optional(
       Type.Boolean({ description: 'On a 502 that ends the order: the same key changes nothing.' }),
     ),
@@ -164,7 +265,7 @@ export const HEADERS = {
     type: 'string',
     enum: ['no-store'],
   }),
-  Location: header('The order.', { type: 'string', pattern: LOCATION_PATTERN }),
+  Location: header('The order or the refund.', { type: 'string', pattern: LOCATION_PATTERN }),
   'Retry-After': header('Seconds to wait before the next request; more for an older order.', {
     type: 'string',
     pattern: '^[1-9][0-9]*$',

@@ -58,6 +58,32 @@ const undo = (action: 'retry' | 'resolve', summary: string, description: string)
   },
 });
 
+const refundAction = (
+  action: 'retry' | 'resolve',
+  summary: string,
+  description: string,
+): Operation => ({
+  operationId: `${action}Refund`,
+  tag: 'operators',
+  summary,
+  description,
+  security: ['operator'],
+  responses: {
+    202: answer('The workflow has the signal. This is the refund as it was before.', 'Refund', [
+      NO_STORE,
+    ]),
+    ...problems([
+      ...OF_AN_ORDER,
+      ...WITH_BODY,
+      'card-data-refused',
+      'forbidden',
+      'not-found',
+      'refund-not-stuck',
+      'engine-unavailable',
+    ]),
+  },
+});
+
 /** Every route, by its method and its address as the router knows it. */
 export const OPERATIONS: Readonly<Record<string, Operation>> = {
   'POST /orders': {
@@ -65,7 +91,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     tag: 'orders',
     summary: 'Place an order, once for each key',
     description:
-      'The same key with the same body is answered with the first final answer, byte for byte, and the mark `Idempotent-Replayed`. No SKU may come twice; a value that is a card number is rejected, except in `sku`. An optional field that is null counts as absent.',
+      'The same key with the same body is answered with the first final answer, byte for byte, and the mark `Idempotent-Replayed`. No SKU may come twice; a value that is a card number is rejected, except in `sku` and `reference`. An optional field that is null counts as absent.',
     security: ['bearer'],
     headers: [REQUEST_HEADERS.IdempotencyKey, REQUEST_HEADERS.Prefer],
     responses: {
@@ -75,12 +101,12 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
         'Idempotent-Replayed?',
         'Preference-Applied?',
       ]),
-      202: orderAnswer('It goes on: read the order.', 'PlacedOrder', 'processing', [
-        NO_STORE,
-        'Location',
-        'Retry-After',
-        'Preference-Applied?',
-      ]),
+      202: orderAnswer(
+        'It goes on: read the order. If the payment is pending, `nextAction` says what the customer must do.',
+        'PlacedOrder',
+        'processing',
+        [NO_STORE, 'Location', 'Retry-After', 'Preference-Applied?'],
+      ),
       ...problems([
         ...OF_AN_ORDER,
         ...WITH_BODY,
@@ -102,7 +128,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     tag: 'orders',
     summary: 'List orders, newest first',
     description:
-      'A client’s own orders. An operator sees those of all tenants, and only with `status=needs_attention`. The list is read from the rows alone: an open order may be further than it shows.',
+      'A client’s own orders. An operator sees those of all tenants. The list is read from the rows alone: an open order may be further than it shows.',
     security: ['bearer', 'operator'],
     responses: {
       200: answer('A page of orders.', 'OrderList', [NO_STORE], LINKS_OF_LIST),
@@ -148,8 +174,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     tag: 'orders',
     summary: 'Cancel an order',
     description:
-      'The order is undone and ends `cancelled`, unless its workflow had ended before. Repeating the request changes nothing. It needs no body; `{}` is taken too.',
-    security: ['bearer'],
+      'The order is undone and ends `cancelled`, unless its workflow had ended before. Repeating the request changes nothing. It needs no body, and takes `{"who": …}`.',
+    security: ['bearer', 'operator'],
     headers: [REQUEST_HEADERS.IgnoredIdempotencyKey],
     hidesBody: true,
     responses: {
@@ -161,7 +187,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       ...problems([
         ...OF_AN_ORDER,
         ...WITH_BODY,
-        'forbidden',
+        'card-data-refused',
         'not-found',
         'order-not-cancellable',
         'engine-unavailable',
@@ -178,6 +204,82 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     'resolve',
     'End a stuck undo that a person then settles by other means',
     'No new call is made; one under way is heard out, and may end the undo as `done`. Pay by other means only once the order shows it as `resolved`. Who said so and why is kept with the order.',
+  ),
+
+  'POST /orders/:orderId/refunds': {
+    operationId: 'refundOrder',
+    tag: 'orders',
+    summary: 'Refund a confirmed order, once for each key',
+    description: 'A key belongs to one order and never expires. The order stays `confirmed`.',
+    security: ['bearer', 'operator'],
+    headers: [REQUEST_HEADERS.IdempotencyKey, REQUEST_HEADERS.Prefer],
+    responses: {
+      201: answer('The refund has succeeded.', 'PlacedRefund', [
+        NO_STORE,
+        'Location',
+        'Idempotent-Replayed?',
+        'Preference-Applied?',
+      ]),
+      202: answer('It is pending.', 'PlacedRefund', [
+        NO_STORE,
+        'Location',
+        'Retry-After',
+        'Preference-Applied?',
+      ]),
+      ...problems([
+        ...OF_AN_ORDER,
+        ...WITH_BODY,
+        ...['idempotency-key-missing', 'idempotency-key-invalid', 'idempotency-key-reused'],
+        ...['card-data-refused', 'not-found', 'request-in-progress', 'engine-unavailable'],
+        ...[
+          'order-not-refundable',
+          'refund-exceeds-charge',
+          'refunds-not-supported',
+          'refund-failed',
+        ],
+      ]),
+    },
+  },
+  'GET /orders/:orderId/refunds': {
+    operationId: 'listRefunds',
+    tag: 'orders',
+    summary: 'List an order’s refunds, oldest first',
+    security: ['bearer', 'operator'],
+    responses: {
+      200: answer('All of them.', 'RefundList', [NO_STORE]),
+      ...problems([...OF_AN_ORDER, 'not-found']),
+    },
+  },
+  'GET /orders/:orderId/refunds/:refundId': {
+    operationId: 'readRefund',
+    tag: 'orders',
+    summary: 'Read a refund',
+    security: ['bearer', 'operator'],
+    responses: {
+      200: answer('The refund.', 'Refund', [NO_STORE]),
+      ...problems([...OF_AN_ORDER, 'not-found']),
+    },
+  },
+  'GET /refunds/needing-attention': {
+    operationId: 'listStuckRefunds',
+    tag: 'operators',
+    summary: 'List the refunds that need an operator',
+    description: 'A client’s own refunds. An operator sees those of all tenants.',
+    security: ['bearer', 'operator'],
+    responses: {
+      200: answer('The oldest 100.', 'RefundList', [NO_STORE]),
+      ...problems(OF_AN_ORDER),
+    },
+  },
+  'POST /orders/:orderId/refunds/:refundId/retry': refundAction(
+    'retry',
+    'Repeat the call of a stuck refund now',
+    'The call has the same key, so it cannot refund twice.',
+  ),
+  'POST /orders/:orderId/refunds/:refundId/resolve': refundAction(
+    'resolve',
+    'Mark the stuck step of a refund as settled by other means',
+    'No new call is made, and the refund ends `succeeded`. A call in flight may still end the step as `done`, so pay by other means only once the step is `resolved`.',
   ),
 
   'GET /healthz': {

@@ -3,14 +3,22 @@ import { OUTCOME_PROBLEMS, responseOf } from '../../orders/responses.js';
 import { Problem, problemBody } from '../../platform/http/problem.js';
 import type { ProblemType } from '../../platform/http/problem.js';
 import { ALL_PROBLEMS } from '../problems.js';
-import { EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID } from './components.js';
+import { EXAMPLE_ORDER_ID, EXAMPLE_REFUND_ID, EXAMPLE_SAGA_ID } from './components.js';
 import type { Header } from './components.js';
 
 const EXAMPLE_CHECK = { name: 'postgres', ok: false, detail: 'not reachable' };
 const EXAMPLE_REQUEST_ID = '0b8f6d1e-3c57-4f0a-9d24-7e5a1c2b3d4f';
 
 /** Refusals of a request that name its order. */
-const WITH_ORDER = ['engine-unavailable', 'order-not-cancellable', 'undo-not-stuck'];
+const WITH_ORDER = [
+  'engine-unavailable',
+  'order-not-cancellable',
+  'undo-not-stuck',
+  'order-not-refundable',
+  'refund-exceeds-charge',
+  'refunds-not-supported',
+  'refund-failed',
+];
 
 /** Headers of problems beyond those that all have; those of an outcome come with each final answer. */
 const OUTCOME_HEADERS = ['Location', 'Idempotent-Replayed?', 'Preference-Applied?'] as const;
@@ -18,6 +26,8 @@ const PROBLEM_HEADERS: Readonly<Record<string, readonly Header[]>> = {
   unauthorized: ['WWW-Authenticate'],
   'method-not-allowed': ['Allow'],
   'request-in-progress': ['Location', 'Retry-After'],
+  'refund-failed': OUTCOME_HEADERS,
+  'notification-deferred': ['Retry-After'],
   'rate-limited': ['Retry-After'],
   overloaded: ['Retry-After'],
   'not-ready': ['Retry-After'],
@@ -46,6 +56,8 @@ function exampleOf(type: ProblemType): string {
   }
   const members = {
     ...(WITH_ORDER.includes(type.slug) && { orderId: EXAMPLE_ORDER_ID }),
+    ...(type.slug === 'refund-failed' && { refundId: EXAMPLE_REFUND_ID }),
+    ...(type.slug === 'refund-exceeds-charge' && { refundable: 100 }),
     ...(type.slug === 'not-ready' && { checks: [EXAMPLE_CHECK] }),
   };
   return problemBody(new Problem(type, { members }), EXAMPLE_REQUEST_ID);

@@ -15,7 +15,8 @@ export function version1Workflows(
 ): LegacyWorkflows<Order> {
   // The setting only ever rises, so it is read until it has.
   let isUpgraded = false;
-  const added = STEP_NAMES.filter((name) => !VERSION_1_PLAN.includes(name));
+  // The API rejects an order that needs the capture step.
+  const added = STEP_NAMES.filter((name) => ![...VERSION_1_PLAN, 'capture'].includes(name));
   return {
     plan: VERSION_1_PLAN,
     isRequired: async () => {
@@ -26,13 +27,18 @@ export function version1Workflows(
       return !isUpgraded;
     },
     encode: ({ input, record, limits, isFirstStart, isCancelled, workflowId }, isRepair) => {
-      const { recordTtlSeconds: claimTtlSeconds, ...timeouts } = limits;
+      const { stepTimeoutMs, stepDeadlineMs, attentionAfterSeconds, recordTtlSeconds } = limits;
       return {
         inputVersion: 1,
         isFirstStart,
         order: input,
         claim: record,
-        limits: { ...timeouts, claimTtlSeconds },
+        limits: {
+          stepTimeoutMs,
+          stepDeadlineMs,
+          attentionAfterSeconds,
+          claimTtlSeconds: recordTtlSeconds,
+        },
         ...(isRepair ? { workflowId } : { isCancelled }),
       };
     },

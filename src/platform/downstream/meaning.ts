@@ -1,4 +1,5 @@
 /** What a downstream response means. One that fits nothing here leaves the outcome unknown, and is retried. */
+import { ORDER_LIMITS } from '../../domain/limits.js';
 import type { Body, ServiceResponse } from './response.js';
 
 /** 4xx statuses that do not say whether the call took effect, or that an operator can fix. */
@@ -70,3 +71,26 @@ export function summaryOf({ status, problem, location }: ServiceResponse): strin
   }
   return status >= 400 ? `${status} without a problem document of the service` : String(status);
 }
+
+/** What a response may tell support staff. */
+export interface Facts {
+  readonly paymentId?: string;
+  readonly declineCode?: string;
+  readonly failureCode?: string;
+  /** The unavailable ones. */
+  readonly skus?: readonly string[];
+}
+
+const MAX_SKUS = 100;
+
+/** Ignores a field of another form: the facts go into a workflow history, and must not hold a service's free text. */
+export function factsOf(body: Body): Facts {
+  const codes = ['paymentId', 'declineCode', 'failureCode']
+    .map((name) => [name, body[name]] as const)
+    .filter(([, value]) => typeof value === 'string' && /^[\w.:-]{1,255}$/.test(value));
+  const skus = [body['skus']].flat().filter(isSku).slice(0, MAX_SKUS);
+  return { ...Object.fromEntries(codes), ...(skus.length > 0 && { skus }) };
+}
+
+const isSku = (value: unknown): value is string =>
+  typeof value === 'string' && Array.from(value).length <= ORDER_LIMITS.skuLength;

@@ -7,13 +7,15 @@ const MAX_VALUES = 12;
 /** As Ajv's `verbose` has it. */
 type VerboseError = FastifySchemaValidationError & {
   readonly data?: unknown;
+  /** Set if the error is about a field's name. */
+  readonly propertyName?: string;
   readonly parentSchema?: { readonly properties?: object; readonly description?: string };
 };
 
 /** Names the field that fails its schema, and says what would be right. It never repeats a value. */
 export function validationDetail(error: VerboseError, context = 'request'): string {
   const { keyword, instancePath, params, message = 'is wrong', parentSchema, data } = error;
-  const where = context + instancePath;
+  const where = `${error.propertyName === undefined ? '' : 'A key of '}${context}${instancePath}`;
   if (keyword === 'additionalProperties') return `${where} ${unknownFields(error)}`;
   if (keyword === 'required') {
     // A missing field is often there under another name.

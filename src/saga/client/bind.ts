@@ -1,5 +1,6 @@
+import { planFor } from '../common/index.js';
 import type { SagaDefinition, SagaInstance } from '../common/index.js';
-import type { Columns, KeyedRequest } from '../postgres/index.js';
+import type { Admit, Columns, KeyedRequest } from '../postgres/index.js';
 import type { Operation, StartResult } from './idempotent-start.js';
 import { createOperatorActions } from './operator.js';
 import { defaultResponse, startOptionsOf } from './options.js';
@@ -8,6 +9,13 @@ import { createOutcomes } from './outcomes.js';
 import { createRecovery } from './recovery.js';
 import { createStart } from './start.js';
 import { workflowOptions } from './workflow-options.js';
+
+export interface RowOptions {
+  /** Values for the saga's row that stay out of the workflow. */
+  readonly columns?: Columns;
+  /** Enforces a rule across sagas, such as a cap on a sum. A repeated request does not run it. */
+  readonly admit?: Admit;
+}
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- invariant in Input, so a list of different sagas needs any
 export type BoundSaga<Input = any> = ReturnType<typeof bindSaga<Input>>;
@@ -39,33 +47,41 @@ export function bindSaga<Input>(
     ...createOperatorActions(definition, options, recover),
     recover,
 
-    /**
-     * Starts the saga of a key at most once, or says what became of it. `reply.startOnce` calls it.
-     *
-     * @param columns values for the saga's row that stay out of the workflow.
-     */
+    /** Starts the saga of a key at most once, or says what became of it. `reply.startOnce` calls it. */
     async start(
       request: KeyedRequest,
       inputOf: (id: string) => Input,
-      columns?: Columns,
+      row: RowOptions = {},
     ): Promise<StartResult> {
       const { tenant, workflowId } = request;
-      const plan = (await legacy?.isRequired()) ? null : Object.keys(definition.steps);
-      const requested = (id: string) => ({ tenant, id, workflowId, plan, input: inputOf(id) });
-      return startOrRecover(request, operationOf(request, requested, columns));
+      const isLegacy = await legacy?.isRequired();
+      const requested = (id: string): SagaInstance<Input> => {
+        const input = inputOf(id);
+        return {
+          tenant,
+          id,
+          workflowId,
+          input,
+          plan: isLegacy ? null : planFor(definition, input),
+        };
+      };
+      return startOrRecover(request, operationOf(request, requested, row));
     },
   };
 
   function operationOf(
     request: KeyedRequest,
     requested: (id: string) => SagaInstance<Input>,
-    columns: Columns | undefined,
+    { columns, admit }: RowOptions,
   ): Operation {
+    const derivedId = options.deriveId?.(request);
     return {
-      mintId: () => options.mintId(),
-      rows: store.rowWrites(request, requested, columns),
+      mintId: () => derivedId ?? options.mintId(),
+      isIdDerived: derivedId !== undefined,
+      rows: { ...store.rowWrites(request, requested, columns), admit },
       // A stored saga keeps its input and its plan, whatever this build would choose now.
-      workflowOf: async (id, isFirstStart) => {
+      workflowOf: async (id, isNew) => {
+        const isFirstStart = isNew && derivedId === undefined;
         const row = isFirstStart ? undefined : await store.read(request.tenant, id);
         if (row?.decision) return undefined;
         const flags = { isFirstStart, isCancelled: Boolean(row?.cancelRequestedAt) };

@@ -1,8 +1,8 @@
 /** Reads workflow histories with the client's data converter. A payload that cannot be decoded is an error. */
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import type { Payload, SerializationContext } from '@temporalio/common';
-import { OPERATOR_SIGNALS, readOperatorCommand } from '../common/index.js';
-import type { Intervention, StepRecord } from '../common/index.js';
+import { isPending, OPERATOR_SIGNALS, readOperatorCommand } from '../common/index.js';
+import type { Intervention, PersistentField, StepRecord, StepResult } from '../common/index.js';
 import { callEngine, isDamaged } from './engine.js';
 import { isUnknownToTemporal } from './grpc-error.js';
 
@@ -48,24 +48,25 @@ export async function withOperatorSignals(
   client: Client,
   workflowId: string,
   steps: readonly StepRecord[],
+  field: PersistentField,
 ): Promise<readonly StepRecord[]> {
-  const { signals, doneKeys } = await readSignals(client, workflowId);
+  const { signals, doneKeys } = await readSignals(client, workflowId, field);
   return steps.map((step) => {
     const stored = step.interventions ?? [];
     const added = notAmong(stored, signals.get(step.name) ?? []);
-    if (step.compensationState !== 'stuck' || added.length === 0) return step;
+    if (step[field] !== 'stuck' || added.length === 0) return step;
     const state = added.some(({ action }) => action === 'resolve') ? 'resolved' : 'stuck';
-    const compensationState = doneKeys.has(step.compensationKey) ? 'done' : state;
-    return { ...step, compensationState, interventions: [...stored, ...added] };
+    const isDone = doneKeys.has(field === 'state' ? step.key : step.compensationKey);
+    return { ...step, [field]: isDone ? 'done' : state, interventions: [...stored, ...added] };
   });
 }
 
 /** The signals that the workflow would have accepted, by step, and the keys of its completed activities. */
-async function readSignals(client: Client, workflowId: string) {
+async function readSignals(client: Client, workflowId: string, field: PersistentField) {
   const signals = new Map<string, Intervention[]>();
   const stuck = new Set<string>();
-  const keysByEvent = new Map<string, unknown>();
-  const doneKeys = new Set<unknown>();
+  const keysByEvent = new Map<string, string | undefined>();
+  const doneKeys = new Set<string>();
   for (const event of await eventsOf(client, workflowId)) {
     const scheduled = event.activityTaskScheduledEventAttributes;
     const completed = event.activityTaskCompletedEventAttributes;
@@ -73,17 +74,20 @@ async function readSignals(client: Client, workflowId: string) {
     const action = (['retry', 'resolve'] as const).find(
       (one) => OPERATOR_SIGNALS[one] === signal?.signalName,
     );
-    if (completed) doneKeys.add(keysByEvent.get(String(completed.scheduledEventId)));
+    const completedKey = completed && keysByEvent.get(String(completed.scheduledEventId));
+    if (completedKey) {
+      const payload = completed.result?.payloads?.[0];
+      const returned = await decodePayload(client, workflowId, payload, completedKey);
+      if (!isPending((returned as StepResult | undefined)?.result)) doneKeys.add(completedKey);
+    }
     if (scheduled) {
       const payload = scheduled.input?.payloads?.[0];
       const input = await decodePayload(client, workflowId, payload, scheduled.activityId ?? '');
       const { key, steps } = Object(input) as { key?: string; steps?: unknown };
       keysByEvent.set(String(event.eventId), key);
-      for (const { name, compensationState } of Array.isArray(steps)
-        ? (steps as StepRecord[])
-        : []) {
-        if (compensationState !== 'stuck' || stuck.has(name)) continue;
-        // The workflow ignored the signals that came before the compensation was stuck.
+      for (const { name, [field]: state } of Array.isArray(steps) ? (steps as StepRecord[]) : []) {
+        if (state !== 'stuck' || stuck.has(name)) continue;
+        // The workflow ignored the signals that came before the call was stuck.
         stuck.add(name);
         signals.delete(name);
       }

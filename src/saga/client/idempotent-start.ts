@@ -12,6 +12,8 @@ import type { CompletedRun, Found, LookUp, Started, WorkflowStart } from './engi
 /** What a keyed request creates. */
 export interface Operation {
   readonly mintId: () => string;
+  /** True if the key always gives the same id, so that a new record may still have an old workflow. */
+  readonly isIdDerived?: boolean;
   readonly rows: RowWrites;
   /** The rows of a workflow that exists already, built from its input. */
   readonly rowsOfRun: (run: Found) => Promise<RowWrites>;
@@ -105,7 +107,10 @@ export function createIdempotentStart(records: Records, client: Client, hooks: S
         seen.kind === 'unknown' ? await start(request, operation, isNew, resourceId) : seen;
       if (!('memo' in run)) return { ...run, resourceId };
       // The reconciler or a repeated request has started this request's own workflow.
-      if (isNew && run.memo.resourceId === resourceId) {
+      const isOld =
+        operation.isIdDerived &&
+        (run.kind !== 'running' || run.memo.requestHash !== request.requestHash);
+      if (isNew && run.memo.resourceId === resourceId && !isOld) {
         return { kind: 'started', runId: run.memo.isRepeated ? undefined : run.runId, resourceId };
       }
       return await follow(request, operation, run, resourceId);

@@ -1,6 +1,8 @@
 /** Starts, recovers and controls sagas through a Temporal client. This is the package's main entry point. */
+export { pending } from '../common/index.js';
 export type {
   Limits,
+  Pending,
   SagaDefinition,
   SagaOutcome,
   SagaStatus,
@@ -10,7 +12,7 @@ export type {
 export { bindWorkflow } from './bind-workflow.js';
 export type { BoundWorkflow, WorkflowOptions } from './bind-workflow.js';
 export { bindSaga } from './bind.js';
-export type { BoundSaga } from './bind.js';
+export type { BoundSaga, RowOptions } from './bind.js';
 export { EngineUnavailable, isEngineUnavailable } from './engine.js';
 export { fingerprint } from './fingerprint.js';
 export { grpcErrorOf, isUnknownToTemporal } from './grpc-error.js';

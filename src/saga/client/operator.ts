@@ -1,10 +1,13 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import {
   isFinal,
+  isWaiting,
   OPERATOR_SIGNALS,
   pendingSteps,
+  persistentFieldOf,
   repairWorkflowId,
   stepKeys,
+  WAKE_SIGNAL,
 } from '../common/index.js';
 import type {
   Intervention,
@@ -50,6 +53,9 @@ export function createOperatorActions<Input>(
      * @returns the status at that time, or undefined for an unknown id. `confirmed` means too late.
      */
     async cancel(tenant: string, id: string): Promise<SagaStatus | undefined> {
+      if (definition.isForwardOnly) {
+        throw new TypeError(`${definition.workflow} is forward-only, and cannot be cancelled.`);
+      }
       if (!id.includes('\0')) await store.requestCancel(tenant, id);
       const row = await find(tenant, id);
       if (row === undefined) return undefined;
@@ -59,6 +65,22 @@ export function createOperatorActions<Input>(
       return row.status;
     },
 
+    /**
+     * Makes a waiting step repeat its call now. Call it from a webhook. It does nothing unless the saga waits.
+     *
+     * @throws EngineUnavailable if the signal did not arrive. The step's next poll makes up for it.
+     */
+    async wake(tenant: string, id: string): Promise<void> {
+      const row = await waitingRow(tenant, id);
+      if (row === undefined) return;
+      const handle = client.workflow.getHandle(row.compensatedBy ?? row.workflowId);
+      await callEngine(client, () => handle.signal(WAKE_SIGNAL)).catch((error: unknown) => {
+        if (!(error instanceof WorkflowNotFoundError)) throw error;
+      });
+    },
+
+    waitingRow,
+
     /** The sagas of all tenants that wait for an operator, oldest first. */
     needingAttention: async (limit = 100): Promise<readonly SagaView<Input>[]> =>
       Promise.all((await store.needingAttention(limit)).map(viewOf)),
@@ -67,9 +89,9 @@ export function createOperatorActions<Input>(
     progressOf: (row: SagaRow<Input>) => query(row.compensatedBy ?? row.workflowId),
 
     /**
-     * Retries or resolves a stuck compensation.
+     * Retries or resolves a stuck compensation, or a stuck step of a forward-only saga.
      *
-     * @returns false if the compensation is not stuck.
+     * @returns false if it is not stuck.
      * @throws EngineUnavailable if the signal did not arrive. The operator repeats it.
      * @example
      * await trips.signalOperator({ tenant, id }, 'resolve', { step: 'hotel', who: 'ada', why: 'cancelled by phone' });
@@ -109,6 +131,12 @@ export function createOperatorActions<Input>(
     return id.includes('\0') ? undefined : store.read(tenant, id);
   }
 
+  /** @returns undefined unless a step waits for an outside event. */
+  async function waitingRow(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
+    const row = await find(tenant, id);
+    return row?.decision === null && row.steps?.some(isWaiting) ? row : undefined;
+  }
+
   async function viewOf(row: SagaRow<Input>): Promise<SagaView<Input>> {
     const { id, tenant, workflowId, input, status, reason } = row;
     const live = isFinal(status) ? undefined : await actions.progressOf(row);
@@ -124,7 +152,7 @@ export function createOperatorActions<Input>(
     const { key } = stepKeys(definition, row.id, step);
     const isStuck = (state: Pick<SagaRow, 'status' | 'steps'> | undefined): boolean =>
       state?.status === 'needs_attention' &&
-      state.steps?.find((one) => one.key === key)?.compensationState === 'stuck';
+      state.steps?.find((one) => one.key === key)?.[persistentFieldOf(definition)] === 'stuck';
     const known = row.compensatedBy ?? row.workflowId;
     const workflowIds = [...new Set([known, row.workflowId, repairWorkflowId(row.id)])];
     const states = await Promise.all(workflowIds.map(query));

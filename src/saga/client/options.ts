@@ -4,6 +4,7 @@ import type pg from 'pg';
 import { limitsWith } from '../common/index.js';
 import type {
   Limits,
+  RecordRef,
   SagaDefinition,
   SagaInstance,
   SagaOutcome,
@@ -15,6 +16,8 @@ import type { SagaStore, StoredResponse } from '../postgres/index.js';
 import type { StartHooks } from './idempotent-start.js';
 
 export type Ids = Omit<SagaRef, 'tenant'>;
+
+type WithInput<Input> = Ids & { readonly input: Input };
 
 /** A body that is not a string is sent as JSON. */
 export interface HttpResponse {
@@ -34,7 +37,7 @@ export interface StartOptions<Input> extends Omit<StartHooks, 'isForeign'> {
   /** Default: a random UUID. */
   mintId(): string;
   /** The body of a 202, and the headers that tell the client where and when to look again. */
-  pending(ids: Ids): Pick<StoredResponse, 'headers'> & { readonly body: object };
+  pending(saga: WithInput<Input>): Pick<StoredResponse, 'headers'> & { readonly body: object };
 }
 
 export interface SagaOptions<Input> extends StartOptions<Input> {
@@ -42,7 +45,9 @@ export interface SagaOptions<Input> extends StartOptions<Input> {
    * The final response. It must be pure: whoever ends the saga, also a repair, stores the same bytes.
    * Default: 201 `{id, status}`, or 422 `{id, status, reason}`.
    */
-  response(outcome: SagaOutcome, ids: Ids): HttpResponse;
+  response(outcome: SagaOutcome, saga: WithInput<Input>): HttpResponse;
+  /** In place of `mintId`: derives the id from the key, so that it outlives the key's record and its workflow. */
+  deriveId?(record: RecordRef): string;
   /** One line and some Markdown for the Web UI. */
   describe?(input: Input): { readonly staticSummary: string; readonly staticDetails: string };
   readonly legacy?: LegacyWorkflows<Input>;
@@ -58,7 +63,7 @@ export type WithDefaults<Options extends Record<'client' | 'taskQueue' | 'store'
   );
 
 export function startOptionsOf<Input>(
-  definition: Pick<SagaDefinition, 'workflow' | 'cancelReason'>,
+  definition: Pick<SagaDefinition, 'workflow' | 'cancelReason' | 'isForwardOnly'>,
   given: WithDefaults<StartOptions<Input>>,
 ): StartOptions<Input> {
   const limits = limitsWith(given.limits);

@@ -34,10 +34,13 @@ export function createOutcomes<Input>(
 ) {
   const { client, store, limits, legacy } = options;
   const planOf = ({ plan }: SagaInstance<Input>): readonly string[] => plan ?? legacy?.plan ?? [];
-  return { planOf, saveOutcome, saveResult, sagaOfRun, restoreRows, readAfterReset };
+  /** After a restore, a repeated request writes the row again, maybe with another input. The workflow's input counts. */
+  const isIdDerived = options.deriveId !== undefined;
+  return { planOf, saveOutcome, saveResult, sagaOfRun, asStarted, restoreRows, readAfterReset };
 
-  function saveOutcome(saga: SagaInstance<Input>, ending: Ending): Promise<Decision> {
+  async function saveOutcome(saga: SagaInstance<Input>, ending: Ending): Promise<Decision> {
     const { outcome } = ending;
+    if (isIdDerived) await store.rewriteInput(saga);
     return store.saveOutcome(saga, {
       ...ending,
       steps: ending.steps ?? stepsAfter(definition, saga.id, planOf(saga), outcome),
@@ -53,8 +56,18 @@ export function createOutcomes<Input>(
       throw new Error(`This build cannot read the result of the workflow ${workflowId}.`);
     }
     const { tenant, resourceId } = run.memo;
-    const saga = (await store.read(tenant, resourceId)) ?? (await sagaOfRun(workflowId, run.runId));
-    return saveOutcome(saga, { outcome, record: run.memo });
+    const row = isIdDerived ? undefined : await store.read(tenant, resourceId);
+    return saveOutcome(row ?? (await sagaOfRun(workflowId, run.runId)), {
+      outcome,
+      record: run.memo,
+    });
+  }
+
+  /** A row with the input and the plan that its workflow's run has. */
+  async function asStarted(row: OpenSaga<Input>, runId: string): Promise<OpenSaga<Input>> {
+    if (!isIdDerived) return row;
+    const { input, plan } = await sagaOfRun(row.workflowId, runId);
+    return { ...row, input, plan };
   }
 
   /** The saga as a run's input has it, with the plan that it was started with. */

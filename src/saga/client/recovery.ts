@@ -1,5 +1,11 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
-import { cancelled, CONFIRMED, isFinal, repairWorkflowId } from '../common/index.js';
+import {
+  cancelled,
+  CONFIRMED,
+  isFinal,
+  persistentFieldOf,
+  repairWorkflowId,
+} from '../common/index.js';
 import type { RecordRef, SagaDefinition, SagaOutcome } from '../common/index.js';
 import type { OpenSaga } from '../postgres/index.js';
 import { callEngine, lookUp, startOnce } from './engine.js';
@@ -48,7 +54,9 @@ export function createRecovery<Input>(
       await store.deleteUnused(tenant, id);
       return 'unused';
     }
-    if (found.kind === 'closed-without-result') return repair(saga, found.memo);
+    if (found.kind === 'closed-without-result') {
+      return repair(await outcomes.asStarted(saga, found.runId), found.memo);
+    }
     if (found.kind === 'completed') {
       const { decision } = await outcomes.saveResult(workflowId, found);
       // A decision to compensate stands, and its repair must finish, even if an earlier run had committed.
@@ -117,7 +125,12 @@ export function createRecovery<Input>(
   async function storeOperatorSignals(saga: OpenSaga<Input>, closedId: string): Promise<void> {
     const row = await store.read(saga.tenant, saga.id);
     if (row?.status !== 'needs_attention' || row.steps === null) return;
-    const steps = await withOperatorSignals(client, closedId, row.steps);
+    const steps = await withOperatorSignals(
+      client,
+      closedId,
+      row.steps,
+      persistentFieldOf(definition),
+    );
     await store.recordStuck(row, steps, row.compensatedBy ?? row.workflowId);
   }
 

@@ -1,4 +1,12 @@
+import { requireComplete } from './definition-checks.js';
 import type { StepRecord } from './state.js';
+
+export interface StepWait {
+  /** Default: the saga's `limits.waitDeadlineSeconds`. */
+  readonly deadlineSeconds?: number;
+  /** The time between two calls if no wake signal comes. Default 60. The first calls come sooner. */
+  readonly pollSeconds?: number;
+}
 
 export interface StepDefinition<Input> {
   /** Part of both idempotency keys, `{id}:{key}` and `{id}:comp:{key}`. Never change it. Default: the step's name. */
@@ -6,13 +14,23 @@ export interface StepDefinition<Input> {
   /** The activity that runs the step. */
   readonly run: string;
   /** The activity that compensates it. It must also block a forward call that arrives later. */
-  readonly compensate: string;
+  readonly compensate?: string;
   /** Depends only on the saga's input and the key, because a step that timed out has no result. */
-  compensationInput(input: Input, stepKey: string): object;
+  compensationInput?(input: Input, stepKey: string): object;
+  /** In place of `compensate`: an earlier step whose compensation also reverses and blocks this one. */
+  readonly compensatedBy?: string;
+  /** The activity's input, in a forward-only saga. */
+  input?(input: Input): object;
+  /** Leaves the step out of the plan of a saga for which it returns false. */
+  when?(input: Input): boolean;
+  /** Lets the activity return `pending()`. At the deadline the saga is cancelled with the reason `{step}-expired`. */
+  readonly wait?: StepWait;
+  /** Fields to copy into the step's record: from either activity's result, or from a rejection's first detail. */
+  readonly details?: readonly string[];
   /** Maps each `ApplicationFailure` type that is a definite rejection to the saga's cancel reason. */
   readonly rejections?: Readonly<Record<string, string>>;
   /** Verbs for the two activities, such as "Charge" and "Refund". */
-  readonly labels: { readonly run: string; readonly compensate: string };
+  readonly labels: { readonly run: string; readonly compensate?: string };
   /** Follows either verb in the Web UI, such as "$45.00". */
   subject?(input: Input): string;
 }
@@ -23,6 +41,8 @@ export interface SagaDefinition<Input = unknown> {
   readonly repair: string;
   /** In the order in which the workflow runs them. */
   readonly steps: Readonly<Record<string, StepDefinition<Input>>>;
+  /** Set by `defineForwardSaga`. */
+  readonly isForwardOnly?: boolean;
   /** The reason of a saga that was cancelled or terminated. */
   readonly cancelReason: string;
   /** The name of the query that returns a `SagaProgress`. */
@@ -42,21 +62,28 @@ export type ActivityInput<F> = F extends (input: infer I, ...rest: never[]) => u
   ? Omit<I, 'key'>
   : never;
 
-type StepDefaults = 'key' | 'labels';
+/** What any step may declare. `key` defaults to the step's name, and `labels` to the activities' names. */
+export type StepOptions<Input> = Partial<
+  Omit<StepDefinition<Input>, 'run' | 'input' | `compensat${string}`>
+>;
 
-/** Steps as `defineSaga` takes them. `key` defaults to the step's name, and `labels` to the activities' names. */
+type Compensation<Input, Activities> =
+  | { readonly compensatedBy: string; readonly compensate?: never }
+  | {
+      [Name in keyof Activities & string]: {
+        readonly compensate: Name;
+        compensationInput(input: Input, stepKey: string): ActivityInput<Activities[Name]>;
+      };
+    }[keyof Activities & string];
+
+/** Steps as `defineSaga` takes them. */
 export type TypedSteps<Input, Activities> = Readonly<
   Record<
     string,
-    Omit<StepDefinition<Input>, 'compensationInput' | StepDefaults> &
-      Partial<Pick<StepDefinition<Input>, StepDefaults>> &
-      {
-        [Name in keyof Activities & string]: {
-          readonly run: keyof Activities & string;
-          readonly compensate: Name;
-          compensationInput(input: Input, stepKey: string): ActivityInput<Activities[Name]>;
-        };
-      }[keyof Activities & string]
+    StepOptions<Input> & { readonly run: keyof Activities & string } & Compensation<
+        Input,
+        Activities
+      >
   >
 >;
 
@@ -67,6 +94,10 @@ export type TypedSaga<Input, Activities, Steps> = SagaDefinition<Input> & {
 };
 
 type Defaults = 'cancelReason' | 'progressQuery' | 'idField';
+
+/** What any saga declares besides its steps. */
+export type SagaFields<Input> = Omit<SagaDefinition<Input>, Defaults | 'steps' | 'isForwardOnly'> &
+  Partial<Pick<SagaDefinition, Defaults>>;
 
 /**
  * Declares a saga's steps and their compensations, and checks them against the activities' types.
@@ -87,47 +118,38 @@ type Defaults = 'cancelReason' | 'progressQuery' | 'idField';
  */
 export function defineSaga<Input, Activities>() {
   return <const Steps extends TypedSteps<Input, Activities>>(
-    options: Omit<SagaDefinition<Input>, Defaults | 'steps'> &
-      Partial<Pick<SagaDefinition, Defaults>> & { readonly steps: Steps },
-  ): TypedSaga<Input, Activities, Steps> => {
-    const steps = Object.entries(options.steps).map(
-      ([name, step]): [string, StepDefinition<Input>] => {
-        const { key = name, run, compensate, labels = { run, compensate } } = step;
-        return [name, { ...step, key, labels }];
-      },
-    );
-    const saga = {
-      cancelReason: 'cancelled',
-      progressQuery: 'sagaProgress',
-      idField: 'id',
-      ...options,
-      steps: Object.fromEntries(steps),
-    };
-    requireComplete(saga);
-    return saga as TypedSaga<Input, Activities, Steps>;
-  };
+    options: SagaFields<Input> & { readonly steps: Steps },
+  ): TypedSaga<Input, Activities, Steps> =>
+    completeDefinition(options) as TypedSaga<Input, Activities, Steps>;
 }
 
-/** Repeats what the types say, for callers without types. */
-function requireComplete({ workflow, repair, steps }: SagaDefinition): void {
-  if (!workflow || !repair || workflow === repair) {
-    throw new TypeError('A saga needs two different workflow types, `workflow` and `repair`.');
-  }
-  const keys = new Set<string>();
-  for (const [name, step] of Object.entries(steps)) {
-    const fail = (why: string): never => {
-      throw new TypeError(`The step "${name}" of ${workflow} ${why}.`);
-    };
-    if (!step.run) fail('needs `run`, the name of its activity');
-    if (!step.compensate) fail('needs `compensate`, the name of the activity that compensates it');
-    if (typeof step.compensationInput !== 'function')
-      fail('needs the function `compensationInput`');
-    if (/^\d+$/.test(name)) fail('needs a name that is not a number, as JavaScript reorders those');
-    for (const key of [step.key, `comp:${step.key}`]) {
-      if (keys.has(key)) fail(`has the key "${key}", like an earlier step`);
-      keys.add(key);
-    }
-  }
+/** Fills in the defaults. @throws TypeError for a mistake in the declaration. */
+export function completeDefinition<Input>(
+  options: SagaFields<Input> &
+    Pick<SagaDefinition, 'isForwardOnly'> & {
+      readonly steps: Readonly<Record<string, Partial<StepDefinition<Input>> & { run: string }>>;
+    },
+): SagaDefinition<Input> {
+  const steps = Object.entries(options.steps).map(
+    ([name, step]): [string, StepDefinition<Input>] => {
+      const {
+        key = name,
+        run,
+        compensate,
+        labels = { run, ...(compensate && { compensate }) },
+      } = step;
+      return [name, { ...step, key, labels }];
+    },
+  );
+  const saga = {
+    cancelReason: 'cancelled',
+    progressQuery: 'sagaProgress',
+    idField: 'id',
+    ...options,
+    steps: Object.fromEntries(steps),
+  };
+  requireComplete(saga);
+  return saga;
 }
 
 /** @throws TypeError if this build does not declare the step. In a workflow, that fails only the task. */
@@ -154,5 +176,14 @@ export function stepKeys(
 
 /** The cancel reason of a saga whose step had no definite result before its deadline. */
 export const unavailableReason = (step: string): string => `${step}-unavailable`;
+
+/** The cancel reason of a saga whose step was still pending at its deadline. */
+export const expiredReason = (step: string): string => `${step}-expired`;
+
+/** The names of the steps that a new saga with this input runs. */
+export const planFor = <Input>(
+  { steps }: Pick<SagaDefinition<Input>, 'steps'>,
+  input: Input,
+): string[] => Object.keys(steps).filter((name) => steps[name]?.when?.(input) ?? true);
 
 export const repairWorkflowId = (id: string): string => `repair-${id}`;

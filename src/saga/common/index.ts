@@ -1,6 +1,8 @@
 /** Saga definitions and state. Pure code that also runs in the workflow sandbox and in a browser. */
 export * from './definition.js';
+export * from './forward-definition.js';
 export * from './idempotency-key.js';
+export * from './pending.js';
 export * from './protocol.js';
 export * from './reason-of.js';
 export * from './state.js';

@@ -32,6 +32,8 @@ export interface Limits {
   readonly stepDeadlineMs: number;
   /** How long a compensation may fail before it needs an operator. */
   readonly attentionAfterSeconds: number;
+  /** How long a step waits for an outside event. Default 1800. */
+  readonly waitDeadlineSeconds?: number;
   /** How long the response is replayed after the saga has ended. */
   readonly recordTtlSeconds: number;
 }
@@ -63,14 +65,18 @@ export interface StepContext extends RunContext {
   readonly timeoutMs: number;
   /** True if no earlier workflow can have worked on this saga. */
   readonly isFirstStart: boolean;
+  /** True if the workflow understands `pending()` from this call. */
+  readonly canWait?: boolean;
+  /** True for the step of a forward-only saga. Like a compensation, it is skipped once settled, and never aborted. */
+  readonly isForwardOnly?: boolean;
 }
 
 /** What the worker makes of a step activity's return value. */
 export interface StepResult {
   readonly attempts: number;
   readonly result?: unknown;
-  /** Set if the compensation was skipped, because an earlier run or an operator had completed it. */
-  readonly before?: Pick<StepRecord, 'compensationState' | 'interventions'>;
+  /** Set if the call was skipped, because an earlier run or an operator had settled it. */
+  readonly before?: Partial<StepRecord>;
 }
 
 /** The first detail of a rejection. */
@@ -95,6 +101,8 @@ export const SAGA_FAILURES = {
   stepVoided: 'StepVoided',
   /** The step was not called, because an earlier run has committed the saga. */
   sagaCommitted: 'SagaCommitted',
+  /** The step was still pending at its deadline. */
+  waitExpired: 'WaitExpired',
   /** For a payload codec that lacks a key. The saga then waits, and is neither compensated nor terminated. */
   payloadUnreadable: 'PayloadUnreadable',
 } as const;
@@ -112,6 +120,8 @@ export interface StoreActivities {
   ): Promise<Decision & { readonly isReset: boolean }>;
   /** @returns the stored steps. An operator may have settled one in an earlier run. */
   recordStuckCompensation(write: SagaWrite): Promise<readonly StepRecord[]>;
+  /** Stores the steps of an undecided saga when a wait begins or ends. */
+  recordSagaProgress(write: SagaWrite): Promise<void>;
   finishSaga(write: SagaWrite & { readonly reason: string }): Promise<Decision>;
 }
 
@@ -122,6 +132,9 @@ export interface MaintenanceActivities {
   readonly purge: () => Promise<number>;
 }
 
+/** Makes a waiting step repeat its call. It has no payload. */
+export const WAKE_SIGNAL = 'wake';
+
 export const OPERATOR_SIGNALS = { retry: 'retryUndo', resolve: 'resolveUndo' } as const;
 
 /** The payload of an operator's signal. */
@@ -129,11 +142,16 @@ export interface OperatorCommand extends Pick<Intervention, 'who' | 'operator' |
   readonly step: string;
 }
 
+/** Postgres stores neither a NUL nor half of a surrogate pair. */
+export const storable = (text: string): string => text.toWellFormed().replaceAll('\0', '');
+
+/** An error message as a step's record keeps it. */
+export const errorText = (message: string): string => storable(message.slice(0, 500));
+
 /** Anyone can signal a workflow with any payload. The result is text that Postgres can store. */
 export function readOperatorCommand(payload: unknown): OperatorCommand {
   const { step, who, operator, why } = Object(payload) as Record<string, unknown>;
-  const text = (value: unknown): string =>
-    typeof value === 'string' ? value.toWellFormed().replaceAll('\0', '') : '';
+  const text = (value: unknown): string => (typeof value === 'string' ? storable(value) : '');
   const authenticated = text(operator) === '' ? {} : { operator: text(operator) };
   return { step: text(step), who: text(who), ...authenticated, why: text(why) };
 }

@@ -10,7 +10,10 @@ export type SagaStatus = (typeof SAGA_STATUSES)[number];
 
 /** `unknown`: called without a definite result, so it may have taken effect. */
 export const STEP_STATES = ['pending', 'running', 'done', 'refused', 'unknown'] as const;
-export type StepState = (typeof STEP_STATES)[number];
+
+/** The steps of a forward-only saga can also be stuck or resolved, like compensations. */
+export const FORWARD_STEP_STATES = [...STEP_STATES, 'stuck', 'resolved'] as const;
+export type StepState = (typeof FORWARD_STEP_STATES)[number];
 
 /** `stuck`: rejected, or failing for too long. `resolved`: settled by an operator. */
 export const COMPENSATION_STATES = [
@@ -47,7 +50,7 @@ export interface StepRecord {
   readonly details?: Readonly<Record<string, unknown>>;
 }
 
-/** The audit record of an operator's action on a stuck compensation. */
+/** The audit record of an operator's action on a stuck call. */
 export interface Intervention {
   readonly action: 'retry' | 'resolve';
   /** The name that the caller gave. Nothing verifies it. */
@@ -95,3 +98,16 @@ export const isFinal = (status: SagaStatus): boolean =>
 
 export const isCompensated = ({ compensationState }: StepRecord): boolean =>
   compensationState === 'done' || compensationState === 'resolved';
+
+export const isWaiting = ({ waitingSince, endedAt }: StepRecord): boolean =>
+  waitingSince !== undefined && endedAt === undefined;
+
+/** The calls that must not fail are a saga's compensations, or a forward-only saga's steps. This has their state. */
+export type PersistentField = 'compensationState' | 'state';
+
+export const persistentFieldOf = (saga: { readonly isForwardOnly?: boolean }): PersistentField =>
+  saga.isForwardOnly ? 'state' : 'compensationState';
+
+/** Whether such a call must not be made again. */
+export const isSettled = (step: StepRecord, field: PersistentField): boolean =>
+  ['done', 'resolved', 'refused'].includes(step[field]);

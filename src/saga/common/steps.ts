@@ -1,4 +1,4 @@
-import { stepKeys, stepOf, unavailableReason } from './definition.js';
+import { expiredReason, stepKeys, stepOf, unavailableReason } from './definition.js';
 import type { SagaDefinition } from './definition.js';
 import { RESOLVED_BY_OPERATOR } from './state.js';
 import type { CompensationState, SagaOutcome, StepRecord, StepState } from './state.js';
@@ -30,7 +30,10 @@ export function stepsAfter(
   const rejected = plan.findIndex((name) =>
     Object.values(stepOf(saga, name).rejections ?? {}).includes(reason),
   );
-  const failed = rejected >= 0 ? rejected : plan.map(unavailableReason).indexOf(reason);
+  const unanswered = plan.findIndex((name) =>
+    [unavailableReason(name), expiredReason(name)].includes(reason),
+  );
+  const failed = rejected >= 0 ? rejected : unanswered;
 
   function statesAt(index: number): States {
     if (outcome.status === 'confirmed') return ['done', 'none'];
@@ -42,6 +45,7 @@ export function stepsAfter(
 
   return pendingSteps(saga, id, plan).map((step, index) => {
     const [state, compensationState] = statesAt(index);
-    return { ...step, state, compensationState };
+    const hasCompensation = stepOf(saga, step.name).compensate !== undefined;
+    return { ...step, state, compensationState: hasCompensation ? compensationState : 'none' };
   });
 }

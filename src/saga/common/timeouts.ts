@@ -1,3 +1,4 @@
+import type { StepWait } from './definition.js';
 import type { Limits } from './protocol.js';
 
 /** An activity learns of a cancel at its next heartbeat. */
@@ -34,6 +35,20 @@ export function allowedDelayMs(
   const delayMs = Math.min(requestedMs, MAX_BACKOFF_MS);
   if (delayMs + MIN_ATTEMPT_MS <= leftMs) return delayMs;
   return Math.min(delayMs, Math.max(Math.ceil(leftMs / 2), maxBackoffMs(deadlineMs)));
+}
+
+export const waitDeadlineMs = (wait: StepWait | undefined, limits: Limits): number =>
+  (wait?.deadlineSeconds ?? limits.waitDeadlineSeconds ?? 1_800) * 1_000;
+
+/** An event that comes before the wait is stored wakes nobody, so the first poll is early. */
+const FIRST_POLL_MS = 5_000;
+
+/** Doubles up to the step's interval. It is at least a twentieth of the wait so far, which keeps the history short. */
+export function pollDelayMs(wait: StepWait | undefined, waitedMs: number): number {
+  const intervalMs = (wait?.pollSeconds ?? 60) * 1_000;
+  return Math.ceil(
+    Math.max(Math.min(intervalMs, Math.max(FIRST_POLL_MS, waitedMs)), waitedMs / 20),
+  );
 }
 
 const DEFAULT_LIMITS: Limits = {

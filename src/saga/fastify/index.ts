@@ -2,14 +2,15 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import fastifyPlugin from 'fastify-plugin';
 import { digestOf, fingerprint, workflowIdFor } from '../client/index.js';
-import type { BoundSaga, BoundWorkflow } from '../client/index.js';
+import type { BoundSaga, BoundWorkflow, RowOptions } from '../client/index.js';
 import { idempotencyKeyOf } from '../common/index.js';
-import type { Columns, KeyedRequest, OutcomeFeed, StoredResponse } from '../postgres/index.js';
+import type { KeyedRequest, OutcomeFeed, SagaRow, StoredResponse } from '../postgres/index.js';
 import { readPreference } from './prefer.js';
 import { defaultError } from './problems.js';
 import type { StartProblem } from './problems.js';
 import { feedsOf, keepWorkflows } from './upkeep.js';
 import { createWaiting } from './waiting.js';
+import type { InTurn } from './waiting.js';
 
 export type { StartProblem };
 
@@ -29,6 +30,18 @@ export interface IdempotentStartOptions {
   readonly onReplay?: () => void;
 }
 
+export interface StartOnceOptions<Input> extends RowOptions {
+  /** In place of `tenantOf`, for a caller who acts for a tenant. */
+  readonly tenant?: string;
+  /** Keys are unique within it. Default: the method and the route, such as `POST:/trips`. */
+  readonly scope?: string;
+  /**
+   * A request gets its 202 as soon as a step waits for an outside event. This adds fields to that 202, such as what
+   * the customer must do. They are not stored. Return undefined if the event has happened, to keep waiting.
+   */
+  whileWaiting?(saga: SagaRow<Input>): Promise<object | undefined>;
+}
+
 declare module 'fastify' {
   interface FastifyRequest {
     /** Whether the key has a record of this same request. A rule that has tightened since should let it through. */
@@ -39,12 +52,11 @@ declare module 'fastify' {
      * Starts the saga of the request's key at most once. Sends its stored response, or 202 while it runs.
      *
      * @param inputOf builds the saga's input for a new id.
-     * @param columns values for the saga's row that stay out of the workflow.
      */
     startOnce<Input>(
       saga: BoundSaga<Input> | BoundWorkflow<Input>,
       inputOf: (id: string) => NoInfer<Input>,
-      columns?: Columns,
+      options?: StartOnceOptions<NoInfer<Input>>,
     ): Promise<FastifyReply>;
   }
 }
@@ -73,7 +85,7 @@ export const idempotentStart = fastifyPlugin(
       const record = await store.records.find(keyedRequest(this, workflowIdPrefix));
       return record !== undefined && record.kind !== 'other-body';
     });
-    app.decorateReply('startOnce', async function (saga, inputOf, columns) {
+    app.decorateReply('startOnce', async function (saga, inputOf, given = {}) {
       const workflow = 'awaitResult' in saga ? saga : undefined;
       if (workflow !== undefined && !workflows.includes(workflow)) {
         throw new TypeError(
@@ -82,14 +94,15 @@ export const idempotentStart = fastifyPlugin(
       }
       const { records, pool } = saga.options.store;
       const feed = options.outcomes ?? feedOf(pool);
-      const request = keyedRequest(this.request, saga.options.workflowIdPrefix);
-      const result = await saga.start(request, inputOf, columns);
+      const request = keyedRequest(this.request, saga.options.workflowIdPrefix, given);
+      const result = await saga.start(request, inputOf, given);
       if (result.kind === 'other-body') throw toError({ type: 'idempotency-key-reused' });
       if (result.kind === 'other-deployment') throw toError({ type: 'idempotency-key-taken' });
       if (result.kind === 'completed') return send(this, result.response, true);
 
       const { resourceId: id } = result;
-      const pending = () => saga.options.pending({ id, workflowId: request.workflowId });
+      const pending = () =>
+        saga.options.pending({ id, workflowId: request.workflowId, input: inputOf(id) });
       if (result.kind === 'engine-unavailable') {
         const where = result.isTentative
           ? { headers: { 'retry-after': '1' } }
@@ -108,25 +121,35 @@ export const idempotentStart = fastifyPlugin(
       workflow?.awaitResult(request, id, waiting.signal).catch((err: unknown) => {
         if (!waiting.signal.aborted) this.log.warn({ err }, 'could not store a workflow result');
       });
-      const stored = await untilStored({ feed, records }, request, runId, seconds, this.raw);
+      const wait = watchForWait(saga, { ...request, id }, given);
+      // A repeated request has missed the notice that the wait has begun.
+      const isWaiting = runId === undefined && (await wait.shouldEnd((read) => read()));
+      const sources = { feed, records, shouldEnd: wait.shouldEnd };
+      const stored = await untilStored(sources, request, runId, isWaiting ? 0 : seconds, this.raw);
       if (workflow !== undefined) waiting.abort();
       if (stored !== undefined) return send(this, stored, runId === undefined);
       const { headers, body } = pending();
-      return this.code(202).headers(headers).send(body);
+      return this.code(202)
+        .headers(headers)
+        .send({ ...body, ...wait.fields() });
     });
     done();
 
-    function keyedRequest(request: FastifyRequest, prefix: string): KeyedRequest {
+    function keyedRequest(
+      request: FastifyRequest,
+      prefix: string,
+      given: Pick<StartOnceOptions<unknown>, 'tenant' | 'scope'> = {},
+    ): KeyedRequest {
       const { method, body } = request;
       const route = request.routeOptions.url ?? request.url;
       const key = idempotencyKeyOf(request.raw.rawHeaders, (type) => toError({ type }));
-      const tenant: unknown = tenantOf(request);
+      const tenant: unknown = given.tenant ?? tenantOf(request);
       if (typeof tenant !== 'string' || tenant === '') {
         throw new TypeError(
           `tenantOf must return a string that is not empty, not ${JSON.stringify(tenant)}.`,
         );
       }
-      const owner = { tenant, scope: `${method}:${route}`, key };
+      const owner = { tenant, scope: given.scope ?? `${method}:${route}`, key };
       const query = { ...(request.query as object), ...(request.params as object) };
       return {
         ...owner,
@@ -147,3 +170,23 @@ export const idempotentStart = fastifyPlugin(
   },
   { name: 'idempotent-start', fastify: '5.x' },
 );
+
+/** Finds out whether a step waits for an outside event, and keeps the fields that the 202 then has. */
+function watchForWait<Input>(
+  saga: BoundSaga<Input> | BoundWorkflow<Input>,
+  { tenant, id }: Pick<SagaRow, 'tenant' | 'id'>,
+  options: StartOnceOptions<Input>,
+) {
+  let fields: object | undefined;
+  return {
+    fields: () => fields,
+    shouldEnd: async (inTurn: InTurn): Promise<boolean> => {
+      if (!('wake' in saga && Object.values(saga.definition.steps).some(({ wait }) => wait)))
+        return false;
+      // If Postgres is down, the request goes on waiting.
+      const row = await inTurn(() => saga.waitingRow(tenant, id)).catch(() => undefined);
+      if (row !== undefined) fields = options.whileWaiting ? await options.whileWaiting(row) : {};
+      return fields !== undefined;
+    },
+  };
+}

@@ -14,9 +14,19 @@ const MAX_POLLS = 10;
 /** About 100 MB. Further requests get 202 at once. */
 const MAX_WAITS = 5_000;
 
+export type InTurn = <T>(read: () => Promise<T>) => Promise<T>;
+
+interface Sources {
+  readonly feed: OutcomeFeed;
+  readonly records: Pick<Records, 'find'>;
+  /** Asked with each poll. It must make its reads of Postgres through `inTurn`. */
+  readonly shouldEnd?: (inTurn: InTurn) => Promise<boolean>;
+}
+
 /**
  * Makes the function that waits for a stored response. That comes before the workflow's result, and costs Temporal
- * nothing. The wait ends with undefined after `seconds`, in a drain, and when the client disconnects.
+ * nothing. The wait ends with undefined after `seconds`, in a drain, when the client disconnects, and if
+ * `shouldEnd` says so.
  */
 export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
   const polls = pLimit(MAX_POLLS);
@@ -27,7 +37,7 @@ export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
 
   /** @param runId of the workflow, if this request started it. */
   return (
-    { feed, records }: { readonly feed: OutcomeFeed; readonly records: Pick<Records, 'find'> },
+    { feed, records, shouldEnd }: Sources,
     request: KeyedRequest,
     runId: string | undefined,
     seconds: number,
@@ -52,8 +62,9 @@ export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
         const record = await polls(() =>
           waits.has(end) ? records.find(request) : undefined,
         ).catch(() => undefined);
-        polling -= 1;
         if (record?.kind === 'completed') settle(record.response);
+        else if (record && (await shouldEnd?.(polls).catch(() => false))) end();
+        polling -= 1;
       };
       const timeout = setTimeout(end, seconds * 1_000);
       const begunMs = performance.now();

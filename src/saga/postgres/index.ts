@@ -11,7 +11,14 @@ export type { Migrations } from './migrate.js';
 export { listenForOutcomes } from './outcome-feed.js';
 export type { OutcomeFeed } from './outcome-feed.js';
 export { isBehindPooler, prepared, statementName } from './prepared.js';
-export type { KeyedRequest, Records, RecordState, RowWrites, StoredResponse } from './records.js';
+export type {
+  Admit,
+  KeyedRequest,
+  Records,
+  RecordState,
+  RowWrites,
+  StoredResponse,
+} from './records.js';
 export { sagaStore } from './store.js';
 export type { OpenSaga, SagaStore, StoreListener } from './store.js';
 export { columnsOf, toSagaRow } from './table.js';

@@ -11,7 +11,7 @@ export const OUTCOME_CHANNEL = 'saved_outcomes';
 /** Postgres rejects a longer notification. */
 const MAX_NOTICE_BYTES = 7_999;
 
-/** Says that a workflow's outcome is stored. Processes of different releases exchange it, so the fields are fixed. */
+/** Says that a workflow's outcome or wait is stored. Processes of different releases exchange it, so the fields are fixed. */
 export interface Notice {
   readonly workflowId: string;
   /** Absent if no run wrote the outcome, or if it is too long. Any login can notify, but none can guess the run ID. */
@@ -19,13 +19,21 @@ export interface Notice {
 }
 
 /** Call it after the commit. Postgres commits notifying transactions one at a time, which would serialize all sagas. */
-export async function announceOutcome(
+export function announceOutcome(
   pool: pg.Pool,
   workflowId: string,
   runId: string | undefined,
   answer: StoredResponse,
 ): Promise<void> {
-  const notice: Notice = { workflowId, ...(runId !== undefined && { said: { answer, runId } }) };
+  return announce(pool, { workflowId, ...(runId !== undefined && { said: { answer, runId } }) });
+}
+
+/** Makes whoever waits for the workflow read its row. */
+export const announceProgress = (pool: pg.Pool, workflowId: string): Promise<void> =>
+  announce(pool, { workflowId });
+
+async function announce(pool: pg.Pool, notice: Notice): Promise<void> {
+  const { workflowId } = notice;
   for (const hear of listeners) hear(notice);
   const text = JSON.stringify(notice);
   const payload =

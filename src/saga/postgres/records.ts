@@ -1,6 +1,7 @@
 import type pg from 'pg';
 import type { RecordRef } from '../common/index.js';
 import { Overloaded } from '../runtime/index.js';
+import { borrow } from './borrow.js';
 import { prepared } from './prepared.js';
 
 /** A request with an idempotency key. */
@@ -28,7 +29,14 @@ export interface RowWrites {
   readonly insert: (resourceId: string) => SqlPart;
   /** Deletes the rows that were written for this key and never used. */
   readonly deleteOthers: (keptId: string) => SqlPart;
+  readonly admit?: Admit | undefined;
 }
+
+/** Runs in the transaction that inserts a new saga's row, after the insert. If it throws, nothing is stored. */
+export type Admit = (tx: pg.ClientBase) => Promise<void>;
+
+/** A frozen process must not keep the locks that `admit` takes. */
+const BEGIN = 'begin; set local idle_in_transaction_session_timeout = 5000';
 
 export type RecordState =
   | { readonly kind: 'new' | 'unfinished'; readonly resourceId: string }
@@ -56,11 +64,7 @@ export function createRecords(pool: pg.Pool, table: string) {
       isFree: (resourceId: string) => Promise<boolean>,
     ): Promise<RecordState> {
       for (let round = 1; round <= MAX_ROUNDS; round += 1) {
-        if (
-          await write(statements.insert, valuesOf(request, resourceId), rows.insert(resourceId))
-        ) {
-          return { kind: 'new', resourceId };
-        }
+        if (await insert(request, resourceId, rows)) return { kind: 'new', resourceId };
         const row = await read(request);
         if (row !== undefined && !(row.expired && (await isFree(row.resource_id)))) {
           return toState(row, request);
@@ -88,13 +92,19 @@ export function createRecords(pool: pg.Pool, table: string) {
       hasEnded = false,
     ): Promise<void> {
       const values = [...valuesOf(request, resourceId), hasEnded];
-      await write(statements.adopt, values, rows.insert(resourceId), rows.deleteOthers(resourceId));
+      await write(
+        pool,
+        statements.adopt,
+        values,
+        rows.insert(resourceId),
+        rows.deleteOthers(resourceId),
+      );
     },
 
     /** Deletes an unfinished record whose key turned out to belong to the resource `keptId`. */
     async release(request: KeyedRequest, keptId: string, rows: RowWrites): Promise<void> {
       const values = [...keyOf(request), request.requestHash, keptId];
-      await write(statements.release, values, rows.deleteOthers(keptId));
+      await write(pool, statements.release, values, rows.deleteOthers(keptId));
     },
 
     /** Deletes expired records, by the database's clock. @returns how many. */
@@ -103,20 +113,42 @@ export function createRecords(pool: pg.Pool, table: string) {
     },
   };
 
+  async function insert(request: KeyedRequest, id: string, rows: RowWrites): Promise<boolean> {
+    const insertOn = (db: Queryable): Promise<boolean> =>
+      write(db, statements.insert, valuesOf(request, id), rows.insert(id));
+    if (rows.admit === undefined) return insertOn(pool);
+    const [isNew, admitted] = await borrow(pool, async (tx) => {
+      await tx.query(BEGIN);
+      const isInserted = await insertOn(tx);
+      const [settled] = await Promise.allSettled([(async () => isInserted && rows.admit?.(tx))()]);
+      await tx.query(settled.status === 'fulfilled' ? 'commit' : 'rollback');
+      return [isInserted, settled] as const;
+    });
+    if (admitted.status === 'rejected') throw admitted.reason;
+    return isNew;
+  }
+
   /** Runs the record's statement and the other parts as one. @returns whether it wrote the record. */
-  async function write(claim: string, values: unknown[], ...parts: SqlPart[]): Promise<boolean> {
+  async function write(
+    db: Queryable,
+    claim: string,
+    values: unknown[],
+    ...parts: SqlPart[]
+  ): Promise<boolean> {
     let sql = `with claim as (${claim})`;
     for (const [index, part] of parts.entries()) {
       sql += `, part_${index} as (${part.sql(values.length + 1)})`;
       values.push(...part.values);
     }
-    return (await pool.query(prepared(`${sql} select from claim`, values))).rowCount === 1;
+    return (await db.query(prepared(`${sql} select from claim`, values))).rowCount === 1;
   }
 
   async function read(request: KeyedRequest): Promise<RecordRow | undefined> {
     return (await pool.query<RecordRow>(prepared(statements.read, keyOf(request)))).rows[0];
   }
 }
+
+type Queryable = Pick<pg.ClientBase, 'query'>;
 
 interface RecordRow {
   readonly request_hash: string;

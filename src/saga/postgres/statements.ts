@@ -1,8 +1,9 @@
+import type { PersistentField } from '../common/index.js';
 import { columnsOf, supportOf } from './table.js';
 import type { SagaTable } from './table.js';
 
 /** The SQL for one saga table. Every statement on a single saga checks the tenant. */
-export function statementsFor(table: SagaTable<unknown>) {
+export function statementsFor(table: SagaTable<unknown>, field: PersistentField) {
   const { name, id, only = 'true' } = table;
   const { records, comparisons } = supportOf(table);
   const own = ['plan', ...table.columns].join(', ');
@@ -27,6 +28,17 @@ export function statementsFor(table: SagaTable<unknown>) {
         or checked_at not between now() - make_interval(secs => ${checkedSeconds}::integer) and now())
     order by coalesce(checked_at, updated_at)
     limit ${limit} for update skip locked`;
+
+  /** The steps of `$3`, except where the row's are further: a settled call stays so, however late a write lands. */
+  const mergedSteps = `(
+    select jsonb_agg(
+      case when earlier.step ->> '${field}' in ('done', 'resolved', 'refused')
+        or jsonb_array_length(coalesce(earlier.step -> 'interventions', '[]'))
+          > jsonb_array_length(coalesce(asked.step -> 'interventions', '[]'))
+      then earlier.step else asked.step end order by asked.place)
+    from jsonb_array_elements($3::jsonb) with ordinality as asked (step, place)
+    left join jsonb_array_elements(o.steps) as earlier (step)
+      on earlier.step ->> 'name' = asked.step ->> 'name')`;
 
   return {
     /**
@@ -75,7 +87,15 @@ export function statementsFor(table: SagaTable<unknown>) {
       where o.tenant = excluded.tenant
       returning decision, reason, steps`,
 
-    /** A completed or resolved compensation stays so, however late this lands. A rebuilt row gets the decision too. */
+    recordProgress: `
+      update ${name} o set steps = ${mergedSteps}, undone_by = nullif($4, o.workflow_id), updated_at = now()
+      where tenant = $1 and ${id} = $2 and decision is null`,
+
+    rewriteInput: `
+      update ${name} o set (${own}) = (select ${own} from jsonb_populate_record(o, $3))
+      where tenant = $1 and ${id} = $2 and decision is null`,
+
+    /** A rebuilt row gets the decision too. A forward-only saga, whose `$5` is null, stays undecided. */
     recordStuck: `
       with found as (
         select ${id}, steps, status, status in ('confirmed', 'cancelled') as has_ended from ${name}
@@ -83,15 +103,8 @@ export function statementsFor(table: SagaTable<unknown>) {
       ),
       updated as (
         update ${name} o set status = 'needs_attention', undone_by = $4, updated_at = now(),
-          decision = 'undo', reason = coalesce(o.reason, $5), steps = (
-          select jsonb_agg(
-            case when earlier.step ->> 'compensationState' in ('done', 'resolved')
-              or jsonb_array_length(coalesce(earlier.step -> 'interventions', '[]'))
-                > jsonb_array_length(coalesce(asked.step -> 'interventions', '[]'))
-            then earlier.step else asked.step end order by asked.place)
-          from jsonb_array_elements($3::jsonb) with ordinality as asked (step, place)
-          left join jsonb_array_elements(o.steps) as earlier (step)
-            on earlier.step ->> 'name' = asked.step ->> 'name')
+          decision = case when $5::text is not null then 'undo' end, reason = coalesce(o.reason, $5),
+          steps = ${mergedSteps}
         from found where o.tenant = $1 and o.${id} = found.${id} and not found.has_ended
         returning o.steps
       )

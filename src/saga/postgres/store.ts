@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { isCompensated } from '../common/index.js';
+import { isSettled, persistentFieldOf } from '../common/index.js';
 import type {
   Decision,
   RecordRef,
@@ -11,7 +11,7 @@ import type {
   StepRecord,
 } from '../common/index.js';
 import { explainMissingTable, NotMigrated } from './migrate.js';
-import { announceOutcome } from './outcome-feed.js';
+import { announceOutcome, announceProgress } from './outcome-feed.js';
 import { prepared } from './prepared.js';
 import { createRecords } from './records.js';
 import type { RowWrites, StoredResponse } from './records.js';
@@ -59,11 +59,14 @@ export type SagaStore<Input = unknown> = ReturnType<typeof sagaStore<Input>>;
  */
 export function sagaStore<Input>(
   pool: pg.Pool,
-  { workflow, cancelReason }: Pick<SagaDefinition<Input>, 'workflow' | 'cancelReason'>,
-  table: SagaTable<Input> = defaultTable(workflow),
+  definition: Pick<SagaDefinition<Input>, 'workflow' | 'cancelReason' | 'isForwardOnly'>,
+  table: SagaTable<Input> = defaultTable(definition.workflow),
   listener: StoreListener<Input> = {},
 ) {
-  const sql = statementsFor(table);
+  const { cancelReason, isForwardOnly = false } = definition;
+  const field = persistentFieldOf(definition);
+  const sql = statementsFor(table, field);
+  const onNotifyError = (error: unknown): void => listener.onNotifyError?.(error);
   const { records } = supportOf(table);
   const valuesOf = (saga: SagaInstance<Input>, extra?: Columns): unknown[] => {
     const columns = { ...table.toColumns(saga.input), ...extra, plan: saga.plan };
@@ -102,7 +105,7 @@ export function sagaStore<Input>(
       return rows[0] && toOpenSaga(table, rows[0]);
     },
 
-    /** The sagas with a stuck compensation, oldest first. */
+    /** The sagas with a stuck call, oldest first. */
     async needingAttention(limit: number): Promise<readonly OpenSaga<Input>[]> {
       const { rows } = await pool.query<JoinedRow>(sql.needingAttention, [limit]);
       return rows.map((row) => toOpenSaga(table, row));
@@ -120,17 +123,39 @@ export function sagaStore<Input>(
       return toDecision(rows[0]);
     },
 
-    /** Marks the saga `needs_attention`. @returns the stored steps; all are compensated if the saga has ended. */
+    /** Stores the steps of an undecided saga, and tells waiting requests. @param runBy its workflow, or its repair. */
+    async recordProgress(
+      { tenant, id, workflowId }: SagaRef,
+      steps: readonly StepRecord[],
+      runBy: string,
+    ): Promise<void> {
+      await pool.query(sql.recordProgress, [tenant, id, JSON.stringify(steps), runBy]);
+      announceProgress(pool, workflowId).catch(onNotifyError);
+    },
+
+    /** Replaces the input and the plan of an undecided saga. */
+    async rewriteInput(saga: SagaInstance<Input>): Promise<void> {
+      const [tenant, id, , columns] = valuesOf(saga);
+      await pool.query(sql.rewriteInput, [tenant, id, columns]);
+    },
+
+    /** Marks the saga `needs_attention`. @returns the stored steps; all are settled if the saga has ended. */
     async recordStuck(
       { tenant, id, input }: SagaInstance<Input>,
       steps: readonly StepRecord[],
       compensatedBy: string,
     ): Promise<readonly StepRecord[]> {
-      const values = [tenant, id, JSON.stringify(steps), compensatedBy, cancelReason];
+      const values = [
+        tenant,
+        id,
+        JSON.stringify(steps),
+        compensatedBy,
+        isForwardOnly ? null : cancelReason,
+      ];
       const [row] = (await pool.query<StuckRow>(sql.recordStuck, values)).rows;
       if (row?.begins === true) listener.onNeedsAttention?.(input);
       return (row?.steps ?? []).map((step) =>
-        row?.has_ended && !isCompensated(step) ? { ...step, compensationState: 'done' } : step,
+        row?.has_ended && !isSettled(step, field) ? { ...step, [field]: 'done' } : step,
       );
     },
 
@@ -149,15 +174,13 @@ export function sagaStore<Input>(
           ...[record.scope, record.keyDigest, record.requestHash],
           ...[response.status, JSON.stringify(response.headers), response.body],
           write.ttlSeconds,
-          runId !== undefined,
+          runId !== undefined && !isForwardOnly,
           cancelReason,
         ]),
       );
       const [row] = rows;
       if (row?.saved === true) {
-        announceOutcome(pool, saga.workflowId, runId, response).catch((error: unknown) =>
-          listener.onNotifyError?.(error),
-        );
+        announceOutcome(pool, saga.workflowId, runId, response).catch(onNotifyError);
         if (row.ends) listener.onEnded?.(saga.input, write, row.seconds);
       }
       return toDecision(row);

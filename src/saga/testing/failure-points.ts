@@ -1,3 +1,4 @@
+import { planFor } from '../common/index.js';
 import type { SagaDefinition } from '../common/index.js';
 
 export type Fault =
@@ -35,13 +36,19 @@ const FATAL = ['late arrival', 'late duplicate', 'cancel', 'terminate'] as const
 /**
  * Lists each fault at each step, compensation and the commit. It starts nothing, so it can name your tests.
  *
+ * @param input leaves out the steps whose `when` rejects it.
  * @example
  * for (const point of failurePoints(tripSaga)) test(point.name, () => kit.check(point));
  */
-export function failurePoints({ steps }: Pick<SagaDefinition, 'steps'>): readonly FailurePoint[] {
+export function failurePoints<Input>(
+  { steps }: Pick<SagaDefinition<Input>, 'steps'>,
+  input?: Input,
+): readonly FailurePoint[] {
+  const plan = input === undefined ? Object.keys(steps) : planFor({ steps }, input);
+  const planned = Object.entries(steps).filter(([step]) => plan.includes(step));
   return [
     NO_FAILURE,
-    ...Object.entries(steps).flatMap(([step, { rejections = {} }]) => [
+    ...planned.flatMap(([step, { rejections = {}, compensate }]) => [
       ...Object.keys(rejections).map((rejection) => ({
         ...point('rejection', 'step', 'cancelled', step),
         name: `rejection ${rejection} at step ${step}`,
@@ -51,7 +58,7 @@ export function failurePoints({ steps }: Pick<SagaDefinition, 'steps'>): readonl
       point('rejection', 'step', 'cancelled', step),
       ...RETRIED.map((fault) => point(fault, 'step', 'confirmed', step)),
       ...FATAL.map((fault) => point(fault, 'step', 'cancelled', step)),
-      ...[...RETRIED, 'terminate' as const].map((fault) =>
+      ...(compensate === undefined ? [] : [...RETRIED, 'terminate' as const]).map((fault) =>
         point(fault, 'compensation', 'cancelled', step),
       ),
     ]),

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import type { WorkerOptions } from '@temporalio/worker';
 import pLimit from 'p-limit';
-import { limitsWith, reasonOf } from '../common/index.js';
+import { limitsWith, planFor, reasonOf } from '../common/index.js';
 import type { Limits, SagaDefinition, SagaStart } from '../common/index.js';
 import { failurePoints, NO_FAILURE } from './failure-points.js';
 import type { FailurePoint } from './failure-points.js';
@@ -71,8 +71,9 @@ export async function createTestKit<Input, Step extends string>(
   options: TestKitOptions<Input, Step>,
 ): Promise<TestKit> {
   const { saga, input: inputOf, effects, environment: given, limits, ...workerOptions } = options;
-  const plan = Object.keys(saga.steps) as Step[];
-  const unmeasured = plan.find((step) => typeof effects[step] !== 'function');
+  if (saga.isForwardOnly) throw new TypeError('The test kit cannot check a forward-only saga.');
+  const steps = Object.keys(saga.steps) as Step[];
+  const unmeasured = steps.find((step) => typeof effects[step] !== 'function');
   if (unmeasured !== undefined) throw new TypeError(`The test kit needs effects.${unmeasured}.`);
   const environment = given ?? (await timeSkippingEnvironment());
   const teardown = async (): Promise<void> => (given ? undefined : environment.teardown());
@@ -93,7 +94,10 @@ export async function createTestKit<Input, Step extends string>(
       const findings = await find(point);
       if (findings.length > 0) throw new SagaCheckError(findings);
     },
-    findAll: async () => (await Promise.all(failurePoints(saga).map(find))).flat(),
+    findAll: async () => {
+      const points = failurePoints(saga, await inputOf(randomUUID()));
+      return (await Promise.all(points.map(find))).flat();
+    },
     close: async () => {
       worker.shutdown();
       await running.finally(teardown);
@@ -105,7 +109,7 @@ export async function createTestKit<Input, Step extends string>(
       const unit = await (units ??= calibrate());
       const { changes, problems, ...evidence } = await measure(point);
       if (problems.length > 0) return problems;
-      return plan.flatMap((step, index) => {
+      return steps.flatMap((step, index) => {
         const [change = 0, once = 0] = [changes[index], unit[index]];
         // A step that this input skips has no unit, and any change is one too many.
         if (once === 0)
@@ -118,7 +122,7 @@ export async function createTestKit<Input, Step extends string>(
   async function calibrate(): Promise<readonly number[]> {
     const { changes, calls, problems } = await measure(NO_FAILURE);
     if (problems.length > 0) throw new SagaCheckError(problems);
-    const blind = plan.find(
+    const blind = steps.find(
       (step, index) => changes[index] === 0 && calls.some((call) => call.step === step),
     );
     if (blind === undefined) return changes;
@@ -130,7 +134,8 @@ export async function createTestKit<Input, Step extends string>(
     const input = await inputOf(id);
     const start: SagaStart<Input> = {
       inputVersion: 2,
-      ...{ tenant: 'test', id, workflowId: `${saga.workflow}-${id}`, input, plan },
+      ...{ tenant: 'test', id, workflowId: `${saga.workflow}-${id}`, input },
+      plan: planFor(saga, input),
       record: { tenant: 'test', scope: 'test', keyDigest: id, requestHash: id },
       limits: limitsWith({ ...LIMITS, ...limits }),
       isFirstStart: true,
@@ -155,7 +160,7 @@ export async function createTestKit<Input, Step extends string>(
 
   function readEffects(input: Input): Promise<number[]> {
     return Promise.all(
-      plan.map(async (step) => {
+      steps.map(async (step) => {
         const value = await effects[step](input);
         if (Number.isFinite(value)) return value;
         throw new TypeError(`effects.${step} must return a number, not ${JSON.stringify(value)}.`);

@@ -31,7 +31,8 @@ export function createTrial(
     const { key, compensationKey } = stepKeys(saga, start.id, step);
     const { run, compensate } = stepOf(saga, step);
     targets.set(key, { step, at: 'step', activity: run });
-    targets.set(compensationKey, { step, at: 'compensation', activity: compensate });
+    if (compensate)
+      targets.set(compensationKey, { step, at: 'compensation', activity: compensate });
   }
   let lateCall: (() => Promise<unknown>) | undefined;
   let terminated: Promise<void> | undefined;

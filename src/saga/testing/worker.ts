@@ -27,6 +27,7 @@ export function createKitWorker(
     abortSaga: (write) =>
       Promise.resolve({ ...trialOf(write).abort(write.reason), isReset: false }),
     finishSaga: (write) => Promise.resolve(trialOf(write).abort(write.reason)),
+    recordSagaProgress: () => Promise.resolve(),
     recordStuckCompensation: (write) => {
       const stuck = write.steps.find(({ compensationState }) => compensationState === 'stuck');
       trialOf(write).stuckStep = stuck?.name;

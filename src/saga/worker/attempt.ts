@@ -21,7 +21,7 @@ const SHORT_BACKOFFS = 7;
  * @throws an `ApplicationFailure` as it is, `CancelledFailure` after a cancel, and otherwise a retryable `StepUnknown`.
  */
 export async function runAttempt<T>(
-  { direction, timeoutMs }: StepContext,
+  { direction, timeoutMs, isForwardOnly }: StepContext,
   act: (begin: () => StepAttempt) => Promise<T>,
 ): Promise<T> {
   const context = Context.current();
@@ -32,7 +32,7 @@ export async function runAttempt<T>(
   // Not AbortSignal.any: on Node 20 its timeout can be garbage-collected and never fire.
   const controller = new AbortController();
   const onCancel = (): void => {
-    if (direction === 'forward' || !isCancelRequested()) controller.abort();
+    if ((direction === 'forward' && !isForwardOnly) || !isCancelRequested()) controller.abort();
   };
   const beat = setInterval(() => context.heartbeat(), HEARTBEAT_INTERVAL_MS);
   let timer: NodeJS.Timeout | undefined;

@@ -16,7 +16,8 @@ import type { AttemptListener, AttemptReport } from './step-interceptor.js';
 import { createStoreActivities } from './store-activities.js';
 
 export type { AttemptReport };
-export type { StepAttempt } from '../common/index.js';
+export { pending } from '../common/index.js';
+export type { Pending, StepAttempt } from '../common/index.js';
 export { purgeOnce, reconcileOnce } from '../client/index.js';
 export { requireActivities, stepInterceptor };
 export { execution } from './store-activities.js';

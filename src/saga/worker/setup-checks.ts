@@ -6,7 +6,7 @@ import type { SagaDefinition } from '../common/index.js';
 /** @throws TypeError if a step or a compensation has no activity. */
 export function requireActivities(definition: SagaDefinition, activities: object): void {
   for (const [name, { run, compensate }] of Object.entries(definition.steps)) {
-    const missing = [run, compensate].find((activity) => !(activity in activities));
+    const missing = [run, compensate].find((activity) => activity && !(activity in activities));
     if (missing === undefined) continue;
     throw new TypeError(
       `The step "${name}" of ${definition.workflow} needs the activity ${missing}.`,

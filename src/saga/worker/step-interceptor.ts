@@ -2,7 +2,9 @@ import { activityInfo, cancellationSignal, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import {
-  isCompensated,
+  isPending,
+  isSettled,
+  persistentFieldOf,
   RESTORED_AFTER_MS,
   ROW_CHECK_MS,
   SAGA_FAILURES,
@@ -21,7 +23,10 @@ import type { SagaRow } from '../postgres/index.js';
 import { runAttempt } from './attempt.js';
 import { isReset } from './store-activities.js';
 
-export interface AttemptReport extends Pick<StepContext, 'saga' | 'step' | 'direction'> {
+export interface AttemptReport extends Pick<
+  StepContext,
+  'saga' | 'tenant' | 'id' | 'step' | 'direction'
+> {
   readonly seconds: number;
   readonly result?: unknown;
   readonly error?: unknown;
@@ -78,20 +83,30 @@ function runStep(
 
   return runAttempt(context, async (begin) => {
     const row = await readRow();
-    if (direction === 'forward') rejectIfDecided(row);
-    const before = row?.steps?.find((one) => one.name === step && isCompensated(one));
+    if (direction === 'forward' && !context.isForwardOnly) rejectIfDecided(row);
+    const field = persistentFieldOf(context);
+    const before = row?.steps?.find((one) => one.name === step && isSettled(one, field));
     if (before !== undefined) {
-      const { compensationState, interventions } = before;
-      log.info(`compensation skipped (${compensationState} before)`, { step });
+      const { interventions, details } = before;
+      log.info(
+        `${direction === 'forward' ? 'step' : direction} skipped (${before[field]} before)`,
+        { step },
+      );
       return {
         attempts: 0,
-        before: { compensationState, ...(interventions && { interventions }) },
+        before: {
+          [field]: before[field],
+          ...(interventions && { interventions }),
+          ...(details && { details }),
+        },
       };
     }
     // An operator may have cancelled the activity during the read, in order to settle it by other means.
     cancellationSignal().throwIfAborted();
     try {
-      return { attempts, result: await call(begin()) };
+      const result = await call(begin());
+      if (!isPending(result) || context.canWait) return { attempts, result };
+      throw new Error('The result is pending, and this call cannot wait');
     } catch (error) {
       throw direction === 'forward' ? markRejection(error) : error;
     }

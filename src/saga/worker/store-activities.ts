@@ -26,6 +26,8 @@ export function createStoreActivities(sagaNamed: (name: string) => BoundSaga): S
     },
     recordStuckCompensation: ({ saga, start, steps }) =>
       sagaNamed(saga).options.store.recordStuck(start, steps, execution().workflowId),
+    recordSagaProgress: ({ saga, start, steps }) =>
+      sagaNamed(saga).options.store.recordProgress(start, steps, execution().workflowId),
     finishSaga: (write) => save(write, cancelled(write.reason)),
   };
 

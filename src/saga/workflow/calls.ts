@@ -20,10 +20,12 @@ import {
   stepOf,
 } from '../common/index.js';
 import type {
+  RejectionDetails,
   SagaDefinition,
   SagaStart,
   SagaWrite,
   StepContext,
+  StepDefinition,
   StepResult,
   StoreActivities,
 } from '../common/index.js';
@@ -53,13 +55,10 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
   const state = (): SagaWrite => ({ ...context, start, steps: progress.steps() });
 
   return {
-    runStep: (name: string, stepInput: object) =>
-      call(name, 'forward', stepInput, limits.stepDeadlineMs),
-    /** Retries until the compensation would need an operator. */
-    runCompensation: (name: string) =>
-      call(name, 'compensation', compensationInput(name), limits.attentionAfterSeconds * 1_000),
-    /** Retries without a deadline. */
-    runStuckCompensation: (name: string) => call(name, 'compensation', compensationInput(name)),
+    /** @param isRepeat true for a waiting step's later calls. Their rejection is never that of the only call. */
+    runStep: (name: string, stepInput: object, isRepeat: boolean) =>
+      call(name, 'forward', stepInput, limits.stepDeadlineMs, isFirstStart && !isRepeat),
+    runPersistent,
     commit: (isCancelled: boolean) =>
       write('Commit', (store) => store.commitSaga({ ...state(), isCancelled })),
     abort: (reason: string) =>
@@ -68,30 +67,53 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       write(`Cancelled: ${reason}`, (store) => store.finishSaga({ ...state(), reason })),
     /** Never local: an operator may act on the row, so the history must already have the stuck compensation. */
     recordStuck: (summary: string) => durableStore(summary).recordStuckCompensation(state()),
+    /** Never local: after a local activity, a replay may see a cancel or a signal earlier than the run did. */
+    recordProgress: (summary: string) =>
+      CancellationScope.nonCancellable(() => durableStore(summary).recordSagaProgress(state())),
   };
 
-  function compensationInput(name: string): object {
-    return stepOf(definition, name).compensationInput(input, progress.of(name).key);
+  /** Calls a compensation or a forward-only step until it would need an operator. A stuck one has no deadline. */
+  function runPersistent(name: string, isStuck: boolean): Promise<StepResult> {
+    const step = stepOf(definition, name);
+    const deadlineMs = isStuck ? undefined : limits.attentionAfterSeconds * 1_000;
+    if (definition.isForwardOnly) return call(name, 'forward', step.input?.(input), deadlineMs);
+    return call(
+      name,
+      'compensation',
+      step.compensationInput?.(input, progress.of(name).key),
+      deadlineMs,
+    );
   }
 
   function call(
     name: string,
     direction: StepContext['direction'],
-    activityInput: object,
-    deadlineMs?: number,
+    activityInput: object | undefined,
+    deadlineMs: number | undefined,
+    isFirst = isFirstStart,
   ): Promise<StepResult> {
     const step = stepOf(definition, name);
     const record = progress.of(name);
     const isForward = direction === 'forward';
-    const which = isForward ? 'run' : 'compensate';
+    const activity = isForward ? step.run : step.compensate;
+    if (activity === undefined) throw new TypeError(`The step "${name}" has no compensation.`);
+    const label = isForward ? step.labels.run : (step.labels.compensate ?? activity);
     const key = isForward ? record.key : record.compensationKey;
-    const action = `${step.labels[which]} ${step.subject?.(input) ?? name}`;
+    const action = `${label} ${step.subject?.(input) ?? name}`;
     const caveat = isForward || record.state === 'done' ? '' : ', if needed';
     const timeoutMs = Math.min(limits.stepTimeoutMs, deadlineMs ?? Infinity);
     const attemptMs = ROW_CHECK_MS + timeoutMs + REPORT_MARGIN_MS;
-    const sagaStep: StepContext = { ...context, step: name, direction, timeoutMs, isFirstStart };
+    const sagaStep: StepContext = {
+      ...context,
+      step: name,
+      direction,
+      timeoutMs,
+      isFirstStart: isFirst,
+      ...(isForward && step.wait && { canWait: true }),
+      ...(definition.isForwardOnly && { isForwardOnly: true }),
+    };
     return schedule(
-      step[which],
+      activity,
       { ...activityInput, key, sagaStep },
       {
         activityId: key,
@@ -182,4 +204,18 @@ function shorten(summary: string): string {
 export function applicationFailureOf(error: unknown): ApplicationFailure | undefined {
   const cause = error instanceof ActivityFailure ? error.cause : undefined;
   return cause instanceof ApplicationFailure ? cause : undefined;
+}
+
+export interface Rejection extends Partial<RejectionDetails> {
+  readonly reason: string;
+  /** The activity's own first detail. */
+  readonly reported: unknown;
+}
+
+/** @returns undefined unless the error is one of the step's declared rejections. */
+export function rejectionOf(step: StepDefinition<unknown>, error: unknown): Rejection | undefined {
+  const failure = applicationFailureOf(error);
+  const reason = step.rejections?.[failure?.type ?? ''];
+  const [details, reported] = failure?.details ?? [];
+  return reason === undefined ? undefined : { ...(details as RejectionDetails), reason, reported };
 }

@@ -1,11 +1,13 @@
 import { defineSearchAttributeKey } from '@temporalio/common';
 import {
   defineQuery,
+  rootCause,
   setCurrentDetails,
   setHandler,
+  TemporalFailure,
   upsertSearchAttributes,
 } from '@temporalio/workflow';
-import { pendingSteps, stepOf } from '../common/index.js';
+import { errorText, isWaiting, pendingSteps, reasonOf, stepOf, storable } from '../common/index.js';
 import type {
   SagaDefinition,
   SagaProgress,
@@ -14,11 +16,18 @@ import type {
   StepRecord,
 } from '../common/index.js';
 
+/** What has led to a change. */
+interface Cause {
+  readonly error?: unknown;
+  /** What an activity returned, or the detail of its rejection. */
+  readonly reported?: unknown;
+}
+
 export interface Progress {
   readonly steps: () => readonly StepRecord[];
   readonly of: (name: string) => StepRecord;
-  /** @param cause why the compensation is in its new state. */
-  readonly update: (name: string, change: Partial<StepRecord>, cause?: string) => void;
+  /** Also notes the time of a start or an end. */
+  readonly update: (name: string, change: Partial<StepRecord>, cause?: Cause) => void;
   readonly enter: (status: SagaStatus) => void;
 }
 
@@ -32,7 +41,6 @@ export function trackProgress(definition: SagaDefinition, start: SagaStart): Pro
   if (version !== 2) throw new TypeError(`This build has no input version ${String(version)}.`);
   const pending = pendingSteps(definition, start.id, start.plan);
   const records = new Map(pending.map((step) => [step.name, step]));
-  const causes = new Map<string, string | undefined>();
   const steps = (): readonly StepRecord[] => [...records.values()];
   let status: SagaStatus = 'processing';
   setHandler(defineQuery<SagaProgress>(definition.progressQuery), () => ({
@@ -48,9 +56,17 @@ export function trackProgress(definition: SagaDefinition, start: SagaStart): Pro
     return record;
   }
 
-  function update(name: string, change: Partial<StepRecord>, cause?: string): void {
-    records.set(name, { ...of(name), ...change });
-    if (change.compensationState !== undefined) causes.set(name, cause);
+  function update(name: string, change: Partial<StepRecord>, cause: Cause = {}): void {
+    const before = of(name);
+    const details = pick(cause.reported, stepOf(definition, name).details);
+    const errorField = change.state === undefined ? 'compensationLastError' : 'lastError';
+    records.set(name, {
+      ...before,
+      ...timesOf(before, change),
+      ...change,
+      ...(cause.error !== undefined && { [errorField]: messageOf(cause.error) }),
+      ...(details && { details: { ...before.details, ...details } }),
+    });
     show();
   }
 
@@ -66,14 +82,44 @@ export function trackProgress(definition: SagaDefinition, start: SagaStart): Pro
   }
 
   function show(): void {
-    const lines = steps().flatMap(({ name, key, state, compensationKey, compensationState }) => {
-      const { run, compensate } = stepOf(definition, name).labels;
-      const cause = causes.get(name) === undefined ? '' : ` (${causes.get(name)})`;
+    const lines = steps().flatMap((step) => {
+      const { name, key, state, compensationKey, compensationState } = step;
+      const { run, compensate = '' } = stepOf(definition, name).labels;
+      const cause = compensationState === 'stuck' ? ` (${step.compensationLastError ?? ''})` : '';
       const compensation = `- ${compensate}: **${compensationState}**${cause}, key \`${compensationKey}\``;
-      const forward = `- ${run}: **${state}**, key \`${key}\``;
+      const forward = `- ${run}: **${isWaiting(step) ? 'waiting' : state}**, key \`${key}\``;
       return compensationState === 'none' ? [forward] : [forward, compensation];
     });
     const description = definition.describe?.(start.input, steps()) ?? '';
     setCurrentDetails(`**${status}** · ${description}\n\n${lines.join('\n')}`);
   }
+}
+
+function timesOf(before: StepRecord, change: Partial<StepRecord>): Partial<StepRecord> {
+  const now = new Date().toISOString();
+  const isOpen = (state: string): boolean => state === 'running' || state === 'stuck';
+  const { state = before.state, compensationState = before.compensationState } = change;
+  return {
+    ...(change.state === 'running' && { startedAt: now }),
+    ...(isOpen(before.state) && !isOpen(state) && { endedAt: now }),
+    ...(change.compensationState === 'running' && { compensationStartedAt: now }),
+    ...(isOpen(before.compensationState) &&
+      !isOpen(compensationState) && { compensationEndedAt: now }),
+  };
+}
+
+export function messageOf(error: unknown): string {
+  const cause = error instanceof TemporalFailure ? rootCause(error) : undefined;
+  return errorText(cause ?? reasonOf(error));
+}
+
+/** @returns undefined if none of the fields is there. */
+function pick(reported: unknown, fields: readonly string[] = []): StepRecord['details'] {
+  const entries = Object.entries(Object(reported) as object).filter(([name]) =>
+    fields.includes(name),
+  );
+  if (entries.length === 0) return undefined;
+  const clean = (_name: string, value: unknown): unknown =>
+    typeof value === 'string' ? storable(value) : value;
+  return JSON.parse(JSON.stringify(Object.fromEntries(entries), clean)) as StepRecord['details'];
 }

@@ -1,4 +1,5 @@
 import {
+  ApplicationFailure,
   CancellationScope,
   CancelledFailure,
   isCancellation,
@@ -7,6 +8,7 @@ import {
 import {
   cancelled,
   CONFIRMED,
+  expiredReason,
   RESOLVED_BY_OPERATOR,
   SAGA_FAILURES,
   stepOf,
@@ -14,28 +16,32 @@ import {
 } from '../common/index.js';
 import type {
   ActivityInput,
-  RejectionDetails,
+  Pending,
   SagaDefinition,
   SagaOutcome,
   SagaStart,
   TypedSaga,
 } from '../common/index.js';
-import { applicationFailureOf, sagaCalls } from './calls.js';
-import { openCompensations } from './compensations.js';
+import { applicationFailureOf, rejectionOf, sagaCalls } from './calls.js';
+import { openPersistentCalls } from './persistent-calls.js';
 import { trackProgress } from './progress.js';
 import type { Progress } from './progress.js';
+import { openWaits } from './waits.js';
 
 type ActivityOf<Activities, Step> = Step extends { readonly run: keyof Activities }
   ? Activities[Step['run']]
   : never;
-type ResultOf<F> = F extends (...args: never[]) => infer Result ? Awaited<Result> : never;
+type ResultOf<F> = F extends (...args: never[]) => infer Result
+  ? Exclude<Awaited<Result>, Pending>
+  : never;
 
 export interface Saga<Activities, Steps> {
   /**
    * Runs a step as one activity under its idempotency key, with retries until the step deadline.
-   * Steps run one at a time, in their declared order, and at most once.
+   * Steps run one at a time, in their declared order, and at most once. A step with `wait` returns when its
+   * result is no longer pending.
    *
-   * A saga that began before the step was declared skips it, and the result is undefined.
+   * A saga whose plan lacks the step skips it, and the result is undefined.
    */
   step<Name extends keyof Steps & string>(
     name: Name,
@@ -91,7 +97,8 @@ export function repairWorkflow<Input>(
 function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progress) {
   const { plan } = start;
   const calls = sagaCalls(definition, start, progress);
-  const compensateInReverse = openCompensations(definition, start, progress, calls);
+  const untilDecided = openWaits(definition, start, progress, calls);
+  const compensateInTurn = openPersistentCalls(definition, start, progress, calls);
   const cancellation: Failure = { reason: definition.cancelReason, affected: plan };
   const isCancelled = (): boolean =>
     start.isCancelled || CancellationScope.current().consideredCancelled;
@@ -110,8 +117,11 @@ function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progres
     phase = { is: 'in a step' };
     progress.update(name, { state: 'running' });
     try {
-      const { result, attempts } = await calls.runStep(name, input);
-      progress.update(name, { state: 'done', attempts });
+      const { result, attempts } = await untilDecided(name, (isRepeat) =>
+        calls.runStep(name, input, isRepeat),
+      );
+      progress.update(name, { state: 'done', attempts }, { reported: result });
+      if (progress.of(name).waitingSince) await calls.recordProgress(`Done waiting: ${name}`);
       phase = { is: 'running' };
       return result;
     } catch (error) {
@@ -121,15 +131,19 @@ function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progres
   }
 
   function recordStepFailure(name: string, error: unknown): Failure {
-    const failure = applicationFailureOf(error);
-    const rejection = stepOf(definition, name).rejections?.[failure?.type ?? ''];
-    progress.update(name, { state: rejection === undefined ? 'unknown' : 'refused' });
+    const rejection = rejectionOf(stepOf(definition, name), error);
+    const state = rejection === undefined ? 'unknown' : 'refused';
+    progress.update(name, { state }, { error, reported: rejection?.reported });
     if (rejection !== undefined) {
-      const details = failure?.details?.[0] as RejectionDetails | undefined;
-      const end = details?.calledOnce === true ? lastStep : lastStep + 1;
-      return { reason: rejection, affected: plan.slice(0, end) };
+      const end = rejection.calledOnce === true ? lastStep : lastStep + 1;
+      return { reason: rejection.reason, affected: plan.slice(0, end) };
     }
-    const isVoided = failure?.type === SAGA_FAILURES.stepVoided;
+    if (error instanceof ApplicationFailure && error.type === SAGA_FAILURES.waitExpired) {
+      // If the step is still pending, no run can have gone past it.
+      const end = error.details?.[0] === true ? lastStep + 1 : plan.length;
+      return { reason: expiredReason(name), affected: plan.slice(0, end) };
+    }
+    const isVoided = applicationFailureOf(error)?.type === SAGA_FAILURES.stepVoided;
     if (isVoided || isCancellation(error) || isCancelled()) return cancellation;
     return { reason: unavailableReason(name), affected: plan };
   }
@@ -158,7 +172,9 @@ function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progres
   async function compensate(): Promise<void> {
     if (phase.is === 'committed' || phase.is === 'broken') return;
     if (phase.is !== 'aborted') throw misuse('compensate()');
-    let affected = start.isFirstStart ? phase.affected : plan;
+    const withCompensation = (names: readonly string[]): string[] =>
+      names.filter((name) => stepOf(definition, name).compensate !== undefined);
+    let affected = withCompensation(start.isFirstStart ? phase.affected : plan);
     for (const name of affected) progress.update(name, { compensationState: 'pending' });
     const decision = await calls.abort(phase.reason);
     if (decision.decision === 'keep') {
@@ -169,13 +185,13 @@ function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progres
       return;
     }
     // An earlier run may have gone further than this one.
-    if (decision.isReset) affected = plan;
+    if (decision.isReset) affected = withCompensation(plan);
     for (const name of affected) progress.update(name, { compensationState: 'pending' });
     for (const { name, interventions = [] } of decision.dealtWith) {
       progress.update(name, { interventions });
     }
     if (affected.length > 0) progress.enter('compensating');
-    await CancellationScope.nonCancellable(() => compensateInReverse(affected));
+    await CancellationScope.nonCancellable(() => compensateInTurn(affected.toReversed()));
     const isResolved = progress.steps().some((one) => one.compensationState === 'resolved');
     const reason = isResolved ? RESOLVED_BY_OPERATOR : decision.reason;
     phase = { is: 'compensated', reason, affected };

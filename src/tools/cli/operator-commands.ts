@@ -1,6 +1,6 @@
 import { Argument, Option } from 'commander';
 import type { Command } from 'commander';
-import { STEP_NAMES } from '../../workflows/order-saga.js';
+import { STEPS_WITH_COMPENSATION } from '../../workflows/order-saga.js';
 import type { StepName } from '../../workflows/order-saga.js';
 import { integer, sku } from './arguments.js';
 import { withJson } from './command.js';
@@ -107,10 +107,10 @@ With --all a refusal does not stop the others; the exit code is that of the last
 After ctrl-c the same command goes on with those that are still stuck.`,
   )
     .argument('[order]', 'an order id, ORD-…')
-    .addArgument(new Argument('[step]', 'whose undo').choices(STEP_NAMES))
+    .addArgument(new Argument('[step]', 'whose undo').choices(STEPS_WITH_COMPENSATION))
     .addOption(
       new Option('--all <step>', 'every stuck undo of this step, of all tenants').choices(
-        STEP_NAMES,
+        STEPS_WITH_COMPENSATION,
       ),
     )
     .option('-u, --user <id>', 'with --all: of the orders of this user')
@@ -125,7 +125,7 @@ After ctrl-c the same command goes on with those that are still stuck.`,
   npx order-saga ops resolve ORD-0190… payment --who ada --why "to be refunded by bank transfer"`,
   )
     .argument('<order>', 'an order id, ORD-…')
-    .addArgument(new Argument('<step>', 'whose undo').choices(STEP_NAMES))
+    .addArgument(new Argument('<step>', 'whose undo').choices(STEPS_WITH_COMPENSATION))
     .action((order: string, step: StepName, options: OperatorsWord) =>
       run(options, (context) => settle(context, 'resolve', order, step, options)),
     );

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { parseConfig, required } from '../../platform/config.js';
 import type { Config, Environment } from '../../platform/config.js';
 import { isLoopback } from '../../platform/http/local-host.js';
-import { isLiveKey } from '../../platform/payment-config.js';
+import { isLiveKey, PAYMENT_CAPABILITIES } from '../../platform/payment-config.js';
 import { switchOf } from '../../platform/variables.js';
 import { mintToken } from '../clients/token.js';
 
@@ -54,6 +54,7 @@ const PASSED_ON = [
   'OUTBOUND_PROXY',
   ...['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => [name, name.toLowerCase()]),
   'PAYMENT_PROVIDER',
+  'PAYMENT_CAPABILITIES',
   'PAYMENT_CAPTURE',
   'PAYMENT_ACTION_TIMEOUT_SECONDS',
   'ORDER_DEFAULTS',
@@ -90,14 +91,16 @@ export function stackSettings(userEnv: Environment): StackSettings {
   const isStripe = set['PAYMENT_PROVIDER']?.trim().toLowerCase() === 'stripe';
   const isLive = isStripe && isLiveKey(set['STRIPE_SECRET_KEY']);
   const isTrial = isLoopback(set['HOST'] ?? '127.0.0.1') && !isLive;
+  const isBundled = set['PAYMENT_URL'] === undefined;
   const env = {
     ...DEFAULTS,
     ...(isTrial ? LOOPBACK_DEFAULTS : sharedDefaults(set)),
-    ...(isStripe && set['PAYMENT_URL'] === undefined && { PAYMENT_TOKEN: mintToken() }),
+    ...(isBundled && { PAYMENT_CAPABILITIES: PAYMENT_CAPABILITIES.join() }),
+    ...(isStripe && isBundled && { PAYMENT_TOKEN: mintToken() }),
     ...set,
   };
   const config = parseConfig(env);
-  if (isStripe && set['PAYMENT_URL'] === undefined) {
+  if (isStripe && isBundled) {
     required('STRIPE_SECRET_KEY', config.payments.stripe.secretKey, 'PAYMENT_PROVIDER=stripe');
   }
   return { config, dataDir: resolve(config.dataDir), host: urlHost(config.host), env };
@@ -130,7 +133,6 @@ export function joiningEnvironment(
     PAYMENT_DATABASE_URL: servers.paymentDatabaseUrl,
     INVENTORY_DATABASE_URL: servers.inventoryDatabaseUrl,
     PAYMENT_URL: env['PAYMENT_URL'] ?? port('paymentPort'),
-    PAYMENT_CAPABILITIES: config.payments.capabilities.join() || 'none',
     INVENTORY_URL: env['INVENTORY_URL'] ?? port('inventoryPort'),
     TEMPORAL_ADDRESS: servers.temporalAddress,
     TEMPORAL_NAMESPACE: config.temporalNamespace,

@@ -3,23 +3,33 @@ import {
   condition,
   defineSignal,
   log,
-  rootCause,
   setHandler,
   TemporalFailure,
 } from '@temporalio/workflow';
-import { isCompensated, OPERATOR_SIGNALS, readOperatorCommand } from '../common/index.js';
+import {
+  isSettled,
+  OPERATOR_SIGNALS,
+  persistentFieldOf,
+  readOperatorCommand,
+} from '../common/index.js';
 import type { Intervention, SagaDefinition, SagaStart, StepResult } from '../common/index.js';
 import { applicationFailureOf } from './calls.js';
 import type { SagaCalls } from './calls.js';
+import { messageOf } from './progress.js';
 import type { Progress } from './progress.js';
 
-/** Accepts operator signals, and returns the function that compensates steps. */
-export function openCompensations(
+/**
+ * Accepts operator signals, and returns the function that makes calls which must not fail: compensations, or the
+ * steps of a forward-only saga. One that is rejected, or fails for too long, is stuck and needs an operator.
+ */
+export function openPersistentCalls(
   definition: SagaDefinition,
   { id, input, plan }: SagaStart,
   progress: Progress,
   calls: SagaCalls,
+  run: (name: string, isStuck: boolean) => Promise<StepResult> = calls.runPersistent,
 ): (steps: readonly string[]) => Promise<void> {
+  const field = persistentFieldOf(definition);
   const ids = { [definition.idField]: id };
   /** By step, the operator actions that are not handled yet. */
   const inbox = new Map<string, Intervention[]>(plan.map((name) => [name, []]));
@@ -28,10 +38,10 @@ export function openCompensations(
   for (const action of ['retry', 'resolve'] as const) {
     setHandler(defineSignal<[unknown]>(OPERATOR_SIGNALS[action]), (payload) => {
       const { step, ...command } = readOperatorCommand(payload);
-      if (inbox.has(step) && progress.of(step).compensationState === 'stuck') {
+      if (inbox.has(step) && progress.of(step)[field] === 'stuck') {
         inbox.get(step)?.push({ action, ...command, at: new Date().toISOString() });
       } else {
-        log.warn('ignored an operator action: the compensation is not stuck', {
+        log.warn('ignored an operator action: the call is not stuck', {
           ...ids,
           step,
           action,
@@ -40,12 +50,12 @@ export function openCompensations(
     });
   }
 
-  /** A stuck compensation does not hold up the others, but the saga waits for it. */
+  /** A stuck call does not hold up the others, but the saga waits for it. */
   return async (steps) => {
     const stuck: Promise<void>[] = [];
-    for (const name of steps.toReversed()) {
-      progress.update(name, { compensationState: 'running' });
-      const failure = await attempt(name, () => calls.runCompensation(name));
+    for (const name of steps) {
+      progress.update(name, { [field]: 'running' });
+      const failure = await attempt(name, false);
       if (failure !== undefined && (await markStuck(name, failure))) {
         stuck.push(untilSettled(name, failure));
       }
@@ -53,13 +63,11 @@ export function openCompensations(
     await Promise.all(stuck);
   };
 
-  /** @returns the failure, or undefined if the step is compensated now. */
-  async function attempt(
-    name: string,
-    run: () => Promise<StepResult>,
-  ): Promise<TemporalFailure | undefined> {
+  /** @returns the failure, or undefined if the call is settled now. */
+  async function attempt(name: string, isStuck: boolean): Promise<TemporalFailure | undefined> {
     try {
-      progress.update(name, (await run()).before ?? { compensationState: 'done' });
+      const { before, result } = await run(name, isStuck);
+      progress.update(name, before ?? { [field]: 'done' }, { reported: result });
       return undefined;
     } catch (error) {
       if (error instanceof TemporalFailure) return error;
@@ -69,18 +77,18 @@ export function openCompensations(
 
   /** @returns false if the row says that an earlier run or an operator has settled the step. */
   async function markStuck(name: string, failure: TemporalFailure): Promise<boolean> {
-    const cause = rootCause(failure) ?? failure.message;
-    progress.update(name, { compensationState: 'stuck' }, cause);
+    const cause = messageOf(failure);
+    progress.update(name, { [field]: 'stuck' }, { error: failure });
     progress.enter('needs_attention');
-    // Alerts match this released message.
-    log.error('an undo needs a person', {
+    // Alerts match the second message, which is released.
+    log.error(definition.isForwardOnly ? 'a step needs an operator' : 'an undo needs a person', {
       ...ids,
       step: name,
       ...definition.atStake?.(input),
       cause,
     });
     const stored = await calls.recordStuck(`Needs an operator: ${name}: ${cause}`);
-    const settled = stored.find((step) => step.name === name && isCompensated(step));
+    const settled = stored.find((step) => step.name === name && isSettled(step, field));
     if (settled !== undefined) progress.update(name, settled);
     return settled === undefined;
   }
@@ -95,9 +103,9 @@ export function openCompensations(
       const { interventions = [] } = progress.of(name);
       isRejected = actions.length === 0;
       if (!isRejected) progress.update(name, { interventions: [...interventions, ...actions] });
-      if (isCompensated(progress.of(name))) return;
+      if (isSettled(progress.of(name), field)) return;
       if (actions.some(({ action }) => action === 'resolve')) {
-        progress.update(name, { compensationState: 'resolved' });
+        progress.update(name, { [field]: 'resolved' });
         // A later repair or reset must not repeat what the operator has settled.
         await calls.recordStuck(`Resolved by an operator: ${name}`);
         return;
@@ -109,7 +117,7 @@ export function openCompensations(
   /** An operator's action must not race a call, so it cancels the activity and waits for it to end. */
   async function retryUntilAction(name: string): Promise<void> {
     const scope = new CancellationScope();
-    const retrying = scope.run(() => attempt(name, () => calls.runStuckCompensation(name)));
+    const retrying = scope.run(() => attempt(name, true));
     await Promise.race([retrying, scope.run(() => condition(() => hasAction(name)))]);
     scope.cancel();
     await retrying;

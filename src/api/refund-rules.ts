@@ -1,0 +1,47 @@
+import type { Refund } from '../domain/refund.js';
+import { refundStatusOf } from '../orders/documents.js';
+import { Problem } from '../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
+import type { OrderRow } from '../store/order-rows.js';
+import type { RefundRow } from '../store/refund-rows.js';
+import { API_PROBLEMS, UNTIL_UPGRADE } from './problems.js';
+
+/** What can still be refunded. A pending refund counts, because only the provider's rejection frees its amount. */
+export function remainderOf(order: OrderRow, refunds: readonly RefundRow[]): number {
+  const reserved = refunds
+    .filter((refund) => refundStatusOf(refund) !== 'failed')
+    .reduce((sum, { input }) => sum + input.amountMinor, 0);
+  return Math.max(0, order.input.amountMinor - reserved);
+}
+
+/** @param others the order's other refunds. @returns undefined if the refund may start. */
+export function whyNotRefundable(
+  { orderId, amountMinor, restock }: Refund,
+  order: OrderRow,
+  others: readonly RefundRow[],
+  { isSupported, isUpgraded }: Readonly<Record<'isSupported' | 'isUpgraded', boolean>>,
+): Problem | undefined {
+  const members = { orderId };
+  const unsupported = API_PROBLEMS['refunds-not-supported'];
+  if (!isSupported) return new Problem(unsupported, { members });
+  if (!isUpgraded)
+    return new Problem(unsupported, { members, detail: `Refunds are off ${UNTIL_UPGRADE}` });
+  if (order.status !== 'confirmed')
+    return new Problem(API_PROBLEMS['order-not-refundable'], { members });
+
+  const refundable = remainderOf(order, others);
+  if (refundable === 0 || amountMinor === 0 || amountMinor > refundable) {
+    return new Problem(API_PROBLEMS['refund-exceeds-charge'], {
+      members: { orderId, refundable },
+      detail: `body/amount is more than remains: ${refundable} of ${order.input.amountMinor} can be refunded, counting pending refunds.`,
+    });
+  }
+  const isAnyPending = others.some((other) => refundStatusOf(other) === 'pending');
+  if (!restock || (amountMinor === refundable && !isAnyPending)) return undefined;
+  const why = isAnyPending
+    ? 'another refund is pending'
+    : `${refundable - amountMinor} would remain`;
+  return new Problem(PROTOCOL_PROBLEMS['validation-failed'], {
+    detail: `body/restock is valid only if nothing remains charged afterwards, but ${why}.`,
+  });
+}

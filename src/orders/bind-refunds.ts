@@ -1,0 +1,65 @@
+import type { Client } from '@temporalio/client';
+import type { FastifyBaseLogger } from 'fastify';
+import type pg from 'pg';
+import { formatMoney } from '../domain/money.js';
+import type { Refund } from '../domain/refund.js';
+import { limitsOf } from '../platform/config.js';
+import type { Config } from '../platform/config.js';
+import { bindSaga, digestOf } from '../saga/client/index.js';
+import type { BoundSaga } from '../saga/client/index.js';
+import type { RecordRef } from '../saga/common/index.js';
+import { sagaStore } from '../saga/postgres/index.js';
+import type { StoreListener } from '../saga/postgres/index.js';
+import { REFUNDS_TABLE } from '../store/refund-rows.js';
+import { refundSaga } from '../workflows/refund-saga.js';
+import { refundsEnded } from './metrics.js';
+import { pendingRefundResponse, refundResponseOf } from './refund-responses.js';
+
+export type Refunds = BoundSaga<Refund>;
+
+/** 68 years, the most that Postgres takes. A refund's key never expires. */
+const RECORD_TTL_SECONDS = 2 ** 31 - 1;
+
+/** A key is unique per order. */
+export const refundScopeOf = (orderId: string): string => `POST:/orders/${orderId}/refunds`;
+
+/** The downstream key derives from it, so even after a loss of both Postgres and Temporal a repeat refunds once. */
+export const refundIdOf = ({ scope, keyDigest }: Pick<RecordRef, 'scope' | 'keyDigest'>): string =>
+  `REF-${digestOf(`${scope}:${keyDigest}`).slice(0, 32)}`;
+
+/** The refund saga with its table, responses, logs and metrics. The API and the worker each make one. */
+export function bindRefunds(
+  config: Config,
+  logger: FastifyBaseLogger,
+  pool: pg.Pool,
+  client: Client,
+): Refunds {
+  return bindSaga(refundSaga, {
+    client,
+    store: sagaStore(pool, refundSaga, REFUNDS_TABLE, refundListener(logger)),
+    taskQueue: config.taskQueue,
+    limits: { ...limitsOf(config), recordTtlSeconds: RECORD_TTL_SECONDS },
+    workflowIdPrefix: 'refund-',
+    deriveId: refundIdOf,
+    response: (outcome, { input }) => refundResponseOf(outcome, input),
+    pending: ({ input }) => pendingRefundResponse(input),
+    describe: ({ refundId, orderId, amountMinor, currency }) => ({
+      staticSummary: `${orderId}: refund ${formatMoney(amountMinor, currency)}`,
+      staticDetails: `**Refund \`${refundId}\`** of the order \`${orderId}\``,
+    }),
+  });
+}
+
+function refundListener(logger: FastifyBaseLogger): StoreListener<Refund> {
+  return {
+    onEnded: (refund, write) => {
+      const outcome = write.outcome.status === 'confirmed' ? 'succeeded' : 'failed';
+      refundsEnded.inc({ outcome });
+      logger.info({ ...refund, outcome }, 'refund ended');
+    },
+    onNeedsAttention: (refund) => logger.error(refund, 'a refund needs an operator'),
+    onNotifyError: (err) => {
+      logger.warn({ err }, 'could not announce a refund; waiting requests poll for it');
+    },
+  };
+}

@@ -1,0 +1,48 @@
+import type { Refund, RefundStatus } from '../domain/refund.js';
+import type { ProblemType } from '../platform/http/problem.js';
+import type { SagaOutcome } from '../saga/common/index.js';
+import type { StoredResponse } from '../saga/postgres/index.js';
+
+/** Stored responses contain these texts, so they never change. */
+export const REFUND_FAILED: ProblemType = {
+  slug: 'refund-failed',
+  status: 422,
+  title: 'The refund was rejected',
+  detail:
+    'The payment provider rejected the refund, and the amount can be refunded again. Read the refund for its failureCode. To try again, use a new key.',
+};
+
+const locationOf = ({ orderId, refundId }: Refund): string =>
+  `/orders/${orderId}/refunds/${refundId}`;
+
+function bodyOf(
+  { refundId, orderId, amountMinor: amount, currency }: Refund,
+  status: RefundStatus,
+) {
+  return { refundId, orderId, amount, currency, status };
+}
+
+export function pendingRefundResponse(refund: Refund) {
+  return {
+    headers: { location: locationOf(refund), 'retry-after': '1' },
+    body: bodyOf(refund, 'pending'),
+  };
+}
+
+export function refundResponseOf(outcome: SagaOutcome, refund: Refund): StoredResponse {
+  const location = locationOf(refund);
+  if (outcome.status === 'confirmed') {
+    return {
+      status: 201,
+      headers: { 'content-type': 'application/json; charset=utf-8', location },
+      body: JSON.stringify(bodyOf(refund, 'succeeded')),
+    };
+  }
+  const { slug, status, title, detail } = REFUND_FAILED;
+  const { refundId, orderId } = refund;
+  return {
+    status,
+    headers: { 'content-type': 'application/problem+json; charset=utf-8', location },
+    body: JSON.stringify({ type: `/problems/${slug}`, title, status, detail, refundId, orderId }),
+  };
+}

@@ -1,0 +1,57 @@
+import { CancellationScope } from '@temporalio/workflow';
+import { cancelled, CONFIRMED, stepOf } from '../common/index.js';
+import type { SagaDefinition, SagaOutcome, SagaStart, StepResult } from '../common/index.js';
+import { rejectionOf, sagaCalls } from './calls.js';
+import { openPersistentCalls } from './persistent-calls.js';
+import { trackProgress } from './progress.js';
+import { openWaits } from './waits.js';
+
+/**
+ * Makes the workflow of a saga from `defineForwardSaga`. Export it under both of the saga's workflow types: a repair
+ * does the same work under the same keys. It ignores a cancel.
+ *
+ * @example
+ * export const payOut = forwardWorkflow(payoutSaga);
+ * export const repairPayout = forwardWorkflow(payoutSaga);
+ */
+export function forwardWorkflow<Input>(
+  definition: SagaDefinition<Input>,
+): (start: SagaStart<Input>) => Promise<SagaOutcome> {
+  if (!definition.isForwardOnly) {
+    throw new TypeError(
+      `forwardWorkflow needs a saga from defineForwardSaga, not ${definition.workflow}.`,
+    );
+  }
+  return (start) => CancellationScope.nonCancellable(() => runForward(definition, start));
+}
+
+async function runForward(definition: SagaDefinition, start: SagaStart): Promise<SagaOutcome> {
+  const progress = trackProgress(definition, start);
+  const calls = sagaCalls(definition, start, progress);
+  const untilDecided = openWaits(definition, start, progress, calls);
+  const complete = openPersistentCalls(definition, start, progress, calls, run);
+  let reason = definition.cancelReason;
+
+  let isRejected = false;
+  for (const name of start.plan) {
+    await complete([name]);
+    isRejected = progress.of(name).state === 'refused';
+    if (isRejected) break;
+  }
+  const decision = await (isRejected ? calls.finish(reason) : calls.commit(false));
+  const outcome = decision.decision === 'keep' ? CONFIRMED : cancelled(decision.reason);
+  progress.enter(outcome.status);
+  return outcome;
+
+  async function run(name: string, isStuck: boolean): Promise<StepResult> {
+    try {
+      return await untilDecided(name, () => calls.runPersistent(name, isStuck), !isStuck);
+    } catch (error) {
+      const rejection = rejectionOf(stepOf(definition, name), error);
+      if (rejection === undefined) throw error;
+      reason = rejection.reason;
+      progress.update(name, { state: 'refused' }, { error, reported: rejection.reported });
+      return { attempts: 0, before: progress.of(name) };
+    }
+  }
+}

@@ -1,0 +1,91 @@
+import {
+  ActivityFailure,
+  ApplicationFailure,
+  CancellationScope,
+  condition,
+  defineSignal,
+  isCancellation,
+  setHandler,
+  sleep,
+} from '@temporalio/workflow';
+import {
+  isPending,
+  pollDelayMs,
+  SAGA_FAILURES,
+  stepOf,
+  waitDeadlineMs,
+  WAKE_SIGNAL,
+} from '../common/index.js';
+import type { SagaDefinition, SagaStart, StepResult } from '../common/index.js';
+import { applicationFailureOf } from './calls.js';
+import type { SagaCalls } from './calls.js';
+import type { Progress } from './progress.js';
+
+/** @param isRepeat whether the step has been called before in this run. */
+type Call = (isRepeat: boolean) => Promise<StepResult>;
+
+/**
+ * Accepts the wake signal, and returns the function that calls a step until its result is no longer pending.
+ * A signal only leads to another call, so early, late, repeated and lost signals are harmless.
+ *
+ * That function throws `WaitExpired` after the deadline. Its detail says whether the last call reported "pending".
+ */
+export function openWaits(
+  definition: SagaDefinition,
+  { limits }: SagaStart,
+  progress: Progress,
+  calls: SagaCalls,
+): (name: string, call: Call, hasDeadline?: boolean) => Promise<StepResult> {
+  let isWoken = false;
+  setHandler(defineSignal(WAKE_SIGNAL), () => void (isWoken = true));
+
+  return async (name, call, hasDeadline = true) => {
+    isWoken = false;
+    const first = await call(false);
+    if (!isPending(first.result)) return first;
+    const waitingSince = progress.of(name).waitingSince ?? new Date().toISOString();
+    progress.update(name, { waitingSince }, { reported: first.result });
+    await calls.recordProgress(`Waiting: ${name}`);
+    const timer = new CancellationScope();
+    try {
+      return await poll(name, call, hasDeadline ? timer : undefined);
+    } finally {
+      timer.cancel();
+    }
+  };
+
+  async function poll(name: string, call: Call, timer?: CancellationScope): Promise<StepResult> {
+    const { wait } = stepOf(definition, name);
+    const begunMs = Date.now();
+    // A timer and not the clock, so that a new release may change the deadline without breaking replay.
+    let isExpired = false;
+    timer
+      ?.run(() => sleep(waitDeadlineMs(wait, limits), { summary: `Deadline: ${name}` }))
+      .then(
+        () => (isExpired = true),
+        () => undefined,
+      );
+    for (;;) {
+      await condition(() => isWoken || isExpired, pollDelayMs(wait, Date.now() - begunMs));
+      // The last call comes after the deadline, so that a lost event does not cancel a step that has succeeded.
+      const isLast: boolean = isExpired;
+      isWoken = false;
+      const result = await call(true).catch(ignoreOutage);
+      if (result !== undefined && !isPending(result.result)) return result;
+      if (!isLast) continue;
+      const type = SAGA_FAILURES.waitExpired;
+      throw ApplicationFailure.retryable(
+        'Still pending at its deadline',
+        type,
+        result !== undefined,
+      );
+    }
+  }
+}
+
+/** A service that is down for longer than the step deadline does not end the wait. */
+function ignoreOutage(error: unknown): undefined {
+  const isFinal = isCancellation(error) || applicationFailureOf(error)?.nonRetryable === true;
+  if (error instanceof ActivityFailure && !isFinal) return undefined;
+  throw error;
+}

@@ -1,0 +1,47 @@
+import type { Activities } from '../activities/index.js';
+import { FAILURES } from '../domain/failures.js';
+import { formatMoney } from '../domain/money.js';
+import type { Refund } from '../domain/refund.js';
+import { defineForwardSaga } from '../saga/common/index.js';
+import { keyOf } from './order-saga.js';
+
+const amountOf = ({ amountMinor, currency }: Refund): string => formatMoney(amountMinor, currency);
+
+/** A provider keeps a refund pending while the shop's balance is too low. After three days an operator is told. */
+const PENDING_SECONDS = 3 * 86_400;
+
+/** The refund of a confirmed order. Money that was returned cannot be taken back, so the saga only goes forward. */
+export const refundSaga = defineForwardSaga<Refund, Activities>()({
+  workflow: 'refundOrder',
+  repair: 'repairRefund',
+  steps: {
+    refund: {
+      run: 'refundAmount',
+      input: ({ orderId, amountMinor }) => ({
+        orderId,
+        chargeKey: keyOf(orderId, 'payment'),
+        amountMinor,
+      }),
+      rejections: { [FAILURES.refundFailed]: 'refund-failed' },
+      wait: { deadlineSeconds: PENDING_SECONDS },
+      details: ['failureCode'],
+      labels: { run: 'Refund' },
+      subject: amountOf,
+    },
+    restock: {
+      when: ({ restock }) => restock,
+      run: 'releaseInventory',
+      input: ({ orderId }) => ({ orderId, reservationKey: keyOf(orderId, 'inventory') }),
+      labels: { run: 'Restock' },
+      subject: ({ orderId }) => orderId,
+    },
+  },
+  cancelReason: 'refund-failed',
+  idField: 'refundId',
+  atStake: ({ orderId, amountMinor, currency }) => ({
+    orderId,
+    amountAtRiskMinor: amountMinor,
+    currency,
+  }),
+  describe: (refund) => `${amountOf(refund)} of ${refund.orderId}`,
+});
