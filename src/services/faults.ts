@@ -3,7 +3,7 @@ import { Type } from 'typebox';
 import type { Static } from 'typebox';
 
 /** The operations of both services: one list of faults may be sent to either. */
-export const OPERATIONS = ['charge', 'refund', 'reserve', 'release'] as const;
+export const OPERATIONS = ['charge', 'capture', 'refund', 'reserve', 'release'] as const;
 export type Operation = (typeof OPERATIONS)[number];
 
 const FAULT_KINDS = ['error-before', 'drop-before', 'drop-after', 'delay-after', 'hold'] as const;

@@ -29,6 +29,10 @@ export interface ServiceDeps {
   readonly metricsToken?: string | undefined;
   /** Whether the fault endpoints are open. */
   readonly faults: boolean;
+  /** The payment service's address for a browser. Default: the Host at which it is called. */
+  readonly publicUrl?: string | undefined;
+  /** Tells the API that an order's pending payment has settled. It never rejects. */
+  readonly notify?: (orderId: string) => Promise<void>;
 }
 
 /** What is of one service alone, but for its routes. */

@@ -1,3 +1,6 @@
+import { RETRY_AFTER_SECONDS } from '../../platform/http/app.js';
+import { Problem } from '../../platform/http/problem.js';
+import type { ProblemOptions } from '../../platform/http/problem.js';
 import { problemTypes } from '../../platform/http/protocol-problems.js';
 
 export const PAYMENT_PROBLEMS = problemTypes({
@@ -12,4 +15,25 @@ export const PAYMENT_PROBLEMS = problemTypes({
     detail:
       'This key was refunded or voided and can never charge again. For a new charge use a new key.',
   },
+  'refund-failed': {
+    status: 422,
+    title: 'The refund failed',
+    detail: 'Nothing was refunded, and a repeat under this key gets the same response.',
+  },
+  'refund-needs-operator': {
+    status: 422,
+    title: 'The refund needs an operator',
+    detail: 'The service will not send this refund again. Check the payment at the provider.',
+  },
+  'provider-unavailable': {
+    status: 503,
+    title: 'The payment provider gave no definite response',
+    detail: 'The outcome is not known yet. Repeat the call with the same key.',
+  },
 });
+
+/** The 503 for an outcome that is not known yet, with `Retry-After`. */
+export function providerUnavailable(options: ProblemOptions = {}): Problem {
+  const headers = { 'retry-after': String(RETRY_AFTER_SECONDS), ...options.headers };
+  return new Problem(PAYMENT_PROBLEMS['provider-unavailable'], { ...options, headers });
+}

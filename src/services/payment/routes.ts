@@ -1,0 +1,132 @@
+import type { FastifyRequest } from 'fastify';
+import { Type } from 'typebox';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
+import type { HttpApp } from '../../platform/http/app.js';
+import { Problem } from '../../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
+import type { AnswerKeyedCall } from '../keyed-call.js';
+import { closed, Key, KeyParams, OrderId, OrderQuery } from '../schemas.js';
+import { createServiceApp } from '../service-app.js';
+import type { ServiceDeps } from '../service-app.js';
+import type { ChargeDetails, Payments } from './payments.js';
+import { PAYMENT_PROBLEMS } from './problems.js';
+
+/** Minor units. */
+const Amount = Type.Integer({ minimum: 1, maximum: LARGEST_AMOUNT });
+const text = (maxLength: number) => Type.String({ minLength: 1, maxLength });
+
+const ChargeBody = Type.Object(
+  {
+    orderId: OrderId,
+    amount: Amount,
+    currency: Type.String({ pattern: '^[A-Z]{3}$' }),
+    paymentMethod: text(ORDER_LIMITS.paymentMethodLength),
+    paymentCustomer: Type.Optional(text(ORDER_LIMITS.paymentCustomerLength)),
+    returnUrl: Type.Optional(text(ORDER_LIMITS.returnUrlLength)),
+  },
+  closed,
+);
+const CaptureBody = Type.Object({ orderId: OrderId }, closed);
+const CompensationBody = Type.Object({ orderId: OrderId, chargeKey: Key }, closed);
+const RefundBody = Type.Object({ orderId: OrderId, amount: Amount }, closed);
+
+export interface PaymentAppExtras {
+  /** A statement that fails if the database is down, not migrated, or read-only. */
+  readonly probe: string;
+  readonly addRoutes?: (app: HttpApp) => void;
+}
+
+/** Serves the payment contract of docs/downstream.md from `payments`. It does not listen. */
+export function createPaymentApp(
+  deps: ServiceDeps,
+  payments: Payments,
+  { probe, addRoutes }: PaymentAppExtras,
+): HttpApp {
+  return createServiceApp(deps, { probe, problems: PAYMENT_PROBLEMS }, (app, answerKeyedCall) => {
+    addChargeRoutes(app, answerKeyedCall, payments);
+    addRefundRoutes(app, answerKeyedCall, payments);
+
+    app.get('/charges/:key', { schema: { params: KeyParams } }, async (request, reply) => {
+      const charge = await payments.read(request.params.key);
+      if (charge === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
+      void reply.header('cache-control', 'no-store');
+      return withAbsoluteRedirect(charge, request, deps.publicUrl);
+    });
+    app.get('/ledger', { schema: { querystring: OrderQuery } }, (request) =>
+      payments.entries(request.query.orderId),
+    );
+    addRoutes?.(app);
+  });
+}
+
+function addChargeRoutes(app: HttpApp, answerKeyedCall: AnswerKeyedCall, payments: Payments): void {
+  const paths = [
+    ['/charges', 'automatic'],
+    ['/authorizations', 'manual'],
+  ] as const;
+  for (const [path, capture] of paths) {
+    app.post(path, { schema: { body: ChargeBody } }, (request, reply) =>
+      answerKeyedCall(request, reply, {
+        operation: 'charge',
+        orderId: request.body.orderId,
+        run: async (key) => {
+          const { charge, isPending, isFirst } = await payments.charge(key, request.body, capture);
+          if (!isPending) return { status: 201, body: charge, effect: isFirst };
+          const body = { chargeKey: key, status: 'pending', paymentId: charge.paymentId };
+          return { status: 202, body, effect: isFirst };
+        },
+      }),
+    );
+  }
+
+  const schema = { params: KeyParams, body: CaptureBody };
+  app.post('/charges/:key/capture', { schema }, (request, reply) => {
+    const ref = { orderId: request.body.orderId, chargeKey: request.params.key };
+    return answerKeyedCall(request, reply, {
+      operation: 'capture',
+      orderId: ref.orderId,
+      run: async (key) => {
+        const { charge, isFirst } = await payments.capture(key, ref);
+        return { status: 201, body: charge, effect: isFirst };
+      },
+    });
+  });
+}
+
+function addRefundRoutes(app: HttpApp, answerKeyedCall: AnswerKeyedCall, payments: Payments): void {
+  app.post('/refunds', { schema: { body: CompensationBody } }, (request, reply) =>
+    answerKeyedCall(request, reply, {
+      operation: 'refund',
+      orderId: request.body.orderId,
+      run: async (key) => {
+        const { outcome, paymentId, isFirst } = await payments.compensate(key, request.body);
+        return { status: 200, body: { outcome, paymentId }, effect: isFirst };
+      },
+    }),
+  );
+
+  const schema = { params: KeyParams, body: RefundBody };
+  app.post('/charges/:key/refunds', { schema }, (request, reply) => {
+    const ref = { chargeKey: request.params.key, orderId: request.body.orderId };
+    return answerKeyedCall(request, reply, {
+      operation: 'refund',
+      orderId: ref.orderId,
+      run: async (key) => {
+        const { refund, isFirst } = await payments.refund(key, { ...ref, ...request.body });
+        const body = { refundKey: key, ...ref, amount: refund.amount, status: refund.status };
+        return { status: refund.status === 'pending' ? 202 : 201, body, effect: isFirst };
+      },
+    });
+  });
+}
+
+/** A redirect that is only a path leads to a page of this service. */
+function withAbsoluteRedirect(
+  charge: ChargeDetails,
+  { protocol, host }: FastifyRequest,
+  publicUrl = `${protocol}://${host}`,
+): ChargeDetails {
+  const action = charge.nextAction;
+  if (action?.type !== 'redirect' || !action.url.startsWith('/')) return charge;
+  return { ...charge, nextAction: { ...action, url: publicUrl + action.url } };
+}
