@@ -4,6 +4,7 @@ import { isLoopback } from '../platform/http/local-host.js';
 import { serve } from '../platform/http/serve.js';
 import { createPool } from '../platform/postgres/pool.js';
 import { runRole } from '../platform/run-role.js';
+import { createNotifier } from './notify.js';
 import type { ServiceDeps } from './service-app.js';
 
 /** 20 connections: a call takes one for a few milliseconds, so that is thousands of calls a second. */
@@ -34,7 +35,10 @@ export function runService(
       applicationName: `order-saga ${name}`,
       onIdleError: (err) => logger.warn({ err }, 'an idle database connection was lost'),
     });
-    const app = buildApp({ logger, pool, token, metricsToken, faults });
+    const apiUrl = config.orderSagaUrl ?? `http://127.0.0.1:${config.port}`;
+    const notify = createNotifier({ url: apiUrl, token }, logger);
+    const { publicUrl } = config.payments;
+    const app = buildApp({ logger, pool, token, metricsToken, faults, publicUrl, notify });
     await serve(app, { host, port, portVariable, close: () => pool.end() });
   });
 }

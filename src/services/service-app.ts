@@ -40,19 +40,21 @@ export interface ServiceTraits {
   /** A statement that fails where the database is away, not migrated, or takes no writes. */
   readonly probe: string;
   readonly problems: Readonly<Record<string, ProblemType>>;
+  /** Routes for a customer's browser. They need no bearer token, so their URLs must be unguessable. */
+  readonly browserRoutes?: readonly string[];
 }
 
 /** Builds what the two services have in common: token, probes, call log and faults. It does not listen. */
 export function createServiceApp(
   deps: ServiceDeps,
-  { probe, problems }: ServiceTraits,
+  { probe, problems, browserRoutes = [] }: ServiceTraits,
   addRoutes: (app: HttpApp, answerKeyedCall: AnswerKeyedCall) => void,
 ): HttpApp {
   const callLog = createCallLog();
   const faults = deps.faults ? createFaults() : undefined;
   const addAllRoutes = (app: HttpApp): void => {
-    refusePages(app, deps.faults && deps.token === undefined);
-    if (deps.token !== undefined) demandToken(app, deps.token);
+    refusePages(app, deps.faults && deps.token === undefined, browserRoutes);
+    if (deps.token !== undefined) demandToken(app, deps.token, browserRoutes);
     addProbes(app, deps.pool, probe);
     addMetricsRoute(app, { token: deps.metricsToken });
     const types = [PROTOCOL_PROBLEMS, SERVICE_PROBLEMS, problems].flatMap(
@@ -79,10 +81,11 @@ const NO_PAGES =
  *
  * @param isForTrials only a service in earnest, or with a token, has a public name: what comes by one is a page.
  */
-function refusePages(app: HttpApp, isForTrials: boolean): void {
+function refusePages(app: HttpApp, isForTrials: boolean, browserRoutes: readonly string[]): void {
   app.addHook('onRequest', (request, _reply, done) => {
     const isPage = request.headers.origin !== undefined || (isForTrials && isFromOutside(request));
-    done(isPage ? new Problem(PROTOCOL_PROBLEMS['forbidden'], { detail: NO_PAGES }) : undefined);
+    const isAllowed = !isPage || browserRoutes.includes(request.routeOptions.url ?? '');
+    done(isAllowed ? undefined : new Problem(PROTOCOL_PROBLEMS['forbidden'], { detail: NO_PAGES }));
   });
 }
 
@@ -90,10 +93,11 @@ function refusePages(app: HttpApp, isForTrials: boolean): void {
 const OPEN: ReadonlySet<string> = new Set([...PROBES, '/problems/:slug']);
 
 /** Demands a bearer token on every address but those, unknown addresses included. */
-function demandToken(app: HttpApp, token: string): void {
+function demandToken(app: HttpApp, token: string, browserRoutes: readonly string[]): void {
+  const open = new Set([...OPEN, ...browserRoutes]);
   const isAllowed = createTokenCheck(token);
   app.addHook('onRequest', (request, _reply, done) => {
-    const isOpen = OPEN.has(request.routeOptions.url ?? '');
+    const isOpen = open.has(request.routeOptions.url ?? '');
     done(isOpen || isAllowed(request) ? undefined : unauthorized());
   });
 }

@@ -77,6 +77,7 @@ describe('inventory service', () => {
       const answer = await order.reserve();
 
       assert.deepEqual([answer.status, slugOf(answer)], [422, 'out-of-stock']);
+      assert.deepEqual(answer.body['skus'], [few]);
       assert.equal((await stock(plenty))['reserved'], 0);
       assert.deepEqual(await inventory.lines(order.orderId), []);
       assert.deepEqual(await effects(order.orderId), [false]);
@@ -92,6 +93,7 @@ describe('inventory service', () => {
       const other = await order.reserve({ items: [{ sku, quantity: 2 }] });
 
       assert.deepEqual([again.status, slugOf(again)], [422, 'out-of-stock']);
+      assert.deepEqual(again.body['skus'], [sku]);
       assert.deepEqual([other.status, slugOf(other)], [409, 'idempotency-key-reused']);
       assert.equal((await stock(sku))['reserved'], 0);
     });

@@ -60,13 +60,20 @@ export function createInventoryLedger(pool: pg.Pool) {
     ): Promise<{ readonly reservation: Reservation; readonly first: boolean }> {
       const request = { operation: 'reserve', orderId, items };
       const call = { key, owner: orderId, request, columns: { items } };
-      const result = await inTransaction(pool, (tx) =>
-        reservations.applyOnce(tx, call, () => takeStock(tx, items)),
-      );
+      const { result, skus } = await inTransaction(pool, async (tx) => {
+        let short: readonly string[] = [];
+        const result = await reservations.applyOnce(tx, call, async () => {
+          short = await takeStock(tx, items);
+          return short.length === 0;
+        });
+        const isRejected = result.status === 'rejected';
+        return { result, skus: isRejected ? await unavailableSkus(tx, key, short) : undefined };
+      });
       if (result.status === 'done')
         return { reservation: toReservation(result.row), first: result.isFirst };
       const { 'out-of-stock': rejected, 'reservation-voided': voided } = INVENTORY_PROBLEMS;
-      throw new Problem({ rejected, voided, 'key-reused': KEY_REUSED }[result.status]);
+      const type = { rejected, voided, 'key-reused': KEY_REUSED }[result.status];
+      throw new Problem(type, { members: { skus } });
     },
 
     /** Releases a reservation once, or blocks it if it has not arrived. */
@@ -84,6 +91,21 @@ export function createInventoryLedger(pool: pg.Pool) {
       return rows.reverse();
     },
   };
+}
+
+/** Stores the SKUs that a rejected reservation lacked. A repeat has found none, and gets the stored ones. */
+async function unavailableSkus(
+  tx: pg.ClientBase,
+  key: string,
+  found: readonly string[],
+): Promise<readonly string[] | undefined> {
+  if (found.length > 0) {
+    const update = 'update reservations set unavailable_skus = $2 where reservation_key = $1';
+    await tx.query(update, [key, found]);
+    return found;
+  }
+  const select = 'select unavailable_skus as skus from reservations where reservation_key = $1';
+  return (await tx.query<{ skus: string[] | null }>(select, [key])).rows[0]?.skus ?? undefined;
 }
 
 interface ReservationRow {

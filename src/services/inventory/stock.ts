@@ -41,9 +41,10 @@ export async function setOnHand(
   return rows[0];
 }
 
-/** Reserves what is available, in the caller's transaction. @returns false if an item is short: roll back then. */
-export async function takeStock(tx: pg.ClientBase, items: readonly Item[]): Promise<boolean> {
-  return (await moveStock(tx, items, 1)) === items.length;
+/** Reserves what is available, in the caller's transaction. @returns the SKUs that are short: roll back if any. */
+export async function takeStock(tx: pg.ClientBase, items: readonly Item[]): Promise<string[]> {
+  const taken = await moveStock(tx, items, 1);
+  return items.map(({ sku }) => sku).filter((sku) => !taken.has(sku));
 }
 
 export async function returnStock(tx: pg.ClientBase, items: readonly Item[]): Promise<void> {
@@ -54,9 +55,10 @@ async function moveStock(
   tx: pg.ClientBase,
   items: readonly Item[],
   sign: 1 | -1,
-): Promise<number | null> {
+): Promise<ReadonlySet<string>> {
   const values = [items.map(({ sku }) => sku), items.map(({ quantity }) => sign * quantity)];
-  return (await tx.query(prepared(MOVE, values))).rowCount;
+  const { rows } = await tx.query<{ sku: string }>(prepared(MOVE, values));
+  return new Set(rows.map(({ sku }) => sku));
 }
 
 const COLUMNS = `sku, on_hand as "onHand", reserved, greatest(on_hand - reserved, 0) as available`;
@@ -79,4 +81,5 @@ const MOVE = `
   )
   update stock set reserved = reserved + quantity
   from locked join unnest($1::text[], $2::integer[]) as item (sku, quantity) using (sku)
-  where stock.sku = locked.sku and quantity <= greatest(available, 0)`;
+  where stock.sku = locked.sku and quantity <= greatest(available, 0)
+  returning stock.sku`;

@@ -7,7 +7,7 @@ import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import type { AnswerKeyedCall } from '../keyed-call.js';
 import { closed, Key, KeyParams, OrderId, OrderQuery } from '../schemas.js';
 import { createServiceApp } from '../service-app.js';
-import type { ServiceDeps } from '../service-app.js';
+import type { ServiceDeps, ServiceTraits } from '../service-app.js';
 import type { ChargeDetails, Payments } from './payments.js';
 import { PAYMENT_PROBLEMS } from './problems.js';
 
@@ -30,9 +30,7 @@ const CaptureBody = Type.Object({ orderId: OrderId }, closed);
 const CompensationBody = Type.Object({ orderId: OrderId, chargeKey: Key }, closed);
 const RefundBody = Type.Object({ orderId: OrderId, amount: Amount }, closed);
 
-export interface PaymentAppExtras {
-  /** A statement that fails if the database is down, not migrated, or read-only. */
-  readonly probe: string;
+export interface PaymentAppExtras extends Omit<ServiceTraits, 'problems'> {
   readonly addRoutes?: (app: HttpApp) => void;
 }
 
@@ -40,23 +38,27 @@ export interface PaymentAppExtras {
 export function createPaymentApp(
   deps: ServiceDeps,
   payments: Payments,
-  { probe, addRoutes }: PaymentAppExtras,
+  { addRoutes, ...traits }: PaymentAppExtras,
 ): HttpApp {
-  return createServiceApp(deps, { probe, problems: PAYMENT_PROBLEMS }, (app, answerKeyedCall) => {
-    addChargeRoutes(app, answerKeyedCall, payments);
-    addRefundRoutes(app, answerKeyedCall, payments);
+  return createServiceApp(
+    deps,
+    { ...traits, problems: PAYMENT_PROBLEMS },
+    (app, answerKeyedCall) => {
+      addChargeRoutes(app, answerKeyedCall, payments);
+      addRefundRoutes(app, answerKeyedCall, payments);
 
-    app.get('/charges/:key', { schema: { params: KeyParams } }, async (request, reply) => {
-      const charge = await payments.read(request.params.key);
-      if (charge === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
-      void reply.header('cache-control', 'no-store');
-      return withAbsoluteRedirect(charge, request, deps.publicUrl);
-    });
-    app.get('/ledger', { schema: { querystring: OrderQuery } }, (request) =>
-      payments.entries(request.query.orderId),
-    );
-    addRoutes?.(app);
-  });
+      app.get('/charges/:key', { schema: { params: KeyParams } }, async (request, reply) => {
+        const charge = await payments.read(request.params.key);
+        if (charge === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
+        void reply.header('cache-control', 'no-store');
+        return withAbsoluteRedirect(charge, request, deps.publicUrl);
+      });
+      app.get('/ledger', { schema: { querystring: OrderQuery } }, (request) =>
+        payments.entries(request.query.orderId),
+      );
+      addRoutes?.(app);
+    },
+  );
 }
 
 function addChargeRoutes(app: HttpApp, answerKeyedCall: AnswerKeyedCall, payments: Payments): void {

@@ -1,0 +1,78 @@
+/** The routes on which a customer approves or declines a pending demo payment. They stand in for a bank's 3-D Secure. */
+import type { FastifyReply } from 'fastify';
+import type pg from 'pg';
+import { Type } from 'typebox';
+import type { Static } from 'typebox';
+import type { HttpApp } from '../../../platform/http/app.js';
+import { Problem } from '../../../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../../../platform/http/protocol-problems.js';
+import type { ServiceDeps } from '../../service-app.js';
+import { approvalPage } from './approval-page.js';
+import { chargeKeyOfToken, placeHold, readCharge, settle, withCharge } from './tables.js';
+import type { StoredCharge } from './tables.js';
+
+export const approvalPath = (token: string): string => `/approvals/${token}`;
+export const APPROVAL_ROUTE = approvalPath(':token');
+
+const Form = Type.Object({ result: Type.Enum(['approve', 'decline']) });
+type Form = Static<typeof Form>;
+
+interface Route {
+  readonly Params: { readonly token: string };
+}
+
+/** The URL is the customer's only credential, so it must not reach a cache or the shop's `Referer`. */
+const HEADERS = {
+  'cache-control': 'no-store',
+  'referrer-policy': 'no-referrer',
+  'content-security-policy':
+    "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'",
+  'x-content-type-options': 'nosniff',
+};
+
+export function addApprovalRoutes(app: HttpApp, { pool, notify }: ServiceDeps): void {
+  // A scope of its own, so that no other route reads forms.
+  void app.register((scope, _options, done) => {
+    scope.addContentTypeParser<string>(
+      'application/x-www-form-urlencoded',
+      { parseAs: 'string', bodyLimit: 1_024 },
+      (_request, text, parsed) => parsed(null, Object.fromEntries(new URLSearchParams(text))),
+    );
+
+    scope.get<Route>(APPROVAL_ROUTE, async (request, reply) =>
+      sendPage(reply, await findCharge(pool, request.params.token)),
+    );
+
+    const options = { schema: { body: Form } };
+    scope.post<Route & { Body: Form }>(APPROVAL_ROUTE, options, async (request, reply) => {
+      const { token } = request.params;
+      await decide(pool, (await findCharge(pool, token)).chargeKey, request.body);
+      const charge = await findCharge(pool, token);
+      await notify?.(charge.orderId);
+      const returnUrl = URL.parse(charge.returnUrl ?? '');
+      if (returnUrl === null || !/^https?:$/.test(returnUrl.protocol))
+        return sendPage(reply, charge);
+      return reply.headers(HEADERS).redirect(returnUrl.href, 303);
+    });
+    done();
+  });
+}
+
+/** Only the first decision counts, and only if the payment has not been cancelled. */
+function decide(pool: pg.Pool, chargeKey: string, { result }: Form): Promise<void> {
+  return withCharge(pool, chargeKey, undefined, async (tx, charge) => {
+    if (charge?.state !== 'pending') return;
+    if (result === 'approve' && charge.capture === 'manual') await placeHold(tx, chargeKey);
+    else await settle(tx, charge, result === 'approve' ? 'charge' : 'refusal');
+  });
+}
+
+async function findCharge(pool: pg.Pool, token: string): Promise<StoredCharge> {
+  const key = /^[\w-]+$/.test(token) ? await chargeKeyOfToken(pool, token) : undefined;
+  const charge = key === undefined ? undefined : await readCharge(pool, key);
+  if (charge === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
+  return charge;
+}
+
+const sendPage = (reply: FastifyReply, charge: StoredCharge): FastifyReply =>
+  reply.headers(HEADERS).type('text/html; charset=utf-8').send(approvalPage(charge));

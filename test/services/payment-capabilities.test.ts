@@ -1,0 +1,259 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { buildPaymentApp } from '../../src/services/payment/app.js';
+import { until } from '../support/until.js';
+import { slugOf, startService } from './service-harness.js';
+import type { Answer, ServiceUnderTest } from './service-harness.js';
+
+/** The statements with which release de654b5 compensates a charge. */
+const OLD_VOID = `insert into charges (charge_key, kind, order_id, amount_minor) values ($1, 'void', $2, 0)
+  on conflict do nothing`;
+const OLD_REFUND = `insert into refunds (charge_key, refund_key, order_id, amount_minor, currency)
+  select charge_key, $2, order_id, amount_minor, currency from charges where charge_key = $1 on conflict do nothing`;
+
+const PENDING = { paymentMethod: 'pm_requires_action' };
+
+describe('the demo payment service’s capabilities', () => {
+  let payment: ServiceUnderTest;
+  const notified: string[] = [];
+
+  before(async () => {
+    const notify = (orderId: string) => Promise.resolve(void notified.push(orderId));
+    payment = await startService('payment', (deps) => buildPaymentApp({ ...deps, notify }));
+  });
+  after(() => payment.stop());
+
+  function anOrder(changes: object = {}, orderId = `ORD-${randomUUID()}`) {
+    const key = `${orderId}:pay`;
+    const path = `/charges/${encodeURIComponent(key)}`;
+    const body = { orderId, amount: 1000, currency: 'USD', paymentMethod: 'pm_ok', ...changes };
+    const read = async () => (await payment.send('GET', path)).body;
+    return {
+      orderId,
+      key,
+      path,
+      read,
+      charge: (at = '/charges') => payment.post(at, key, body),
+      capture: () => payment.post(`${path}/capture`, `${orderId}:cap`, { orderId }),
+      compensate: () => payment.post('/refunds', `${orderId}:comp`, { orderId, chargeKey: key }),
+      refund: (amount: number, id = 0) =>
+        payment.post(`${path}/refunds`, `${orderId}:${id}:refund`, { orderId, amount }),
+      page: async () => new URL(((await read())['nextAction'] as { url: string }).url).pathname,
+      ledger: async () =>
+        (await payment.lines(orderId)).map((one) => `${one.kind} ${Reflect.get(one, 'amount')}`),
+    };
+  }
+  const submit = (url: string, result: string) =>
+    payment.app.inject({
+      method: 'POST',
+      url,
+      headers: { 'content-type': 'application/x-www-form-urlencoded', origin: 'null' },
+      payload: `result=${result}`,
+    });
+  const problemOf = (answer: Answer) => [answer.status, slugOf(answer)];
+
+  describe('a pending payment', () => {
+    for (const [path, state, ledger] of [
+      ['/charges', 'charged', ['charge 1000']],
+      ['/authorizations', 'authorized', ['authorize 1000']],
+    ] as const) {
+      it(`to ${path} is ${state} by its approval, and a later decline changes nothing`, async () => {
+        const order = anOrder(PENDING);
+        const pending = await order.charge(path);
+        const page = await order.page();
+        assert.deepEqual(
+          [pending.status, pending.body],
+          [202, { chargeKey: order.key, status: 'pending' }],
+        );
+        assert.deepEqual(problemOf(await order.capture()), [402, 'payment-declined']);
+        assert.deepEqual(await order.ledger(), []);
+
+        const approved = await submit(page, 'approve');
+        await submit(page, 'decline');
+
+        assert.match(approved.body, /Payment approved/);
+        assert.ok(notified.includes(order.orderId));
+        assert.equal((await order.charge(path)).status, 201);
+        const details = await order.read();
+        assert.deepEqual([details['state'], details['nextAction']], [state, undefined]);
+        assert.deepEqual(await order.ledger(), ledger);
+      });
+    }
+
+    it('is declined on its page, which then redirects to the return URL', async () => {
+      const order = anOrder({ ...PENDING, returnUrl: 'https://shop.test/zurück?a=1' });
+      await order.charge();
+
+      const { statusCode, headers } = await submit(await order.page(), 'decline');
+
+      assert.deepEqual([statusCode, headers.location], [303, 'https://shop.test/zur%C3%BCck?a=1']);
+      const { status, body } = await order.charge();
+      assert.deepEqual([status, body['declineCode']], [402, 'authentication_failed']);
+      assert.equal((await order.read())['declineCode'], 'authentication_failed');
+      assert.deepEqual(await order.ledger(), []);
+    });
+
+    it('stays pending after a wrong form or a wrong URL', async () => {
+      const order = anOrder(PENDING);
+      await order.charge();
+      const page = await order.page();
+
+      const wrong = [
+        await submit(page, 'maybe'),
+        await submit(`${page}x`, 'approve'),
+        await submit(`${page}%00`, 'approve'),
+      ];
+
+      assert.deepEqual(
+        wrong.map(({ statusCode }) => statusCode),
+        [400, 404, 404],
+      );
+      assert.match(wrong[0]!.body, /result/);
+      assert.equal((await order.charge()).status, 202);
+    });
+
+    it('shows its amount, and markup in the order id as text', async () => {
+      const order = anOrder(PENDING, '<b>bold</b>');
+      await order.charge();
+
+      const { body } = await payment.app.inject(await order.page());
+
+      assert.match(body, /\$10\.00.* &#60;b&#62;bold/);
+    });
+
+    it('ends refunded or voided when its approval races its compensation', async () => {
+      const race = async (_: unknown, index: number) => {
+        const order = anOrder(PENDING);
+        await order.charge();
+        const page = await order.page();
+        const calls = [() => submit(page, 'approve'), () => order.compensate()];
+        // The first two rounds run in turn, so that both endings occur.
+        if (index < 2) await calls.splice(index, 1)[0]!();
+        await Promise.all(calls.map((call) => call()));
+        assert.deepEqual(problemOf(await order.charge()), [409, 'charge-voided']);
+        return (await order.ledger()).join();
+      };
+
+      const endings = new Set(await Promise.all(Array.from({ length: 20 }, race)));
+
+      assert.deepEqual([...endings].sort(), ['charge 1000,refund 1000', 'void 0']);
+    });
+  });
+
+  it('lists authorize and charge for a captured hold, and authorize and void for a cancelled one', async () => {
+    const [captured, cancelled] = [anOrder(), anOrder()];
+    const first = await captured.charge('/authorizations');
+    await cancelled.charge('/authorizations');
+
+    await Promise.all([captured.capture(), cancelled.compensate()]);
+
+    assert.deepEqual(await captured.ledger(), ['authorize 1000', 'charge 1000']);
+    assert.deepEqual(await cancelled.ledger(), ['authorize 1000', 'void 0']);
+    assert.deepEqual((await captured.charge('/authorizations')).body, first.body);
+    assert.deepEqual(problemOf(await captured.charge()), [409, 'idempotency-key-reused']);
+    const calls = await payment.calls(captured.orderId);
+    assert.deepEqual(
+      calls.filter(({ effect }) => effect).map(({ operation }) => operation),
+      ['charge', 'capture'],
+    );
+  });
+
+  it('rejects the capture, refund and compensation of another order’s hold', async () => {
+    const { key, path, charge, ledger } = anOrder();
+    await charge('/authorizations');
+    const orderId = 'another';
+
+    for (const answer of [
+      await payment.post(`${path}/capture`, randomUUID(), { orderId }),
+      await payment.post(`${path}/refunds`, randomUUID(), { orderId, amount: 1 }),
+      await payment.post('/refunds', randomUUID(), { orderId, chargeKey: key }),
+    ]) {
+      assert.deepEqual(problemOf(answer), [422, 'order-mismatch']);
+    }
+    assert.deepEqual(await ledger(), ['authorize 1000']);
+  });
+
+  it('injects a fault into a capture', async () => {
+    const order = anOrder();
+    await order.charge('/authorizations');
+    const { orderId } = order;
+    await payment.setFaults({ operation: 'capture', orderId, fault: 'error-before', times: 1 });
+
+    assert.deepEqual([(await order.capture()).status, (await order.capture()).status], [500, 201]);
+  });
+
+  describe('a partial refund', () => {
+    it('succeeds three times among twenty of 300 on a charge of 1000', async () => {
+      const order = anOrder();
+      await order.charge();
+
+      const answers = await Promise.all(
+        Array.from({ length: 20 }, (_, id) => order.refund(300, id)),
+      );
+
+      const failed = answers.filter(({ status }) => status !== 201);
+      assert.deepEqual(
+        failed.map(({ body }) => body['failureCode']),
+        Array(17).fill('amount_too_large'),
+      );
+      assert.deepEqual(await order.ledger(), [
+        'charge 1000',
+        'refund 300',
+        'refund 300',
+        'refund 300',
+      ]);
+    });
+
+    it('of everything leaves nothing to compensate, and its repeat still succeeds', async () => {
+      const amount = Number.MAX_SAFE_INTEGER;
+      const order = anOrder({ amount });
+      await order.charge();
+      const first = await order.refund(amount);
+
+      const { body } = await order.compensate();
+
+      assert.deepEqual(body, { outcome: 'already-refunded' });
+      assert.deepEqual((await order.refund(amount)).body, first.body);
+      assert.deepEqual(problemOf(await order.charge()), [409, 'charge-voided']);
+      assert.deepEqual(await order.ledger(), [`charge ${amount}`, `refund ${amount}`]);
+      const refundKey = first.body['refundKey'];
+      assert.deepEqual((await order.read())['refunds'], [
+        { refundKey, amount, status: 'succeeded' },
+      ]);
+    });
+  });
+
+  describe('beside a process of release de654b5', () => {
+    it('has no row that it would report as paid, and its void blocks approval and capture', async () => {
+      const [pending, held] = [anOrder(PENDING), anOrder()];
+      await Promise.all([pending.charge(), held.charge('/authorizations')]);
+      const page = await pending.page();
+
+      for (const { key, orderId } of [pending, held]) {
+        assert.equal((await payment.pool.query(OLD_VOID, [key, orderId])).rowCount, 1);
+      }
+
+      assert.match((await submit(page, 'approve')).body, /Payment cancelled/);
+      assert.deepEqual(problemOf(await held.capture()), [409, 'charge-voided']);
+      assert.deepEqual(await pending.ledger(), ['void 0']);
+    });
+
+    it('lets it refund only what remains, and makes a concurrent partial refund wait and fail', async () => {
+      const order = anOrder();
+      await order.charge();
+      await order.refund(300);
+      const old = await payment.pool.connect();
+      await old.query('begin');
+      await old.query(OLD_REFUND, [order.key, 'old']);
+
+      const refunding = order.refund(300, 1);
+      const waiting = `select from pg_stat_activity where wait_event = 'advisory' and datname = current_database()`;
+      await until(async () => (await payment.pool.query(waiting)).rowCount === 1);
+      await old.query('commit');
+      old.release();
+
+      assert.deepEqual(problemOf(await refunding), [422, 'refund-failed']);
+      assert.deepEqual(await order.ledger(), ['charge 1000', 'refund 300', 'refund 700']);
+    });
+  });
+});
