@@ -14,13 +14,13 @@ import type { Check } from './rounds.js';
 import type { ServiceUnderCheck } from './service.js';
 
 /** Ten: enough for a race to be lost, and few enough for a service that is far away. */
-const AT_ONCE = 10;
+export const AT_ONCE = 10;
 
 /** Twenty: a service that reads before it writes gets away with most races, not with all of them. */
 const RACES = 20;
 
 /** How long after its step an undo is sent: while the step is on its way, at work, at a provider, or done. */
-const UNDO_AFTER_MS = [0, 1, 2, 4, 8, 16, 32, 64, 100];
+export const UNDO_AFTER_MS = [0, 1, 2, 4, 8, 16, 32, 64, 100];
 
 /** When a caller hangs up: a worker does after a second at the latest, and sooner where it is stopped or killed. */
 const HANG_UP_AFTER_MS = [1, 4, 16, 64, 250, 1_000];
@@ -193,11 +193,11 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
   }
 }
 
-function assertReused(answer: ServiceResponse): void {
+export function assertReused(answer: ServiceResponse): void {
   const seen = [answer.status, answer.problem, isDefiniteError(answer)];
   assert.deepEqual(seen, [409, 'idempotency-key-reused', true], said(answer));
 }
 
-function assertVoided(answer: ServiceResponse): void {
+export function assertVoided(answer: ServiceResponse): void {
   assert.ok(isVoided(answer), said(answer));
 }

@@ -3,18 +3,25 @@ import type { Config } from '../../platform/config.js';
 import type { Body } from '../../platform/downstream/response.js';
 import { readService } from '../../platform/downstream/service.js';
 import type { Service } from '../../platform/downstream/service.js';
+import { PAYMENT_CAPABILITIES } from '../../platform/payment-config.js';
+import type { PaymentCapability } from '../../platform/payment-config.js';
 import { ConfigError, readVariables } from '../../platform/variables.js';
 import { reasonOf } from '../../saga/common/index.js';
 import { CONTRACTS } from './contract.js';
 import type { Contract } from './contract.js';
 
-export const HELP = `Usage: order-saga conformance <payment|inventory|step> --url <address> [options]
+export const HELP = `Usage: order-saga conformance <payment|inventory|step> [--url <address>] [options]
 
 Checks a service, clause by clause, against what a saga rests on; docs/downstream.md explains each clause and
 what to do where a service can't keep one. It really calls the service, on orders named CHECK-…, and undoes
 each in the end: use a sandbox, or amounts that do not hurt.
 
   payment          POST /charges and /refunds, as the payment service that comes with the product has them.
+    --capabilities     what to check besides: none, or a list of pending, capture, refunds.
+                       If left out: none with --url, and otherwise PAYMENT_CAPABILITIES.
+    --good-method      a payment method that is charged       pm_ok if left out
+    --declined-method  one that is declined                   pm_declined if left out
+    --pending-method   one that waits for the customer        pm_requires_action if left out
   inventory        POST /reservations and /releases.
   step             A step of your own; all of these say what it is called. With payment and inventory each replaces
                    what they have: your tokens, your SKUs.
@@ -29,6 +36,7 @@ each in the end: use a sandbox, or amounts that do not hurt.
 
 Options:
   --url            Where the service is. A user:password@ in it is sent as Basic authentication.
+                   If left out: PAYMENT_URL or INVENTORY_URL, as the worker reads them.
   --patience       Seconds for which it may put off each outcome with a 503, as for a webhook: 2 if left out.
   --json           Writes one JSON value.
   --help           Shows this text.
@@ -45,7 +53,9 @@ export type Command =
       readonly name: 'check';
       readonly service: 'payment' | 'inventory' | 'step';
       readonly contract: Contract;
-      readonly url: string;
+      /** Undefined for the configured service. */
+      readonly url: string | undefined;
+      readonly capabilities?: readonly PaymentCapability[];
       readonly patienceMs: number;
       readonly json: boolean;
     };
@@ -64,7 +74,16 @@ const TEXTS = {
   undone: { type: 'string' },
   ledger: { type: 'string' },
   patience: { type: 'string' },
+  capabilities: { type: 'string' },
+  'good-method': { type: 'string' },
+  'declined-method': { type: 'string' },
+  'pending-method': { type: 'string' },
 } as const;
+
+const PAYMENT_FLAGS = ['capabilities', 'good-method', 'declined-method', 'pending-method'] as const;
+
+/** The refund clauses split a charge into parts. */
+const MIN_REFUNDABLE_AMOUNT = 20;
 
 type Values = Partial<Record<keyof typeof TEXTS, string>> & {
   readonly json?: boolean;
@@ -79,8 +98,10 @@ export function parseCommand(args: readonly string[]): Command {
   if ((service !== 'payment' && service !== 'inventory' && service !== 'step') || more.length > 0) {
     throw new UsageError('Say one of payment, inventory, step.');
   }
-  const url = given(values, 'url');
-  if (!/^https?:\/\//.test(url) || !URL.canParse(url)) {
+  const misplaced = PAYMENT_FLAGS.find((name) => service !== 'payment' && name in values);
+  if (misplaced !== undefined) throw new UsageError(`--${misplaced} applies only to payment.`);
+  const url = service === 'step' ? given(values, 'url') : optional(values, 'url');
+  if (url !== undefined && (!/^https?:\/\//.test(url) || !URL.canParse(url))) {
     // The value may hold a password, so it is not repeated.
     throw new UsageError('--url must be a URL that begins with http:// or https://.');
   }
@@ -91,16 +112,21 @@ export function parseCommand(args: readonly string[]): Command {
     service,
     contract: contractOf(values, service === 'step' ? undefined : CONTRACTS[service]),
     url,
+    ...(values.capabilities !== undefined && { capabilities: capabilitiesOf(values.capabilities) }),
     patienceMs: Number(patience) * 1_000,
     json: values.json === true,
   };
 }
 
-/** The service at `--url`, with the token and the proxy that a worker would use. @throws UsageError */
+/** The service at `--url` or else the configured one, with the token and the proxy that a worker would use. @throws UsageError */
 export function serviceToCheck(
   { service, url }: Extract<Command, { name: 'check' }>,
   config: Config,
 ): Service {
+  if (url === undefined && service !== 'step') {
+    if (service === 'inventory' || !config.payments.isLive) return config[service];
+    throw new UsageError('STRIPE_SECRET_KEY is a live key, and the check charges. Use a test key.');
+  }
   const names = { url: '--url', token: `${service.toUpperCase()}_TOKEN` };
   const given = { '--url': url, [names.token]: service === 'step' ? '' : config[service].token };
   try {
@@ -111,10 +137,40 @@ export function serviceToCheck(
   }
 }
 
+/** @throws UsageError */
+export function capabilitiesToCheck(
+  { service, url, capabilities, contract }: Extract<Command, { name: 'check' }>,
+  config: Config,
+): readonly PaymentCapability[] {
+  const isConfigured = service === 'payment' && url === undefined;
+  const checked = capabilities ?? (isConfigured ? config.payments.capabilities : []);
+  const isDivisible = Number(contract.forward.body['amount']) >= MIN_REFUNDABLE_AMOUNT;
+  if (checked.includes('refunds') && !isDivisible) {
+    throw new UsageError(
+      `--step-body needs an amount of at least ${MIN_REFUNDABLE_AMOUNT} to check refunds.`,
+    );
+  }
+  return checked;
+}
+
+function capabilitiesOf(text: string): readonly PaymentCapability[] {
+  const names = text.toLowerCase().split(/[\s,]+/);
+  const wrong = names.find((name) => ![...PAYMENT_CAPABILITIES, 'none', ''].includes(name));
+  if (wrong === undefined) return PAYMENT_CAPABILITIES.filter((name) => names.includes(name));
+  const known = PAYMENT_CAPABILITIES.join(', ');
+  throw new UsageError(`--capabilities must be "none" or a list of ${known}, not "${wrong}".`);
+}
+
 /** @param own what holds where an option is left out; undefined for a step that only the options describe. */
 function contractOf(values: Values, own: Contract | undefined): Contract {
   const undone = given(values, 'undone', own?.undo.undone);
-  const body = bodyOf(values, 'step-body', own?.forward.body);
+  const good = optional(values, 'good-method');
+  const declined = optional(values, 'declined-method');
+  const pendingMethod = optional(values, 'pending-method');
+  const body = {
+    ...bodyOf(values, 'step-body', own?.forward.body),
+    ...(good !== undefined && { paymentMethod: good }),
+  };
   const otherBody = bodyOf(values, 'other-body', own?.forward.otherBody);
   if (isDeepStrictEqual({ ...body, ...otherBody }, body)) {
     throw new UsageError('--other-body must change something of --step-body.');
@@ -127,6 +183,7 @@ function contractOf(values: Values, own: Contract | undefined): Contract {
       ...(own?.forward.otherCurrency && { otherCurrency: own.forward.otherCurrency }),
       refusedBodies: [
         ...(values['refused-body'] === undefined ? [] : [bodyOf(values, 'refused-body')]),
+        ...(declined === undefined ? [] : [{ paymentMethod: declined }]),
         // Where yours have other names, these are unknown: that is a no, too.
         ...(own?.forward.refusedBodies ?? []),
       ],
@@ -141,6 +198,7 @@ function contractOf(values: Values, own: Contract | undefined): Contract {
       alreadyUndone: `already-${undone}`,
     },
     ledgerPath: (values.ledger ?? own?.ledgerPath) || undefined,
+    ...(pendingMethod !== undefined && { pendingMethod }),
   };
 }
 
@@ -161,6 +219,9 @@ function given(values: Values, name: keyof typeof TEXTS, own?: string): string {
   if (value === undefined || value === '') throw new UsageError(`--${name} is needed.`);
   return value;
 }
+
+const optional = (values: Values, name: keyof typeof TEXTS): string | undefined =>
+  values[name] === undefined ? undefined : given(values, name);
 
 function bodyOf(values: Values, name: keyof typeof TEXTS, own?: Body): Body {
   if (own !== undefined && values[name] === undefined) return own;

@@ -28,6 +28,8 @@ export interface Contract {
   };
   /** An address that lists the effects of `?orderId=`; undefined where there is none to look at. */
   readonly ledgerPath: string | undefined;
+  /** The payment method that stays pending. Default `pm_requires_action`. */
+  readonly pendingMethod?: string;
 }
 
 const DEFAULT = { sku: 'DEFAULT', quantity: 1 };

@@ -1,7 +1,14 @@
 /** Process: `order-saga conformance`. Checks a service against what a saga rests on; see `command-line.ts`. */
 import { configOfProcess } from '../../platform/config.js';
+import { capabilityChecksOf } from './capability-checks.js';
 import { checksOf } from './checks.js';
-import { HELP, parseCommand, serviceToCheck, UsageError } from './command-line.js';
+import {
+  capabilitiesToCheck,
+  HELP,
+  parseCommand,
+  serviceToCheck,
+  UsageError,
+} from './command-line.js';
 import type { Command } from './command-line.js';
 import { runChecks } from './run-checks.js';
 import type { Finding } from './run-checks.js';
@@ -25,14 +32,20 @@ async function run(command: Command): Promise<number> {
     return 0;
   }
   const { contract, patienceMs, json } = command;
-  const service = serviceToCheck(command, configOfProcess());
+  const config = configOfProcess();
+  const service = serviceToCheck(command, config);
+  const capabilities = capabilitiesToCheck(command, config);
   const reason = await whyUnreachable(service);
   if (reason !== undefined) {
     process.stderr.write(`${service.url} can not be reached: ${reason}. Nothing was checked.\n`);
     return 2;
   }
   const caller = callerOf(service, contract, patienceMs);
-  const findings = await runChecks(checksOf(caller, contract), (finding) => {
+  const checks = [
+    ...checksOf(caller, contract),
+    ...capabilityChecksOf(caller, contract, capabilities),
+  ];
+  const findings = await runChecks(checks, (finding) => {
     if (!json) process.stdout.write(lineOf(finding));
   });
   const count = (result: Finding['isKept']): number =>

@@ -49,6 +49,10 @@ export function callerOf(service: Service, contract: Contract, patienceMs: numbe
       const body = { orderId, [undo.keyMember]: forwardKey };
       return untilDefinite({ method: 'POST', path: undo.path, key, body }, limitMs);
     },
+    call: (call: ServiceCall) => untilDefinite(call),
+    /** Returns a 202 instead of retrying it. */
+    callAllowingPending: (call: ServiceCall) =>
+      untilDefinite(call, undefined, (response) => response.status !== 202 && mayPass(response)),
     /** One attempt, without a key. */
     forwardWithoutKey: (orderId: string) =>
       send(service, { method: 'POST', path: forward.path, body: { orderId, ...forward.body } }),
@@ -62,11 +66,15 @@ export function callerOf(service: Service, contract: Contract, patienceMs: numbe
     },
   };
 
-  async function untilDefinite(call: ServiceCall, limitMs?: number): Promise<ServiceResponse> {
+  async function untilDefinite(
+    call: ServiceCall,
+    limitMs?: number,
+    isRetried = mayPass,
+  ): Promise<ServiceResponse> {
     let leftMs = patienceMs;
     for (;;) {
       const response = await send(service, call, limitMs);
-      if (!mayPass(response) || leftMs <= 0) return response;
+      if (!isRetried(response) || leftMs <= 0) return response;
       const { retryAfterMs } = response;
       const waitMs = Math.min(retryAfterMs > 0 ? retryAfterMs : REPEAT_AFTER_MS, leftMs);
       await sleep(waitMs);

@@ -1,0 +1,215 @@
+/** The clauses of a payment service's optional capabilities. docs/downstream.md lists them. */
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { outcomeOf, rejectionOf } from '../../platform/downstream/meaning.js';
+import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
+import type { PaymentCapability } from '../../platform/payment-config.js';
+import { assertReused, assertVoided, AT_ONCE, UNDO_AFTER_MS } from './checks.js';
+import type { Contract } from './contract.js';
+import { checksOn, said } from './rounds.js';
+import type { Check, OrderOfCheck } from './rounds.js';
+import type { ServiceUnderCheck } from './service.js';
+
+type Calls = ReturnType<typeof paymentCalls>;
+
+const CHECKS = { pending: pendingChecks, capture: captureChecks, refunds: refundChecks };
+
+/** Each round of a race costs a charge and ten calls at the provider. */
+const RACES = 3;
+
+export function capabilityChecksOf(
+  service: ServiceUnderCheck,
+  contract: Contract,
+  capabilities: readonly PaymentCapability[],
+): readonly Check[] {
+  const calls = paymentCalls(service, contract);
+  return capabilities.flatMap((capability) => CHECKS[capability](service, calls));
+}
+
+function pendingChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
+  const check = checksOn(service);
+  return [
+    check('pending', 'reports a pending payment, and its action on request', async (order) => {
+      for (const response of [await calls.chargePending(order), await calls.chargePending(order)]) {
+        assertFields(response, 202, { chargeKey: order.key, status: 'pending' });
+        const isClean = !/nextAction|client_?secret/i.test(JSON.stringify(response.json));
+        assert.ok(isClean, 'the 202 holds the action, which must not reach a workflow history');
+      }
+      const { state, nextAction } = await calls.read(order);
+      const { type, url, clientSecret } = Object(nextAction) as Body;
+      const action = type === 'redirect' ? url : type === 'client_secret' && clientSecret;
+      assert.equal(state, 'pending', `its state is ${String(state)}`);
+      assert.equal(typeof action, 'string', 'it has no nextAction with a url or a clientSecret');
+      return calls.requireEntries(order, []);
+    }),
+    check('pending-void', 'cancels a pending payment', async (order) => {
+      assertFields(await calls.chargePending(order), 202, {});
+      assertOutcome(await calls.compensate(order), 'voided');
+      assertVoided(await calls.chargePending(order));
+      const { state, nextAction } = await calls.read(order);
+      assert.equal(state, 'voided', `its state is ${String(state)}`);
+      assert.ok(!nextAction, 'it still has a nextAction');
+      return calls.requireEntries(order, []);
+    }),
+  ];
+}
+
+function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
+  const check = checksOn(service);
+  const raceCheck = checksOn(service, RACES);
+  const overtakingCheck = checksOn(service, UNDO_AFTER_MS.length);
+  const { amount } = calls;
+  const [held, charged] = [`authorize ${amount}`, `charge ${amount}`];
+  const refunded = [held, charged, `refund ${amount}`];
+  const authorize = async (order: OrderOfCheck): Promise<void> =>
+    assertFields(await calls.authorize(order), 201, { chargeKey: order.key, amount });
+  return [
+    check('authorize', 'places one hold and charges nothing', async (order) => {
+      await atOnce(() => authorize(order));
+      const { state } = await calls.read(order);
+      assert.equal(state, 'authorized', `its state is ${String(state)}`);
+      return calls.requireEntries(order, [held]);
+    }),
+    raceCheck('capture', 'captures a hold once, under whatever key', async (order) => {
+      await authorize(order);
+      for (const response of await atOnce((index) => calls.capture(order, index % 2))) {
+        assertFields(response, 201, { chargeKey: order.key, amount });
+      }
+      await calls.requireEntries(order, [held, charged]);
+      assertOutcome(await calls.compensate(order), 'refunded');
+      return calls.requireEntries(order, refunded);
+    }),
+    check('capture-void', 'cancels a hold, which then cannot be captured', async (order) => {
+      await authorize(order);
+      assertOutcome(await calls.compensate(order), 'voided');
+      assertVoided(await calls.capture(order));
+      assertVoided(await calls.authorize(order));
+      return calls.requireEntries(order, [held]);
+    }),
+    check('no-hold', 'declines a capture without a hold', async (order) => {
+      assertRejected(await calls.capture(order), 'payment-declined');
+      return calls.requireEntries(order, []);
+    }),
+    overtakingCheck(
+      'capture-race',
+      'keeps no money when capture and compensation race',
+      async (order, round) => {
+        await authorize(order);
+        const [capture, compensation] = await Promise.all([
+          calls.capture(order),
+          sleep(UNDO_AFTER_MS[round]).then(() => calls.compensate(order)),
+        ]);
+        if (capture.status !== 201) assertVoided(capture);
+        const isVoid = capture.status !== 201 && outcomeOf(compensation) === 'voided';
+        assertOutcome(compensation, isVoid ? 'voided' : 'refunded');
+        return calls.requireEntries(order, isVoid ? [held] : refunded);
+      },
+    ),
+  ];
+}
+
+function refundChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
+  const check = checksOn(service);
+  const raceCheck = checksOn(service, RACES);
+  const { amount } = calls;
+  // Three of these fit into the charge, and four do not.
+  const part = Math.floor(amount / 4) + 1;
+  const [charged, partly] = [`charge ${amount}`, `refund ${part}`];
+  const charge = async ({ key, orderId }: OrderOfCheck): Promise<void> => {
+    const response = await service.forward(key, orderId);
+    assert.ok(response.isApplied, said(response));
+  };
+  const assertRefunded = (response: ServiceResponse): void =>
+    assertFields(response, 201, { amount: part, status: 'succeeded' });
+  return [
+    raceCheck('refund', 'refunds a part once per key', async (order) => {
+      await charge(order);
+      (await atOnce(() => calls.refund(order, part))).forEach(assertRefunded);
+      assertReused(await calls.refund(order, part + 1));
+      return calls.requireEntries(order, [charged, partly]);
+    }),
+    raceCheck('refund-limit', 'never refunds more than was charged', async (order) => {
+      await charge(order);
+      const responses = await atOnce((index) => calls.refund(order, part, index));
+      const failed = responses.filter(({ status }) => status !== 201);
+      for (const response of failed) assertRejected(response, 'refund-failed');
+      const count = AT_ONCE - failed.length;
+      assert.equal(count, 3, `${count} refunds of ${part} succeeded on a charge of ${amount}`);
+      return calls.requireEntries(order, [charged, partly, partly, partly]);
+    }),
+    check('refund-early', 'remembers a refund that failed', async (order) => {
+      assertRejected(await calls.refund(order, part), 'refund-failed');
+      await charge(order);
+      assertRejected(await calls.refund(order, part), 'refund-failed');
+      return calls.requireEntries(order, [charged]);
+    }),
+    check('refund-rest', 'compensates only what remains of a charge', async (order) => {
+      await charge(order);
+      assertRefunded(await calls.refund(order, part));
+      assertOutcome(await calls.compensate(order), 'refunded');
+      assertRejected(await calls.refund(order, part, 1), 'refund-failed');
+      return calls.requireEntries(order, [charged, partly, `refund ${amount - part}`]);
+    }),
+  ];
+}
+
+function paymentCalls(service: ServiceUnderCheck, contract: Contract) {
+  const { forward, pendingMethod = 'pm_requires_action' } = contract;
+  const pathOf = ({ key }: OrderOfCheck): string => `/charges/${encodeURIComponent(key)}`;
+  const post = (path: string, key: string, body: Body) =>
+    service.call({ method: 'POST', path, key, body });
+  return {
+    amount: Number(forward.body['amount']),
+    chargePending({ key, orderId }: OrderOfCheck) {
+      const body = { orderId, ...forward.body, paymentMethod: pendingMethod };
+      return service.callAllowingPending({ method: 'POST', path: forward.path, key, body });
+    },
+    authorize: ({ key, orderId }: OrderOfCheck) =>
+      post('/authorizations', key, { orderId, ...forward.body }),
+    /** @param index chooses the idempotency key, here and in `refund`. */
+    capture: (order: OrderOfCheck, index = 0) =>
+      post(`${pathOf(order)}/capture`, `${order.orderId}:cap:${index}`, { orderId: order.orderId }),
+    refund(order: OrderOfCheck, amount: number, index = 0) {
+      const { orderId } = order;
+      return post(`${pathOf(order)}/refunds`, `${orderId}:${index}:refund`, { orderId, amount });
+    },
+    compensate: ({ undoKey, orderId, key }: OrderOfCheck) => service.undo(undoKey, orderId, key),
+    /** The body may hold a secret, so no message repeats it. */
+    async read(order: OrderOfCheck): Promise<Body> {
+      const response = await service.call({ method: 'GET', path: pathOf(order) });
+      assert.equal(response.status, 200, `GET /charges/{chargeKey} returned ${response.status}`);
+      return response.body ?? {};
+    },
+    /** @param expected such as `charge 1000`, in any order. A `void` moves nothing, and is ignored. */
+    async requireEntries({ orderId }: OrderOfCheck, expected: readonly string[]) {
+      const entries = await service.effects(orderId);
+      if (entries === undefined) return 'the effects: there is no ledger to look at';
+      const found = entries
+        .map((entry) => Object(entry) as Body)
+        .filter(({ kind }) => kind !== 'void')
+        .map(({ kind, amount }) => `${String(kind)} ${Math.abs(Number(amount))}`);
+      const message = `the ledger has [${found.join(', ')}] instead of [${expected.join(', ')}]`;
+      assert.deepEqual(found.toSorted(), expected.toSorted(), message);
+      return undefined;
+    },
+  };
+}
+
+const atOnce = <T>(call: (index: number) => Promise<T>): Promise<T[]> =>
+  Promise.all(Array.from({ length: AT_ONCE }, (_, index) => call(index)));
+
+function assertFields(response: ServiceResponse, status: number, fields: Body): void {
+  const message = `expected ${status} with ${JSON.stringify(fields)}, but ${said(response)}`;
+  assert.equal(response.status, status, message);
+  for (const [name, value] of Object.entries(fields)) {
+    assert.equal(response.body?.[name], value, message);
+  }
+}
+
+function assertOutcome(response: ServiceResponse, outcome: string): void {
+  assert.equal(outcomeOf(response), outcome, `expected ${outcome}, but ${said(response)}`);
+}
+
+function assertRejected(response: ServiceResponse, problem: string): void {
+  assert.equal(rejectionOf(response), problem, `expected ${problem}, but ${said(response)}`);
+}
