@@ -3,6 +3,7 @@
 # To run it for others set, in the environment or in `.env` beside this file: API_KEYS, OPERATOR_KEYS, PAYMENT_TOKEN,
 # INVENTORY_TOKEN, POSTGRES_PASSWORD and ORDERS_, PAYMENT_, INVENTORY_ and TEMPORAL_DB_PASSWORD. The passwords become
 # part of URLs, so keep to letters and digits; changed ones hold from the next `up` on.
+# For Stripe set PAYMENT_PROVIDER=stripe, STRIPE_SECRET_KEY and PAYMENT_TOKEN (docs/payments.md).
 # Should Temporal ever get more than one machine, set NUM_HISTORY_SHARDS=512 in deploy/temporal/server.env before the
 # first `up`: it can never be changed.
 # Behind a proxy on this machine, for TLS, set TRUST_PROXY=172.16.83.1 too: whoever comes through a published port has
@@ -42,7 +43,14 @@ x-service-env: &service-env
   INVENTORY_TOKEN: ${INVENTORY_TOKEN:-}
   DATABASE_POOL_SIZE: ${DATABASE_POOL_SIZE:-}
 
+x-proxy-env: &proxy-env
+  OUTBOUND_PROXY: ${OUTBOUND_PROXY:-off}
+  HTTPS_PROXY: ${HTTPS_PROXY:-}
+  HTTP_PROXY: ${HTTP_PROXY:-}
+  NO_PROXY: payment,inventory,${NO_PROXY:-}
+
 x-order-env: &order-env
+  <<: *proxy-env
   LOG_LEVEL: ${LOG_LEVEL:-info}
   METRICS_TOKEN: ${METRICS_TOKEN:-}
   OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
@@ -60,10 +68,14 @@ x-order-env: &order-env
   RECONCILE_INTERVAL_SECONDS: ${RECONCILE_INTERVAL_SECONDS:-20}
   ATTENTION_AFTER_SECONDS: ${ATTENTION_AFTER_SECONDS:-900}
   PURGE_INTERVAL_SECONDS: ${PURGE_INTERVAL_SECONDS:-3600}
-  OUTBOUND_PROXY: ${OUTBOUND_PROXY:-off}
-  HTTPS_PROXY: ${HTTPS_PROXY:-}
-  HTTP_PROXY: ${HTTP_PROXY:-}
-  NO_PROXY: payment,inventory,${NO_PROXY:-}
+  WEBHOOK_ALLOW_PRIVATE: ${WEBHOOK_ALLOW_PRIVATE:-off}
+  PAYMENT_URL: ${PAYMENT_URL:-http://payment:3001}
+  PAYMENT_TOKEN: ${PAYMENT_TOKEN:-}
+  PAYMENT_PROVIDER: ${PAYMENT_PROVIDER:-demo}
+  # All three for the bundled service, and none for your own PAYMENT_URL: "none" overrides the rest of the list.
+  PAYMENT_CAPABILITIES: ${PAYMENT_CAPABILITIES:-${PAYMENT_URL:+none,}pending,capture,refunds}
+  PAYMENT_CAPTURE: ${PAYMENT_CAPTURE:-automatic}
+  PAYMENT_ACTION_TIMEOUT_SECONDS: ${PAYMENT_ACTION_TIMEOUT_SECONDS:-1800}
 
 x-health: &health
   interval: 10s
@@ -196,10 +208,12 @@ services:
       MAX_AMOUNT: ${MAX_AMOUNT:-}
       WAIT_SECONDS: ${WAIT_SECONDS:-10}
       TEMPORAL_UI_URL: ${TEMPORAL_UI_URL:-http://127.0.0.1:${TEMPORAL_UI_PORT:-8233}}
-      # For the experiments and the books on the order desk. All else needs no way from here to the services.
+      ORDER_DEFAULTS: ${ORDER_DEFAULTS:-}
+      # The API never calls Stripe. It reads the key so that a live one stops a start with the demo tokens.
+      STRIPE_SECRET_KEY: ${STRIPE_SECRET_KEY:-}
+      STRIPE_WEBHOOK_SECRET: ${STRIPE_WEBHOOK_SECRET:-}
+      # The API calls the inventory service only for the playground.
       FAULTS: ${FAULTS:-off}
-      PAYMENT_URL: ${PAYMENT_URL:-http://payment:3001}
-      PAYMENT_TOKEN: ${FAULTS:+${PAYMENT_TOKEN:-}}
       INVENTORY_URL: ${INVENTORY_URL:-http://inventory:3002}
       INVENTORY_TOKEN: ${FAULTS:+${INVENTORY_TOKEN:-}}
     ports: ['127.0.0.1:${PORT:-3000}:3000']
@@ -226,8 +240,6 @@ services:
       # Both or neither: which build it tells Temporal that it is.
       TEMPORAL_DEPLOYMENT_NAME: ${TEMPORAL_DEPLOYMENT_NAME:-}
       TEMPORAL_WORKER_BUILD_ID: ${TEMPORAL_WORKER_BUILD_ID:-}
-      PAYMENT_URL: ${PAYMENT_URL:-http://payment:3001}
-      PAYMENT_TOKEN: ${PAYMENT_TOKEN:-}
       INVENTORY_URL: ${INVENTORY_URL:-http://inventory:3002}
       INVENTORY_TOKEN: ${INVENTORY_TOKEN:-}
     depends_on: *order-servers
@@ -245,8 +257,14 @@ services:
     <<: *role
     command: [node, dist/services/payment/server.js]
     environment:
-      <<: *service-env
+      <<: [*service-env, *proxy-env]
       PAYMENT_DATABASE_URL: postgres://payment:${PAYMENT_DB_PASSWORD:-payment-local-only}@postgres:5432/payment
+      PAYMENT_PROVIDER: ${PAYMENT_PROVIDER:-demo}
+      STRIPE_SECRET_KEY: ${STRIPE_SECRET_KEY:-}
+      STRIPE_API_URL: ${STRIPE_API_URL:-}
+      # Where a browser finds the demo's approval page, and where the service then notifies the API.
+      PAYMENT_PUBLIC_URL: ${PAYMENT_PUBLIC_URL:-http://127.0.0.1:${PAYMENT_PORT:-3001}}
+      ORDER_SAGA_URL: http://api:3000
     ports: ['127.0.0.1:${PAYMENT_PORT:-3001}:3001']
     depends_on: &service-servers
       migrate: { condition: service_completed_successfully }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
+import { parseConfig } from '../../src/platform/config.js';
 import { ROOT } from './deploy-step.js';
 
 interface Service {
@@ -27,9 +28,53 @@ describe('the Dockerfile and docker-compose.yml', () => {
 
   before(async () => {
     text = await read('docker-compose.yml');
-    // As compose does where no variable is set.
-    const filledIn = text.replace(/\$\{\w+:?-([^{}]*)\}/g, '$1');
-    compose = parse(filledIn, { merge: true }) as ComposeFile;
+    compose = parse(interpolate(text, {}), { merge: true }) as ComposeFile;
+  });
+
+  const environmentOf = (service: string, set: Variables = {}): Variables => {
+    const { services } = parse(interpolate(text, set), { merge: true }) as ComposeFile;
+    const entries = Object.entries<string | number | null>(services[service]?.environment ?? {});
+    return Object.fromEntries(entries.map(([name, value]) => [name, String(value ?? '')]));
+  };
+  const configOf = (service: string, set?: Variables) => parseConfig(environmentOf(service, set));
+
+  it('give the API and the worker the bundled service’s capabilities and token', () => {
+    for (const service of ['api', 'worker']) {
+      const set = { PAYMENT_TOKEN: 't', PAYMENT_CAPTURE: 'manual' };
+      const { payments, paymentToken } = configOf(service, set);
+
+      assert.deepEqual(payments.capabilities, ['pending', 'capture', 'refunds']);
+      assert.deepEqual([payments.capture, paymentToken], ['manual', 't']);
+    }
+  });
+
+  it('pass on the capabilities of your own payment service', () => {
+    const own = { PAYMENT_URL: 'http://own.test' };
+
+    const { payments } = configOf('api', { ...own, PAYMENT_CAPABILITIES: 'refunds' });
+
+    assert.deepEqual(payments.capabilities, ['refunds']);
+    assert.match(environmentOf('api', own)['PAYMENT_CAPABILITIES'] ?? '', /^none,/);
+  });
+
+  it('tell the payment service where browsers find it, and where the API is', () => {
+    const { payments, orderSagaUrl } = configOf('payment', { PAYMENT_PORT: '4001' });
+
+    assert.equal(payments.publicUrl, 'http://127.0.0.1:4001');
+    assert.equal(orderSagaUrl, 'http://api:3000');
+  });
+
+  it('switch to Stripe, and stop the API if a live key meets the demo tokens', () => {
+    const stripe = { PAYMENT_PROVIDER: 'stripe', STRIPE_WEBHOOK_SECRET: 'whsec_1' };
+    const test = { ...stripe, STRIPE_SECRET_KEY: 'sk_test_1' };
+
+    const { provider, stripe: keys } = configOf('payment', test).payments;
+
+    assert.deepEqual([provider, keys.secretKey], ['stripe', 'sk_test_1']);
+    assert.equal(configOf('api', test).payments.stripe.webhookSecret, 'whsec_1');
+    assert.equal(configOf('api', test).orderDefaults, false);
+    const live = { ...stripe, STRIPE_SECRET_KEY: 'sk_live_1' };
+    assert.throws(() => configOf('api', live), /API_KEYS has a demo token/);
   });
 
   it('let the image’s user read what a clone has kept to its owner', async () => {
@@ -86,5 +131,17 @@ describe('the Dockerfile and docker-compose.yml', () => {
     assert.ok(text.includes(`set TRUST_PROXY=${gateway} `));
   });
 });
+
+type Variables = Readonly<Record<string, string>>;
+
+/** Fills in `${NAME:-default}` and `${NAME:+replacement}` as Compose does, innermost first. */
+function interpolate(text: string, set: Variables): string {
+  const filledIn = text.replace(
+    /\$\{(\w+):?([-+])([^{}]*)\}/g,
+    (_all, name: string, operator: string, other: string) =>
+      operator === '-' ? (set[name] ?? other) : name in set ? other : '',
+  );
+  return filledIn === text ? text : interpolate(filledIn, set);
+}
 
 const read = (file: string): Promise<string> => readFile(join(ROOT, file), 'utf8');
