@@ -1,0 +1,263 @@
+/** The state of the fake Stripe account: PaymentIntents, refunds, and the money that moved. */
+import { randomBytes } from 'node:crypto';
+
+export type Params = Readonly<Record<string, string | undefined>>;
+
+export interface Intent {
+  readonly id: string;
+  readonly object: 'payment_intent';
+  readonly amount: number;
+  readonly currency: string;
+  readonly capture_method: string;
+  readonly client_secret: string;
+  /** Seconds. */
+  readonly created: number;
+  readonly customer: string | null;
+  readonly livemode: false;
+  readonly metadata: Readonly<Record<string, string>>;
+  status: string;
+  amount_received: number;
+  payment_method: string | null;
+  cancellation_reason: string | null;
+  last_payment_error: { type: string; code: string; decline_code?: string } | null;
+  next_action: { type: string; redirect_to_url?: { url: string; return_url: string } } | null;
+}
+
+export interface Refund {
+  readonly id: string;
+  readonly object: 'refund';
+  readonly amount: number;
+  readonly currency: string;
+  readonly payment_intent: string;
+  readonly created: number;
+  readonly metadata: Readonly<Record<string, string>>;
+  status: 'pending' | 'succeeded' | 'failed';
+  failure_reason?: string;
+}
+
+/** An error response. Stripe stores it under the idempotency key unless it is a validation error. */
+export class ApiError extends Error {
+  readonly status: number;
+  readonly fields: Readonly<Record<string, unknown>>;
+
+  constructor(status: number, message: string, fields: Record<string, unknown> = {}) {
+    super(message);
+    this.status = status;
+    this.fields = { type: 'invalid_request_error', message, ...fields };
+  }
+}
+
+/** What confirming with a payment method leads to. A decline is named by its decline code. */
+const METHODS: Readonly<Record<string, string>> = {
+  pm_card_visa: 'pays',
+  pm_card_mastercard: 'pays',
+  pm_card_refundFail: 'pays',
+  pm_card_pendingRefund: 'pays',
+  pm_card_createDispute: 'pays',
+  pm_card_authenticationRequired: 'requires_action',
+  pm_card_threeDSecure2Required: 'requires_action',
+  pm_card_chargeDeclined: 'generic_decline',
+  pm_card_chargeCustomerFail: 'generic_decline',
+  pm_card_visa_chargeDeclined: 'generic_decline',
+  pm_card_visa_chargeDeclinedInsufficientFunds: 'insufficient_funds',
+  // Stripe has none of these.
+  pm_processing: 'processing',
+  pm_ok: 'pays',
+  pm_declined: 'generic_decline',
+  pm_requires_action: 'requires_action',
+};
+
+const MAX_AMOUNT = 99_999_999;
+
+export type Account = ReturnType<typeof createAccount>;
+
+export function createAccount(world: {
+  readonly now: () => number;
+  readonly actionUrl: (intentId: string) => string;
+  readonly emit: (type: string, object: object) => void;
+  readonly minimumAmount: number;
+}) {
+  const intents = new Map<string, Intent>();
+  const refunds: Refund[] = [];
+  const disputed = new Set<string>();
+  const seconds = (): number => Math.floor(world.now() / 1000);
+
+  function intentOf(id: string | undefined): Intent {
+    const intent = intents.get(id ?? '');
+    if (intent !== undefined) return intent;
+    throw missing(404, 'payment_intent', id);
+  }
+
+  function inState(id: string, ...allowed: string[]): Intent {
+    const intent = intentOf(id);
+    if (allowed.includes(intent.status)) return intent;
+    throw new ApiError(400, `This PaymentIntent has a status of ${intent.status}.`, {
+      code: 'payment_intent_unexpected_state',
+      payment_intent: intent,
+    });
+  }
+
+  function move(intent: Intent, status: string, event: string): Intent {
+    Object.assign(intent, { status, next_action: null, last_payment_error: null });
+    if (status === 'succeeded') intent.amount_received = intent.amount;
+    if (status === 'succeeded' && intent.payment_method === 'pm_card_createDispute') {
+      disputed.add(intent.id);
+    }
+    world.emit(`payment_intent.${event}`, intent);
+    return intent;
+  }
+
+  const approve = (intent: Intent): Intent =>
+    intent.capture_method === 'manual'
+      ? move(intent, 'requires_capture', 'amount_capturable_updated')
+      : move(intent, 'succeeded', 'succeeded');
+
+  function decline(intent: Intent, error: NonNullable<Intent['last_payment_error']>): void {
+    Object.assign(intent, {
+      status: 'requires_payment_method',
+      payment_method: null,
+      next_action: null,
+      last_payment_error: error,
+    });
+    world.emit('payment_intent.payment_failed', intent);
+  }
+
+  const refundsOf = (id: string): Refund[] => refunds.filter((one) => one.payment_intent === id);
+  const refunded = (id: string): number =>
+    refundsOf(id).reduce((sum, one) => sum + (one.status === 'failed' ? 0 : one.amount), 0);
+
+  function settleRefund(id: string, status: 'succeeded' | 'failed'): void {
+    const refund = refunds.find((one) => one.id === id)!;
+    refund.status = status;
+    if (status === 'failed') refund.failure_reason = 'expired_or_canceled_card';
+    world.emit(status === 'failed' ? 'refund.failed' : 'refund.updated', refund);
+  }
+
+  return {
+    intents: (): Intent[] => [...intents.values()],
+    refunds: (): Refund[] => [...refunds],
+    intentOf,
+    refundsOf,
+    refunded,
+    settleRefund,
+
+    create(params: Params): Intent {
+      const amount = Number(params['amount']);
+      const { currency = '', payment_method: method } = params;
+      if (!Number.isInteger(amount)) throw invalid('amount', 'parameter_invalid_integer');
+      if (amount < world.minimumAmount) throw invalid('amount', 'amount_too_small');
+      if (amount > MAX_AMOUNT) throw invalid('amount', 'amount_too_large');
+      if (!/^[a-z]{3}$/.test(currency) || currency === 'kpw') throw invalid('currency');
+      if (method !== undefined && !(method in METHODS))
+        throw missing(400, 'payment_method', method);
+      const { customer = null } = params;
+      if (customer?.startsWith('cus_') === false) throw missing(400, 'customer', customer);
+      const id = newId('pi');
+      const intent: Intent = {
+        id,
+        object: 'payment_intent',
+        amount,
+        amount_received: 0,
+        currency,
+        capture_method: params['capture_method'] ?? 'automatic_async',
+        client_secret: `${id}_${newId('secret')}`,
+        created: seconds(),
+        customer,
+        livemode: false,
+        metadata: metadataOf(params),
+        status: method === undefined ? 'requires_payment_method' : 'requires_confirmation',
+        payment_method: method ?? null,
+        cancellation_reason: null,
+        last_payment_error: null,
+        next_action: null,
+      };
+      intents.set(id, intent);
+      return intent;
+    },
+
+    confirm(id: string, params: Params): Intent {
+      const intent = inState(id, 'requires_confirmation', 'requires_payment_method');
+      intent.payment_method = params['payment_method'] ?? intent.payment_method;
+      const result = METHODS[intent.payment_method ?? ''];
+      if (result === undefined) throw invalid('payment_method', 'payment_intent_unexpected_state');
+      if (result === 'pays') return approve(intent);
+      if (result === 'processing') return move(intent, result, result);
+      if (result === 'requires_action') {
+        const returnUrl = params['return_url'];
+        move(intent, result, result).next_action =
+          returnUrl === undefined
+            ? { type: 'use_stripe_sdk' }
+            : {
+                type: 'redirect_to_url',
+                redirect_to_url: { url: world.actionUrl(id), return_url: returnUrl },
+              };
+        return intent;
+      }
+      const error = { type: 'card_error', code: 'card_declined', decline_code: result };
+      decline(intent, error);
+      throw new ApiError(402, 'Your card was declined.', { ...error, payment_intent: intent });
+    },
+
+    capture: (id: string): Intent =>
+      move(inState(id, 'requires_capture'), 'succeeded', 'succeeded'),
+
+    cancel(id: string, reason: string | null = null): Intent {
+      const open = ['payment_method', 'confirmation', 'action', 'capture'];
+      const intent = inState(id, ...open.map((need) => `requires_${need}`));
+      intent.cancellation_reason = reason;
+      return move(intent, 'canceled', 'canceled');
+    },
+
+    /** Ends 3-D Secure, or a `processing` payment. @returns false if the intent waits for neither. */
+    settle(id: string, isApproved: boolean): boolean {
+      const intent = intentOf(id);
+      if (intent.status !== 'requires_action' && intent.status !== 'processing') return false;
+      const code = 'payment_intent_authentication_failure';
+      if (isApproved) approve(intent);
+      else decline(intent, { type: 'invalid_request_error', code });
+      return true;
+    },
+
+    dispute(id: string, isOpen = true): void {
+      if (isOpen) disputed.add(id);
+      else disputed.delete(id);
+    },
+
+    refund(params: Params): Refund {
+      const intent = intentOf(params['payment_intent']);
+      const reject = (message: string, fields = {}) => new ApiError(400, message, fields);
+      if (intent.status !== 'succeeded') throw reject('It has no successful charge to refund.');
+      if (disputed.has(intent.id)) throw reject('It is disputed.', { code: 'charge_disputed' });
+      const left = intent.amount - refunded(intent.id);
+      if (left === 0) throw reject('It is already refunded.', { code: 'charge_already_refunded' });
+      const amount = Number(params['amount'] ?? left);
+      if (amount > left) throw reject('It exceeds the unrefunded amount.', { param: 'amount' });
+      const refund: Refund = {
+        id: newId('re'),
+        object: 'refund',
+        amount,
+        currency: intent.currency,
+        payment_intent: intent.id,
+        created: seconds(),
+        metadata: metadataOf(params),
+        status: intent.payment_method === 'pm_card_pendingRefund' ? 'pending' : 'succeeded',
+      };
+      refunds.push(refund);
+      world.emit('refund.created', refund);
+      return refund;
+    },
+  };
+}
+
+export const newId = (prefix: string): string => `${prefix}_${randomBytes(12).toString('hex')}`;
+
+const invalid = (param: string, code?: string): ApiError =>
+  new ApiError(400, `Invalid ${param}.`, { param, code });
+
+const missing = (status: number, param: string, id = ''): ApiError =>
+  new ApiError(status, `No such ${param}: '${id}'`, { code: 'resource_missing', param });
+
+function metadataOf(params: Params): Record<string, string> {
+  const pairs = Object.entries(params).filter(([name]) => name.startsWith('metadata['));
+  return Object.fromEntries(pairs.map(([name, value = '']) => [name.slice(9, -1), value]));
+}

@@ -1,0 +1,68 @@
+/** What can go wrong with one request to the fake Stripe. */
+
+export type Operation =
+  'create' | 'retrieve' | 'list' | 'confirm' | 'capture' | 'cancel' | 'refund' | 'list-refunds';
+
+export const FAULTS = [
+  /** 429. Nothing happens, and nothing is stored under the key. */
+  'rate-limit',
+  /** 409 `idempotency_key_in_use`. Nothing happens. */
+  'key-in-use',
+  /** 500, stored under the key. Nothing happens. */
+  'error-before',
+  /** 500, stored under the key, though the request took effect. */
+  'error-after',
+  /** The connection is cut, and nothing happens. */
+  'lost-request',
+  /** The connection is cut after the request took effect. */
+  'lost-response',
+  /** The connection is cut, and the request takes effect later: at `deliverLate()`, or within 50 ms if it is random. */
+  'late',
+] as const;
+export type Fault = (typeof FAULTS)[number];
+
+export interface RandomFaults {
+  readonly seed: number;
+  /** The share of requests that fail, from 0 to 1. */
+  readonly rate: number;
+  /** By default all. A refund that meets `error-before` can never be sent again, so it needs an operator. */
+  readonly kinds?: readonly Fault[];
+  /** Rules out single pairs. */
+  readonly except?: (operation: Operation, fault: Fault) => boolean;
+}
+
+export function createFaults(initial: RandomFaults | undefined) {
+  const planned: { readonly operation: Operation; readonly fault: Fault }[] = [];
+  let random = initial;
+  let state = initial?.seed ?? 0;
+
+  /** Mulberry32. */
+  function next(): number {
+    state = (state + 0x6d2b79f5) | 0;
+    let bits = Math.imul(state ^ (state >>> 15), state | 1);
+    bits ^= bits + Math.imul(bits ^ (bits >>> 7), bits | 61);
+    return ((bits ^ (bits >>> 14)) >>> 0) / 2 ** 32;
+  }
+
+  return {
+    plan(operation: Operation, fault: Fault, times = 1): void {
+      for (let count = 0; count < times; count += 1) planned.push({ operation, fault });
+    },
+    setRandom(faults: RandomFaults | undefined): void {
+      random = faults;
+      state = faults?.seed ?? 0;
+    },
+    clear(): void {
+      planned.length = 0;
+      random = undefined;
+    },
+    take(operation: Operation): { readonly fault: Fault; readonly isRandom: boolean } | undefined {
+      const index = planned.findIndex((one) => one.operation === operation);
+      if (index >= 0) return { fault: planned.splice(index, 1)[0]!.fault, isRandom: false };
+      if (random === undefined || next() >= random.rate) return undefined;
+      const { kinds = FAULTS, except } = random;
+      const fault = kinds[Math.floor(next() * kinds.length)]!;
+      return except?.(operation, fault) === true ? undefined : { fault, isRandom: true };
+    },
+  };
+}
