@@ -1,0 +1,50 @@
+import { Type } from 'typebox';
+import type { TSchema } from 'typebox';
+import { DELIVERY_STATUSES } from '../../webhooks/deliveries.js';
+import { EVENT_TYPES } from '../../webhooks/endpoints.js';
+
+const time = Type.String({ format: 'date-time' });
+const orNull = (schema: TSchema): TSchema => Type.Union([schema, Type.Null()]);
+const listOf = (name: string): TSchema => Type.Array(Type.Unsafe({ $ref: `#/components/schemas/${name}` }));
+
+const eventType = Type.String({ description: 'Later releases may add types.', examples: [...EVENT_TYPES] });
+
+const endpoint = {
+  id: Type.String(),
+  url: Type.String(),
+  events: Type.Array(eventType),
+  status: Type.Unsafe({
+    type: 'string',
+    enum: ['enabled', 'disabled'],
+    description: 'A 410 response disables the endpoint. Resending a delivery enables it again.',
+  }),
+  createdAt: time,
+};
+
+export const WEBHOOK_SCHEMAS = {
+  WebhookEndpoint: Type.Object(endpoint),
+  WebhookEndpointWithSecret: Type.Object({
+    ...endpoint,
+    secret: Type.String({ description: 'The signing secret. No later response shows it.' }),
+  }),
+  WebhookEndpointList: Type.Object({ endpoints: listOf('WebhookEndpoint') }),
+  WebhookDelivery: Type.Object({
+    id: Type.String(),
+    eventId: Type.String({ description: 'Sent as the header `webhook-id`.' }),
+    type: eventType,
+    endpointId: Type.String(),
+    url: Type.String(),
+    orderId: Type.String(),
+    status: Type.Unsafe({ type: 'string', enum: DELIVERY_STATUSES }),
+    attempts: Type.Integer({ minimum: 0 }),
+    lastStatusCode: orNull(Type.Integer()),
+    lastError: orNull(Type.String()),
+    createdAt: time,
+    lastAttemptAt: orNull(time),
+  }),
+  WebhookDeliveryList: Type.Object({ deliveries: listOf('WebhookDelivery') }),
+  WebhookDeliveryPage: Type.Object({
+    deliveries: listOf('WebhookDelivery'),
+    nextCursor: orNull(Type.String({ description: 'For the next page; null on the last one.' })),
+  }),
+} as const satisfies Record<string, TSchema>;

@@ -1,0 +1,69 @@
+import { activityInfo, cancelled } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
+import type { FastifyBaseLogger } from 'fastify';
+import type { DeliveryRef, DeliveryResult, WebhookActivities } from '../workflows/deliver-webhook.js';
+import { retryDelayMs, withJitter } from './backoff.js';
+import { attempts } from './metrics.js';
+import { GONE } from './queue.js';
+import type { PendingDelivery, Queue } from './queue.js';
+import { send } from './send.js';
+import type { SendOptions } from './send.js';
+import { createSlots } from './slots.js';
+
+export interface ActivityDependencies {
+  readonly queue: Queue;
+  readonly renderBody: (delivery: PendingDelivery) => Promise<string | undefined>;
+  readonly sendOptions: SendOptions;
+  readonly logger: FastifyBaseLogger;
+}
+
+const MAX_SLOT_WAIT_MS = 30_000;
+
+export function createWebhookActivities(dependencies: ActivityDependencies): WebhookActivities {
+  const takeSlot = createSlots();
+  return {
+    sendWebhook: async (delivery) => {
+      const freeSlot = takeSlot(delivery.endpointId);
+      if (freeSlot === undefined) {
+        // Waiting here would hold an activity slot.
+        const waitMs = Math.min(500 * 2 ** activityInfo().attempt, MAX_SLOT_WAIT_MS);
+        throw retryIn(withJitter(waitMs), 'WebhookSlotsTaken', 'Too many requests are in flight.');
+      }
+      // A stopping worker does not wait for a receiver beyond its grace time.
+      return Promise.race([attempt(dependencies, delivery).finally(freeSlot), cancelled()]);
+    },
+    giveUpWebhook: async (delivery) => {
+      await dependencies.queue.giveUp(delivery);
+      dependencies.logger.warn(delivery, 'gave up on a webhook delivery');
+    },
+  };
+}
+
+async function attempt(
+  { queue, renderBody, sendOptions, logger }: ActivityDependencies,
+  delivery: DeliveryRef,
+): Promise<DeliveryResult> {
+  const pending = await queue.read(delivery);
+  const body = pending && (pending.body ?? (await renderBody(pending)));
+  if (pending === undefined || body === undefined) return 'obsolete';
+
+  const result = await send(pending.url, { ...pending, body }, sendOptions);
+  const { statusCode, error, retryAfter } = result;
+  const failure = statusCode === null ? 'unreachable' : 'rejected';
+  attempts.inc({ result: error === null ? 'succeeded' : failure });
+
+  if (error === null || statusCode === GONE) {
+    await queue.record(delivery, result, undefined);
+    if (error === null) return 'succeeded';
+    logger.warn(delivery, 'disabled a webhook endpoint that returned 410');
+    return 'failed';
+  }
+  const retryInMs = retryDelayMs(pending.roundAttempts + 1, retryAfter);
+  await queue.record(delivery, result, retryInMs);
+  logger.info({ ...delivery, reason: error, retryInMs }, 'a webhook attempt failed');
+  throw retryIn(retryInMs, 'WebhookNotDelivered', error);
+}
+
+/** The SDK neither logs a benign failure as a warning nor counts it as a failed activity. */
+const retryIn = (nextRetryDelay: number, type: string, message: string): ApplicationFailure =>
+  ApplicationFailure.create({ type, message, nextRetryDelay, category: 'BENIGN' });

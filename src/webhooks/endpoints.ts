@@ -1,0 +1,94 @@
+/** A tenant's webhook endpoints in Postgres. */
+import { randomBytes } from 'node:crypto';
+import type pg from 'pg';
+import { inTransaction } from '../platform/postgres/transaction.js';
+import { newSecret } from './signature.js';
+
+/** The triggers in `migrations/orders/0010.do.webhooks.sql` write these. */
+export const EVENT_TYPES = [
+  'order.confirmed',
+  'order.cancelled',
+  'order.requires_action',
+  'order.needs_attention',
+  'refund.succeeded',
+  'refund.failed',
+] as const;
+export type EventType = (typeof EVENT_TYPES)[number];
+
+export const MAX_ENDPOINTS = 16;
+
+/** More than one, so that repeating a rotation whose response was lost does not end the secret in use. */
+const MAX_OLD_SECRETS = 4;
+
+export interface Endpoint {
+  readonly id: string;
+  readonly url: string;
+  readonly events: readonly EventType[];
+  readonly status: 'enabled' | 'disabled';
+  readonly createdAt: Date;
+}
+
+export interface EndpointWithSecret extends Endpoint {
+  readonly secret: string;
+}
+
+export interface Endpoints {
+  /** @returns undefined if the tenant already has `MAX_ENDPOINTS`. */
+  create(tenant: string, url: string, events: readonly EventType[]): Promise<EndpointWithSecret | undefined>;
+  list(tenant: string): Promise<Endpoint[]>;
+  /** Like the methods below, it returns undefined for an unknown id and for another tenant's. */
+  read(tenant: string, id: string): Promise<Endpoint | undefined>;
+  rotateSecret(tenant: string, id: string): Promise<EndpointWithSecret | undefined>;
+  delete(tenant: string, id: string): Promise<Endpoint | undefined>;
+}
+
+const COLUMNS = 'endpoint_id as id, url, events, status, created_at as "createdAt"';
+const OF_TENANT = `tenant = $1 and status <> 'deleted'`;
+
+export function createEndpoints(pool: pg.Pool): Endpoints {
+  const first = async <Row extends Endpoint>(sql: string, ...values: string[]) =>
+    (await pool.query<Row>(sql, values)).rows[0];
+  return {
+    create: (tenant, url, events) =>
+      inTransaction(pool, async (client) => {
+        // Concurrent requests would each count the same endpoints.
+        await client.query(`select pg_advisory_xact_lock(hashtext('webhook_endpoints'), hashtext($1))`, [tenant]);
+        const { rows } = await client.query<EndpointWithSecret>(
+          `insert into webhook_endpoints (tenant, endpoint_id, url, events, secret)
+           select $1, $2, $3, $4, $5
+           where (select count(*) from webhook_endpoints where ${OF_TENANT}) < ${MAX_ENDPOINTS}
+           returning ${COLUMNS}, secret`,
+          [tenant, `we_${randomBytes(16).toString('hex')}`, url, events, newSecret()],
+        );
+        return rows[0];
+      }),
+
+    list: async (tenant) => {
+      const sql = `select ${COLUMNS} from webhook_endpoints where ${OF_TENANT} order by created_at`;
+      return (await pool.query<Endpoint>(sql, [tenant])).rows;
+    },
+
+    read: (tenant, id) =>
+      first(`select ${COLUMNS} from webhook_endpoints where ${OF_TENANT} and endpoint_id = $2`, tenant, id),
+
+    rotateSecret: (tenant, id) =>
+      first<EndpointWithSecret>(
+        `update webhook_endpoints set secret = $3, old_secrets =
+           jsonb_build_object('secret', secret, 'expiresAt', now() + interval '24 hours')
+             || (old_secrets - ${MAX_OLD_SECRETS - 1})
+         where ${OF_TENANT} and endpoint_id = $2 returning ${COLUMNS}, secret`,
+        tenant,
+        id,
+        newSecret(),
+      ),
+
+    // There may be too many pending deliveries for one statement, so the workers end them in batches.
+    delete: (tenant, id) =>
+      first(
+        `update webhook_endpoints set status = 'deleted', secret = null, old_secrets = '[]'
+         where ${OF_TENANT} and endpoint_id = $2 returning ${COLUMNS}`,
+        tenant,
+        id,
+      ),
+  };
+}

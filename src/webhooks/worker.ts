@@ -1,0 +1,60 @@
+/** What a worker runs to deliver webhooks. */
+import type { Client } from '@temporalio/client';
+import type { FastifyBaseLogger } from 'fastify';
+import pLimit from 'p-limit';
+import type pg from 'pg';
+import type { Config } from '../platform/config.js';
+import { keepDoing } from '../saga/runtime/index.js';
+import type { WebhookActivities } from '../workflows/deliver-webhook.js';
+import { createWebhookActivities } from './activities.js';
+import { dispatch } from './dispatcher.js';
+import { renderBody } from './event-body.js';
+import { createQueue } from './queue.js';
+import type { Query } from './queue.js';
+
+/** Of the worker's pool. The others stay free for orders. */
+const MAX_CONNECTIONS = 2;
+
+const ORPHAN_PACE = { intervalMs: 2_000, retryMs: 30_000 };
+const MAX_PURGE_INTERVAL_SECONDS = 3_600;
+
+export interface WebhookWorker {
+  readonly activities: WebhookActivities;
+  /** Starts deliveries and cleans up until the signal comes. It never rejects. */
+  readonly run: (signal: AbortSignal) => Promise<void>;
+}
+
+export function createWebhookWorker(
+  config: Config,
+  logger: FastifyBaseLogger,
+  pool: pg.Pool,
+  client: Client,
+): WebhookWorker {
+  const limit = pLimit(MAX_CONNECTIONS);
+  const query: Query = async <Row extends pg.QueryResultRow>(sql: string, values?: unknown[]) =>
+    (await limit(() => pool.query<Row>(sql, values))).rows;
+  const queue = createQueue(query);
+  const ui = { namespace: client.options.namespace, temporalUiUrl: config.temporalUiUrl };
+  const warn = (message: string) => (err: unknown) => logger.warn({ err }, message);
+
+  return {
+    activities: createWebhookActivities({
+      queue,
+      renderBody: (delivery) => renderBody(query, ui, delivery),
+      sendOptions: { allowPrivate: config.webhookAllowPrivate },
+      logger,
+    }),
+    run: async (signal) => {
+      const purge = async (): Promise<void> => {
+        while (!signal.aborted && (await queue.purge()));
+      };
+      const purgeMs = 1_000 * Math.min(config.purgeIntervalSeconds, MAX_PURGE_INTERVAL_SECONDS);
+      const onError = warn('cannot start webhook deliveries now');
+      await Promise.all([
+        dispatch({ queue, client, taskQueue: config.taskQueue, onError }, signal),
+        keepDoing(() => queue.endOrphans(), ORPHAN_PACE, warn('cannot end webhook deliveries now'), signal),
+        keepDoing(purge, { intervalMs: purgeMs, retryMs: purgeMs }, warn('cannot purge webhook events now'), signal),
+      ]);
+    },
+  };
+}
