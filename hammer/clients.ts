@@ -1,12 +1,17 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { actAsCustomer } from './customer.js';
 import { orderIdOf } from './facts.js';
-import { send } from './http.js';
 import type { Sending, Sent, Wire } from './http.js';
-import type { Invoke, Recorder } from './journal.js';
+import type { Recorder } from './journal.js';
 import type { Delivery, OrderBody, PlannedOrder, Tenant } from './plan.js';
 import type { Product } from './product.js';
 import { createRandom } from './random.js';
+import { createRefundClients } from './refund-clients.js';
+import type { RefundClients } from './refund-clients.js';
+import { createSender } from './sender.js';
+import type { SendRecorded } from './sender.js';
+import { pause } from './until.js';
 
 /** An order as its client knows it. */
 export interface ClientOrder {
@@ -30,15 +35,12 @@ export interface Clients {
   readonly replay: (order: ClientOrder, other: boolean) => Promise<Sent>;
   readonly cancel: (tenant: string, orderId: string) => Promise<void>;
   /** Any other request of the contract, put on record. */
-  readonly sendRecorded: (
-    invoke: Omit<Invoke, 'type' | 'id'>,
-    url: string,
-    sending: Sending,
-  ) => Promise<Sent>;
+  readonly sendRecorded: SendRecorded;
+  readonly refunds: RefundClients;
 }
 
-/** 40 orders open at once: more, and a slow product would be flooded rather than watched. */
-const MAX_OPEN = 40;
+/** 60 orders open at once: more, and a slow product would be flooded rather than watched. */
+const MAX_OPEN = 60;
 
 /** Above the number that any client needs whose order can end. */
 const MAX_TRIES = 40;
@@ -60,6 +62,8 @@ export function createClients(
   const stopping = new AbortController();
   // As many as there are clients that wait.
   setMaxListeners(0, stopping.signal);
+  const sendRecorded = createSender(recorder);
+  const refunds = createRefundClients(product, sendRecorded, seed, stopping.signal);
   const playing = new Set<Promise<void>>();
   const orders = planned.map((one): ClientOrder => ({
     planned: one,
@@ -67,21 +71,6 @@ export function createClients(
     final: undefined,
     begun: false,
   }));
-
-  async function sendRecorded(
-    invoke: Omit<Invoke, 'type' | 'id'>,
-    url: string,
-    sending: Sending,
-  ): Promise<Sent> {
-    const id = recorder.nextId();
-    recorder.record({ type: 'invoke', id, ...invoke });
-    const sent = await send(url, sending);
-    if (sent.kind === 'ok') {
-      const { status, headers, body } = sent.wire;
-      recorder.record({ type: 'ok', id, status, headers: pickHeaders(headers), body });
-    } else recorder.record({ type: sent.kind, id, why: sent.why });
-    return sent;
-  }
 
   async function deliver(order: ClientOrder, delivery: Delivery): Promise<Sent> {
     const { planned: plan } = order;
@@ -134,14 +123,36 @@ export function createClients(
     if (plan.isMalformedToo) first.push(sendMalformed(plan));
     const leaving = new AbortController();
     const cancelling = cancelSoon(order, leaving.signal);
+    const paying = payOnceKnown(order, leaving.signal);
     await Promise.all(first);
     if (plan.persists) await persist(order);
     leaving.abort();
-    await cancelling;
+    await Promise.all([cancelling, paying]);
     const [orderId] = order.orderIds;
     if (plan.cancelsTooLate && order.final?.status === 201 && orderId !== undefined) {
       await cancel(plan.tenant, orderId);
     }
+    if (orderId !== undefined) await refunds.play(orderId, plan, order.final?.status === 201);
+  }
+
+  /** @returns undefined if the order has ended, or if its client has left without the id. */
+  async function idOnceKnown(
+    order: ClientOrder,
+    hasLeft: AbortSignal,
+  ): Promise<string | undefined> {
+    while (order.orderIds.size === 0) {
+      await sleep(5);
+      if (hasLeft.aborted || order.final !== undefined) return undefined;
+    }
+    return [...order.orderIds][0];
+  }
+
+  async function payOnceKnown(order: ClientOrder, hasLeft: AbortSignal): Promise<void> {
+    const { customer, tenant } = order.planned;
+    const orderId = customer && (await idOnceKnown(order, hasLeft));
+    if (customer === undefined || orderId === undefined) return;
+    const shop = { product, tenant, orderId, cancel: () => cancel(tenant, orderId) };
+    await actAsCustomer(customer, shop, stopping.signal);
   }
 
   /** Asks again until there is a final answer. */
@@ -162,14 +173,11 @@ export function createClients(
   async function cancelSoon(order: ClientOrder, hasLeft: AbortSignal): Promise<void> {
     const { cancelAfterMs, tenant } = order.planned;
     if (cancelAfterMs === undefined) return;
-    while (order.orderIds.size === 0) {
-      await sleep(5);
-      if (hasLeft.aborted || order.final !== undefined) return;
-    }
+    const orderId = await idOnceKnown(order, hasLeft);
+    if (orderId === undefined) return;
     await sleep(cancelAfterMs);
-    const [orderId] = order.orderIds;
-    if (orderId !== undefined) await cancel(tenant, orderId);
-    if (random.chance(0.3) && orderId !== undefined) await cancel(tenant, orderId);
+    await cancel(tenant, orderId);
+    if (random.chance(0.3)) await cancel(tenant, orderId);
   }
 
   /** Requests that are refused before anything is done; the amount would be found in a ledger. */
@@ -204,6 +212,7 @@ export function createClients(
     orders,
     inFlight,
     sendRecorded,
+    refunds,
     cancel,
     play: async (signal) => {
       const begun = performance.now();
@@ -230,28 +239,7 @@ export function createClients(
   };
 }
 
-async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  await sleep(ms, undefined, { signal }).catch(() => undefined);
-}
-
 function textOf(body: OrderBody, isRearranged: boolean): string {
   if (!isRearranged) return JSON.stringify(body);
   return JSON.stringify(Object.fromEntries(Object.entries(body).toReversed()), null, 2);
-}
-
-const KEPT_HEADERS = [
-  'content-type',
-  'location',
-  'retry-after',
-  'idempotent-replayed',
-  'preference-applied',
-];
-
-function pickHeaders(headers: Readonly<Record<string, string>>): Record<string, string> {
-  return Object.fromEntries(
-    KEPT_HEADERS.flatMap((name) => {
-      const value = headers[name];
-      return value === undefined ? [] : [[name, value]];
-    }),
-  );
 }

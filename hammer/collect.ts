@@ -1,14 +1,19 @@
 import type { Clients } from './clients.js';
+import { AS_WORKER } from './downstream.js';
 import { ask, send } from './http.js';
+import type { Wire } from './http.js';
 import type {
   Entry,
   InventoryLine,
+  OpenPayment,
   OrderDocument,
   PaymentLine,
   Recorder,
+  RefundDocument,
   Stock,
 } from './journal.js';
 import { SKUS, TENANTS } from './plan.js';
+import type { Tenant } from './plan.js';
 import type { Product } from './product.js';
 import { until } from './until.js';
 
@@ -22,7 +27,8 @@ const IN_FLIGHT = 8;
 const PATIENCE_MS = 20_000;
 
 /**
- * Gathers what the checker judges, all over HTTP: every order, both ledgers and the stock, and puts it on record.
+ * Gathers what the checker judges: every order with its refunds, both ledgers and the stock. With Stripe, the money
+ * comes from the fake's own records and not from the payment service.
  *
  * @throws Error where a ledger may have more lines than it gives: half the books are no evidence.
  */
@@ -32,13 +38,19 @@ export async function collectBooks(
   recorder: Recorder,
 ): Promise<void> {
   const owned = clients.orders.flatMap(({ orderIds, planned }) =>
-    [...orderIds].map((orderId) => ({ orderId, tenant: planned.tenant })),
+    [...orderIds].map((orderId) => ({ orderId, planned })),
   );
-  await inParallel(owned, async ({ orderId, tenant }) =>
-    recorder.record(await readOrderForAll(product, orderId, tenant)),
+  await inParallel(owned, async ({ orderId, planned }) =>
+    recorder.record(
+      await readOrderForAll(product, orderId, planned.tenant, clients.refunds.keys.has(orderId)),
+    ),
   );
-  const payment = await readLedger<PaymentLine>(product.payment);
+  const payment = product.stripe?.ledger() ?? (await readLedger<PaymentLine>(product.payment));
   recorder.record({ type: 'payment-ledger', lines: payment });
+  const pending = owned.flatMap(({ orderId, planned }) => (planned.customer ? [orderId] : []));
+  const open =
+    product.stripe?.openPayments() ?? (await openDemoPayments(product, payment, pending));
+  recorder.record({ type: 'open-payments', payments: open });
   const inventory = await readLedger<InventoryLine>(product.inventory);
   recorder.record({ type: 'inventory-ledger', lines: inventory });
   const stock = await Promise.all(
@@ -47,34 +59,61 @@ export async function collectBooks(
   recorder.record({ type: 'stock', stock });
 }
 
-/** An order as the tenant that placed it sees it, and as the others do. */
-async function readOrderForAll(product: Product, orderId: string, tenant: string): Promise<Entry> {
-  const read = async (reader: string): Promise<{ status: number; body: string }> => {
-    const url = `${product.apis[0]}/orders/${orderId}`;
-    const authorization = `Bearer ${product.tokenOf(reader as 'north')}`;
-    let answer = { status: 0, body: '' };
-    await until(
-      async () => {
-        const sent = await send(url, { headers: { authorization } });
-        if (sent.kind === 'ok') answer = sent.wire;
-        return answer.status === 200 || answer.status === 404;
-      },
-      PATIENCE_MS,
-      `${orderId} is read`,
-    );
-    return answer;
-  };
+/** An order and its refunds, as the tenant that placed it sees them and as the others do. */
+async function readOrderForAll(
+  product: Product,
+  orderId: string,
+  tenant: Tenant,
+  hasRefunds: boolean,
+): Promise<Entry> {
+  const read = (reader: Tenant, path = ''): Promise<Wire> =>
+    untilFoundOrNot(`${product.apis[0]}/orders/${orderId}${path}`, {
+      authorization: `Bearer ${product.tokenOf(reader)}`,
+    });
   const { status, body } = await read(tenant);
+  const list = hasRefunds ? await read(tenant, '/refunds') : undefined;
+  const paths = hasRefunds ? ['', '/refunds'] : [''];
   const others = TENANTS.filter((other) => other !== tenant);
-  const statuses = await Promise.all(others.map(async (other) => (await read(other)).status));
+  const seen = await Promise.all(others.flatMap((other) => paths.map((path) => read(other, path))));
   return {
     type: 'order',
     orderId,
     tenant,
     status,
-    statusForOthers: Math.min(...statuses),
+    statusForOthers: Math.min(...seen.map((wire) => wire.status)),
     document: status === 200 ? (JSON.parse(body) as OrderDocument) : undefined,
+    ...(list?.status === 200 && (JSON.parse(list.body) as { refunds: RefundDocument[] })),
   };
+}
+
+/** @param pending the orders whose payment waited for a customer. The ledger does not show those. */
+async function openDemoPayments(
+  product: Product,
+  lines: readonly PaymentLine[],
+  pending: readonly string[],
+): Promise<OpenPayment[]> {
+  const ended = new Set(lines.flatMap(({ kind, key }) => (kind === 'authorize' ? [] : key)));
+  const open = lines
+    .filter(({ kind, key }) => kind === 'authorize' && !ended.has(key))
+    .map(({ orderId, key }) => ({ orderId, payment: key, state: 'authorized' }));
+  await inParallel(pending, async (orderId) => {
+    const payment = `${orderId}:pay`;
+    const { body } = await untilFoundOrNot(`${product.payment}/charges/${payment}`, AS_WORKER);
+    const { state } = JSON.parse(body) as { state?: string };
+    if (state === 'pending') open.push({ orderId, payment, state });
+  });
+  return open;
+}
+
+async function untilFoundOrNot(url: string, headers: Wire['headers']): Promise<Wire> {
+  let wire: Wire = { status: 0, headers: {}, body: '' };
+  const isRead = async (): Promise<boolean> => {
+    const sent = await send(url, { headers });
+    if (sent.kind === 'ok') wire = sent.wire;
+    return wire.status === 200 || wire.status === 404;
+  };
+  await until(isRead, PATIENCE_MS, `${url} is read`);
+  return wire;
 }
 
 async function readLedger<Line>(url: string): Promise<readonly Line[]> {
@@ -86,7 +125,8 @@ async function readLedger<Line>(url: string): Promise<readonly Line[]> {
 /** Asks until there is an answer: without one of them, the checker would find nothing wrong. */
 async function untilRead<T>(url: string): Promise<T> {
   let answer: T | undefined;
-  const isRead = async (): Promise<boolean> => (answer = await ask<T>(url)) !== undefined;
+  const isRead = async (): Promise<boolean> =>
+    (answer = await ask<T>(url, { headers: AS_WORKER })) !== undefined;
   await until(isRead, PATIENCE_MS, `${url} is read`);
   return answer as T;
 }

@@ -1,8 +1,8 @@
 import type { ClientOrder } from './clients.js';
 import type { SeenCall } from './downstream.js';
-import { ENDS } from './facts.js';
+import { ENDS, isOfRefund } from './facts.js';
 import { LANES } from './faults.js';
-import type { Journal } from './journal.js';
+import type { Entry, Journal } from './journal.js';
 
 /** 60 % of the orders that nothing but faults spoke against: with fewer, there was nothing there to be hurt. */
 const LEAST_CONFIRMED = 0.6;
@@ -52,7 +52,7 @@ export function missingSights(
   demand('a second attempt of a charge', repeated('charge'));
   demand('a second attempt of a reservation', repeated('reserve'));
   demand('a replayed charge', replayed('charge', 201));
-  demand('a replayed refund', replayed('refund', 200));
+  demand('a replayed refund', replayed('refund', 200) || replayed('refund', 201));
   demand('a late charge that was refused', replayed('charge', 409));
   demand('a late reservation that was refused', replayed('reserve', 409));
   const kinds = journal.flatMap((entry) =>
@@ -60,9 +60,10 @@ export function missingSights(
       ? entry.lines.map(({ kind }) => kind)
       : [],
   );
-  for (const kind of ['charge', 'refund', 'reserve', 'release', 'void'] as const) {
+  for (const kind of ['authorize', 'charge', 'refund', 'reserve', 'release', 'void'] as const) {
     demand(`a ${kind} in the books`, kinds.includes(kind));
   }
+  for (const [what, isSeen] of ENTRIES) demand(what, journal.some(isSeen));
   const plain = orders.filter(({ planned, begun }) => planned.isPlain && begun);
   const confirmed = plain.filter(({ final }) => final?.status === 201);
   demand(
@@ -80,4 +81,19 @@ const ANSWERS: readonly (readonly [string, RegExp])[] = [
   ['a 503 for want of Temporal', /^503 .*engine-unavailable/],
   ['an order that needs a person', /^200 .*"needs_attention"/],
   ['a cancel that came too late', /^409 .*order-not-cancellable/],
+  ['a pending refund', /^202 .*refundId/],
+  ['a refund beyond the charge', /^422 .*refund-exceeds-charge/],
+  ['a refund that the provider rejected', /^422 .*refund-failed/],
+  ['an operator action on a refund', /^202 .*"needsAttention"/],
+];
+
+const isConfirmedAfterWait = (entry: Entry): boolean =>
+  entry.type === 'order' &&
+  entry.document?.status === 'confirmed' &&
+  entry.document.steps.some(({ waitingSince }) => waitingSince !== undefined);
+
+const ENTRIES: readonly (readonly [string, (entry: Entry) => boolean])[] = [
+  ['a pending payment that was confirmed', isConfirmedAfterWait],
+  ['a restock', (entry) => entry.type === 'inventory-ledger' && entry.lines.some(isOfRefund)],
+  ['a webhook that the receiver failed', (entry) => entry.type === 'webhook' && !entry.isAccepted],
 ];

@@ -1,7 +1,11 @@
 import { ask, send } from './http.js';
 import { came } from './until.js';
 
-export type Operation = 'charge' | 'refund' | 'reserve' | 'release';
+/** Both services demand it, as the payment service must with Stripe. */
+export const SERVICE_TOKEN = 'hammer-service';
+export const AS_WORKER = { authorization: `Bearer ${SERVICE_TOKEN}` };
+
+export type Operation = 'charge' | 'capture' | 'refund' | 'reserve' | 'release';
 
 /** As `PUT /faults` of both services takes it. */
 export interface ServiceFault {
@@ -40,21 +44,26 @@ export interface FaultDesk {
 }
 
 export function createFaultDesk(url: string): FaultDesk {
+  const headers = AS_WORKER;
   const seen = new Map<string, SeenCall>();
   let setAt = '';
   const calls = async (): Promise<readonly SeenCall[]> => {
-    const all = (await ask<SeenCall[]>(`${url}/calls`)) ?? [];
+    const all = (await ask<SeenCall[]>(`${url}/calls`, { headers })) ?? [];
     // Two calls of one key in the same millisecond are one here: this is a tally of sights, no book.
     for (const call of all) seen.set(`${call.operation} ${call.key} ${call.at}`, call);
     return all;
   };
   const set = async (list: readonly ServiceFault[]): Promise<boolean> => {
     setAt = new Date().toISOString();
-    const sent = await send(`${url}/faults`, { method: 'PUT', body: JSON.stringify(list) });
+    const sent = await send(`${url}/faults`, {
+      method: 'PUT',
+      headers,
+      body: JSON.stringify(list),
+    });
     return sent.kind === 'ok' && sent.wire.status === 200;
   };
   const faults = async (): Promise<readonly ServiceFault[] | undefined> =>
-    ask<ServiceFault[]>(`${url}/faults`);
+    ask<ServiceFault[]>(`${url}/faults`, { headers });
   return {
     calls,
     seen: () => [...seen.values()],
@@ -66,7 +75,10 @@ export function createFaultDesk(url: string): FaultDesk {
         patienceMs,
       ),
     release: async () => {
-      const answer = await ask<{ released: number }>(`${url}/faults/release`, { method: 'POST' });
+      const answer = await ask<{ released: number }>(`${url}/faults/release`, {
+        method: 'POST',
+        headers,
+      });
       return answer?.released ?? 0;
     },
     catchOrder: async (fault, patienceMs) => {

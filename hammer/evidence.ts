@@ -2,9 +2,9 @@ import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Client } from '@temporalio/client';
 import { historyToJSON } from '@temporalio/common/proto-utils';
-import type { Violation } from './check.js';
 import type { Journal } from './journal.js';
 import type { Product } from './product.js';
+import type { Violation } from './violation.js';
 
 /** 30 histories: the first offenders of each kind show what happened. */
 const MAX_HISTORIES = 30;
@@ -24,17 +24,21 @@ export async function keepEvidence(
   await writeFile(join(folder, 'violations.json'), JSON.stringify(violations, null, 2));
   await product.saveLogs(join(folder, 'logs'));
   const offenders = [...new Set(violations.flatMap(({ orderIds }) => orderIds))];
-  for (const orderId of offenders.slice(0, MAX_HISTORIES)) {
-    const order = journal.find((entry) => entry.type === 'order' && entry.orderId === orderId);
-    const sagaId = order?.type === 'order' ? order.document?.sagaId : undefined;
-    for (const workflowId of [...(sagaId === undefined ? [] : [sagaId]), `repair-${orderId}`]) {
-      try {
-        const history = await temporal.workflow.getHandle(workflowId).fetchHistory();
-        const file = join(histories, `${orderId}.${workflowId.slice(0, 13)}.json`);
-        await writeFile(file, historyToJSON(history));
-      } catch {
-        // Most orders had no repair.
-      }
+  const orders = journal.filter((entry) => entry.type === 'order');
+  const owners = new Set(
+    offenders.slice(0, MAX_HISTORIES).flatMap((offender) => {
+      const { refunds = [] } = orders.find(({ orderId }) => orderId === offender) ?? {};
+      return [offender, ...refunds.map(({ refundId }) => refundId)];
+    }),
+  );
+  for await (const { workflowId, runId, type, memo } of temporal.workflow.list()) {
+    const owner = String(memo?.['resourceId']);
+    if (!owners.has(owner)) continue;
+    try {
+      const history = await temporal.workflow.getHandle(workflowId, runId).fetchHistory();
+      await writeFile(join(histories, `${owner}.${type}.${runId}.json`), historyToJSON(history));
+    } catch {
+      // Visibility may list a run that was deleted.
     }
   }
 }

@@ -3,11 +3,20 @@ import type {
   InventoryLine,
   Invoke,
   Journal,
+  OpenPayment,
   OrderDocument,
   PaymentLine,
+  ReceivedEvent,
+  RefundDocument,
   Stock,
 } from './journal.js';
 import type { ReplayFailure } from './replay.js';
+
+/** Begins the key of a refund that was made at the provider, past the product. */
+export const OUTSIDE = 'outside:';
+
+/** Whether a ledger entry belongs to the refund of a confirmed order, and not to a compensation. */
+export const isOfRefund = ({ key }: { readonly key: string }): boolean => key.startsWith('REF-');
 
 export interface Request extends Invoke {
   readonly answer: Answered | undefined;
@@ -29,10 +38,13 @@ interface OrderFacts {
   readonly statusForOthers: number;
   readonly document: OrderDocument | undefined;
   readonly charges: readonly PaymentLine[];
+  /** Compensations only, as are `releases`. */
   readonly refunds: readonly PaymentLine[];
   readonly reserves: readonly InventoryLine[];
   readonly releases: readonly InventoryLine[];
-  /** What it holds of money, in minor units. */
+  /** Its refunds as the API lists them. */
+  readonly listedRefunds: readonly RefundDocument[];
+  /** Its charges less their compensations, in minor units. */
   readonly net: number;
   /** What its client asked for; undefined where no answer told. */
   readonly amount: number | undefined;
@@ -46,6 +58,8 @@ export interface Facts {
   readonly payment: readonly PaymentLine[];
   readonly inventory: readonly InventoryLine[];
   readonly stock: readonly Stock[];
+  readonly openPayments: readonly OpenPayment[];
+  readonly events: readonly ReceivedEvent[];
   readonly unreplayable: readonly ReplayFailure[];
   readonly unfinished: readonly { readonly orderId: string; readonly status: string }[];
   readonly attentionAfterMs: number;
@@ -81,6 +95,10 @@ export function factsOf(journal: Journal): Facts {
     inventory,
     orders: orderFacts(journal, payment, inventory, amounts),
     stock: journal.flatMap((entry) => (entry.type === 'stock' ? entry.stock : [])),
+    openPayments: journal.flatMap((entry) =>
+      entry.type === 'open-payments' ? entry.payments : [],
+    ),
+    events: journal.filter((entry) => entry.type === 'webhook'),
     unreplayable: journal.filter((entry) => entry.type === 'unreplayable'),
     unfinished: journal.flatMap((entry) => (entry.type === 'unfinished' ? [entry] : [])),
     attentionAfterMs: plan?.attentionAfterMs ?? 0,
@@ -113,48 +131,64 @@ function orderFacts(
   inventory: readonly InventoryLine[],
   amounts: ReadonlyMap<string, number | undefined>,
 ): ReadonlyMap<string, OrderFacts> {
-  const money = groupBy(payment, ({ orderId }) => orderId);
-  const goods = groupBy(inventory, ({ orderId }) => orderId);
+  const isOfOrder = (line: { readonly key: string }): boolean =>
+    !isOfRefund(line) && !line.key.startsWith(OUTSIDE);
+  const money = groupBy(payment.filter(isOfOrder), ({ orderId }) => orderId);
+  const goods = groupBy(inventory.filter(isOfOrder), ({ orderId }) => orderId);
   const documents = journal.flatMap((entry) => (entry.type === 'order' ? [entry] : []));
   return new Map(
-    documents.map(({ orderId, tenant, status, statusForOthers, document }) => {
-      const lines = money.get(orderId) ?? [];
-      const charges = lines.filter(({ kind }) => kind === 'charge');
-      const refunds = lines.filter(({ kind }) => kind === 'refund');
-      const of = (kind: InventoryLine['kind']): InventoryLine[] =>
-        (goods.get(orderId) ?? []).filter((line) => line.kind === kind);
-      const net =
-        sum(charges.map(({ amount }) => amount)) - sum(refunds.map(({ amount }) => amount));
-      return [
-        orderId,
-        {
+    documents.map(
+      ({ orderId, tenant, status, statusForOthers, document, refunds: listed = [] }) => {
+        const lines = money.get(orderId) ?? [];
+        const charges = lines.filter(({ kind }) => kind === 'charge');
+        const refunds = lines.filter(({ kind }) => kind === 'refund');
+        const of = (kind: InventoryLine['kind']): InventoryLine[] =>
+          (goods.get(orderId) ?? []).filter((line) => line.kind === kind);
+        const net =
+          sum(charges.map(({ amount }) => amount)) - sum(refunds.map(({ amount }) => amount));
+        return [
           orderId,
-          tenant,
-          status,
-          statusForOthers,
-          document,
-          charges,
-          refunds,
-          reserves: of('reserve'),
-          releases: of('release'),
-          net,
-          amount: amounts.get(orderId),
-        },
-      ];
-    }),
+          {
+            orderId,
+            tenant,
+            status,
+            statusForOthers,
+            document,
+            charges,
+            refunds,
+            reserves: of('reserve'),
+            releases: of('release'),
+            listedRefunds: listed,
+            net,
+            amount: amounts.get(orderId),
+          },
+        ];
+      },
+    ),
   );
 }
 
 /** How an answer says that the order ended; undefined where it does not. */
 export function endOf({ status, body }: Answered): string | undefined {
   if (status === 201) return 'confirmed';
-  const type = /"\/problems\/([a-z-]+)"/.exec(body)?.[1];
+  const type = problemOf({ body });
   return ENDS.has(type ?? '') ? type : undefined;
 }
+
+export const problemOf = ({ body }: Pick<Answered, 'body'>): string | undefined =>
+  /"\/problems\/([a-z-]+)"/.exec(body)?.[1];
+
+/** The refund that a response is about. A 503 may name one that never starts. */
+export const refundIdOf = ({
+  status,
+  headers,
+}: Pick<Answered, 'status' | 'headers'>): string | undefined =>
+  status === 503 ? undefined : /REF-[0-9a-f]{32}/.exec(headers['location'] ?? '')?.[0];
 
 /** How an order may end, other than confirmed. */
 export const ENDS = new Set([
   'payment-declined',
+  'payment-expired',
   'out-of-stock',
   'order-cancelled',
   'payment-unavailable',

@@ -1,17 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Operation, SeenCall, ServiceFault } from './downstream.js';
-import type { Battlefield } from './nemesis.js';
+import type { Battlefield, PlannedFault } from './nemesis.js';
 import { readOrder } from './operator.js';
 import type { LinkName, Role } from './product.js';
+import { REFUND_FAULTS } from './refund-faults.js';
 import type { Disturbance } from './tcp-proxy.js';
 import { came } from './until.js';
 import { deleteWorkflow, hasLostTask, resetWorkflow, workflowOf } from './workflows.js';
-
-export interface PlannedFault {
-  /** The class and, behind a colon, whom it befalls. */
-  readonly name: string;
-  readonly cause: (field: Battlefield) => Promise<void>;
-}
 
 export type LaneName = keyof typeof LANES;
 
@@ -51,6 +46,9 @@ export const LANES = {
     poison('payment', 'refund'),
     lateStep('payment', 'charge'),
     lostReplies('payment', 'charge'),
+    lostReplies('payment', 'capture'),
+    holdAndRelease('payment', 'capture'),
+    ...REFUND_FAULTS.payment,
     meddle('terminate', 'payment', UNANSWERED_CHARGE, terminate),
     interruptRepair(),
     kill('payment'),
@@ -77,6 +75,7 @@ export const LANES = {
     meddle('reset', 'inventory', UNANSWERED, ({ temporal, random }, workflowId) =>
       resetWorkflow(temporal, workflowId, random),
     ),
+    ...REFUND_FAULTS.inventory,
     kill('inventory'),
     pause('inventory', 1_500, 3_000),
     disturb('workers-inventory', 'stall', 2_500),
@@ -111,6 +110,7 @@ export const LANES = {
     pause('temporal', 2_000, 4_000),
     swizzle(),
     resetClosed(),
+    ...REFUND_FAULTS.servers,
   ],
 } as const satisfies Readonly<Record<string, readonly PlannedFault[]>>;
 
@@ -171,7 +171,7 @@ function lateStep(service: Service, operation: 'charge' | 'reserve'): PlannedFau
 }
 
 /** Every attempt takes effect and no answer ever comes: the order gives up a step that was done. */
-function lostReplies(service: Service, operation: 'charge' | 'reserve'): PlannedFault {
+function lostReplies(service: Service, operation: 'charge' | 'capture' | 'reserve'): PlannedFault {
   const tookEffect = ({ effect }: SeenCall): boolean => effect;
   return giveUp('lost-replies', service, { operation, fault: 'drop-after' }, tookEffect);
 }
@@ -203,7 +203,8 @@ function giveUp(
         async () => (await desk.calls()).some((call) => call.orderId === orderId && sight(call)),
         SIGHT_PATIENCE_MS,
       );
-      if (reason !== `${service}-unavailable` || !isSeen) field.miss();
+      const step = fault.operation === 'capture' ? 'capture' : service;
+      if (reason !== `${step}-unavailable` || !isSeen) field.miss();
     },
   };
 }

@@ -4,7 +4,17 @@ import type { ReplayFailure } from './replay.js';
 
 /** What a client can ask of the product; `by-hand` is an operator who settles an undo with the service itself. */
 type RequestKind =
-  'place' | 'cancel' | 'read' | 'retry-undo' | 'resolve-undo' | 'by-hand' | 'malformed';
+  | 'place'
+  | 'cancel'
+  | 'read'
+  | 'retry-undo'
+  | 'resolve-undo'
+  | 'by-hand'
+  | 'malformed'
+  | 'refund'
+  | 'retry-refund'
+  | 'resolve-refund'
+  | 'stripe-event';
 
 export interface Invoke {
   readonly type: 'invoke';
@@ -16,6 +26,8 @@ export interface Invoke {
   readonly intent?: string;
   readonly amount?: number;
   readonly mayConfirm?: boolean;
+  /** Of a refund, which also has a key and may have an amount: whether the provider has a reason to reject it. */
+  readonly mayFail?: boolean;
   /** Of all others. */
   readonly orderId?: string;
   readonly step?: string;
@@ -50,7 +62,7 @@ interface FaultEdge {
 }
 
 export interface PaymentLine {
-  readonly kind: 'charge' | 'refund' | 'void';
+  readonly kind: 'authorize' | 'charge' | 'refund' | 'void';
   readonly key: string;
   readonly orderId: string;
   readonly amount: number;
@@ -80,11 +92,50 @@ export interface OrderDocument {
   readonly status: string;
   readonly userId: string | null;
   readonly amount: number;
+  readonly amountRefunded: number;
   readonly reason: string | null;
+  readonly nextAction?: { readonly url?: string } | null;
   readonly steps: readonly {
     readonly name: string;
     readonly compensationState: string;
+    readonly waitingSince?: string;
   }[];
+}
+
+/** One refund of `GET /orders/{orderId}/refunds`, as far as the hammer reads it. */
+export interface RefundDocument {
+  readonly refundId: string;
+  readonly orderId: string;
+  readonly amount: number;
+  readonly status: string;
+  readonly restock: boolean;
+  readonly needsAttention: boolean;
+  readonly steps: readonly { readonly name: string; readonly state: string }[];
+}
+
+/** A hold, or a payment that can still be paid, at the end of the run. */
+export interface OpenPayment {
+  readonly orderId: string;
+  /** The intent's id, or the charge's key. */
+  readonly payment: string;
+  readonly state: string;
+}
+
+/** One request to the webhook receiver. */
+export interface ReceivedEvent {
+  /** Whose endpoint got it. */
+  readonly tenant: string;
+  readonly eventId: string;
+  readonly eventType: string;
+  readonly orderId: string;
+  /** The id of the refund, or else of the order. */
+  readonly subject: string;
+  /** The subject's status in the event. */
+  readonly status: string;
+  readonly bodyDigest: string;
+  readonly isVerified: boolean;
+  /** Whether the receiver responded with a 2xx. */
+  readonly isAccepted: boolean;
 }
 
 export type Entry =
@@ -111,7 +162,11 @@ export type Entry =
       readonly status: number;
       readonly statusForOthers: number;
       readonly document: OrderDocument | undefined;
+      /** Read only if a refund was requested. */
+      readonly refunds?: readonly RefundDocument[];
     }
+  | ({ readonly type: 'webhook' } & ReceivedEvent)
+  | { readonly type: 'open-payments'; readonly payments: readonly OpenPayment[] }
   | { readonly type: 'payment-ledger'; readonly lines: readonly PaymentLine[] }
   | { readonly type: 'inventory-ledger'; readonly lines: readonly InventoryLine[] }
   | { readonly type: 'stock'; readonly stock: readonly Stock[] };

@@ -3,7 +3,7 @@ import type { Client } from '@temporalio/client';
 import type { Clients } from './clients.js';
 import type { FaultDesk } from './downstream.js';
 import { LANES } from './faults.js';
-import type { LaneName, PlannedFault } from './faults.js';
+import type { LaneName } from './faults.js';
 import type { Recorder } from './journal.js';
 import type { Product } from './product.js';
 import { createRandom } from './random.js';
@@ -22,6 +22,12 @@ export interface Battlefield {
   readonly strike: () => Promise<void>;
   /** Says that the fault didn't show what it is there for, as another one came between: it is caused again. */
   readonly miss: () => void;
+}
+
+export interface PlannedFault {
+  /** The class and, behind a colon, whom it befalls. */
+  readonly name: string;
+  readonly cause: (field: Battlefield) => Promise<void>;
 }
 
 /** 3 s: with several orders a second there is one under way long before. */

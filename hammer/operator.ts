@@ -1,10 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clients } from './clients.js';
+import { AS_WORKER } from './downstream.js';
 import { ask } from './http.js';
 import type { Sending } from './http.js';
 import type { OrderDocument } from './journal.js';
 import type { Product } from './product.js';
 import { createRandom } from './random.js';
+import { helpStuckRefunds } from './refund-operator.js';
 
 /** 30 looks a second at most: orders that need a person are few, and the product has other work. */
 const LOOKS_PER_SECOND = 30;
@@ -56,7 +58,7 @@ export function createOperator(product: Product, clients: Clients, seed: string)
         : [`${product.inventory}/releases`, { orderId, reservationKey: `${orderId}:inv` }];
     const sending: Sending = {
       method: 'POST',
-      headers: { 'idempotency-key': downstreamKey },
+      headers: { ...AS_WORKER, 'idempotency-key': downstreamKey },
       body: JSON.stringify(body),
     };
     const sent = await clients.sendRecorded(
@@ -80,6 +82,7 @@ export function createOperator(product: Product, clients: Clients, seed: string)
           await look(orderId);
           await sleep(1_000 / LOOKS_PER_SECOND);
         }
+        await helpStuckRefunds(product, clients.sendRecorded, random);
         await sleep(500, undefined, { signal }).catch(() => undefined);
       }
     },

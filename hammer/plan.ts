@@ -1,3 +1,5 @@
+import { planCustomer, planRefunds } from './plan-payments.js';
+import type { PlannedCustomer, PlannedRefunds } from './plan-payments.js';
 import { createRandom } from './random.js';
 import type { Random } from './random.js';
 
@@ -7,11 +9,15 @@ export type Tenant = (typeof TENANTS)[number];
 /** SKUs: plenty, none, and one with fewer units than orders want, so that releases feed later orders. */
 export const SKUS = { plenty: 'DEFAULT', none: 'SOLD-OUT', scarce: 'SCARCE' } as const;
 
+/** Stripe's test card whose refunds stay pending until the bank decides. */
+export const SLOW_REFUND_METHOD = 'pm_card_pendingRefund';
+
 export interface OrderBody {
   readonly userId: string;
   readonly amount: number;
   readonly items?: readonly { readonly sku: string; readonly quantity: number }[];
   readonly paymentMethod?: string;
+  readonly returnUrl?: string;
 }
 
 /** One request of a client for its order. */
@@ -39,6 +45,9 @@ export interface PlannedOrder {
   readonly persists: boolean;
   /** Cancels this long after the order's id is known. */
   readonly cancelAfterMs?: number;
+  /** What the customer does about a pending payment. */
+  readonly customer?: PlannedCustomer;
+  readonly refunds?: PlannedRefunds;
   /** Cancels once it is told that the order is confirmed. */
   readonly cancelsTooLate: boolean;
   /** Sends requests that must leave nothing behind, too. */
@@ -49,8 +58,16 @@ export interface PlannedOrder {
   readonly isPlain: boolean;
 }
 
+/** Makes Stripe's action a redirect. Nobody visits it. */
+const RETURN_URL = 'https://shop.example/return';
+
 /** Draws all orders of a run. Distinct primes as amounts: a wrong sum names its orders. */
-export function planOrders(seed: string, count: number, perSecond: number): PlannedOrder[] {
+export function planOrders(
+  seed: string,
+  count: number,
+  perSecond: number,
+  isStripe = false,
+): PlannedOrder[] {
   const random = createRandom(seed, 'orders');
   const amounts = primes(count * 2 + 10);
   const orders: PlannedOrder[] = [];
@@ -60,7 +77,7 @@ export function planOrders(seed: string, count: number, perSecond: number): Plan
     const first = sharedWithOther;
     const order =
       first === undefined
-        ? planOrder(random, seed, index, atMs, amounts)
+        ? planOrder(random, seed, index, atMs, amounts, isStripe)
         : twinOf(random, first, atMs, amounts[index * 2] ?? 2);
     // 2 %: the next order has the same key, and half of the time the same body, at another tenant. Not the twin of a
     // twin, which would be back at the first one's tenant with a body that its key does not have.
@@ -76,12 +93,19 @@ function planOrder(
   index: number,
   atMs: number,
   amounts: readonly number[],
+  isStripe: boolean,
 ): PlannedOrder {
   const kind = drawKind(random);
   const amount = amounts[index * 2] ?? 2;
+  const customer = kind === 'pending' ? planCustomer(random) : undefined;
+  // Refund amounts are shares of the order's, which is unknown if two bodies compete for the key.
+  const hasRefunds = kind !== 'wrong-body' && random.chance(0.18);
+  const isRefundSlow = isStripe && (hasRefunds || kind === 'sold-out') && random.chance(0.25);
   const body: OrderBody = {
     userId: `user-${index}`,
     amount,
+    ...(isRefundSlow && { paymentMethod: SLOW_REFUND_METHOD }),
+    ...(kind === 'pending' && { paymentMethod: 'pm_requires_action', returnUrl: RETURN_URL }),
     ...(kind === 'declined' && { paymentMethod: 'pm_declined' }),
     ...(kind === 'sold-out' && { items: [{ sku: SKUS.none, quantity: 1 }] }),
     ...(kind === 'scarce' && { items: [{ sku: SKUS.scarce, quantity: random.between(1, 3) }] }),
@@ -96,9 +120,12 @@ function planOrder(
     deliveries: planDeliveries(random, kind),
     persists: !random.chance(0.12),
     ...(kind === 'cancelled' && { cancelAfterMs: random.pick([0, 0, 20, 60, 150, 400]) }),
+    ...(customer && { customer }),
+    ...(hasRefunds && { refunds: planRefunds(random) }),
     cancelsTooLate: random.chance(0.05),
     isMalformedToo: random.chance(0.04),
-    mayConfirm: kind !== 'declined' && kind !== 'sold-out',
+    mayConfirm:
+      kind !== 'declined' && kind !== 'sold-out' && (customer?.result ?? 'approve') === 'approve',
     isPlain: kind === 'plain',
   };
 }
@@ -112,7 +139,7 @@ function twinOf(random: Random, order: PlannedOrder, atMs: number, amount: numbe
   };
 }
 
-type Kind = 'plain' | 'declined' | 'sold-out' | 'scarce' | 'cancelled' | 'wrong-body';
+type Kind = 'plain' | 'declined' | 'sold-out' | 'scarce' | 'cancelled' | 'wrong-body' | 'pending';
 
 function drawKind(random: Random): Kind {
   const draw = random.next();
@@ -121,6 +148,7 @@ function drawKind(random: Random): Kind {
   if (draw < 0.33) return 'sold-out';
   if (draw < 0.4) return 'scarce';
   if (draw < 0.46) return 'wrong-body';
+  if (draw < 0.62) return 'pending';
   return 'plain';
 }
 

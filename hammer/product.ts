@@ -9,9 +9,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { SERVICE_TOKEN } from './downstream.js';
 import { ask } from './http.js';
 import { TENANTS } from './plan.js';
 import type { Tenant } from './plan.js';
+import type { Stripe } from './stripe.js';
 import { openProxy } from './tcp-proxy.js';
 import type { TcpProxy } from './tcp-proxy.js';
 import { came, until } from './until.js';
@@ -50,6 +52,7 @@ export const SETTINGS = {
   // Shorter than the run: replays after a purge are answered from Temporal's memory.
   IDEMPOTENCY_TTL_SECONDS: '45',
   WAIT_SECONDS: '4',
+  PAYMENT_ACTION_TIMEOUT_SECONDS: '6',
   LOG_LEVEL: 'warn',
 } as const;
 
@@ -68,6 +71,8 @@ export interface Product {
   readonly apis: readonly [string, string];
   readonly payment: string;
   readonly inventory: string;
+  /** Undefined if the payment service is the demo one. */
+  readonly stripe: Stripe | undefined;
   readonly temporalAddress: string;
   readonly links: Readonly<Record<LinkName, TcpProxy>>;
   readonly tokenOf: (tenant: Tenant | 'operator') => string;
@@ -89,11 +94,13 @@ interface StackFile {
 /**
  * Starts the product as its users do, in a new temporary folder on ports that were free, with two processes each of
  * API and worker; the second ones reach Postgres and Temporal, and all workers the services, through links.
+ * The second API captures manually, so every run has both capture modes.
  *
  * @param root the folder of the product: this repository, or a copy of it with a fault planted.
  */
 export async function startProduct(
   root: string,
+  stripe: Stripe | undefined,
   say: (line: string) => void,
   signal: AbortSignal,
 ): Promise<Product> {
@@ -119,7 +126,12 @@ export async function startProduct(
     ...SETTINGS,
     ...Object.fromEntries(names.map((name) => [name, String(port(name))])),
     TEMPORAL_UI_PORT: String(port('TEMPORAL_UI_PORT')),
+    ...stripe?.env,
     DATA_DIR: dataDir,
+    PAYMENT_TOKEN: SERVICE_TOKEN,
+    INVENTORY_TOKEN: SERVICE_TOKEN,
+    PAYMENT_CAPABILITIES: 'pending,capture,refunds',
+    ORDER_DEFAULTS: 'on',
     API_KEYS: TENANTS.map((tenant) => `${tenant}:${tokenOf(tenant)}`).join(','),
     OPERATOR_KEYS: `hammer:${OPERATOR_TOKEN}`,
     PAYMENT_URL: `http://127.0.0.1:${links['workers-payment'].port}`,
@@ -156,6 +168,8 @@ export async function startProduct(
     const joined = (prefix: 'api2' | 'worker2'): Record<string, string> => ({
       ...own(process.env),
       ...stack.env,
+      ...stripe?.env,
+      ...(prefix === 'api2' && { PAYMENT_CAPTURE: 'manual' }),
       PORT: String(port('API2_PORT')),
       TEMPORAL_ADDRESS: `127.0.0.1:${links[`${prefix}-temporal`].port}`,
       DATABASE_URL: withPort(stack.env['DATABASE_URL'] ?? '', links[`${prefix}-postgres`].port),
@@ -213,6 +227,7 @@ export async function startProduct(
     apis: [local('PORT'), local('API2_PORT')],
     payment: local('PAYMENT_PORT'),
     inventory: local('INVENTORY_PORT'),
+    stripe,
     temporalAddress: `127.0.0.1:${port('TEMPORAL_PORT')}`,
     links,
     tokenOf,
@@ -287,7 +302,7 @@ function runExtra(
 /** The environment as it is, less what would make the product join somebody's servers. */
 function own(env: NodeJS.ProcessEnv): Record<string, string> {
   const ours =
-    /^(TEMPORAL_(?!CLI_PATH)|DATABASE_URL|PAYMENT_|INVENTORY_|API_KEYS|OPERATOR_KEYS|FAULTS)/;
+    /^(TEMPORAL_(?!CLI_PATH)|DATABASE_URL|PAYMENT_|INVENTORY_|API_KEYS|OPERATOR_KEYS|FAULTS|STRIPE_|ORDER_SAGA_|OUTBOUND_PROXY)/;
   return Object.fromEntries(
     Object.entries(env).filter(
       (entry): entry is [string, string] => entry[1] !== undefined && !ours.test(entry[0]),

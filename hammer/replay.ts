@@ -8,7 +8,7 @@ const NOT_FOUND = 5;
 export interface ReplayFailure {
   /** `workflowId/runId`. */
   readonly run: string;
-  /** Undefined for a maintenance workflow. */
+  /** A refund's id for a refund. Undefined for a maintenance or webhook workflow. */
   readonly orderId: string | undefined;
   readonly message: string;
 }
@@ -17,15 +17,21 @@ export interface ReplayFailure {
  * Replays every run on a server, as a worker must when it takes one over.
  *
  * @param codePath the workflow bundle.
+ * @param types gets the workflow types that were replayed.
  * @throws Error if the server has no run, because that would prove nothing.
  */
-export async function replayFailures(client: Client, codePath: string): Promise<ReplayFailure[]> {
+export async function replayFailures(
+  client: Client,
+  codePath: string,
+  types = new Set<string>(),
+): Promise<ReplayFailure[]> {
   const orderIds = new Map<string, string | undefined>();
   async function* histories(): AsyncGenerator<{ workflowId: string; history: unknown }> {
-    for await (const { workflowId, runId, memo } of client.workflow.list()) {
+    for await (const { workflowId, runId, type, memo } of client.workflow.list()) {
       const handle = client.workflow.getHandle(workflowId, runId);
       const history = await handle.fetchHistory().catch(ignoreDeleted);
       if (history === undefined) continue;
+      types.add(type);
       const run = `${workflowId}/${runId}`;
       orderIds.set(run, memo?.['resourceId'] as string | undefined);
       yield { workflowId: run, history };

@@ -7,31 +7,36 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Client, Connection } from '@temporalio/client';
 import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/worker';
-import { Command, InvalidArgumentError } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import { check } from './check.js';
-import type { Violation } from './check.js';
-import { createClients, isFinal } from './clients.js';
-import type { ClientOrder, Clients } from './clients.js';
-import { collectBooks, inParallel } from './collect.js';
+import { createClients } from './clients.js';
+import type { Clients } from './clients.js';
+import { collectBooks } from './collect.js';
 import { missingSights } from './coverage.js';
-import { createFaultDesk } from './downstream.js';
+import { AS_WORKER, createFaultDesk } from './downstream.js';
 import { keepEvidence } from './evidence.js';
 import { ask } from './http.js';
 import { openJournal } from './journal.js';
 import type { Recorder } from './journal.js';
 import { createNemesis } from './nemesis.js';
-import { createOperator, readOrder } from './operator.js';
+import { createOperator } from './operator.js';
 import { planOrders, SKUS } from './plan.js';
 import { SETTINGS, startProduct } from './product.js';
 import type { Product } from './product.js';
+import { openReceiver } from './receiver.js';
+import { heal, recover, recoverRefunds, replayAll } from './recovery.js';
 import { replayFailures } from './replay.js';
+import { startStripe } from './stripe.js';
 import { came } from './until.js';
-import { closeAll } from './workflows.js';
+import type { Violation } from './violation.js';
+import { closeAll, WORKFLOW_TYPES } from './workflows.js';
 
 interface Options {
   readonly seed: string;
   readonly minutes: number;
+  readonly orders?: number;
   readonly rate: number;
+  readonly provider: 'demo' | 'stripe';
   readonly faults: string;
   readonly product: string;
   readonly report?: string;
@@ -52,8 +57,14 @@ const values = new Command('npm run hammer --')
   )
   .option('--seed <text>', 'repeats the plan of an earlier run', randomBytes(4).toString('hex'))
   .option('--minutes <number>', 'how long faults are caused', positive, 1)
+  .option('--orders <number>', 'faults also go on until this many orders were sent', positive)
   // Some 300 keys in a minute, 6,000 in 20 minutes; two cores bear them and the faults.
   .option('--rate <number>', 'orders a second', positive, 5)
+  .addOption(
+    new Option('--provider <name>', 'the demo payment service, or the adapter on a fake of Stripe')
+      .choices(['demo', 'stripe'])
+      .default('demo'),
+  )
   .option('--faults <pattern>', 'only those whose names match; such a run is never valid', '')
   .option(
     '--product <folder>',
@@ -69,7 +80,7 @@ const values = new Command('npm run hammer --')
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
   .parse()
   .opts<Options>();
-const { seed, minutes, rate: ordersPerSecond } = values;
+const { seed, minutes, orders: leastOrders = 0, rate: ordersPerSecond, provider } = values;
 
 /** 4 s of load before the first fault: pools are open and code is warm, so that faults meet a working product. */
 const WARM_UP_MS = 4_000;
@@ -79,13 +90,6 @@ const CALM_MS = minutes >= 5 ? 6_000 : 300;
 
 /** 9 minutes of orders beyond the time: every fault must have struck, which a slow machine takes long for. */
 const SPARE_MINUTES = 9;
-
-/** 3 minutes after the last fault for orders to end without their clients: backoffs and time-outs are seconds. */
-const RECOVERY_MS = 180_000;
-
-/** 2 minutes of asking again with a key until it has an end, and more where there are many keys. */
-const REPLAY_MS = 120_000;
-const REPLAY_KEY_MS = 120;
 
 const begun = performance.now();
 const say = (line: string): void => {
@@ -116,8 +120,11 @@ function positive(value: string): number {
 }
 
 async function hammer(): Promise<number> {
-  say(`seed ${seed}, ${minutes} min of faults; starting the product in ${values.product}`);
-  const product = await startProduct(values.product, say, interrupted.signal);
+  say(
+    `seed ${seed}, ${provider}, ${minutes} min of faults; starting the product in ${values.product}`,
+  );
+  const stripe = provider === 'stripe' ? await startStripe(seed) : undefined;
+  const product = await startProduct(values.product, stripe, say, interrupted.signal);
   const folder = await mkdtemp(join(tmpdir(), 'order-saga-journal-'));
   const recorder = openJournal(join(folder, 'journal.ndjson'));
   const connection = Connection.lazy({ address: product.temporalAddress });
@@ -129,6 +136,7 @@ async function hammer(): Promise<number> {
   } finally {
     await connection.close();
     await product.stop();
+    await stripe?.close();
     await rm(folder, { recursive: true, force: true });
   }
 }
@@ -143,14 +151,17 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
   const attentionAfterMs = Number(SETTINGS.ATTENTION_AFTER_SECONDS) * 1_000;
   recorder.record({ type: 'plan', seed, minutes, attentionAfterMs });
   // More than the time takes, as the faults may take longer than planned and must not meet an idle product.
-  const count = Math.ceil((minutes + SPARE_MINUTES) * 60 * ordersPerSecond);
-  const clients = createClients(product, recorder, planOrders(seed, count, ordersPerSecond), seed);
+  const count = Math.ceil((minutes + SPARE_MINUTES) * 60 * ordersPerSecond + leastOrders);
+  const plan = planOrders(seed, count, ordersPerSecond, product.stripe !== undefined);
+  const clients = createClients(product, recorder, plan, seed);
+  const receiver = await openReceiver(product, recorder, seed);
   const payment = createFaultDesk(product.payment);
   const inventory = createFaultDesk(product.inventory);
   const field = { product, payment, inventory, temporal, clients };
   const nemesis = createNemesis(seed, field, recorder, CALM_MS, new RegExp(values.faults), say);
   const operator = createOperator(product, clients, seed);
-  await stockUp(product, minutes * 60 * ordersPerSecond);
+  await stockUp(product, Math.max(leastOrders, minutes * 60 * ordersPerSecond));
+  product.stripe?.sendEventsTo(product.apis, clients.sendRecorded);
 
   const phase = (name: string, detail: string): void => {
     recorder.record({ type: 'phase', name });
@@ -169,39 +180,53 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
     const raging = new AbortController();
     const end = (): void => raging.abort();
     interrupted.signal.addEventListener('abort', end);
-    setTimeout(end, minutes * 60_000);
+    const hasEnough = (): boolean =>
+      clients.orders.filter((order) => order.begun).length >= leastOrders;
+    setTimeout(() => void came(hasEnough, Infinity, 500).then(end), minutes * 60_000);
+    product.stripe?.startFaults();
     await Promise.race([nemesis.rage(raging.signal), once(interrupted.signal, 'abort')]);
     ordering.abort();
     await played;
     interrupted.signal.throwIfAborted();
 
     phase('healing', 'every fault is taken back');
+    receiver.heal();
     await heal(product, payment, inventory);
     phase('recovery', 'clients are silent; orders end by themselves');
     await clients.stop();
     await recover(product, recorder, clients);
+    await recoverRefunds(product, recorder, clients);
     phase('replay', 'every key once more');
     await replayAll(clients);
+    await receiver.untilTold(clients);
     await closeAll(temporal, recorder, say);
   } finally {
     clearInterval(progress);
     watching.abort();
     await watched;
+    await receiver.close();
   }
   phase('check', 'orders, ledgers, stock, histories');
   await payment.calls();
   await inventory.calls();
   await collectBooks(product, clients, recorder);
   const bundle = join(values.product, 'dist/workflow-bundle.js');
-  for (const failure of await replayFailures(temporal, bundle)) {
+  const replayed = new Set<string>();
+  for (const failure of await replayFailures(temporal, bundle, replayed)) {
     recorder.record({ type: 'unreplayable', ...failure });
   }
   const calls = [...payment.seen(), ...inventory.seen()];
   return {
     violations: check(recorder.entries),
-    missing: missingSights(recorder.entries, clients.orders, calls),
+    missing: [
+      ...missingSights(recorder.entries, clients.orders, calls),
+      ...WORKFLOW_TYPES.filter((type) => !replayed.has(type)).map((type) => `a ${type} to replay`),
+      ...(product.stripe?.missingSights() ?? []),
+    ],
     counts: {
       keys: clients.orders.filter(({ begun: isBegun }) => isBegun).length,
+      refundKeys: [...clients.refunds.keys.values()].flat().length,
+      webhooks: recorder.entries.filter(({ type }) => type === 'webhook').length,
       requests: recorder.entries.filter(({ type }) => type === 'invoke').length,
       faults: nemesis.count(),
     },
@@ -212,72 +237,12 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
 async function stockUp(product: Product, orders: number): Promise<void> {
   const onHand = Math.ceil(orders * 0.07 * 1.3);
   const url = `${product.inventory}/stock/${SKUS.scarce}`;
-  const stock = await ask(url, { method: 'PUT', body: JSON.stringify({ onHand }) });
-  if (stock === undefined) throw new Error('the stock could not be set');
-}
-
-/** Each fault has been taken back by who caused it; this is for what got lost on the way, such as an unheard answer. */
-async function heal(
-  product: Product,
-  ...desks: readonly { set: (faults: []) => Promise<boolean>; release: () => Promise<number> }[]
-): Promise<void> {
-  for (const desk of desks) {
-    if (!(await came(() => desk.set([]), 30_000))) throw new Error('a service does not come back');
-    await desk.release();
-  }
-  for (const api of product.apis) {
-    const isReady = async (): Promise<boolean> => (await ask(`${api}/readyz`)) !== undefined;
-    if (!(await came(isReady, 60_000, 200))) throw new Error(`${api} is not ready again`);
-  }
-}
-
-async function recover(product: Product, recorder: Recorder, clients: Clients): Promise<void> {
-  const ids = clients.orders
-    .filter(({ final }) => final === undefined)
-    .flatMap(({ orderIds }) => [...orderIds]);
-  const open = new Map(ids.map((orderId) => [orderId, 'unread']));
-  await came(
-    async () => {
-      for (const orderId of open.keys()) {
-        const status = (await readOrder(product, orderId))?.status ?? 'unread';
-        open.set(orderId, status);
-        if (status === 'confirmed' || status === 'cancelled') open.delete(orderId);
-      }
-      return open.size === 0;
-    },
-    RECOVERY_MS,
-    500,
-  );
-  // Who waits for a person has been seen by the operator meanwhile; whoever still does has just begun to.
-  for (const [orderId, status] of open) {
-    if (status !== 'needs_attention') recorder.record({ type: 'unfinished', orderId, status });
-  }
-}
-
-async function replayAll(clients: Clients): Promise<void> {
-  const begun = clients.orders.filter((order) => order.begun);
-  const deadline = performance.now() + REPLAY_MS + begun.length * REPLAY_KEY_MS;
-  /** @returns whether it was the other body that got the end. */
-  const untilFinal = async (order: ClientOrder, first: boolean): Promise<boolean> => {
-    let other = first;
-    do {
-      const sent = await clients.replay(order, other);
-      if (sent.kind === 'ok' && isFinal(sent.wire)) break;
-      const refused = sent.kind === 'ok' && sent.wire.body.includes('idempotency-key-reused');
-      // The other body was first: the key is its own.
-      if (refused) other = !other;
-      else await sleep(500);
-    } while (performance.now() < deadline);
-    return other;
-  };
-  await inParallel(begun, async (order) => {
-    const other = await untilFinal(order, false);
-    // The body that was refused is refused for ever.
-    if (order.planned.deliveries.some(({ hasOtherBody }) => hasOtherBody === true)) {
-      await clients.replay(order, !other);
-      await untilFinal(order, other);
-    }
+  const stock = await ask(url, {
+    method: 'PUT',
+    headers: AS_WORKER,
+    body: JSON.stringify({ onHand }),
   });
+  if (stock === undefined) throw new Error('the stock could not be set');
 }
 
 function standOf(clients: Clients, faults: number): string {
@@ -306,7 +271,10 @@ async function report(
   if (violations.length > 0 || missing.length > 0) {
     await keepEvidence(evidence, journalFile, recorder.entries, violations, product, temporal);
     say(`evidence: ${evidence}`);
-    say(`to repeat the plan: npm run hammer -- --seed ${seed} --minutes ${minutes}`);
+    const given = process.argv.slice(2).join(' ');
+    say(
+      `to repeat the plan: npm run hammer -- ${given.includes('--seed') ? '' : `--seed ${seed} `}${given}`,
+    );
   }
   if (values.report !== undefined) {
     const broken = [...new Set(violations.map(({ invariant }) => invariant))];
@@ -315,11 +283,11 @@ async function report(
       JSON.stringify({ seed, minutes, ...counts, violations: violations.length, broken, missing }),
     );
   }
-  const { keys = 0, requests = 0, faults = 0 } = counts;
+  const { keys = 0, refundKeys = 0, webhooks = 0, requests = 0, faults = 0 } = counts;
   const verdict =
     violations.length > 0 ? 'BROKEN' : missing.length > 0 ? 'INVALID (too little seen)' : 'held';
   say(
-    `hammer: seed ${seed}: ${keys} keys, ${requests} requests, ${faults} faults, ${violations.length} violations: ${verdict}`,
+    `hammer: seed ${seed}: ${keys} keys, ${refundKeys} refund keys, ${webhooks} webhooks, ${requests} requests, ${faults} faults, ${violations.length} violations: ${verdict}`,
   );
   return violations.length > 0 ? 1 : missing.length > 0 ? 3 : 0;
 }

@@ -37,3 +37,8 @@ export async function came(
     throw error;
   }
 }
+
+/** Sleeps, at most until the signal. */
+export async function pause(ms: number, signal: AbortSignal): Promise<void> {
+  await sleep(Math.max(0, ms), undefined, { signal }).catch(() => undefined);
+}

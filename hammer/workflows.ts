@@ -17,6 +17,14 @@ const LIST_PATIENCE_MS = 3_000;
 /** 3 minutes after all else has ended: what was cut short waits out its time-outs and backoffs. */
 const CLOSE_PATIENCE_MS = 180_000;
 
+export const WORKFLOW_TYPES = [
+  'placeOrder',
+  'repairOrder',
+  'refundOrder',
+  'repairRefund',
+  'deliverWebhook',
+] as const;
+
 /** Resets a workflow to a drawn one of its completed tasks, as an operator may; a closed one runs again from there. */
 export async function resetWorkflow(
   client: Client,
@@ -52,6 +60,20 @@ export async function workflowOf(client: Client, orderId: string): Promise<Workf
   return client.workflow.getHandle(workflowId);
 }
 
+/** Finds a refund's workflow in the same way. It must be open. */
+export async function refundWorkflowOf(client: Client, refundId: string): Promise<WorkflowHandle> {
+  let workflowId = '';
+  const isListed = async (): Promise<boolean> => {
+    const query = `WorkflowType = 'refundOrder' and ExecutionStatus = 'Running'`;
+    for await (const run of client.workflow.list({ query })) {
+      if (run.memo?.['resourceId'] === refundId) ({ workflowId } = run);
+    }
+    return workflowId !== '';
+  };
+  await until(isListed, LIST_PATIENCE_MS, `${refundId} is listed`, 200);
+  return client.workflow.getHandle(workflowId);
+}
+
 export async function hasLostTask(workflow: WorkflowHandle): Promise<boolean> {
   const { events } = await workflow.fetchHistory();
   return (events ?? []).some((event) => event.workflowTaskTimedOutEventAttributes);
@@ -66,7 +88,7 @@ export async function deleteWorkflow(client: Client, workflowId: string): Promis
 }
 
 /**
- * Waits until no workflow of an order is open, and puts on record which still are: an order may have ended for its
+ * Waits until no workflow of an order, a refund or a webhook is open, and puts on record which still are: an order may have ended for its
  * client long ago, and yet have a run that waits for ever, as after a reset.
  */
 export async function closeAll(
@@ -74,14 +96,14 @@ export async function closeAll(
   recorder: Recorder,
   say: (line: string) => void,
 ): Promise<void> {
-  const query = `ExecutionStatus = 'Running' and WorkflowType in ('placeOrder', 'repairOrder')`;
+  const query = `ExecutionStatus = 'Running' and WorkflowType in ('${WORKFLOW_TYPES.join("', '")}')`;
   const isNoneOpen = async (): Promise<boolean> => (await client.workflow.count(query)).count === 0;
   if (await came(isNoneOpen, CLOSE_PATIENCE_MS, 500)) return;
   for await (const { workflowId, memo } of client.workflow.list({ query })) {
     const { raw } = await client.workflow.getHandle(workflowId).describe();
     const pending = JSON.stringify([raw.pendingWorkflowTask, raw.pendingActivities]);
     say(`  ${workflowId} is still open: ${pending}`);
-    const orderId = String(memo?.['resourceId']);
+    const orderId = (memo?.['resourceId'] as string | undefined) ?? workflowId;
     recorder.record({ type: 'unfinished', orderId, status: 'open in Temporal' });
   }
 }

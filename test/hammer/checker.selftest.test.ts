@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { check } from '../../hammer/check.js';
-import type { Invariant } from '../../hammer/check.js';
+import type { Invariant } from '../../hammer/violation.js';
 import type { Entry, InventoryLine, Journal, PaymentLine, Timed } from '../../hammer/journal.js';
 
 /** A clean run as the hammer records it, open to be damaged. */

@@ -1,0 +1,135 @@
+import { bytesOf, groupBy, isOfRefund, problemOf, refundIdOf, sum } from './facts.js';
+import type { Request } from './facts.js';
+import type { Answered, RefundDocument } from './journal.js';
+import { broken } from './violation.js';
+import type { Rule } from './violation.js';
+
+/** What must hold for the refunds of confirmed orders. */
+export const REFUND_RULES: readonly Rule[] = [
+  function* refundsFitTheCharge({ orders, payment }) {
+    const returned = groupBy(
+      payment.filter(({ kind }) => kind === 'refund'),
+      ({ orderId }) => orderId,
+    );
+    for (const { orderId, charges, listedRefunds } of orders.values()) {
+      const totals = {
+        'the provider': totalOf(returned.get(orderId) ?? []),
+        'the API': totalOf(listedRefunds.filter(({ status }) => status !== 'failed')),
+      };
+      for (const [witness, total] of Object.entries(totals)) {
+        if (total > totalOf(charges))
+          yield broken('I17', `${witness} refunded ${total} of ${totalOf(charges)}`, orderId);
+      }
+    }
+  },
+
+  // The provider's own cap would otherwise hide a refund that the API should have rejected.
+  function* refundsFailOnlyForAReason({ orders, requests, helped }) {
+    const mayFail = new Set(requests.flatMap((one) => (one.mayFail === true ? [one.orderId] : [])));
+    for (const { orderId, listedRefunds } of orders.values()) {
+      // An operator's refund in the Dashboard counts at the provider beside the one that it stands in for.
+      if (mayFail.has(orderId) || helped.has(`${orderId} refund`)) continue;
+      for (const { refundId, status } of listedRefunds) {
+        if (status === 'failed')
+          yield broken('I17', `${refundId} was admitted, and the provider rejected it`, orderId);
+      }
+    }
+  },
+
+  function* whatFitsIsAdmitted({ orders, requests }) {
+    for (const { orderId = '', amount = 1, answer } of ofRefunds(requests)) {
+      const order = orders.get(orderId);
+      if (order === undefined || !answer || problemOf(answer) !== 'refund-exceeds-charge') continue;
+      // A refund that has failed since was pending then.
+      const remainder = totalOf(order.charges) - totalOf(order.listedRefunds);
+      if (amount <= remainder)
+        yield broken('I17', `rejected ${amount}, though ${remainder} remained`, orderId);
+    }
+  },
+
+  function* eachRefundTakesEffectOnce({ orders, payment, inventory }) {
+    const entries = groupBy(
+      [...payment, ...inventory].filter(isOfRefund),
+      ({ orderId }) => orderId,
+    );
+    for (const { orderId, listedRefunds } of orders.values()) {
+      const expected = succeeded(listedRefunds).flatMap(({ refundId, amount, restock }) => [
+        `refund ${refundId}:refund ${amount}`,
+        ...(restock ? [`release ${refundId}:restock`] : []),
+      ]);
+      const actual = (entries.get(orderId) ?? []).map((line) =>
+        [line.kind, line.key, ...('amount' in line ? [line.amount] : [])].join(' '),
+      );
+      const [wanted, found] = [expected, actual].map((all) => all.toSorted().join(', '));
+      if (wanted !== found)
+        yield broken(
+          'I18',
+          `the API reports [${wanted ?? ''}], the ledgers [${found ?? ''}]`,
+          orderId,
+        );
+    }
+  },
+
+  function* documentsAgree({ orders }) {
+    for (const { orderId, document, listedRefunds } of orders.values()) {
+      const total = totalOf(succeeded(listedRefunds));
+      if (document?.status === 'confirmed' && document.amountRefunded !== total) {
+        yield broken('I18', `amountRefunded is ${document.amountRefunded}, not ${total}`, orderId);
+      }
+      if (document?.status !== 'confirmed' && listedRefunds.length > 0) {
+        yield broken('I18', 'has a refund, and is not confirmed', orderId);
+      }
+      for (const { refundId, status } of listedRefunds) {
+        if (status === 'pending') yield broken('I10', `${refundId} is pending at the end`, orderId);
+      }
+    }
+  },
+
+  function* oneRefundAKey({ orders, requests }) {
+    for (const [orderId, ofOrder] of groupBy(ofRefunds(requests), (one) => one.orderId ?? '')) {
+      const listed = orders.get(orderId)?.listedRefunds ?? [];
+      const unclaimed = new Map(listed.map((refund) => [refund.refundId, refund]));
+      for (const [key, all] of groupBy(ofOrder, (one) => one.key ?? '')) {
+        const responses = all.flatMap(({ answer }) => answer ?? []);
+        const ids = [...new Set(responses.flatMap((one) => refundIdOf(one) ?? []))];
+        if (ids.length === 0) continue;
+        const flaw =
+          ids.length > 1 ? `names ${ids.join(' and ')}` : flawOf(all, unclaimed.get(ids[0] ?? ''));
+        if (flaw !== undefined) yield broken('I18', `the key ${key} ${flaw}`, orderId);
+        for (const id of ids) unclaimed.delete(id);
+      }
+      for (const id of unclaimed.keys()) yield broken('I18', `${id} belongs to no key`, orderId);
+    }
+  },
+];
+
+/** @param requests all of one key. */
+function flawOf(
+  requests: readonly Request[],
+  refund: RefundDocument | undefined,
+): string | undefined {
+  if (refund === undefined) return 'names a refund that is not listed, or is another key’s';
+  const { amount = refund.amount, answer: last } = requests.at(-1) ?? {};
+  if (amount !== refund.amount) return `asked for ${amount}, and got ${refund.amount}`;
+  const end = last && statusOf(last);
+  if (end !== refund.status) return `ends as ${end ?? 'open'}, and its refund is ${refund.status}`;
+  const finals = new Set(
+    requests.flatMap(({ answer }) => (answer && statusOf(answer) ? bytesOf(answer) : [])),
+  );
+  return finals.size > 1 ? `got ${[...finals].join(' and ')}` : undefined;
+}
+
+/** The refund's status by a stored response. Undefined for any other response. */
+function statusOf(response: Answered): string | undefined {
+  if (response.status === 201) return 'succeeded';
+  return problemOf(response) === 'refund-failed' ? 'failed' : undefined;
+}
+
+const ofRefunds = (requests: readonly Request[]): Request[] =>
+  requests.filter(({ request }) => request === 'refund');
+
+const succeeded = (refunds: readonly RefundDocument[]): RefundDocument[] =>
+  refunds.filter(({ status }) => status === 'succeeded');
+
+const totalOf = (items: readonly { readonly amount: number }[]): number =>
+  sum(items.map(({ amount }) => amount));

@@ -1,0 +1,99 @@
+import { createHash } from 'node:crypto';
+import { Webhook } from 'standardwebhooks';
+import { FINAL_EVENT } from './check-webhooks.js';
+import type { Clients } from './clients.js';
+import { orderIdOf } from './facts.js';
+import { ask } from './http.js';
+import type { Recorder } from './journal.js';
+import { serveOnLoopback } from './loopback.js';
+import { TENANTS } from './plan.js';
+import type { Product } from './product.js';
+import { createRandom } from './random.js';
+import { came } from './until.js';
+
+const FAILURE_RATE = 0.1;
+
+/** Per event. A third failure would put the next attempt off for 20 s. */
+const MAX_FAILURES = 2;
+
+/** A delivery whose worker died waits for a timeout of 30 s. */
+const PATIENCE_MS = 120_000;
+
+interface EventBody {
+  readonly type: string;
+  readonly data: { readonly orderId: string; readonly refundId?: string; readonly status: string };
+}
+
+export interface Receiver {
+  /** From now on it accepts every request. */
+  readonly heal: () => void;
+  /** Waits for the final event of every order and refund that a client knows. The checker names those that are missing. */
+  readonly untilTold: (clients: Clients) => Promise<void>;
+  readonly close: () => Promise<void>;
+}
+
+/** Registers a webhook endpoint for each tenant, and writes every request to them to the journal. Some requests fail. */
+export async function openReceiver(
+  product: Product,
+  recorder: Recorder,
+  seed: string,
+): Promise<Receiver> {
+  const random = createRandom(seed, 'receiver');
+  const verifiers = new Map<string, Webhook>();
+  const failures = new Map<string, number>();
+  const told = new Set<string>();
+  let failureRate = FAILURE_RATE;
+
+  const server = await serveOnLoopback(({ url = '', headers }, body, response) => {
+    const tenant = url.slice(1);
+    const eventId = String(headers['webhook-id']);
+    const { type: eventType, data } = JSON.parse(body) as EventBody;
+    const { orderId, refundId: subject = orderId, status } = data;
+    const failed = failures.get(eventId) ?? 0;
+    const isAccepted = failed >= MAX_FAILURES || !random.chance(failureRate);
+    recorder.record({
+      ...{ type: 'webhook', tenant, eventId, eventType, orderId, subject, status, isAccepted },
+      bodyDigest: createHash('sha256').update(body).digest('hex').slice(0, 16),
+      isVerified: isVerified(verifiers.get(tenant), body, headers as Record<string, string>),
+    });
+    if (!isAccepted) failures.set(eventId, failed + 1);
+    else if (FINAL_EVENT.test(eventType)) told.add(subject);
+    if (isAccepted) response.writeHead(204).end();
+    else if (random.chance(0.3)) response.destroy();
+    else response.writeHead(random.pick([400, 429, 500, 503])).end();
+  });
+
+  for (const tenant of TENANTS) {
+    const endpoint = await ask<{ secret: string }>(`${product.apis[0]}/webhook-endpoints`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${product.tokenOf(tenant)}` },
+      body: JSON.stringify({ url: `${server.url}/${tenant}` }),
+    });
+    if (endpoint === undefined) throw new Error('A webhook endpoint could not be registered.');
+    verifiers.set(tenant, new Webhook(endpoint.secret));
+  }
+
+  return {
+    heal: () => void (failureRate = 0),
+    untilTold: async ({ orders, refunds }) => {
+      const subjects = [
+        ...orders.flatMap(({ final }) => (final && orderIdOf(final)) ?? []),
+        ...[...refunds.keys.values()].flat().flatMap(({ refundId }) => refundId ?? []),
+      ];
+      await came(() => subjects.every((subject) => told.has(subject)), PATIENCE_MS, 200);
+    },
+    close: server.close,
+  };
+}
+
+function isVerified(
+  verifier: Webhook | undefined,
+  body: string,
+  headers: Record<string, string>,
+): boolean {
+  try {
+    return verifier?.verify(body, headers) !== undefined;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,124 @@
+import { AS_WORKER } from './downstream.js';
+import { OUTSIDE, problemOf, refundIdOf } from './facts.js';
+import { send } from './http.js';
+import type { Wire } from './http.js';
+import type { PlannedRefund } from './plan-payments.js';
+import { SLOW_REFUND_METHOD } from './plan.js';
+import type { PlannedOrder } from './plan.js';
+import type { Product } from './product.js';
+import { createRandom } from './random.js';
+import type { SendRecorded } from './sender.js';
+import { came, pause } from './until.js';
+
+/** One idempotency key of a refund, as its client knows it. */
+export interface RefundKey {
+  readonly orderId: string;
+  readonly order: PlannedOrder;
+  readonly key: string;
+  readonly body: { readonly amount?: number; readonly restock: boolean };
+  /** Set once a response names it. */
+  refundId?: string;
+}
+
+export type RefundClients = ReturnType<typeof createRefundClients>;
+
+/** More than a refund that can end needs. */
+const MAX_TRIES = 40;
+
+/** The clients that refund orders. They send the planned refunds whether or not the order was confirmed. */
+export function createRefundClients(
+  product: Product,
+  sendRecorded: SendRecorded,
+  seed: string,
+  stopping: AbortSignal,
+) {
+  const random = createRandom(seed, 'refund clients');
+  const keys = new Map<string, RefundKey[]>();
+
+  /** Keys repeat from order to order, because their scope includes the order. */
+  function newKey(orderId: string, order: PlannedOrder, body: RefundKey['body']): RefundKey {
+    const earlier = keys.get(orderId) ?? [];
+    const key = { orderId, order, key: `refund-${earlier.length}`, body };
+    keys.set(orderId, [...earlier, key]);
+    return key;
+  }
+
+  /** @returns whether the response is final. */
+  async function request(refund: RefundKey, prefer: string): Promise<boolean> {
+    const { orderId, order, key, body } = refund;
+    const {
+      tenant,
+      refunds,
+      body: { paymentMethod },
+    } = order;
+    const mayFail = refunds?.hasOutsideRefund === true || paymentMethod === SLOW_REFUND_METHOD;
+    const authorization = `Bearer ${product.tokenOf(random.chance(0.15) ? 'operator' : tenant)}`;
+    const sent = await sendRecorded(
+      {
+        request: 'refund',
+        tenant,
+        orderId,
+        key,
+        mayFail,
+        ...(body.amount && { amount: body.amount }),
+      },
+      `${random.pick(product.apis)}/orders/${orderId}/refunds`,
+      {
+        method: 'POST',
+        headers: { authorization, 'idempotency-key': key, prefer },
+        body: JSON.stringify(body),
+      },
+    );
+    if (sent.kind !== 'ok') return false;
+    const refundId = refundIdOf(sent.wire);
+    if (refundId !== undefined) refund.refundId = refundId;
+    return isFinal(sent.wire);
+  }
+
+  async function playOne(
+    orderId: string,
+    order: PlannedOrder,
+    planned: PlannedRefund,
+  ): Promise<void> {
+    const { share, restock, copies, persists } = planned;
+    const amount = share && Math.ceil(order.body.amount * share);
+    const refund = newKey(orderId, order, { restock, ...(amount && { amount }) });
+    const once = (): Promise<boolean> =>
+      request(refund, random.pick(['respond-async', 'wait=2', 'wait=4']));
+    let hasEnded = (await Promise.all(Array.from({ length: copies }, once))).includes(true);
+    for (let tries = 0; persists && !hasEnded && tries < MAX_TRIES; tries += 1) {
+      await pause(random.between(300, 1_500), stopping);
+      hasEnded = stopping.aborted || (await once());
+    }
+  }
+
+  async function refundOutside(orderId: string): Promise<void> {
+    const key = `${OUTSIDE}${orderId}`;
+    if (product.stripe) return void product.stripe.refundInDashboard(orderId, key, 1);
+    await send(`${product.payment}/charges/${orderId}:pay/refunds`, {
+      method: 'POST',
+      headers: { ...AS_WORKER, 'idempotency-key': key },
+      body: JSON.stringify({ orderId, amount: 1 }),
+    });
+  }
+
+  return {
+    /** By order. */
+    keys: keys as ReadonlyMap<string, readonly RefundKey[]>,
+    newKey,
+    request,
+    async play(orderId: string, order: PlannedOrder, isConfirmed: boolean): Promise<void> {
+      if (isConfirmed && order.refunds?.hasOutsideRefund === true) await refundOutside(orderId);
+      for (const round of order.refunds?.rounds ?? []) {
+        if (stopping.aborted) return;
+        await Promise.all(round.map((planned) => playOne(orderId, order, planned)));
+      }
+    },
+    async replay(refund: RefundKey, patienceMs: number): Promise<void> {
+      await came(() => request(refund, 'wait=5'), patienceMs, 500);
+    },
+  };
+}
+
+const isFinal = (wire: Wire): boolean =>
+  [201, 400, 422].includes(wire.status) || problemOf(wire) === 'order-not-refundable';

@@ -1,0 +1,149 @@
+/** Faults for the workflows of refunds and webhook deliveries. */
+import type { WorkflowHandle } from '@temporalio/client';
+import type { ServiceFault } from './downstream.js';
+import type { Battlefield, PlannedFault } from './nemesis.js';
+import { readRefunds } from './refund-operator.js';
+import { came, until } from './until.js';
+import { refundWorkflowOf, resetWorkflow } from './workflows.js';
+
+/** Covers the outages of a worker or a service that other lanes cause. */
+const PATIENCE_MS = 20_000;
+
+/** The call takes effect, and its caller never learns of it. */
+const UNANSWERED = { fault: 'delay-after', delayMs: 3_000 } as const;
+
+interface RunningRefund {
+  readonly orderId: string;
+  readonly refundId: string;
+}
+
+type Act = (field: Battlefield, refund: RunningRefund) => Promise<unknown>;
+
+const terminate: Act = async ({ temporal }, { refundId }) =>
+  (await refundWorkflowOf(temporal, refundId)).terminate('the hammer');
+
+const reset: Act = async ({ temporal, random }, { refundId }) =>
+  resetWorkflow(temporal, (await refundWorkflowOf(temporal, refundId)).workflowId, random);
+
+const interruptRepair: Act = async (field, refund) => {
+  await terminate(field, refund);
+  const repair = field.temporal.workflow.getHandle(`repair-${refund.refundId}`);
+  const exists = (): Promise<boolean> => repair.describe().then(Boolean, () => false);
+  await until(exists, PATIENCE_MS, `${repair.workflowId} has started`, 200);
+  await interrupt(field, repair);
+};
+
+const untilStuck: Act = ({ product }, { orderId }) => {
+  const isStuck = async (): Promise<boolean> => {
+    const [refund] = (await readRefunds(product, `/orders/${orderId}/refunds`)) ?? [];
+    return refund?.needsAttention === true;
+  };
+  return until(isStuck, PATIENCE_MS, `the refund of ${orderId} needs an operator`, 200);
+};
+
+/** By lane. */
+export const REFUND_FAULTS = {
+  payment: [
+    duringRefund('reset:mid-refund', { ...UNANSWERED, operation: 'refund' }, reset),
+    duringRefund(
+      'interrupt:refund-repair',
+      { ...UNANSWERED, operation: 'refund' },
+      interruptRepair,
+    ),
+    duringRefund(
+      'stuck:refund',
+      { operation: 'refund', fault: 'error-before', status: 400 },
+      untilStuck,
+    ),
+  ],
+  inventory: [
+    duringRefund('terminate:mid-restock', { operation: 'release', fault: 'hold' }, terminate),
+  ],
+  servers: [
+    onNewestRun('reset:ended-refund', 'refundOrder', 'Completed', ({ temporal, random }, run) =>
+      resetWorkflow(temporal, run.workflowId, random),
+    ),
+    onNewestRun('terminate:webhook', 'deliverWebhook', 'Running', (_field, run) =>
+      run.terminate('the hammer'),
+    ),
+  ],
+};
+
+function interrupt({ temporal, random }: Battlefield, run: WorkflowHandle): Promise<unknown> {
+  return random.pick<() => Promise<unknown>>([
+    () => run.terminate('the hammer'),
+    () => run.cancel(),
+    () => resetWorkflow(temporal, run.workflowId, random),
+  ])();
+}
+
+/** Refunds a confirmed order, and acts while `fault` keeps one of the refund's calls from ending. */
+function duringRefund(name: string, fault: ServiceFault, act: Act): PlannedFault {
+  return {
+    name,
+    cause: async (field) => {
+      const { orders, refunds } = field.clients;
+      const order = orders.findLast(
+        ({ planned, final, orderIds }) =>
+          final?.status === 201 &&
+          planned.isPlain &&
+          !planned.refunds &&
+          ![...orderIds].some((id) => refunds.keys.has(id)),
+      );
+      const [orderId] = order?.orderIds ?? [];
+      if (order === undefined || orderId === undefined) return;
+      const restock = fault.operation === 'release';
+      const desk = restock ? field.inventory : field.payment;
+      if (!(await desk.set([{ ...fault, orderId }]))) return;
+      // A provider would reject a second full refund, and so hide it. A second third goes through.
+      const amount = Math.ceil(order.planned.body.amount / 3);
+      const key = refunds.newKey(
+        orderId,
+        order.planned,
+        restock ? { restock } : { restock, amount },
+      );
+      const isCalled = async (): Promise<boolean> => {
+        if (key.refundId === undefined) await refunds.request(key, 'respond-async');
+        const calls = await desk.calls();
+        return calls.some((call) => call.orderId === orderId && call.operation === fault.operation);
+      };
+      try {
+        if (!(await came(isCalled, PATIENCE_MS, 200)) || key.refundId === undefined) return;
+        await field.strike();
+        await act(field, { orderId, refundId: key.refundId });
+      } finally {
+        await desk.set([]);
+        await desk.release();
+      }
+    },
+  };
+}
+
+function onNewestRun(
+  name: string,
+  type: string,
+  status: string,
+  act: (field: Battlefield, run: WorkflowHandle) => Promise<unknown>,
+): PlannedFault {
+  const query = `WorkflowType = '${type}' and ExecutionStatus = '${status}'`;
+  return {
+    name,
+    cause: async (field) => {
+      const { workflow } = field.temporal;
+      // Visibility lags, so a run may have closed since. Then the next one is tried.
+      const hasActed = async (): Promise<boolean> => {
+        for await (const { workflowId } of workflow.list({ query, pageSize: 20 })) {
+          if (
+            await act(field, workflow.getHandle(workflowId)).then(
+              () => true,
+              () => false,
+            )
+          )
+            return true;
+        }
+        return false;
+      };
+      if (await came(hasActed, PATIENCE_MS, 500)) await field.strike();
+    },
+  };
+}

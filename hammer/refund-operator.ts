@@ -1,0 +1,77 @@
+import { AS_WORKER } from './downstream.js';
+import { ask } from './http.js';
+import type { RefundDocument } from './journal.js';
+import type { Product } from './product.js';
+import type { Random } from './random.js';
+import type { SendRecorded } from './sender.js';
+
+/** A list of refunds as an operator reads it. Undefined if no API responds. */
+export async function readRefunds(
+  product: Product,
+  path: string,
+): Promise<readonly RefundDocument[] | undefined> {
+  const headers = { authorization: `Bearer ${product.tokenOf('operator')}` };
+  for (const api of product.apis) {
+    const list = await ask<{ refunds: RefundDocument[] }>(`${api}${path}`, { headers });
+    if (list !== undefined) return list.refunds;
+  }
+  return undefined;
+}
+
+/** Retries each stuck refund, or does its step by hand and resolves it. */
+export async function helpStuckRefunds(
+  product: Product,
+  sendRecorded: SendRecorded,
+  random: Random,
+): Promise<void> {
+  for (const refund of (await readRefunds(product, '/refunds/needing-attention')) ?? []) {
+    const { orderId, refundId, steps } = refund;
+    const step = steps.find(({ state }) => state === 'stuck')?.name;
+    if (step === undefined) continue;
+    const mustResolve = product.stripe?.hasStoredError(`${refundId}:${step}`) === true;
+    const isByHand = mustResolve || random.chance(0.4);
+    const isSettled = isByHand && (await settleByHand(product, sendRecorded, refund, step));
+    const action = isSettled ? 'resolve' : 'retry';
+    await sendRecorded(
+      { request: `${action}-refund`, tenant: 'operator', orderId, step },
+      `${random.pick(product.apis)}/orders/${orderId}/refunds/${refundId}/${action}`,
+      {
+        method: 'POST',
+        headers: { authorization: `Bearer ${product.tokenOf('operator')}` },
+        body: JSON.stringify({
+          who: 'hammer',
+          why: isSettled ? 'done by hand' : 'the service is fixed',
+        }),
+      },
+    );
+  }
+}
+
+/** Makes the step's call under the step's own key. @returns whether the step has surely taken effect. */
+async function settleByHand(
+  product: Product,
+  sendRecorded: SendRecorded,
+  { orderId, refundId, amount }: RefundDocument,
+  step: string,
+): Promise<boolean> {
+  const key = `${refundId}:${step}`;
+  const isKeySpent = product.stripe?.hasStoredError(key) === true;
+  const [url, body] =
+    step === 'refund'
+      ? [`${product.payment}/charges/${orderId}:pay/refunds`, { orderId, amount }]
+      : [`${product.inventory}/releases`, { orderId, reservationKey: `${orderId}:inv` }];
+  const sent = await sendRecorded(
+    { request: 'by-hand', tenant: 'operator', orderId, step, downstreamKey: key },
+    url,
+    {
+      method: 'POST',
+      headers: { ...AS_WORKER, 'idempotency-key': key },
+      body: JSON.stringify(body),
+    },
+  );
+  if (sent.kind !== 'ok') return false;
+  // Stripe replays its 500 under this key, so only the Dashboard can return the money.
+  if (isKeySpent && sent.wire.status === 503)
+    return product.stripe?.refundInDashboard(orderId, key, amount) === true;
+  return sent.wire.status === 200 || sent.wire.status === 201;
+}

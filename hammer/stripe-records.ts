@@ -1,0 +1,91 @@
+/** Turns the fake Stripe's own records into what the checker judges. Amounts are in yen, which Stripe does not scale. */
+import { groupBy, isOfRefund } from './facts.js';
+import type { OpenPayment, PaymentLine } from './journal.js';
+
+type Metadata = Readonly<Record<string, string>>;
+
+export interface IntentRecord {
+  readonly id: string;
+  readonly status: string;
+  readonly amount: number;
+  readonly amount_received: number;
+  readonly currency: string;
+  readonly capture_method: string;
+  /** Seconds. */
+  readonly created: number;
+  readonly metadata: Metadata;
+}
+
+export interface RefundRecord {
+  readonly id: string;
+  readonly payment_intent: string;
+  readonly status: string;
+  readonly amount: number;
+  readonly currency: string;
+  readonly created: number;
+  /** The hammer's own refunds have `note`. */
+  readonly metadata: Metadata;
+}
+
+export interface StripeRecords {
+  readonly intents: readonly IntentRecord[];
+  readonly refunds: readonly RefundRecord[];
+  /** The intents that anybody has tried to confirm. */
+  readonly confirmed: ReadonlySet<string>;
+}
+
+/** A charge for each intent that has captured money, and a refund for each refund that has succeeded. */
+export function ledgerOf({ intents, refunds }: StripeRecords): PaymentLine[] {
+  const refundsOf = groupBy(refunds, (refund) => refund.payment_intent);
+  return intents
+    .filter((intent) => intent.amount_received > 0)
+    .flatMap((intent) => {
+      const { order_id: orderId = '?', charge_key: key = intent.id } = intent.metadata;
+      const charge = { ...lineOf(intent), orderId, key, amount: intent.amount_received };
+      const succeeded = (refundsOf.get(intent.id) ?? []).filter(
+        ({ status }) => status === 'succeeded',
+      );
+      return [
+        ...(intent.capture_method === 'manual' ? [{ ...charge, kind: 'authorize' as const }] : []),
+        { ...charge, kind: 'charge' as const },
+        ...succeeded.map((refund) => ({
+          ...lineOf(refund),
+          kind: 'refund' as const,
+          orderId,
+          key: keyOf(refund, orderId),
+        })),
+      ];
+    });
+}
+
+/** Holds, intents that can still be paid, and pending refunds. */
+export function openPaymentsOf({ intents, refunds, confirmed }: StripeRecords): OpenPayment[] {
+  // The response to its create was lost. Nobody has its id or client secret, so nobody can pay it.
+  const isOrphan = ({ id, status }: IntentRecord): boolean =>
+    status === 'requires_confirmation' && !confirmed.has(id);
+  return [
+    ...intents.filter(
+      (one) => one.status !== 'succeeded' && one.status !== 'canceled' && !isOrphan(one),
+    ),
+    ...refunds.filter(({ status }) => status === 'pending'),
+  ].map(({ id, status, metadata }) => ({
+    orderId: metadata['order_id'] ?? '?',
+    payment: id,
+    state: status,
+  }));
+}
+
+/** Stripe dates in seconds. The second's end keeps a refund from seeming to precede the release before it. */
+function lineOf({ amount, currency, created }: IntentRecord | RefundRecord) {
+  return {
+    amount,
+    currency: currency.toUpperCase(),
+    createdAt: new Date(created * 1_000 + 999).toISOString(),
+  };
+}
+
+/** Stripe never sees the key of a compensation, so any refund that is not named otherwise counts as one. */
+function keyOf({ metadata }: RefundRecord, orderId: string): string {
+  const key = metadata['refund_key'] ?? '';
+  return metadata['note'] ?? (isOfRefund({ key }) ? key : `${orderId}:comp:pay`);
+}
