@@ -11,20 +11,15 @@ export type Release = Keyed & { readonly reservationKey: string };
 export function inventoryActivities(inventory: Service) {
   return {
     /** Reserves all items or none, once. */
-    async reserveInventory(
-      { key, orderId, items }: Reservation,
-      attempt: StepAttempt,
-    ): Promise<{ reservationKey: string }> {
-      await postStep(inventory, attempt, {
+    reserveInventory: ({ key, orderId, items }: Reservation, attempt: StepAttempt) =>
+      postStep(inventory, attempt, {
         path: '/reservations',
         key,
         body: { orderId, items },
         // The response may omit the key, but must not name another one.
         isDone: (body) => (body['reservationKey'] ?? key) === key,
         rejections: { 'out-of-stock': FAILURES.outOfStock },
-      });
-      return { reservationKey: key };
-    },
+      }),
 
     /** Releases the reservation, or blocks it if it has not arrived. */
     releaseInventory: ({ key, orderId, reservationKey }: Release, attempt: StepAttempt) =>

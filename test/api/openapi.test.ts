@@ -7,11 +7,13 @@ import type { TcpProxy } from '../../hammer/tcp-proxy.js';
 import { OPERATIONS } from '../../src/api/openapi/operations.js';
 import { ALL_PROBLEMS } from '../../src/api/problems.js';
 import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
+import { parseConfig } from '../../src/platform/config.js';
 import { STEP_NAMES } from '../../src/workflows/order-saga.js';
 import { openPool } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
 import { sharedTemporal } from '../support/temporal.js';
-import { A_BODY, startApi } from './stack.js';
+import { until } from '../support/until.js';
+import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';
 
 /** What Node's parser or a bug of ours answers, whatever is asked: shown in test/http. */
@@ -186,19 +188,34 @@ describe('/openapi.json', () => {
         headers: { ...as('token-a'), ...json },
         payload: '{}',
       }),
-      retryUndo: (path) => undoRequest(path, 'retry'),
-      resolveUndo: (path) => undoRequest(path, 'resolve'),
+      retryUndo: (path) => operatorRequest(`${path}/undo/retry`, undo),
+      resolveUndo: (path) => operatorRequest(`${path}/undo/resolve`, undo),
+      refundOrder: (path) => ({
+        method: 'POST',
+        url: `${path}/refunds`,
+        headers: { ...as('token-a'), ...json, 'idempotency-key': randomUUID() },
+        payload: '{"amount":1}',
+      }),
+      listRefunds: (path) => ({ url: `${path}/refunds`, headers: as('token-a') }),
+      readRefund: (path) => ({ url: `${path}/refunds/${refundId}`, headers: as('token-a') }),
+      listStuckRefunds: () => ({ url: '/refunds/needing-attention', headers: as('token-a') }),
+      retryRefund: (path) => operatorRequest(`${path}/refunds/${refundId}/retry`),
+      resolveRefund: (path) => operatorRequest(`${path}/refunds/${refundId}/resolve`),
       readHealth: () => ({ url: '/healthz' }),
       readReadiness: () => ({ url: '/readyz' }),
       readMetrics: () => ({ url: '/metrics', headers: as('token-metrics') }),
       explainProblem: () => ({ url: '/problems/not-found' }),
       readDocument: () => ({ url: '/openapi.json' }),
     };
-    const undoRequest = (path: string, action: string): InjectOptions => ({
+    const operatorRequest = (url: string, body: object = { why: 'test' }): InjectOptions => ({
       method: 'POST',
-      url: `${path}/undo/${action}`,
+      url,
       headers: { ...as('token-ops'), ...json },
-      payload: JSON.stringify(undo),
+      payload: JSON.stringify(body),
+    });
+    let refundId: string;
+    before(async () => {
+      refundId = String((await send('refundOrder')).json['refundId']);
     });
 
     /** Sends a good request of an operation with something changed. */
@@ -222,7 +239,8 @@ describe('/openapi.json', () => {
     const anyway: Readonly<Record<string, (id: string) => Promise<ApiAnswer>>> = {
       'validation-failed': (id) => send(id, { url: `${good[id]!(order).url as string}?unknown=1` }),
       unauthorized: (id) => send(id, { headers: { authorization: 'Bearer nobody' } }),
-      forbidden: (id) => send(id, { headers: as(id.endsWith('Undo') ? 'token-a' : 'token-ops') }),
+      forbidden: (id) =>
+        send(id, { headers: as(/^(retry|resolve)/.test(id) ? 'token-a' : 'token-ops') }),
       'not-found': (id) =>
         id === 'explainProblem'
           ? send(id, { url: '/problems/none' })
@@ -240,15 +258,35 @@ describe('/openapi.json', () => {
     const engineAway = (): Promise<Record<string, ApiAnswer>> => {
       away ??= (async () => {
         const [stuck, second] = [await stuckOrder(), await secondOrder()];
+        const refund = await stuckRefund();
         await temporal.close();
-        const [placeOrder, cancelOrder, retryUndo, resolveUndo] = await Promise.all([
+        const [
+          placeOrder,
+          cancelOrder,
+          retryUndo,
+          resolveUndo,
+          refundOrder,
+          retryRefund,
+          resolveRefund,
+        ] = await Promise.all([
           send('placeOrder', { headers: keptKey }),
           send('cancelOrder', { path: second }),
           send('retryUndo', { path: stuck }),
           send('resolveUndo', { path: stuck }),
+          send('refundOrder'),
+          send('retryRefund', { url: `${refund}/retry` }),
+          send('resolveRefund', { url: `${refund}/resolve` }),
         ]);
         await temporal.heal();
-        return { placeOrder, cancelOrder, retryUndo, resolveUndo };
+        return {
+          placeOrder,
+          cancelOrder,
+          retryUndo,
+          resolveUndo,
+          refundOrder,
+          retryRefund,
+          resolveRefund,
+        };
       })();
       return away;
     };
@@ -260,6 +298,27 @@ describe('/openapi.json', () => {
       'undo-not-stuck': () => send(id),
       'engine-unavailable': async () => (await engineAway())[id]!,
     });
+    const stuckRefund = async (headers = {}): Promise<string> => {
+      const body = { amount: REFUND_AMOUNTS.stuck };
+      const path = (await sendBody('refundOrder', body, { ...headers, prefer: 'respond-async' }))
+        .headers['location']!;
+      await until(async () => (await api.get(path)).json['needsAttention'] === true);
+      return path;
+    };
+    const refundProblems = (id: string): Record<string, Provoke> => ({
+      'card-data-refused': () => sendBody(id, { why: '4242 4242 4242 4242' }),
+      'refund-not-stuck': () => send(id),
+      'engine-unavailable': async () => (await engineAway())[id]!,
+    });
+    /** Sends a request to an API with other payment settings. */
+    const withPayments = async (
+      env: Record<string, string>,
+      act: (other: ApiStack) => Promise<ApiAnswer>,
+    ) => {
+      const other = await startApi({ config: { payments: parseConfig(env).payments } });
+      await other.startWorker();
+      return act(other).finally(other.stop);
+    };
     const special: Readonly<Record<string, Readonly<Record<string, Provoke>>>> = {
       placeOrder: {
         'idempotency-key-missing': () =>
@@ -293,6 +352,15 @@ describe('/openapi.json', () => {
           }
         },
         'engine-unavailable': async () => (await engineAway())['placeOrder']!,
+        'payment-expired': () =>
+          withPayments({ PAYMENT_ACTION_TIMEOUT_SECONDS: '1' }, async (other) => {
+            const post = { key: randomUUID(), body: { ...A_BODY, paymentMethod: 'pm_pending' } };
+            const { headers } = await other.post(post);
+            await until(
+              async () => (await other.get(headers['location']!)).json['status'] === 'cancelled',
+            );
+            return other.post(post);
+          }),
         'payment-declined': () => outcome({ paymentMethod: 'pm_declined' }),
         'out-of-stock': () => outcome({ items: [{ sku: 'SOLD-OUT', quantity: 1 }] }),
         'payment-unavailable': () => outcome({ paymentMethod: 'pm_lost' }),
@@ -304,9 +372,40 @@ describe('/openapi.json', () => {
         },
       },
       cancelOrder: {
+        'card-data-refused': () => sendBody('cancelOrder', { who: '4242 4242 4242 4242' }),
         'order-not-cancellable': () => send('cancelOrder'),
         'engine-unavailable': async () => (await engineAway())['cancelOrder']!,
       },
+      refundOrder: {
+        'idempotency-key-missing': () =>
+          api.inject({ ...good['refundOrder']!(order), headers: { ...as('token-a'), ...json } }),
+        'idempotency-key-invalid': () =>
+          send('refundOrder', { headers: { 'idempotency-key': '"' } }),
+        'idempotency-key-reused': async () => {
+          const key = { 'idempotency-key': randomUUID() };
+          await send('refundOrder', { headers: key });
+          return sendBody('refundOrder', { amount: 2 }, key);
+        },
+        'card-data-refused': () => sendBody('refundOrder', { reason: '4242424242424242' }),
+        'request-in-progress': async () => {
+          const key = { 'idempotency-key': randomUUID() };
+          await stuckRefund(key);
+          return sendBody('refundOrder', { amount: REFUND_AMOUNTS.stuck }, key);
+        },
+        'engine-unavailable': async () => (await engineAway())['refundOrder']!,
+        'order-not-refundable': async () =>
+          send('refundOrder', {
+            path: (await outcome({ paymentMethod: 'pm_declined' })).headers['location']!,
+          }),
+        'refund-exceeds-charge': () => sendBody('refundOrder', { amount: A_BODY.amount + 1 }),
+        'refund-failed': () => sendBody('refundOrder', { amount: REFUND_AMOUNTS.rejected }),
+        'refunds-not-supported': () =>
+          withPayments({}, async (other) =>
+            other.inject(good['refundOrder']!((await other.post()).headers['location']!)),
+          ),
+      },
+      retryRefund: refundProblems('retryRefund'),
+      resolveRefund: refundProblems('resolveRefund'),
       readReadiness: { 'not-ready': () => withoutPostgres('readReadiness') },
       retryUndo: undoProblems('retryUndo'),
       resolveUndo: undoProblems('resolveUndo'),

@@ -17,6 +17,7 @@ import { freePort } from '../../src/platform/http/free-port.js';
 import { createLogger } from '../../src/platform/logger.js';
 import { connectTemporal } from '../../src/platform/temporal/connect.js';
 import { registerSearchAttributes } from '../../src/platform/temporal/search-attributes.js';
+import { pending } from '../../src/saga/common/index.js';
 import { listenForOutcomes } from '../../src/saga/postgres/index.js';
 import { conformanceTo } from '../support/conformance.js';
 import type { Conformance } from '../support/conformance.js';
@@ -56,6 +57,9 @@ export interface StackOptions {
   /** Awaited by each request that has a claim and is about to start its workflow. */
   readonly beforeStart?: (workflowId: string) => Promise<void>;
 }
+
+/** The amounts at which the stand-in for the payment service does not refund. */
+export const REFUND_AMOUNTS = { rejected: 13, stuck: 17 };
 
 export const A_BODY = { userId: 'u1', amount: 1000 };
 
@@ -152,7 +156,7 @@ export async function startApi(options: StackOptions = {}) {
 
 function configFor(taskQueue: string, change: Partial<Config>): Config {
   return {
-    ...parseConfig({}),
+    ...parseConfig({ PAYMENT_CAPABILITIES: 'pending,capture,refunds' }),
     apiKeys: [
       { name: 'tenant-a', token: 'token-a' },
       { name: 'tenant-b', token: 'token-b' },
@@ -173,7 +177,7 @@ function configFor(taskQueue: string, change: Partial<Config>): Config {
 function fakeServices(): Activities {
   const lost = (): Error => ApplicationFailure.nonRetryable('no answer', FAILURES.stepUnknown);
   const refused = (type: string): Error => ApplicationFailure.nonRetryable('no', type);
-  const done = { chargeKey: '', reservationKey: '', outcome: '' };
+  const done = { outcome: '' };
   const untilCancelled = (): Promise<never> => Context.current().cancelled;
   /* eslint-disable @typescript-eslint/require-await -- activities are asynchronous by contract */
   return {
@@ -181,12 +185,18 @@ function fakeServices(): Activities {
       if (paymentMethod === 'pm_declined') throw refused(FAILURES.paymentDeclined);
       if (paymentMethod === 'pm_lost') throw lost();
       if (paymentMethod === 'pm_hold') await untilCancelled();
-      return done;
+      return paymentMethod === 'pm_pending' ? pending() : {};
     },
     reserveInventory: async ({ items }) => {
       if (items.some(({ sku }) => sku === 'SOLD-OUT')) throw refused(FAILURES.outOfStock);
       if (items.some(({ sku }) => sku === 'LOST')) throw lost();
-      return done;
+      return {};
+    },
+    capturePayment: async () => ({}),
+    refundAmount: async ({ amountMinor }) => {
+      if (amountMinor === REFUND_AMOUNTS.rejected) throw refused(FAILURES.refundFailed);
+      if (amountMinor === REFUND_AMOUNTS.stuck) throw refused(FAILURES.stepRejected);
+      return {};
     },
     refundPayment: async () => done,
     releaseInventory: async () => done,

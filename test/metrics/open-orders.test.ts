@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createOpenOrderMetrics } from '../../src/api/open-order-metrics.js';
 import { createOrderReader } from '../../src/store/orders.js';
+import { createRefundStore } from '../../src/store/refunds.js';
 import { anInput, anOrder, orderStore } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
@@ -31,10 +32,11 @@ describe('the metrics of open orders', () => {
       );
     }
 
-    const text = await createOpenOrderMetrics(openOrders)();
+    const text = await createOpenOrderMetrics(openOrders, createRefundStore(database.pool))();
 
     assert.match(text, /^order_saga_open_orders\{status="processing"\} 2$/m);
     assert.match(text, /^order_saga_oldest_open_order_seconds\{status="processing"\} 108[0-9]{2}/m);
+    assert.match(text, /^order_saga_attention_refunds 0$/m);
     assert.match(text, /^order_saga_attention_amount_minor_units\{currency="JPY"\} 500$/m);
   });
 });

@@ -36,7 +36,12 @@ async function left(events: readonly object[], step = STUCK) {
     connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },
     workflow: { getHandle: () => ({ fetchHistory: () => Promise.resolve({ events }) }) },
   };
-  const [after] = await withOperatorSignals(client as unknown as Client, 'order-1', [step]);
+  const [after] = await withOperatorSignals(
+    client as unknown as Client,
+    'order-1',
+    [step],
+    'compensationState',
+  );
   const { compensationState, interventions = [] } = after!;
   return [compensationState, ...interventions.map(({ action }) => action)];
 }

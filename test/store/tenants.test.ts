@@ -11,7 +11,10 @@ import { createRecords } from '../../src/saga/postgres/records.js';
 import { createOrderChanges } from '../../src/store/order-changes.js';
 import { createOrderEvidence } from '../../src/store/order-evidence.js';
 import { createOrderLists } from '../../src/store/order-lists.js';
+import { createOrderNotes } from '../../src/store/order-notes.js';
+import { ORDERS_TABLE } from '../../src/store/order-rows.js';
 import { createOrderReader } from '../../src/store/orders.js';
+import { createRefundStore } from '../../src/store/refunds.js';
 import { anInput, anOrder, orderStore, workflowIdOf } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
@@ -70,6 +73,10 @@ const NOTHING: {
     recordStuck: async ({ sagas }, { wanted, workflowId }) => {
       assert.deepEqual(await sagas.recordStuck(anInput(wanted), [], workflowId), []);
     },
+    recordProgress: ({ sagas }, { wanted, workflowId }) =>
+      sagas.recordProgress(anInput(wanted), [], workflowId),
+    rewriteInput: ({ sagas }, { wanted }) =>
+      sagas.rewriteInput(anInput({ ...wanted, amountMinor: 1 })),
     saveOutcome: ({ sagas }, { wanted, intent }) =>
       assert.rejects(sagas.saveOutcome(anInput(wanted), confirming(intent, 1))),
     requestCancel: async ({ sagas }, { owned }) => {
@@ -115,6 +122,16 @@ const NOTHING: {
       const filter = { tenant: INTRUDER, status: undefined, userId: undefined };
       const { orders } = await lists.page(filter, undefined, PAGE);
       assert.ok(orders.every(({ id }) => id !== owned.orderId));
+    },
+  },
+  notes: {
+    noteCanceller: ({ notes }, { wanted }) => notes.noteCanceller(anInput(wanted), { who: 'eve' }),
+    noteError: ({ notes }, { wanted }) =>
+      notes.noteError(ORDERS_TABLE, anInput(wanted), 'payment:forward', 'down'),
+  },
+  refunds: {
+    lockOfOrder: async ({ refunds }, { owned }) => {
+      assert.deepEqual(await refunds.lockOfOrder(INTRUDER, owned.orderId), []);
     },
   },
   evidence: {
@@ -307,7 +324,9 @@ describe('statements on claims and orders', () => {
       'store/order-changes.ts',
       'store/order-evidence.ts',
       'store/order-lists.ts',
+      'store/order-notes.ts',
       'store/orders.ts',
+      'store/refunds.ts',
     ]);
   });
 });
@@ -330,6 +349,8 @@ function storesOn(pool: pg.Pool) {
     orders: createOrderReader(pool),
     changes: createOrderChanges(pool),
     lists: createOrderLists(pool),
+    notes: createOrderNotes(pool),
+    refunds: { lockOfOrder: createRefundStore(pool).lockOfOrder.bind(undefined, pool as never) },
     evidence: createOrderEvidence(pool),
   };
 }

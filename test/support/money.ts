@@ -10,7 +10,7 @@ export async function held(
     payment.ledger(orderId),
     inventory.ledger(orderId),
   ]);
-  const money: Record<string, number> = { charge: 1, refund: -1, void: 0 };
+  const money: Record<string, number> = { charge: 1, refund: -1, authorize: 0, void: 0 };
   const goods: Record<string, number> = { reserve: 1, release: -1, void: 0 };
   return {
     money: charges.reduce((sum, { kind, amount }) => sum + (money[kind] ?? Number.NaN) * amount, 0),

@@ -4,9 +4,11 @@ import type pg from 'pg';
 import type { Order } from '../../src/domain/order.js';
 import { bindOrders } from '../../src/orders/bind-orders.js';
 import type { Orders } from '../../src/orders/bind-orders.js';
+import { bindRefunds } from '../../src/orders/bind-refunds.js';
 import { version1Workflows } from '../../src/orders/legacy/input.js';
 import { parseConfig } from '../../src/platform/config.js';
 import { createLogger } from '../../src/platform/logger.js';
+import { planFor } from '../../src/saga/common/index.js';
 import type { Limits, SagaStart } from '../../src/saga/common/index.js';
 import { sagaStore } from '../../src/saga/postgres/index.js';
 import type { SagaStore, StoreListener } from '../../src/saga/postgres/index.js';
@@ -42,7 +44,13 @@ export function anInput(order: Order = anOrder(), limits: Partial<Limits> = {}):
   const { tenant, orderId: id } = order;
   return {
     inputVersion: 2,
-    ...{ tenant, id, workflowId: workflowIdOf(order), input: order, plan: PLAN },
+    ...{
+      tenant,
+      id,
+      workflowId: workflowIdOf(order),
+      input: order,
+      plan: planFor(orderSaga, order),
+    },
     record: {
       tenant,
       scope: 'POST:/orders',
@@ -69,5 +77,8 @@ export const orderStore = (pool: pg.Pool, listener?: StoreListener<Order>): Saga
 /** The order saga as the product binds it, without logs. */
 export const boundOrders = (pool: pg.Pool, client: Client, taskQueue: string): Orders =>
   bindOrders({ ...parseConfig({}), taskQueue }, SILENT, pool, client);
+
+export const boundRefunds = (pool: pg.Pool, client: Client, taskQueue: string) =>
+  bindRefunds({ ...parseConfig({}), taskQueue }, SILENT, pool, client);
 
 const hex = (text: string): string => createHash('sha256').update(text).digest('hex');

@@ -60,6 +60,7 @@ export interface ServiceProbe {
 export interface SendOptions {
   readonly token?: string;
   readonly body?: object;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** `POST /orders`; a new key unless one is given. */
@@ -86,13 +87,14 @@ export async function post(
 export async function send(
   api: string,
   path: string,
-  { token = 'demo-token', body }: SendOptions = {},
+  { token = 'demo-token', body, headers }: SendOptions = {},
 ): Promise<WireAnswer> {
   const response = await fetch(`${api}${path}`, {
     method: 'POST',
     headers: {
       authorization: `Bearer ${token}`,
       ...(body === undefined ? {} : { 'content-type': 'application/json' }),
+      ...headers,
     },
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
   });

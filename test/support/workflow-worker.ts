@@ -7,7 +7,7 @@ import type { Activities } from '../../src/activities/index.js';
 import type { Orders } from '../../src/orders/bind-orders.js';
 import { version1Activities, version1Steps } from '../../src/orders/legacy/activities.js';
 import { sagaPlugin } from '../../src/saga/worker/index.js';
-import { boundOrders } from './orders.js';
+import { boundOrders, boundRefunds } from './orders.js';
 import { sharedTemporal } from './temporal.js';
 import { timeSkippingConnection } from './time-skipping.js';
 import { workflowBundle } from './workflow-bundle.js';
@@ -28,12 +28,14 @@ export interface WorkflowWorker {
 
 /** The options of a worker that runs both workflow versions with the product's plugin and store. */
 export async function workerOptions(orders: Orders, { activities, interceptor }: Surroundings) {
+  const { store, client, taskQueue } = orders.options;
+  const sagas = [orders, boundRefunds(store.pool, client, taskQueue)] as const;
   return {
-    taskQueue: orders.options.taskQueue,
+    taskQueue,
     workflowBundle: await workflowBundle(),
     activities: { ...activities, ...version1Activities(orders) },
     interceptors: { activity: [...(interceptor ? [interceptor] : []), version1Steps] },
-    plugins: [sagaPlugin({ sagas: [orders], untouchedSeconds: 0, schedules: false })],
+    plugins: [sagaPlugin({ sagas, untouchedSeconds: 0, schedules: false })],
   };
 }
 

@@ -4,7 +4,7 @@ import type { Activities } from '../../src/activities/index.js';
 import { FAILURES } from '../../src/domain/failures.js';
 import type { Order } from '../../src/domain/order.js';
 import { responseOf } from '../../src/orders/responses.js';
-import { CONFIRMED, pendingSteps } from '../../src/saga/common/index.js';
+import { CONFIRMED, pending, pendingSteps } from '../../src/saga/common/index.js';
 import type { SagaStart, StepRecord } from '../../src/saga/common/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { orderStore } from './orders.js';
@@ -22,7 +22,15 @@ export const BEHAVIOURS = [
 export type Behaviour = (typeof BEHAVIOURS)[number];
 
 export type Operation =
-  'charge' | 'reserve' | 'release' | 'refund' | 'decide' | 'attention' | 'save';
+  | 'charge'
+  | 'reserve'
+  | 'capture'
+  | 'release'
+  | 'refund'
+  | 'partial refund'
+  | 'decide'
+  | 'attention'
+  | 'save';
 
 export interface Call {
   readonly operation: Operation;
@@ -39,6 +47,11 @@ export interface Scenario {
   readonly storedSteps?: readonly StepRecord[];
   readonly payment: Behaviour;
   readonly inventory: Behaviour;
+  readonly capture?: Behaviour;
+  /** Of the refund of a confirmed order. */
+  readonly refund?: Behaviour;
+  /** What a forward call gets in place of its behaviour. `never` is a rejection that the saga does not declare. */
+  readonly instead?: (call: Call) => 'pending' | 'down' | 'never' | undefined;
   /** Runs before each call takes effect. */
   readonly onCall?: (call: Call) => Promise<void>;
   /** `pass` is a failure that may pass, and `never` a rejection. */
@@ -63,6 +76,13 @@ const WRITES: Readonly<Record<string, Operation>> = {
   recordAttention: 'attention',
 };
 
+const FORWARD = {
+  payment: ['charge', FAILURES.paymentDeclined],
+  inventory: ['reserve', FAILURES.outOfStock],
+  capture: ['capture', FAILURES.paymentDeclined],
+  refund: ['partial refund', FAILURES.refundFailed],
+} as const;
+
 export type World = Awaited<ReturnType<typeof createWorld>>;
 
 /** A real orders database, and two services in memory with the ledgers' rules. Each order has its own scenario. */
@@ -80,9 +100,14 @@ export async function createWorld() {
     return { world, call };
   }
 
-  async function forward(orderId: string, key: string, step: 'payment' | 'inventory') {
-    const { world, call } = await record(orderId, step === 'payment' ? 'charge' : 'reserve', key);
-    const behaviour = world.scenario[step];
+  async function forward(orderId: string, key: string, step: keyof typeof FORWARD) {
+    const [operation, rejection] = FORWARD[step];
+    const { world, call } = await record(orderId, operation, key);
+    const instead = world.scenario.instead?.(call);
+    if (instead === 'pending') return pending({ paymentId: 'pi_1' });
+    if (instead === 'down') throw ApplicationFailure.retryable('down', FAILURES.stepUnknown);
+    if (instead === 'never') throw ApplicationFailure.nonRetryable('never', FAILURES.stepRejected);
+    const behaviour = world.scenario[step] ?? 'done';
     const isLost = behaviour.endsWith('-later') && call.nth === 1;
     const does = isLost ? 'unknown-not-happened' : behaviour.replace('-later', '');
     const earlier = world.effects.get(key);
@@ -91,14 +116,11 @@ export async function createWorld() {
     }
     if (does === 'refused') {
       if (earlier === undefined) world.effects.set(key, 'refused');
-      throw ApplicationFailure.nonRetryable(
-        'no',
-        step === 'payment' ? FAILURES.paymentDeclined : FAILURES.outOfStock,
-      );
+      throw ApplicationFailure.nonRetryable('no', rejection);
     }
     if (does !== 'unknown-not-happened' && earlier === undefined) world.effects.set(key, 'done');
     if (does !== 'done') throw ApplicationFailure.retryable('no response', FAILURES.stepUnknown);
-    return { chargeKey: key, reservationKey: key };
+    return {};
   }
 
   async function compensate(orderId: string, operation: Operation, key: string, stepKey: string) {
@@ -115,6 +137,8 @@ export async function createWorld() {
   const activities: Activities = {
     chargePayment: ({ orderId, key }) => forward(orderId, key, 'payment'),
     reserveInventory: ({ orderId, key }) => forward(orderId, key, 'inventory'),
+    capturePayment: ({ orderId, key }) => forward(orderId, key, 'capture'),
+    refundAmount: ({ orderId, key }) => forward(orderId, key, 'refund'),
     refundPayment: ({ orderId, key, chargeKey }) => compensate(orderId, 'refund', key, chargeKey),
     releaseInventory: ({ orderId, key, reservationKey }) =>
       compensate(orderId, 'release', key, reservationKey),
@@ -124,8 +148,9 @@ export async function createWorld() {
     inbound: {
       execute: async (input, next) => {
         const operation = WRITES[info.activityType];
-        const write = input.args[0] as { id?: string; order: Order };
-        if (operation !== undefined) await record(write.id ?? write.order.orderId, operation, '');
+        const write = input.args[0] as { start?: SagaStart<Order>; order: Order };
+        if (operation !== undefined)
+          await record((write.start?.input ?? write.order).orderId, operation, '');
         return next(input);
       },
     },

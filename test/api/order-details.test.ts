@@ -1,0 +1,199 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import Stripe from 'stripe';
+import type { OrderDocument } from '../../src/orders/documents.js';
+import { parseConfig } from '../../src/platform/config.js';
+import { until } from '../support/until.js';
+import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
+import type { ApiAnswer, ApiStack } from './stack.js';
+
+const SECRET = 'whsec_test';
+const FULL = {
+  ...A_BODY,
+  currency: 'USD',
+  items: [{ sku: 'BOOK', quantity: 1 }],
+  paymentMethod: 'pm_ok',
+};
+
+describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
+  let api: ApiStack;
+
+  before(async () => {
+    const { payments, orderDefaults } = parseConfig({
+      PAYMENT_PROVIDER: 'stripe',
+      STRIPE_WEBHOOK_SECRET: SECRET,
+    });
+    api = await startApi({ config: { payments, orderDefaults, paymentToken: 'service-token' } });
+    await api.startWorker();
+  });
+  after(() => api.stop());
+
+  const pathOf = ({ headers }: ApiAnswer): string => headers['location']!;
+  const read = async (order: ApiAnswer) => (await api.get(pathOf(order))).json as OrderDocument;
+
+  it('keeps metadata and reference out of Temporal and the log, and in the fingerprint', async () => {
+    const own = { reference: '4242424242424242', metadata: { note: '<b>canary</b>', empty: '' } };
+    const key = randomUUID();
+
+    const order = await api.post({ key, body: { ...FULL, ...own } });
+
+    const { reference, metadata, sagaId, steps } = await read(order);
+    assert.deepEqual({ reference, metadata }, own);
+    assert.ok(steps.every(({ startedAt, endedAt }) => startedAt! <= endedAt!));
+    for (const change of [{ reference: 'other' }, { metadata: {} }]) {
+      assert.equal((await api.post({ key, body: { ...FULL, ...own, ...change } })).status, 422);
+    }
+    const { events } = await api.client.workflow.getHandle(sagaId).fetchHistory();
+    const input = String(
+      events?.[0]?.workflowExecutionStartedEventAttributes?.input?.payloads?.[0]?.data,
+    );
+    assert.match(input, /BOOK/);
+    assert.doesNotMatch(input + api.logLines.join(), /canary|4242424242424242/);
+  });
+
+  const many = Object.fromEntries(Array.from({ length: 51 }, (_, index) => [index, 'v']));
+  for (const [change, detail] of [
+    [{ currency: undefined, items: null }, /^body\/currency, body\/items must be set/],
+    [{ metadata: many }, /^body\/metadata must NOT have more than 50/],
+    [
+      { metadata: { ['k'.repeat(41)]: 'v' } },
+      /^A key of body\/metadata must NOT have more than 40/,
+    ],
+    [{ metadata: { note: 'v'.repeat(501) } }, /^body\/metadata\/note must NOT have more than 500/],
+    [{ metadata: { count: 1 } }, /^body\/metadata\/count must be string, not a number/],
+    [{ reference: '' }, /^body\/reference must not be empty/],
+    [{ returnUrl: '/done' }, /^body\/returnUrl is not valid/],
+  ] as const) {
+    it(`rejects an order with ${detail.source}`, async () => {
+      const { status, json } = await api.post({ body: { ...FULL, ...change } });
+
+      assert.equal(status, 400);
+      assert.match(String(json['detail']), detail);
+    });
+  }
+
+  it('lets an operator cancel, and records both names', async () => {
+    const order = await api.post({ body: { ...FULL, paymentMethod: 'pm_pending' } });
+    assert.deepEqual([order.status, order.json['nextAction']], [202, null]);
+
+    await api.post({ url: `${pathOf(order)}/cancel`, token: 'token-ops', body: { who: 'ada' } });
+
+    await until(async () => (await read(order)).status === 'cancelled');
+    const { operator, who } = (await read(order)).cancelRequest!;
+    assert.deepEqual([operator, who], ['ops', 'ada']);
+  });
+
+  it('frees the amount of a refund that the provider rejects', async () => {
+    const url = `${pathOf(await api.post({ body: FULL }))}/refunds`;
+
+    const rejected = await api.post({ url, body: { amount: REFUND_AMOUNTS.rejected } });
+
+    assert.equal((await api.get(pathOf(rejected))).json['status'], 'failed');
+    assert.equal((await api.post({ url, body: {} })).json['amount'], FULL.amount);
+  });
+
+  it('gives another tenant 404 on each route of a refund', async () => {
+    const url = `${pathOf(await api.post({ body: FULL }))}/refunds`;
+    const refund = pathOf(
+      await api.post({
+        url,
+        body: { amount: REFUND_AMOUNTS.stuck },
+        headers: { prefer: 'respond-async' },
+      }),
+    );
+    const stuckOf = async (token: string) =>
+      (await api.get('/refunds/needing-attention', token)).json['refunds'] as unknown[];
+    await until(async () => (await stuckOf('token-a')).length === 1);
+
+    const responses = [
+      await api.post({ url, body: {}, token: 'token-b' }),
+      await api.get(url, 'token-b'),
+      await api.get(refund, 'token-b'),
+    ];
+
+    assert.deepEqual(
+      [responses.map(({ status }) => status), await stuckOf('token-b')],
+      [[404, 404, 404], []],
+    );
+  });
+
+  it('takes a payment notification only with the service’s token', async () => {
+    const notify = async (token: string) =>
+      (
+        await api.app.inject({
+          method: 'POST',
+          url: '/payment-notifications',
+          headers: { authorization: `Bearer ${token}` },
+          payload: { orderId: 'x' },
+        })
+      ).statusCode;
+
+    assert.deepEqual([await notify('token-a'), await notify('service-token')], [401, 204]);
+  });
+
+  describe('takes a Stripe event', () => {
+    const eventOf = (orderId: unknown, type = 'payment_intent.succeeded'): string =>
+      JSON.stringify(
+        {
+          object: 'event',
+          type,
+          data: { object: { client_secret: 'canary', metadata: { order_id: orderId } } },
+        },
+        null,
+        2,
+      );
+    const sign = (payload: string, change = {}) =>
+      Stripe.webhooks.generateTestHeaderString({ payload, secret: SECRET, ...change });
+    const send = async (payload: string, signature: string | null = sign(payload)) => {
+      const headers = {
+        'content-type': 'application/json; charset=utf-8',
+        ...(signature && { 'stripe-signature': signature }),
+      };
+      return (await api.app.inject({ method: 'POST', url: '/stripe/webhook', headers, payload }))
+        .statusCode;
+    };
+
+    it('only with a valid, recent signature', async () => {
+      const event = eventOf('of another system');
+      const bad = [
+        null,
+        't=1',
+        sign(event, { secret: 'whsec_other' }),
+        sign(event, { timestamp: 1 }),
+        sign(`${event} `),
+      ];
+
+      assert.deepEqual(
+        await Promise.all(bad.map((signature) => send(event, signature))),
+        [400, 400, 400, 400, 400],
+      );
+      assert.equal(await send(event), 200);
+      assert.doesNotMatch(api.logLines.join(), /canary/);
+    });
+
+    it('as a reason to ask again, and never as a payment', async () => {
+      const order = await api.post({ body: { ...FULL, paymentMethod: 'pm_pending' } });
+
+      for (let count = 0; count < 2; count += 1)
+        assert.equal(await send(eventOf(order.json['orderId'])), 200);
+
+      const { events } = await api.client.workflow
+        .getHandle(String(order.json['sagaId']))
+        .fetchHistory();
+      assert.equal(
+        events?.filter((event) => event.workflowExecutionSignaledEventAttributes).length,
+        2,
+      );
+      assert.equal((await read(order)).status, 'processing');
+    });
+
+    it('about a refund again later, if the payment service is down', async () => {
+      const { orderId } = (await api.post({ body: FULL })).json;
+
+      assert.deepEqual(
+        [await send(eventOf(orderId)), await send(eventOf(orderId, 'refund.failed'))],
+        [200, 503],
+      );
+    });
+  });
+});

@@ -1,0 +1,161 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import type { OrderDocument } from '../../../src/orders/documents.js';
+import { settlePayment } from '../../support/approval.js';
+import { heal } from '../../support/heal.js';
+import { ended, held } from '../../support/money.js';
+import { replay } from '../../support/replay.js';
+import { impatientStack } from '../../support/stack.js';
+import type { RunningStack, WireAnswer } from '../../support/stack.js';
+
+const ORDER = { userId: 'u1', amount: 1_000, paymentMethod: 'pm_requires_action' };
+const NOTHING = { money: 0, reservations: 0 };
+const ALL = { money: 1_000, reservations: 1 };
+
+const idOf = ({ json }: WireAnswer): string => String(json['orderId']);
+
+describe('guarantee: a payment that needs the customer', () => {
+  let stack: RunningStack;
+  /** Another API, whose orders capture manually and wait for two seconds. */
+  let api: string;
+
+  before(async function () {
+    this.timeout(180_000);
+    stack = await impatientStack();
+    api = await stack.startApi({ PAYMENT_CAPTURE: 'manual', PAYMENT_ACTION_TIMEOUT_SECONDS: '2' });
+  });
+  afterEach(() => heal(stack));
+
+  const read = async (order: WireAnswer, token?: string) =>
+    (await stack.get(`/orders/${idOf(order)}`, token)).json as OrderDocument;
+  const workflowOf = ({ json }: WireAnswer) =>
+    stack.temporal.workflow.getHandle(String(json['sagaId']));
+
+  it('returns 202 with the action, waits through a crash, and is confirmed after the approval', async () => {
+    const key = randomUUID();
+    const pending = await stack.post(ORDER, { key });
+    assert.deepEqual([pending.status, pending.json['status']], [202, 'processing']);
+    const { nextAction } = pending.json;
+    const repeated = await stack.post(ORDER, { key, headers: { prefer: 'wait=60' } });
+    assert.deepEqual([repeated.status, repeated.json['nextAction']], [202, nextAction]);
+    assert.deepEqual((await read(pending)).nextAction, nextAction);
+    assert.equal((await read(pending, 'ops-token')).nextAction, null);
+    assert.deepEqual(await held(stack, idOf(pending)), NOTHING);
+
+    await stack.kill('worker');
+    await settlePayment(pending, 'approve');
+
+    const final = await stack.post(ORDER, { key, headers: { prefer: 'wait=60' } });
+    assert.deepEqual([final.status, await held(stack, idOf(pending))], [201, ALL]);
+    await workflowOf(pending).result();
+    const history = await workflowOf(pending).fetchHistory();
+    await replay('workflows', history);
+    assert.ok(
+      history.events?.some(
+        (event) => event.workflowExecutionSignaledEventAttributes?.signalName === 'wake',
+      ),
+    );
+    const secret = (nextAction as { url: string }).url.split('/').at(-1)!;
+    const { rows } = await stack.ordersPool.query(
+      'select o::text, c::text from orders o join claims c on resource_id = order_id where order_id = $1',
+      [idOf(pending)],
+    );
+    const payloads = JSON.stringify(history, (_name, value: { data?: string } | null) =>
+      value?.data ? Buffer.from(value.data, 'base64').toString() : value,
+    );
+    const logs = await Promise.all((['api', 'worker', 'payment'] as const).map(stack.log));
+    assert.ok(payloads.includes('pm_requires_action'));
+    assert.ok(![JSON.stringify(rows), payloads, ...logs].some((text) => text.includes(secret)));
+  });
+
+  it('is declined if the customer declines', async () => {
+    const pending = await stack.post(ORDER);
+
+    await settlePayment(pending, 'decline');
+
+    await ended(stack, idOf(pending));
+    const { reason, failure, nextAction } = await read(pending);
+    assert.deepEqual(
+      [reason, typeof failure?.declineCode, nextAction],
+      ['payment-declined', 'string', null],
+    );
+    assert.deepEqual(await held(stack, idOf(pending)), NOTHING);
+  });
+
+  it('expires with 402, and a late approval takes nothing', async () => {
+    const key = randomUUID();
+    const pending = await stack.post(ORDER, { key, api });
+
+    await ended(stack, idOf(pending));
+    await settlePayment(pending, 'approve');
+
+    const final = await stack.post(ORDER, { key });
+    assert.deepEqual([final.status, final.json['type']], [402, '/problems/payment-expired']);
+    assert.deepEqual(await held(stack, idOf(pending)), NOTHING);
+  });
+
+  it('ends paid and confirmed, or unpaid and cancelled, if the approval races a cancel or a terminate', async () => {
+    const interruptions = [
+      (order: WireAnswer) => stack.send(`/orders/${idOf(order)}/cancel`),
+      (order: WireAnswer) => workflowOf(order).terminate(),
+    ];
+    await Promise.all(
+      [...interruptions, ...interruptions].map(async (interrupt, index) => {
+        const pending = await stack.post(ORDER);
+        const acts = [() => settlePayment(pending, 'approve'), () => interrupt(pending)];
+
+        await Promise.allSettled((index < 2 ? acts : acts.reverse()).map((act) => act()));
+
+        const status = await ended(stack, idOf(pending));
+        assert.deepEqual(await held(stack, idOf(pending)), status === 'confirmed' ? ALL : NOTHING);
+      }),
+    );
+  });
+
+  it('takes notifications about any order, and does nothing', async () => {
+    const confirmed = await stack.post({ ...ORDER, paymentMethod: 'pm_ok' });
+    for (const orderId of [idOf(confirmed), idOf(confirmed), `ORD-${'0'.repeat(32)}`, 'other']) {
+      const { status } = await fetch(`${api}/payment-notifications`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify({ orderId }),
+      });
+      assert.equal(status, 204);
+    }
+    assert.deepEqual(await stack.payment.kinds(idOf(confirmed)), ['charge']);
+  });
+
+  describe('with PAYMENT_CAPTURE=manual', () => {
+    const PAID = { ...ORDER, paymentMethod: 'pm_ok' };
+
+    it('is authorized, then captured under its own key', async () => {
+      await stack.payment.faults([{ operation: 'capture', fault: 'drop-after', times: 1 }]);
+
+      const order = await stack.post(PAID, { api, headers: { prefer: 'wait=60' } });
+
+      assert.deepEqual(
+        [order.status, await stack.payment.kinds(idOf(order))],
+        [201, ['authorize', 'charge']],
+      );
+      const keys = (await stack.payment.calls(idOf(order))).map(({ key }) => key.split(':')[1]);
+      assert.deepEqual(keys, ['pay', 'cap', 'cap']);
+    });
+
+    it('needs no refund if the items are sold out', async () => {
+      const order = await stack.post(
+        { ...PAID, items: [{ sku: 'NO-SUCH-SKU', quantity: 1 }] },
+        { api },
+      );
+
+      assert.deepEqual(
+        [order.status, await stack.payment.kinds(idOf(order))],
+        [422, ['authorize', 'void']],
+      );
+      const { steps, amountRefunded, failure } = await read(order);
+      assert.deepEqual(
+        [steps[0]?.compensationOutcome, amountRefunded, failure],
+        ['voided', 0, { skus: ['NO-SUCH-SKU'] }],
+      );
+    });
+  });
+});

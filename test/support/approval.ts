@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import type { WireAnswer } from './wire.js';
+
+/** Does what the customer does on the demo service's approval page. @returns the page's status. */
+export async function settlePayment(
+  { json }: WireAnswer,
+  result: 'approve' | 'decline',
+): Promise<number> {
+  const action = json['nextAction'] as { type: string; url: string };
+  assert.equal(action.type, 'redirect');
+  const response = await fetch(action.url, {
+    method: 'POST',
+    body: new URLSearchParams({ result }),
+    redirect: 'manual',
+  });
+  await response.arrayBuffer();
+  return response.status;
+}

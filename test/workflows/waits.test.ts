@@ -1,0 +1,176 @@
+import assert from 'node:assert/strict';
+import {
+  DONE,
+  endOf,
+  eventsOf,
+  progressOf,
+  SOLD_OUT,
+  startOrderRuns,
+} from '../support/order-runs.js';
+import type { OrderHandle, OrderRuns } from '../support/order-runs.js';
+import { anInput, anOrder } from '../support/orders.js';
+import { countOf, effectsHeld, operationsOf } from '../support/world.js';
+import type { Call } from '../support/world.js';
+
+const pendingFor =
+  (calls: number) =>
+  ({ operation, nth }: Call) =>
+    operation === 'charge' && nth <= calls ? ('pending' as const) : undefined;
+
+async function waitedSeconds(handle: OrderHandle): Promise<number> {
+  const { waitingSince, endedAt } = (await progressOf(handle)).steps[0]!;
+  return (Date.parse(endedAt!) - Date.parse(waitingSince!)) / 1_000;
+}
+
+describe('an order', () => {
+  let runs: OrderRuns;
+
+  before(async () => {
+    runs = await startOrderRuns();
+  });
+  after(() => runs.stop());
+
+  describe('with a pending payment', () => {
+    it('polls under one key if no event comes, for longer than the step deadline', async () => {
+      const { ends, seen, handle, id } = await runs.run({ ...DONE, instead: pendingFor(10) });
+
+      assert.deepEqual([ends, operationsOf(seen)], ['confirmed', 'charge reserve save']);
+      const charges = seen.calls.filter(({ operation }) => operation === 'charge');
+      assert.deepEqual(
+        charges.map(({ key }) => key),
+        Array<string>(11).fill(`${id}:pay`),
+      );
+      assert.ok((await waitedSeconds(handle)) > 300);
+    });
+
+    it('is cancelled at its deadline, and only the payment is compensated', async () => {
+      const input = anInput(anOrder(), { waitDeadlineSeconds: 600 });
+
+      const { ends, seen, handle } = await runs.run(
+        { ...DONE, instead: pendingFor(Infinity) },
+        input,
+      );
+
+      assert.deepEqual(
+        [ends, operationsOf(seen)],
+        ['payment-expired', 'charge decide refund save'],
+      );
+      const seconds = await waitedSeconds(handle);
+      assert.ok(seconds >= 600 && seconds < 660, String(seconds));
+      assert.deepEqual((await progressOf(handle)).steps[0]?.details, {
+        paymentId: 'pi_1',
+        outcome: 'voided',
+      });
+    });
+
+    it('asks once more after its deadline, so an approval whose event was lost still counts', async () => {
+      const input = anInput(anOrder(), { waitDeadlineSeconds: 1 });
+
+      const { ends, seen } = await runs.run({ ...DONE, instead: pendingFor(1) }, input);
+
+      assert.deepEqual([ends, countOf(seen, 'charge')], ['confirmed', 2]);
+    });
+
+    it('outlasts an outage of the payment service that is longer than the step deadline', async () => {
+      const instead = (call: Call) =>
+        pendingFor(1)(call) ?? (call.operation === 'charge' && call.nth < 30 ? 'down' : undefined);
+
+      const { ends, handle } = await runs.run({ ...DONE, instead });
+
+      assert.equal(ends, 'confirmed');
+      assert.ok((await waitedSeconds(handle)) > 300);
+    });
+
+    it('compensates every step if the last call has no result', async () => {
+      const input = anInput(anOrder(), { waitDeadlineSeconds: 1, stepDeadlineMs: 12_000 });
+      const instead = (call: Call) => pendingFor(1)(call) ?? 'down';
+
+      const { ends, seen } = await runs.run({ ...DONE, instead }, input);
+
+      assert.deepEqual(
+        [ends, operationsOf(seen)],
+        ['payment-expired', 'charge decide release refund save'],
+      );
+    });
+
+    it('is declined later, and the payment is blocked', async () => {
+      const { ends, seen } = await runs.run({
+        ...DONE,
+        payment: 'refused',
+        instead: pendingFor(2),
+      });
+
+      assert.deepEqual(
+        [ends, operationsOf(seen)],
+        ['payment-declined', 'charge decide refund save'],
+      );
+    });
+
+    it('repeats its call at once after an event that came during the call', async () => {
+      const input = anInput();
+      const onCall = async ({ operation, nth }: Call) => {
+        if (operation !== 'charge' || nth > 1) return;
+        for (let count = 0; count < 3; count += 1)
+          await runs.handleOf(input.workflowId).signal('wake');
+      };
+
+      const { ends, seen, handle } = await runs.run(
+        { ...DONE, instead: pendingFor(1), onCall },
+        input,
+      );
+
+      assert.deepEqual([ends, countOf(seen, 'charge')], ['confirmed', 2]);
+      assert.ok(!(await eventsOf(handle)).some((event) => event.timerFiredEventAttributes));
+    });
+
+    it('is compensated if a cancel meets the approval', async () => {
+      const input = anInput();
+      const onCall = async ({ operation, nth }: Call) => {
+        if (operation === 'charge' && nth === 2) await runs.handleOf(input.workflowId).cancel();
+      };
+
+      const { handle, seen } = await runs.start({ ...DONE, instead: pendingFor(1), onCall }, input);
+
+      assert.deepEqual([await endOf(handle), effectsHeld(seen)], ['order-cancelled', 0]);
+    });
+
+    it('never counts as paid on workflow version 1, which cannot wait', async () => {
+      const input = anInput(anOrder(), { stepDeadlineMs: 12_000 });
+
+      const { ends, seen } = await runs.run({ ...DONE, instead: pendingFor(Infinity) }, input, 1);
+
+      assert.deepEqual([ends, countOf(seen, 'reserve')], ['payment-unavailable', 0]);
+    });
+  });
+
+  describe('with manual capture', () => {
+    for (const [scenario, end, operations] of [
+      [DONE, 'confirmed', 'charge reserve capture save'],
+      [SOLD_OUT, 'out-of-stock', 'charge reserve decide refund save'],
+      [
+        { ...DONE, capture: 'refused' },
+        'capture-declined',
+        'charge reserve capture decide release refund save',
+      ],
+      [
+        { ...DONE, capture: 'unknown-happened' },
+        'capture-unavailable',
+        'charge reserve capture decide release refund save',
+      ],
+    ] as const) {
+      it(`ends ${end} after: ${operations}`, async () => {
+        const input = anInput(anOrder({ capture: 'manual' }), { stepDeadlineMs: 12_000 });
+
+        const { ends, seen, id } = await runs.run(scenario, input);
+
+        assert.deepEqual([ends, operationsOf(seen)], [end, operations]);
+        const row = await runs.world.store.read('demo', id);
+        const { key, compensationState } = row!.steps!.at(-1)!;
+        assert.deepEqual(
+          [row?.input.capture, key, compensationState],
+          ['manual', `${id}:cap`, 'none'],
+        );
+      });
+    }
+  });
+});
