@@ -103,9 +103,9 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/saga/workflow/saga.ts',
-        find: 'compensateInReverse(affected)',
+        find: 'compensateInTurn(affected.toReversed())',
         replace:
-          "compensateInReverse(affected.filter((name) => progress.of(name).state === 'done'))",
+          "compensateInTurn(affected.filter((name) => progress.of(name).state === 'done').toReversed())",
       },
     ],
   },
@@ -116,8 +116,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/saga/workflow/saga.ts',
-        find: 'compensateInReverse(affected)',
-        replace: 'compensateInReverse(affected.slice(0, lastStep + 1))',
+        find: 'compensateInTurn(affected.toReversed())',
+        replace: 'compensateInTurn(affected.slice(0, lastStep + 1).toReversed())',
       },
     ],
   },
@@ -140,9 +140,9 @@ export const MUTANTS: readonly Mutant[] = [
     faults: 'cancel-late',
     edits: [
       {
-        file: 'src/saga/workflow/compensations.ts',
-        find: 'of steps.toReversed()',
-        replace: 'of steps',
+        file: 'src/saga/workflow/saga.ts',
+        find: 'compensateInTurn(affected.toReversed())',
+        replace: 'compensateInTurn(affected)',
       },
     ],
   },
@@ -157,7 +157,7 @@ export const MUTANTS: readonly Mutant[] = [
         replace: 'CancellationScope.cancellable(',
       },
       {
-        file: 'src/saga/workflow/compensations.ts',
+        file: 'src/saga/workflow/persistent-calls.ts',
         find: 'if (error instanceof TemporalFailure) return error;',
         replace: 'if (error instanceof TemporalFailure) return undefined;',
       },
@@ -278,6 +278,31 @@ export const MUTANTS: readonly Mutant[] = [
         file: 'src/saga/workflow/saga.ts',
         find: '{ reason: unavailableReason(name), affected: plan }',
         replace: '{ reason: unavailableReason(name), affected: plan.slice(0, lastStep) }',
+      },
+    ],
+  },
+  {
+    name: 'a refund cap without its lock',
+    mistake: 'a transaction sees the refunds that others are adding',
+    faults: 'kill:api$',
+    minutes: 1,
+    edits: [
+      {
+        file: 'src/store/refunds.ts',
+        find: ' for no key update`',
+        replace: '`',
+      },
+    ],
+  },
+  {
+    name: 'a pending payment taken for a success',
+    mistake: 'any 2xx means paid',
+    faults: 'kill:api$',
+    edits: [
+      {
+        file: 'src/saga/workflow/waits.ts',
+        find: 'if (!isPending(first.result)) return first;',
+        replace: "if (name === 'payment' || !isPending(first.result)) return first;",
       },
     ],
   },
