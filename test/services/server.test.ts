@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { Agent, request } from 'node:http';
+import { Agent, createServer as createHttpServer, request } from 'node:http';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
+import { text as readText } from 'node:stream/consumers';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { built } from '../support/build.js';
 import { createDatabase } from '../support/postgres.js';
@@ -95,6 +96,50 @@ describe('service processes', () => {
     assert.deepEqual([withoutToken.status, withToken.status], [401, 404]);
     child.kill('SIGINT');
     assert.equal(await exitOf(child), 0);
+  });
+
+  it('take an approval without the token, notify the API even if it fails, and log no approval URL', async () => {
+    const notifications: unknown[] = [];
+    const api = createHttpServer((call, response) => {
+      void readText(call).then((body) => {
+        notifications.push([call.url, call.headers.authorization, body]);
+        response.writeHead(503, { connection: 'close' }).end();
+      });
+    }).listen(0, '127.0.0.1');
+    await once(api.unref(), 'listening');
+    const { url, output } = await startOn('payment', {
+      PAYMENT_TOKEN: 'secret',
+      PAYMENT_PUBLIC_URL: 'https://pay.test/demo/',
+      ORDER_SAGA_URL: `http://127.0.0.1:${(api.address() as AddressInfo).port}`,
+      LOG_LEVEL: 'trace',
+    });
+    await until(isReady(url));
+    const headers = { authorization: 'Bearer secret', 'content-type': 'application/json' };
+    const order = { orderId: 'A', amount: 1, currency: 'JPY', paymentMethod: 'pm_requires_action' };
+    await fetch(`${url}/charges`, {
+      method: 'POST',
+      headers: { ...headers, 'idempotency-key': 'k' },
+      body: JSON.stringify(order),
+    });
+    const details = await fetch(`${url}/charges/k`, { headers });
+    const { nextAction } = (await details.json()) as { nextAction: { url: string } };
+    const [, token] =
+      /^https:\/\/pay\.test\/demo\/approvals\/([\w-]{32})$/.exec(nextAction.url) ?? [];
+    assert.ok(token, nextAction.url);
+
+    const approval = await fetch(`${url}/approvals/${token}`, {
+      method: 'POST',
+      headers: { origin: 'https://pay.test' },
+      body: new URLSearchParams({ result: 'approve' }),
+    });
+
+    assert.match(await approval.text(), /Payment approved/);
+    assert.deepEqual(notifications, [
+      ['/payment-notifications', 'Bearer secret', '{"orderId":"A"}'],
+    ]);
+    await until(() => output().includes('the API rejected a payment notification'));
+    assert.ok(!output().includes(token));
+    api.close();
   });
 
   it('warn where others can reach them and no token is set', async () => {
