@@ -1,11 +1,20 @@
 /** Process: the payment service. */
-import { required } from '../../platform/config.js';
+import { configOfProcess, required } from '../../platform/config.js';
 import { runService } from '../run-service.js';
 import { buildPaymentApp } from './app.js';
 
-await runService('payment', buildPaymentApp, (config) => ({
-  databaseUrl: required('PAYMENT_DATABASE_URL', config.paymentDatabaseUrl),
-  port: config.paymentPort,
-  portVariable: 'PAYMENT_PORT',
-  token: config.paymentToken,
-}));
+const config = configOfProcess();
+
+if (config.payments.provider === 'stripe') {
+  // Imported here, so that the demo service does not load Stripe's SDK.
+  const { runAdapterService } = await import('./adapter/service.js');
+  const { createStripeProvider } = await import('./stripe/provider.js');
+  await runAdapterService((logger) => createStripeProvider(config, logger));
+} else {
+  await runService('payment', buildPaymentApp, () => ({
+    databaseUrl: required('PAYMENT_DATABASE_URL', config.paymentDatabaseUrl),
+    port: config.paymentPort,
+    portVariable: 'PAYMENT_PORT',
+    token: config.paymentToken,
+  }));
+}

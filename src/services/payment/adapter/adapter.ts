@@ -1,0 +1,58 @@
+/**
+ * Implements `Payments` over a `Provider`. It holds no lock and no transaction across a provider call, and goes on when
+ * its caller hangs up. After any error, the same call continues where the last one ended.
+ */
+import type { Payments } from '../payments.js';
+import { providerUnavailable } from '../problems.js';
+import { capture, charge, read } from './charges.js';
+import { compensate } from './compensation.js';
+import type { Context } from './context.js';
+import { readEntries } from './ledger-entries.js';
+import { StaleRow } from './payment-rows.js';
+import { createQueue } from './queue.js';
+import type { Recovery } from './recovery.js';
+import { refund } from './refunds.js';
+
+/** A row changes only a few times in its life. */
+const MAX_RESTARTS = 6;
+
+export function createAdapter(context: Context, recovery: Recovery): Payments {
+  return {
+    charge: queued(
+      (...[chargeKey]) => chargeKey,
+      (chargeKey, request, mode) =>
+        charge(context, recovery, { ...request, chargeKey, capture: mode }),
+    ),
+    capture: queued(byCharge, (_key, ref) => capture(context, recovery, ref)),
+    compensate: queued(byCharge, (key, ref) => compensate(context, recovery, key, ref)),
+    refund: queued(byCharge, (key, request) => refund(context, recovery, key, request)),
+    read: (chargeKey) => restarting(() => read(context, recovery, chargeKey)),
+    entries: (orderId) => readEntries(context.pool, orderId),
+  };
+}
+
+const byCharge = (_key: string, ref: { readonly chargeKey: string }): string => ref.chargeKey;
+
+/** Each operation has a queue of its own, so a compensation does not wait for a charge that hangs. */
+function queued<Args extends unknown[], Result extends { readonly isFirst: boolean }>(
+  laneOf: (...args: NoInfer<Args>) => string,
+  operation: (...args: Args) => Promise<Result>,
+): (...args: Args) => Promise<Result> {
+  const queue = createQueue<Result>();
+  return async (...args) => {
+    const work = (): Promise<Result> => restarting(() => operation(...args));
+    const { result, isShared } = await queue(laneOf(...args), JSON.stringify(args), work);
+    return isShared ? { ...result, isFirst: false } : result;
+  };
+}
+
+async function restarting<T>(operation: () => Promise<T>): Promise<T> {
+  for (let restarts = 0; restarts <= MAX_RESTARTS; restarts += 1) {
+    try {
+      return await operation();
+    } catch (error) {
+      if (!(error instanceof StaleRow)) throw error;
+    }
+  }
+  throw providerUnavailable({ detail: 'Other calls keep changing this payment. Repeat the call.' });
+}

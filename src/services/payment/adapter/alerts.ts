@@ -1,0 +1,29 @@
+import type { FastifyBaseLogger } from 'fastify';
+import { Counter } from 'prom-client';
+import { registry } from '../../../platform/metrics/registry.js';
+
+const MESSAGES = {
+  'refund-failed':
+    'A refund failed after the provider accepted it. Return the money by other means.',
+  'unexpected-refund': 'The provider has a refund that was reported as failed. Check the payment.',
+  'unexpected-payment':
+    'The provider has a payment that no order accounts for. Cancel or refund it at the provider.',
+} as const;
+
+const alerts = new Counter({
+  name: 'order_saga_payment_alerts_total',
+  help: 'Findings at the payment provider that need an operator. Each has an error in the log.',
+  labelNames: ['reason'],
+  registers: [registry],
+});
+// A series that starts at 1 shows no increase.
+for (const reason of Object.keys(MESSAGES)) alerts.inc({ reason }, 0);
+
+export function alert(
+  logger: FastifyBaseLogger,
+  reason: keyof typeof MESSAGES,
+  facts: Readonly<Record<string, unknown>> & { readonly orderId: string },
+): void {
+  alerts.inc({ reason });
+  logger.error({ reason, ...facts }, MESSAGES[reason]);
+}

@@ -1,0 +1,149 @@
+/** Charges, holds and captures. The row is committed before the create, and the payment's id before the confirm. */
+import { Problem } from '../../../platform/http/problem.js';
+import type { Charge, ChargeDetails, ChargeRef, Payments } from '../payments.js';
+import { PAYMENT_PROBLEMS } from '../problems.js';
+import type { Context } from './context.js';
+import { findPayment, isCreated, openPayment, savePayment } from './payment-rows.js';
+import type { CreatedRow, PaymentRow } from './payment-rows.js';
+import { unknownOutcome } from './provider-errors.js';
+import { KeySpent, Rejected } from './provider.js';
+import type { NewPayment } from './provider.js';
+import type { Recovery } from './recovery.js';
+import { currentPayment, syncRefunds, toRefund } from './refunds.js';
+import * as transitions from './transitions.js';
+import type { Observed } from './transitions.js';
+
+export async function charge(
+  context: Context,
+  recovery: Recovery,
+  request: NewPayment,
+): ReturnType<Payments['charge']> {
+  let before = requireLive(await openPayment(context.pool, request));
+  if (!isCreated(before) && (await recovery.catchUp())) {
+    before = requireLive(await openPayment(context.pool, request));
+  }
+  if (isCreated(before) && before.state === 'paid') {
+    return { charge: await report(context, before), isPending: false, isFirst: false };
+  }
+  let seen = isCreated(before)
+    ? await transitions.retrieve(context, before)
+    : await create(context, recovery, before, request);
+  if (seen.payment.status === 'created')
+    seen = await transitions.confirm(context, seen.row, request);
+  // A late call, or whoever has the client secret, could still pay a declined payment.
+  if (seen.payment.status === 'created' || seen.payment.status === 'declined') {
+    seen = await transitions.cancel(context, seen.row);
+  }
+  const { row, isNew } = seen;
+  const isFirst = row.state !== before.state;
+  return { charge: await report(context, row, isNew), isPending: row.state === 'open', isFirst };
+}
+
+/** A payment whose id is not saved is never confirmed, so a second create is harmless. */
+async function create(
+  context: Context,
+  recovery: Recovery,
+  row: PaymentRow,
+  request: NewPayment,
+): Promise<Observed> {
+  const { pool, provider } = context;
+  const key = `${row.chargeKey}:create:${row.attempt}`;
+  const payment = await provider.create(request, key).catch(async (error: unknown) => {
+    if (error instanceof Rejected) {
+      throw declined(await savePayment(pool, row, { state: 'declined', declineCode: error.code }));
+    }
+    if (error instanceof KeySpent) await transitions.useNextKey(context, row);
+    return unknownOutcome(error);
+  });
+  transitions.requireMatch(row, payment);
+  const saved = (await savePayment(pool, row, { paymentId: payment.id })) as CreatedRow;
+  recovery.remember(payment.id);
+  return transitions.observe(context, saved, payment);
+}
+
+export async function capture(
+  context: Context,
+  recovery: Recovery,
+  ref: ChargeRef,
+): ReturnType<Payments['capture']> {
+  const found = await findPayment(context.pool, ref);
+  const before =
+    found?.state === 'authorized' ? found : await currentPayment(context, recovery, ref);
+  if (before !== undefined) requireLive(before);
+  if (before === undefined || !isCreated(before)) {
+    const detail = 'There is no hold to capture. Nothing was charged.';
+    throw new Problem(PAYMENT_PROBLEMS['payment-declined'], { detail });
+  }
+  let seen: Omit<Observed, 'payment'> = { row: before };
+  if (before.state === 'authorized') seen = await transitions.capture(context, before);
+  if (transitions.isUnsettled(seen.row)) seen = await transitions.cancel(context, seen.row);
+  return { charge: await report(context, seen.row, seen.isNew), isFirst: before.state !== 'paid' };
+}
+
+export async function read(
+  context: Context,
+  recovery: Recovery,
+  chargeKey: string,
+): Promise<ChargeDetails | undefined> {
+  let found = await findPayment(context.pool, { chargeKey });
+  if (!found?.paymentId && (await recovery.catchUp())) {
+    found = await findPayment(context.pool, { chargeKey });
+  }
+  if (found === undefined) return undefined;
+  const seen =
+    isCreated(found) && transitions.isUnsettled(found)
+      ? await transitions.retrieve(context, found)
+      : undefined;
+  const row = seen?.row ?? found;
+  const state = STATES[row.state];
+  const isPaid = isCreated(row) && (state === 'charged' || state === 'refunded');
+  const refunds = (isPaid ? await syncRefunds(context, row) : [])
+    .filter(({ kind }) => kind !== 'compensation')
+    .map(toRefund);
+  const nextAction = state === 'pending' && !row.isCompensated && seen?.payment.nextAction;
+  return {
+    ...toCharge(row),
+    state,
+    ...(nextAction && { nextAction }),
+    ...(state === 'declined' && row.declineCode !== null && { declineCode: row.declineCode }),
+    ...(refunds.length > 0 && { refunds }),
+  };
+}
+
+const STATES = {
+  open: 'pending',
+  authorized: 'authorized',
+  paid: 'charged',
+  refunded: 'refunded',
+  declined: 'declined',
+  voided: 'voided',
+} as const;
+
+/** A restore may have lost the compensation of a payment that was paid earlier. Its refunds tell. */
+async function report(context: Context, row: CreatedRow, isNew = false): Promise<Charge> {
+  if (requireLive(row).state === 'paid' && !isNew) await syncRefunds(context, row);
+  return toCharge(row);
+}
+
+function requireLive(row: PaymentRow): PaymentRow {
+  if (row.isCompensated) throw new Problem(PAYMENT_PROBLEMS['charge-voided']);
+  if (row.state === 'declined') throw declined(row);
+  return row;
+}
+
+const declined = ({ declineCode, paymentId }: PaymentRow): Problem =>
+  new Problem(PAYMENT_PROBLEMS['payment-declined'], {
+    members: { declineCode: declineCode ?? undefined, paymentId: paymentId ?? undefined },
+  });
+
+function toCharge(row: PaymentRow): Charge {
+  const { chargeKey, orderId, amount, currency, createdAt, paymentId } = row;
+  return {
+    chargeKey,
+    orderId,
+    amount,
+    currency,
+    createdAt,
+    ...(paymentId !== null && { paymentId }),
+  };
+}

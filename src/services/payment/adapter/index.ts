@@ -1,0 +1,13 @@
+/** `order-saga/payment-adapter`: the payment service for a provider of your own. */
+import type { Provider } from './provider.js';
+import { runAdapterService } from './service.js';
+
+export * from './provider.js';
+
+/**
+ * Runs the payment service as this process, until a signal comes. It reads the same variables as
+ * `order-saga start payment`, and needs PAYMENT_DATABASE_URL and PAYMENT_TOKEN.
+ */
+export function runPaymentService(provider: Provider): Promise<void> {
+  return runAdapterService(() => provider);
+}

@@ -1,0 +1,148 @@
+/** The SQL for `provider_payments`. Its migration describes the columns. */
+import { createHash } from 'node:crypto';
+import type pg from 'pg';
+import { Problem } from '../../../platform/http/problem.js';
+import { KEY_REUSED } from '../../compensate.js';
+import { SERVICE_PROBLEMS } from '../../problems.js';
+import type { ChargeRef } from '../payments.js';
+import type { NewPayment, ProviderPayment } from './provider.js';
+
+export interface PaymentRow extends ChargeRef {
+  /** 0 if the compensation came first. */
+  readonly amount: number;
+  readonly currency: string | null;
+  readonly capture: NewPayment['capture'] | null;
+  readonly paymentId: string | null;
+  readonly state: 'open' | 'authorized' | 'paid' | 'refunded' | 'declined' | 'voided';
+  readonly declineCode: string | null;
+  readonly isCompensated: boolean;
+  readonly attempt: number;
+  readonly createdAt: Date;
+}
+
+/** A row whose payment exists at the provider. */
+export type CreatedRow = PaymentRow & { readonly paymentId: string; readonly currency: string };
+
+export const isCreated = (row: PaymentRow): row is CreatedRow => row.paymentId !== null;
+
+/** Another call has changed the row. The operation starts again. */
+export class StaleRow extends Error {}
+
+/** A float8 is exact up to the largest amount, and `pg` returns it as a number. */
+const COLUMNS = `charge_key as "chargeKey", order_id as "orderId",
+  coalesce(amount_minor, 0)::float8 as amount, currency, capture, payment_id as "paymentId", state,
+  decline_code as "declineCode", is_compensated as "isCompensated", attempt, created_at as "createdAt"`;
+
+export async function findPayments(
+  pool: pg.Pool,
+  chargeKeys: readonly string[],
+): Promise<readonly PaymentRow[]> {
+  const sql = `select ${COLUMNS} from provider_payments where charge_key = any($1)`;
+  return (await pool.query<PaymentRow>(sql, [chargeKeys])).rows;
+}
+
+/** @throws Problem `order-mismatch`. */
+export async function findPayment(
+  pool: pg.Pool,
+  { chargeKey, orderId }: { readonly chargeKey: string; readonly orderId?: string },
+): Promise<PaymentRow | undefined> {
+  const [row] = await findPayments(pool, [chargeKey]);
+  if (row === undefined || row.orderId === (orderId ?? row.orderId)) return row;
+  throw new Problem(SERVICE_PROBLEMS['order-mismatch']);
+}
+
+/** Inserts the row of a charge, or returns the one that is there. @throws Problem `idempotency-key-reused`. */
+export async function openPayment(pool: pg.Pool, payment: NewPayment): Promise<PaymentRow> {
+  const { chargeKey, orderId, amount, currency, capture } = payment;
+  const { paymentMethod, paymentCustomer, returnUrl } = payment;
+  const digest = createHash('sha256')
+    .update(JSON.stringify([paymentMethod, paymentCustomer, returnUrl]))
+    .digest('hex');
+  const { rows } = await pool.query<PaymentRow>(
+    `insert into provider_payments as p (charge_key, order_id, amount_minor, currency, capture, request_digest)
+     values ($1, $2, $3, $4, $5, $6)
+     on conflict (charge_key) do update set request_digest = coalesce(p.request_digest, $6)
+     where p.currency is null
+       or (p.order_id, p.amount_minor, p.currency, p.capture, coalesce(p.request_digest, $6)) = ($2, $3, $4, $5, $6)
+     returning ${COLUMNS}`,
+    [chargeKey, orderId, amount, currency, capture, digest],
+  );
+  if (rows[0] === undefined) throw new Problem(KEY_REUSED);
+  return rows[0];
+}
+
+/**
+ * Blocks the charge permanently, also if it has not arrived.
+ *
+ * @param key the compensation's. Null if only its refund is known, as after a restore.
+ * @throws Problem `order-mismatch`.
+ */
+export async function markCompensated(
+  pool: pg.Pool,
+  { chargeKey, orderId }: ChargeRef,
+  key: string | null,
+): Promise<PaymentRow> {
+  const { rows } = await pool.query<PaymentRow>(
+    `insert into provider_payments as p (charge_key, order_id, is_compensated, compensation_key) values ($1, $2, true, $3)
+     on conflict (charge_key) do update set is_compensated = true, compensation_key = coalesce(p.compensation_key, $3)
+     where p.order_id = $2 returning ${COLUMNS}`,
+    [chargeKey, orderId, key],
+  );
+  if (rows[0] === undefined) throw new Problem(SERVICE_PROBLEMS['order-mismatch']);
+  return rows[0];
+}
+
+/** Compare-and-set. @throws StaleRow unless the row is as it was read. */
+export async function savePayment<Row extends PaymentRow>(
+  pool: pg.Pool,
+  row: Row,
+  change: Partial<Pick<PaymentRow, 'paymentId' | 'state' | 'declineCode' | 'attempt'>>,
+): Promise<Row> {
+  const { paymentId, state, declineCode, attempt } = { ...row, ...change };
+  const { rows } = await pool.query<Row>(
+    `update provider_payments set payment_id = $5, state = $6, decline_code = coalesce(decline_code, $7),
+       attempt = greatest(attempt, $8), ${ledgerTimes('$6')}
+     where charge_key = $1 and payment_id is not distinct from $2 and state = $3 and is_compensated = $4
+     returning ${COLUMNS}`,
+    [
+      ...[row.chargeKey, row.paymentId, row.state, row.isCompensated],
+      ...[paymentId, state, declineCode, attempt],
+    ],
+  );
+  if (rows[0] === undefined) throw new StaleRow();
+  return rows[0];
+}
+
+/** Sets the time of each ledger entry that a state implies. A hold that ends uncaptured is a void. */
+const ledgerTimes = (state: string): string => `
+  authorized_at = coalesce(authorized_at,
+    case when ${state} in ('authorized', 'paid') and capture = 'manual' then clock_timestamp() end),
+  charged_at = coalesce(charged_at, case when ${state} = 'paid' then clock_timestamp() end),
+  voided_at = coalesce(voided_at,
+    case when ${state} = 'voided' or (${state} = 'declined' and authorized_at is not null) then clock_timestamp() end)`;
+
+/** Gives a listed payment its lost row, or gives its id to an open row that has none. Otherwise returns undefined. */
+export async function adoptPayment(
+  pool: pg.Pool,
+  { chargeKey, orderId, amount, currency, capture, id }: ProviderPayment,
+): Promise<CreatedRow | undefined> {
+  const { rows } = await pool.query<CreatedRow>(
+    `insert into provider_payments as p (charge_key, order_id, amount_minor, currency, capture, payment_id)
+     values ($1, $2, $3, $4, $5, $6)
+     on conflict (charge_key) do update set amount_minor = $3, currency = $4, capture = $5, payment_id = $6
+     where p.payment_id is null and p.state = 'open' and p.order_id = $2 returning ${COLUMNS}`,
+    [chargeKey, orderId, amount, currency, capture, id],
+  );
+  return rows[0];
+}
+
+export async function hasPayment(pool: pg.Pool, paymentId: string): Promise<boolean> {
+  const sql = 'select from provider_payments where payment_id = $1';
+  return (await pool.query(sql, [paymentId])).rowCount === 1;
+}
+
+export async function newestPaymentId(pool: pg.Pool): Promise<string | undefined> {
+  const sql = `select payment_id as id from provider_payments where payment_id is not null
+    order by created_at desc limit 1`;
+  return (await pool.query<{ id: string }>(sql)).rows[0]?.id;
+}

@@ -1,0 +1,12 @@
+import { Problem } from '../../../platform/http/problem.js';
+import { providerUnavailable } from '../problems.js';
+import { KeySpent, Rejected } from './provider.js';
+
+/** Turns a failed provider call into a 503. */
+export function unknownOutcome(cause: unknown): never {
+  throw cause instanceof Problem ? cause : providerUnavailable({ cause });
+}
+
+/** Whether the provider may have stored this error under the call's idempotency key. */
+export const isStored = (error: unknown): boolean =>
+  error instanceof Rejected || error instanceof KeySpent;

@@ -1,0 +1,124 @@
+/** The SQL for `provider_refunds`. Its migration describes the columns. */
+import type pg from 'pg';
+import { inTransaction } from '../../../platform/postgres/transaction.js';
+import type { ChargeRef } from '../payments.js';
+import type { ProviderRefund } from './provider.js';
+
+export interface RefundRow extends ChargeRef {
+  readonly refundKey: string;
+  readonly kind: 'partial' | 'compensation' | 'outside';
+  readonly amount: number;
+  readonly status: (typeof STATUSES)[number];
+  readonly refundId: string | null;
+  readonly failureCode: string | null;
+  readonly ageSeconds: number;
+}
+
+/** A refund only moves forward through these, so a stale response changes nothing. */
+const STATUSES = ['sending', 'pending', 'succeeded', 'failed'] as const;
+
+const COLUMNS = `refund_key as "refundKey", charge_key as "chargeKey", order_id as "orderId", kind,
+  amount_minor::float8 as amount, status, refund_id as "refundId", failure_code as "failureCode",
+  extract(epoch from clock_timestamp() - created_at)::float8 as "ageSeconds"`;
+
+/** The same under whatever key the compensation comes. No caller's key has a space. */
+export const compensationRefundKey = (chargeKey: string): string => `${chargeKey} compensation`;
+
+export const totalOf = (refunds: readonly RefundRow[]): number =>
+  refunds.reduce((sum, { status, amount }) => (status === 'failed' ? sum : sum + amount), 0);
+
+type Db = pg.Pool | pg.ClientBase;
+
+export async function findRefund(db: Db, refundKey: string): Promise<RefundRow | undefined> {
+  const sql = `select ${COLUMNS} from provider_refunds where refund_key = $1`;
+  return (await db.query<RefundRow>(sql, [refundKey])).rows[0];
+}
+
+export async function refundsOf(db: Db, chargeKey: string): Promise<readonly RefundRow[]> {
+  const sql = `select ${COLUMNS} from provider_refunds where charge_key = $1 order by created_at`;
+  return (await db.query<RefundRow>(sql, [chargeKey])).rows;
+}
+
+/** Locks the payment's row until the transaction ends. @returns how much of it partial refunds may take in all. */
+async function lockPayment(tx: pg.ClientBase, chargeKey: string): Promise<number> {
+  const { rows } = await tx.query<{ amount: number | null }>(
+    `select case when state = 'paid' and not is_compensated then amount_minor::float8 end as amount
+     from provider_payments where charge_key = $1 for update`,
+    [chargeKey],
+  );
+  return rows[0]?.amount ?? 0;
+}
+
+/** Reserves a partial refund's amount, or stores why it cannot be made. A key that has a row keeps it. */
+export function reserveRefund(
+  pool: pg.Pool,
+  refundKey: string,
+  { chargeKey, orderId, amount }: ChargeRef & { readonly amount: number },
+): Promise<void> {
+  return inTransaction(pool, async (tx) => {
+    const charged = await lockPayment(tx, chargeKey);
+    const remainder = charged - totalOf(await refundsOf(tx, chargeKey));
+    const tooLarge = amount > remainder ? 'amount_too_large' : null;
+    const failureCode = charged === 0 ? 'nothing_charged' : tooLarge;
+    await tx.query(
+      `insert into provider_refunds (refund_key, charge_key, order_id, kind, amount_minor, status, failure_code)
+       values ($1, $2, $3, 'partial', $4, $5, $6) on conflict do nothing`,
+      [refundKey, chargeKey, orderId, amount, failureCode ? 'failed' : 'sending', failureCode],
+    );
+  });
+}
+
+/** Frees the amount of a refund that the provider has rejected. */
+export async function rejectRefund(pool: pg.Pool, refundKey: string, code: string): Promise<void> {
+  await pool.query(
+    `update provider_refunds set status = 'failed', failure_code = $2 where refund_key = $1 and status = 'sending'`,
+    [refundKey, code],
+  );
+}
+
+export interface RefundChange {
+  readonly before: RefundRow['status'] | undefined;
+  readonly after: ProviderRefund;
+}
+
+/** Stores what the provider says of a payment's refunds. @returns those whose row changed. */
+export function storeRefunds(
+  pool: pg.Pool,
+  { chargeKey, orderId }: ChargeRef,
+  refunds: readonly ProviderRefund[],
+): Promise<readonly RefundChange[]> {
+  return inTransaction(pool, async (tx) => {
+    await lockPayment(tx, chargeKey);
+    const known = new Map((await refundsOf(tx, chargeKey)).map((row) => [row.refundId, row]));
+    const changes: RefundChange[] = [];
+    for (const refund of refunds) {
+      const { id, amount, status, failureCode } = refund;
+      const stored = known.get(id);
+      if (stored && STATUSES.indexOf(status) <= STATUSES.indexOf(stored.status)) continue;
+      const { refundKey, before } = stored
+        ? { refundKey: stored.refundKey, before: stored.status }
+        : await rowFor(tx, chargeKey, refund);
+      const own = refundKey === compensationRefundKey(chargeKey) ? 'compensation' : 'partial';
+      const kind = refundKey === id ? 'outside' : own;
+      await tx.query(
+        `insert into provider_refunds (refund_key, charge_key, order_id, kind, amount_minor, status, refund_id, failure_code)
+         values ($1, $2, $3, $4, $5, $6, $7, $8)
+         on conflict (refund_key) do update set amount_minor = $5, status = $6, refund_id = $7, failure_code = $8`,
+        [refundKey, chargeKey, orderId, kind, amount, status, id, failureCode],
+      );
+      changes.push({ before, after: refund });
+    }
+    return changes;
+  });
+}
+
+/** A new refund goes under its key, unless it has none or another refund has taken that key. */
+async function rowFor(
+  tx: pg.ClientBase,
+  chargeKey: string,
+  { id, refundKey = id }: ProviderRefund,
+): Promise<{ readonly refundKey: string; readonly before: RefundChange['before'] }> {
+  const row = await findRefund(tx, refundKey);
+  const isFree = row === undefined || (row.refundId === null && row.chargeKey === chargeKey);
+  return isFree ? { refundKey, before: row?.status } : { refundKey: id, before: undefined };
+}

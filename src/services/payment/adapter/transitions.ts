@@ -1,0 +1,109 @@
+/** Moves a payment at the provider, and saves what it has become. */
+import { providerUnavailable } from '../problems.js';
+import type { Context } from './context.js';
+import { savePayment } from './payment-rows.js';
+import type { CreatedRow, PaymentRow } from './payment-rows.js';
+import { isStored, unknownOutcome } from './provider-errors.js';
+import { Rejected } from './provider.js';
+import type { NewPayment, ProviderPayment } from './provider.js';
+
+/** A row, and the provider's payment that it was last brought in line with. */
+export interface Observed {
+  readonly row: CreatedRow;
+  readonly payment: ProviderPayment;
+  /** Whether the provider has just made the change. Otherwise it may be old, and have been compensated since. */
+  readonly isNew?: boolean;
+}
+
+/** Whether the payment can still change at the provider. */
+export const isUnsettled = ({ state }: PaymentRow): boolean =>
+  state === 'open' || state === 'authorized';
+
+/** @param rejection why the provider has just rejected a call for this payment. */
+export async function observe(
+  { pool }: Context,
+  row: CreatedRow,
+  payment: ProviderPayment,
+  rejection?: string,
+): Promise<Observed> {
+  requireMatch(row, payment);
+  const { status } = payment;
+  const unpaid = row.isCompensated ? 'voided' : 'declined';
+  const undecided = status === 'created' || status === 'pending' || status === 'declined';
+  const state = undecided ? row.state : status === 'canceled' ? unpaid : status;
+  // Saved before the cancel, which erases it at the provider.
+  const code =
+    status === 'paid' || status === 'pending' ? null : (payment.declineCode ?? rejection);
+  const declineCode = row.declineCode ?? code ?? null;
+  if (state === row.state && declineCode === row.declineCode) return { row, payment };
+  return { row: await savePayment(pool, row, { state, declineCode }), payment };
+}
+
+export function requireMatch(row: PaymentRow, payment: ProviderPayment): void {
+  const { id, amount, currency } = payment;
+  if (id === (row.paymentId ?? id) && amount === row.amount && currency === row.currency) return;
+  const expected = `${row.paymentId ?? 'a payment'} of ${row.amount} ${row.currency ?? ''}`;
+  unknownOutcome(new Error(`Expected ${expected}, but got ${id} of ${amount} ${currency}.`));
+}
+
+export async function retrieve(context: Context, row: CreatedRow): Promise<Observed> {
+  const payment = await context.provider.retrieve(row.paymentId).catch(unknownOutcome);
+  return observe(context, row, payment);
+}
+
+/** If the provider rejects it, the payment stays `created` or is `declined`. */
+export function confirm(context: Context, row: CreatedRow, request: NewPayment): Promise<Observed> {
+  const call = (key: string) => context.provider.confirm(row.paymentId, key, request);
+  return move(context, row, 'confirm', call, ({ status }, error) => {
+    return status !== 'created' || error instanceof Rejected;
+  });
+}
+
+/** If the provider rejects it, the payment may stay `authorized`. */
+export function capture(context: Context, row: CreatedRow): Promise<Observed> {
+  const call = (key: string) => context.provider.capture(row.paymentId, key);
+  return move(context, row, 'capture', call, ({ status }, error) => {
+    return status === 'paid' || status === 'canceled' || error instanceof Rejected;
+  });
+}
+
+/** Ends with `canceled`, the only proof that the payment will never be paid, or with `paid` if the cancel came too late. */
+export function cancel(context: Context, row: CreatedRow): Promise<Observed> {
+  const call = (key: string) => context.provider.cancel(row.paymentId, key);
+  return move(context, row, 'cancel', call, ({ status }) => {
+    return status === 'canceled' || status === 'paid';
+  });
+}
+
+/** After any error the payment's state counts, because the call may have taken effect or lost a race. */
+async function move(
+  context: Context,
+  read: CreatedRow,
+  operation: string,
+  call: (key: string) => Promise<ProviderPayment>,
+  isDecided: (payment: ProviderPayment, error: unknown) => boolean,
+): Promise<Observed> {
+  // With the row's time in the key, a row that was lost and inserted again gets no stale response.
+  const key = `${read.chargeKey}:${operation}:${read.createdAt.getTime()}:${read.attempt}`;
+  let error: unknown;
+  const payment = await call(key).catch((thrown: unknown) => {
+    error = thrown;
+    return context.provider.retrieve(read.paymentId).catch(unknownOutcome);
+  });
+  const isDeclined = error instanceof Rejected && operation !== 'cancel';
+  const { row } = await observe(
+    context,
+    read,
+    payment,
+    isDeclined ? (error as Rejected).code : undefined,
+  );
+  if (isDecided(payment, error)) return { row, payment, isNew: error === undefined };
+  if (error === undefined || isStored(error)) await useNextKey(context, row);
+  const detail = `The payment is still ${payment.status} after the ${operation}. Repeat the call with the same key.`;
+  throw providerUnavailable({ detail, cause: error });
+}
+
+/** Only for calls that the payment's state guards. The caller's retry, after its pause, uses the new key. */
+export async function useNextKey({ pool }: Context, row: PaymentRow): Promise<void> {
+  await savePayment(pool, row, { attempt: row.attempt + 1 });
+}

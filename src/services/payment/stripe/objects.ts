@@ -1,0 +1,82 @@
+/** Reads Stripe's objects. The SDK passes on whatever JSON it gets, so a status that is not known is an error. */
+import type Stripe from 'stripe';
+import type { NextAction, ProviderPayment, ProviderRefund } from '../adapter/provider.js';
+import { fromStripeAmount } from './amounts.js';
+
+const PAYMENT_STATUSES: Readonly<Record<string, ProviderPayment['status']>> = {
+  requires_confirmation: 'created',
+  requires_action: 'pending',
+  processing: 'pending',
+  requires_payment_method: 'declined',
+  requires_capture: 'authorized',
+  succeeded: 'paid',
+  canceled: 'canceled',
+};
+
+const REFUND_STATUSES: Readonly<Record<string, ProviderRefund['status']>> = {
+  pending: 'pending',
+  requires_action: 'pending',
+  succeeded: 'succeeded',
+  failed: 'failed',
+  canceled: 'failed',
+};
+
+export function toPayment(intent: Stripe.PaymentIntent): ProviderPayment {
+  const status = PAYMENT_STATUSES[intent.status];
+  if (status === undefined) throw unknownStatus('PaymentIntent', intent.status);
+  const currency = intent.currency.toUpperCase();
+  // Somebody may have captured only a part in the Dashboard.
+  const amount = (status === 'paid' && intent.amount_received) || intent.amount;
+  return {
+    id: intent.id,
+    status,
+    chargeKey: metadataOf(intent)['charge_key'] ?? '',
+    orderId: metadataOf(intent)['order_id'] ?? '',
+    amount: fromStripeAmount(amount, currency),
+    currency,
+    capture: intent.capture_method === 'manual' ? 'manual' : 'automatic',
+    declineCode: declineCodeOf(intent),
+    nextAction: nextActionOf(intent),
+  };
+}
+
+/** Whether `create` made it. Other programs may use the same account. */
+export function isOurs(intent: Stripe.PaymentIntent): boolean {
+  const metadata = metadataOf(intent);
+  return metadata['charge_key'] !== undefined && metadata['order_id'] !== undefined;
+}
+
+export function toRefund(refund: Stripe.Refund): ProviderRefund {
+  const status = REFUND_STATUSES[refund.status ?? ''];
+  if (status === undefined) throw unknownStatus('Refund', refund.status);
+  return {
+    id: refund.id,
+    refundKey: metadataOf(refund)['refund_key'],
+    amount: fromStripeAmount(refund.amount, refund.currency.toUpperCase()),
+    status,
+    failureCode:
+      status === 'failed' ? (refund.failure_reason ?? refund.status ?? status) : undefined,
+  };
+}
+
+function declineCodeOf(intent: Stripe.PaymentIntent): string | undefined {
+  const { status, last_payment_error: error } = intent;
+  if (status !== 'requires_payment_method' && status !== 'canceled') return undefined;
+  const code = error?.decline_code ?? error?.code;
+  if (code !== undefined || status !== 'canceled') return code;
+  return intent.cancellation_reason === 'automatic' ? 'expired' : 'canceled';
+}
+
+function nextActionOf(intent: Stripe.PaymentIntent): NextAction | undefined {
+  if (intent.status !== 'requires_action') return undefined;
+  const url = intent.next_action?.redirect_to_url?.url;
+  if (typeof url === 'string') return { type: 'redirect', url };
+  const clientSecret = intent.client_secret;
+  return clientSecret === null ? undefined : { type: 'client_secret', clientSecret };
+}
+
+const metadataOf = (object: { readonly metadata: Stripe.Metadata | null }): Stripe.Metadata =>
+  object.metadata ?? {};
+
+const unknownStatus = (type: string, status: unknown): Error =>
+  new Error(`Stripe returned a ${type} with the unknown status ${String(status)}.`);
