@@ -37,6 +37,7 @@ import { addRateLimits } from './rate-limits.js';
 import { createReadOrder } from './read-order.js';
 import { logRequests } from './request-log.js';
 import { createStoredTokens } from './stored-tokens.js';
+import { addWebhookRoutes } from './webhook-routes.js';
 
 export interface ApiDependencies {
   readonly config: Config;
@@ -110,6 +111,8 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
     });
     addOrderListRoutes(app, { authentication, lists: createOrderLists(pool), documents });
     addOrderActionRoutes(app, { authentication, orders, readOrder });
+    const allowPrivate = config.webhookAllowPrivate;
+    addWebhookRoutes(app, { authentication, readOrder, pool, allowPrivate });
     if (config.encryptionKeys.byId.size > 0) {
       const codec = encryptionCodec(config.encryptionKeys);
       addCodecRoutes(app, { authentication, codec, temporalUiUrl });

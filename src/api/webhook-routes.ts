@@ -10,7 +10,12 @@ import { targetError } from '../webhooks/targets.js';
 import type { Authentication } from './auth.js';
 import type { ReadOrder } from './read-order.js';
 import { DEFAULT_PAGE_SIZE, NoBody, NoQuery, OrderParams } from './schemas.js';
-import { DeliveriesQuery, DeliveryParams, EndpointBody, EndpointParams } from './webhook-schemas.js';
+import {
+  DeliveriesQuery,
+  DeliveryParams,
+  EndpointBody,
+  EndpointParams,
+} from './webhook-schemas.js';
 
 export interface WebhookDependencies {
   readonly authentication: Authentication;
@@ -39,15 +44,21 @@ export function addWebhookRoutes(app: HttpApp, dependencies: WebhookDependencies
       if (error !== undefined) throw invalid(`body/url ${error}.`);
       const endpoint = await endpoints.create(tenantOf(request), url, [...new Set(events)]);
       if (endpoint === undefined) {
-        throw invalid(`A tenant can have at most ${MAX_ENDPOINTS} webhook endpoints. Delete one first.`);
+        throw invalid(
+          `A tenant can have at most ${MAX_ENDPOINTS} webhook endpoints. Delete one first.`,
+        );
       }
       return reply.code(201).send(endpoint);
     },
   );
 
-  app.get('/webhook-endpoints', { schema: { querystring: NoQuery }, onRequest }, async (request) => ({
-    endpoints: await endpoints.list(tenantOf(request)),
-  }));
+  app.get(
+    '/webhook-endpoints',
+    { schema: { querystring: NoQuery }, onRequest },
+    async (request) => ({
+      endpoints: await endpoints.list(tenantOf(request)),
+    }),
+  );
 
   app.delete(
     ENDPOINT,
@@ -60,8 +71,12 @@ export function addWebhookRoutes(app: HttpApp, dependencies: WebhookDependencies
 
   app.post(
     `${ENDPOINT}/rotate-secret`,
-    { schema: { params: EndpointParams, querystring: NoQuery, body: NoBody }, onRequest: withoutBody },
-    async (request) => found(await endpoints.rotateSecret(tenantOf(request), asId(request.params.endpointId))),
+    {
+      schema: { params: EndpointParams, querystring: NoQuery, body: NoBody },
+      onRequest: withoutBody,
+    },
+    async (request) =>
+      found(await endpoints.rotateSecret(tenantOf(request), asId(request.params.endpointId))),
   );
 
   app.get(
@@ -77,17 +92,25 @@ export function addWebhookRoutes(app: HttpApp, dependencies: WebhookDependencies
 
   app.post(
     `${ENDPOINT}/deliveries/:deliveryId/resend`,
-    { schema: { params: DeliveryParams, querystring: NoQuery, body: NoBody }, onRequest: withoutBody },
+    {
+      schema: { params: DeliveryParams, querystring: NoQuery, body: NoBody },
+      onRequest: withoutBody,
+    },
     async (request, reply) => {
       const { endpointId, deliveryId } = request.params;
-      const delivery = found(await deliveries.resend(tenantOf(request), asId(endpointId), asId(deliveryId)));
+      const delivery = found(
+        await deliveries.resend(tenantOf(request), asId(endpointId), asId(deliveryId)),
+      );
       return reply.code(202).send(delivery);
     },
   );
 
   app.get(
     '/orders/:orderId/deliveries',
-    { schema: { params: OrderParams, querystring: NoQuery }, onRequest: authentication.requireAnyone },
+    {
+      schema: { params: OrderParams, querystring: NoQuery },
+      onRequest: authentication.requireAnyone,
+    },
     async (request) => {
       const { tenant, id } = await readOrder(request, request.params.orderId);
       return { deliveries: await deliveries.ofOrder(tenant, id) };
@@ -100,7 +123,8 @@ async function noStore(_request: FastifyRequest, reply: FastifyReply): Promise<v
   void reply.header('cache-control', 'no-store');
 }
 
-const invalid = (detail: string): Problem => new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
+const invalid = (detail: string): Problem =>
+  new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
 
 function found<T>(value: T | undefined): T {
   if (value === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);

@@ -32,7 +32,10 @@ export const DeliveryParams = Type.Object({ endpointId: Type.String(), deliveryI
 export const DeliveriesQuery = Type.Object(
   {
     cursor: Type.Optional(
-      Type.String({ pattern: '^(del_[0-9a-f]{32})?$', description: 'nextCursor of the previous page.' }),
+      Type.String({
+        pattern: '^(del_[0-9a-f]{32})?$',
+        description: 'nextCursor of the previous page.',
+      }),
     ),
     limit: Type.Optional(
       Type.String({

@@ -1,7 +1,11 @@
 import { activityInfo, cancelled } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { FastifyBaseLogger } from 'fastify';
-import type { DeliveryRef, DeliveryResult, WebhookActivities } from '../workflows/deliver-webhook.js';
+import type {
+  DeliveryRef,
+  DeliveryResult,
+  WebhookActivities,
+} from '../workflows/deliver-webhook.js';
 import { retryDelayMs, withJitter } from './backoff.js';
 import { attempts } from './metrics.js';
 import { GONE } from './queue.js';

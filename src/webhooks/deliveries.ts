@@ -27,7 +27,12 @@ export interface DeliveryPage {
 
 export interface Deliveries {
   /** Newest first. */
-  ofEndpoint(tenant: string, endpointId: string, cursor: string | undefined, limit: number): Promise<DeliveryPage>;
+  ofEndpoint(
+    tenant: string,
+    endpointId: string,
+    cursor: string | undefined,
+    limit: number,
+  ): Promise<DeliveryPage>;
   /** Oldest first, including those of the order's refunds. */
   ofOrder(tenant: string, orderId: string): Promise<Delivery[]>;
   /** Queues the delivery again and enables its endpoint. @returns undefined if the tenant has no such delivery. */

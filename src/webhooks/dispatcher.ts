@@ -21,7 +21,8 @@ export interface DispatcherOptions {
   readonly onError: (error: unknown) => void;
 }
 
-export const workflowIdOf = ({ deliveryId, round }: DeliveryRef): string => `webhook-${deliveryId}-${round}`;
+export const workflowIdOf = ({ deliveryId, round }: DeliveryRef): string =>
+  `webhook-${deliveryId}-${round}`;
 
 export async function dispatch(options: DispatcherOptions, signal: AbortSignal): Promise<void> {
   let pauseMs = MAX_POLL_MS;
@@ -39,7 +40,10 @@ export async function dispatch(options: DispatcherOptions, signal: AbortSignal):
 }
 
 /** Stops at the first error. The queue hands the remaining deliveries out again when they are overdue. */
-async function startAll({ client, taskQueue }: DispatcherOptions, deliveries: readonly DeliveryRef[]): Promise<void> {
+async function startAll(
+  { client, taskQueue }: DispatcherOptions,
+  deliveries: readonly DeliveryRef[],
+): Promise<void> {
   const limit = pLimit(CONCURRENT_STARTS);
   const errors: unknown[] = [];
   await limit.map(deliveries, async (delivery) => {

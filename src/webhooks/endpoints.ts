@@ -34,7 +34,11 @@ export interface EndpointWithSecret extends Endpoint {
 
 export interface Endpoints {
   /** @returns undefined if the tenant already has `MAX_ENDPOINTS`. */
-  create(tenant: string, url: string, events: readonly EventType[]): Promise<EndpointWithSecret | undefined>;
+  create(
+    tenant: string,
+    url: string,
+    events: readonly EventType[],
+  ): Promise<EndpointWithSecret | undefined>;
   list(tenant: string): Promise<Endpoint[]>;
   /** Like the methods below, it returns undefined for an unknown id and for another tenant's. */
   read(tenant: string, id: string): Promise<Endpoint | undefined>;
@@ -52,7 +56,10 @@ export function createEndpoints(pool: pg.Pool): Endpoints {
     create: (tenant, url, events) =>
       inTransaction(pool, async (client) => {
         // Concurrent requests would each count the same endpoints.
-        await client.query(`select pg_advisory_xact_lock(hashtext('webhook_endpoints'), hashtext($1))`, [tenant]);
+        await client.query(
+          `select pg_advisory_xact_lock(hashtext('webhook_endpoints'), hashtext($1))`,
+          [tenant],
+        );
         const { rows } = await client.query<EndpointWithSecret>(
           `insert into webhook_endpoints (tenant, endpoint_id, url, events, secret)
            select $1, $2, $3, $4, $5
@@ -69,7 +76,11 @@ export function createEndpoints(pool: pg.Pool): Endpoints {
     },
 
     read: (tenant, id) =>
-      first(`select ${COLUMNS} from webhook_endpoints where ${OF_TENANT} and endpoint_id = $2`, tenant, id),
+      first(
+        `select ${COLUMNS} from webhook_endpoints where ${OF_TENANT} and endpoint_id = $2`,
+        tenant,
+        id,
+      ),
 
     rotateSecret: (tenant, id) =>
       first<EndpointWithSecret>(

@@ -25,7 +25,9 @@ export async function renderBody(
   { eventId, type }: PendingDelivery,
 ): Promise<string | undefined> {
   const isRefund = type.startsWith('refund.');
-  const sql = isRefund ? readSnapshot('order_refunds', REFUND_COLUMNS) : readSnapshot('orders', ORDER_COLUMNS);
+  const sql = isRefund
+    ? readSnapshot('order_refunds', REFUND_COLUMNS)
+    : readSnapshot('orders', ORDER_COLUMNS);
   const [row] = await query<Columns>(sql, [eventId]);
   const data =
     row &&

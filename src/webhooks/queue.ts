@@ -4,7 +4,10 @@ import type { DeliveryRef } from '../workflows/deliver-webhook.js';
 import type { Attempt } from './send.js';
 import { SLOTS_PER_ENDPOINT } from './slots.js';
 
-export type Query = <Row extends pg.QueryResultRow>(sql: string, values?: unknown[]) => Promise<Row[]>;
+export type Query = <Row extends pg.QueryResultRow>(
+  sql: string,
+  values?: unknown[],
+) => Promise<Row[]>;
 
 export interface PendingDelivery {
   readonly eventId: string;
@@ -114,7 +117,8 @@ const PURGE = `
 export function createQueue(query: Query): Queue {
   return {
     take: () => query<DeliveryRef>(TAKE),
-    read: async ({ deliveryId, round }) => (await query<PendingDelivery>(READ, [deliveryId, round]))[0],
+    read: async ({ deliveryId, round }) =>
+      (await query<PendingDelivery>(READ, [deliveryId, round]))[0],
     record: async ({ deliveryId, round }, { statusCode, error }, retryInMs) => {
       await query(RECORD, [deliveryId, round, statusCode, error, retryInMs]);
     },

@@ -1,4 +1,5 @@
 /** The HTTP request of one attempt. */
+import type { LookupAddress } from 'node:dns';
 import http from 'node:http';
 import https from 'node:https';
 import type { LookupFunction } from 'node:net';
@@ -23,7 +24,11 @@ export interface SendOptions extends TargetPolicy {
 }
 
 /** Posts a signed message. It follows no redirect, and does not read the response's body. */
-export async function send(target: string, message: Message, options: SendOptions): Promise<Attempt> {
+export async function send(
+  target: string,
+  message: Message,
+  options: SendOptions,
+): Promise<Attempt> {
   const { allowPrivate, resolve, timeoutMs = TIMEOUT_MS } = options;
   const url = new URL(target);
   const signal = AbortSignal.timeout(timeoutMs);
@@ -31,14 +36,13 @@ export async function send(target: string, message: Message, options: SendOption
   if (!allowPrivate) {
     const addresses = await publicAddressesOf(url, resolve);
     if (addresses === 'private') return noResponse(`The URL ${PRIVATE_TARGET}.`);
-    const [first] = addresses;
-    if (first === undefined) return noResponse('The host name does not resolve.');
-    lookup = (_hostname, { all }, done) =>
-      setImmediate(() => done(null, all === true ? addresses : first.address, first.family));
+    if (addresses.length === 0) return noResponse('The host name does not resolve.');
+    lookup = fixedLookup(addresses);
   }
   try {
     const { statusCode = 0, headers } = await post(url, message, { signal, lookup });
-    const error = statusCode >= 200 && statusCode < 300 ? null : `The receiver returned ${statusCode}.`;
+    const error =
+      statusCode >= 200 && statusCode < 300 ? null : `The receiver returned ${statusCode}.`;
     return { statusCode, error, retryAfter: headers['retry-after'] };
   } catch (error) {
     if (signal.aborted) return noResponse(`No response within ${timeoutMs / 1_000} s.`);
@@ -47,9 +51,21 @@ export async function send(target: string, message: Message, options: SendOption
   }
 }
 
+/** Makes a connection use addresses that have been checked, in place of DNS. */
+export const fixedLookup =
+  (addresses: LookupAddress[]): LookupFunction =>
+  (_hostname, { all }, done) => {
+    const [{ address, family } = { address: '', family: 0 }] = addresses;
+    setImmediate(() => done(null, all === true ? addresses : address, family));
+  };
+
 const noResponse = (error: string): Attempt => ({ statusCode: null, error });
 
-function post(url: URL, message: Message, options: http.RequestOptions): Promise<http.IncomingMessage> {
+function post(
+  url: URL,
+  message: Message,
+  options: http.RequestOptions,
+): Promise<http.IncomingMessage> {
   const headers = {
     'content-type': 'application/json',
     'user-agent': `order-saga/${VERSION}`,

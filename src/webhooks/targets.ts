@@ -80,6 +80,9 @@ export async function targetError(text: string, policy: TargetPolicy): Promise<s
 /** Not `dns.lookup`: a name server that hangs would block the few threads that also resolve Postgres and the services. */
 async function resolveByDns(hostname: string): Promise<string[]> {
   const resolver = new Resolver({ timeout: 1_500, tries: 2 });
-  const found = await Promise.allSettled([resolver.resolve4(hostname), resolver.resolve6(hostname)]);
+  const found = await Promise.allSettled([
+    resolver.resolve4(hostname),
+    resolver.resolve6(hostname),
+  ]);
   return found.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
 }

@@ -52,8 +52,18 @@ export function createWebhookWorker(
       const onError = warn('cannot start webhook deliveries now');
       await Promise.all([
         dispatch({ queue, client, taskQueue: config.taskQueue, onError }, signal),
-        keepDoing(() => queue.endOrphans(), ORPHAN_PACE, warn('cannot end webhook deliveries now'), signal),
-        keepDoing(purge, { intervalMs: purgeMs, retryMs: purgeMs }, warn('cannot purge webhook events now'), signal),
+        keepDoing(
+          () => queue.endOrphans(),
+          ORPHAN_PACE,
+          warn('cannot end webhook deliveries now'),
+          signal,
+        ),
+        keepDoing(
+          purge,
+          { intervalMs: purgeMs, retryMs: purgeMs },
+          warn('cannot purge webhook events now'),
+          signal,
+        ),
       ]);
     },
   };

@@ -21,6 +21,7 @@ import { keepRegistering } from '../platform/temporal/search-attributes.js';
 import { currentTracing } from '../platform/tracing/tracing.js';
 import { REPORT_MARGIN_MS, ROW_CHECK_MS } from '../saga/common/index.js';
 import { sagaPlugin } from '../saga/worker/index.js';
+import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
 import { measureAttempt } from './step-metrics.js';
 
@@ -85,6 +86,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
   const graceMs = config.stepTimeoutMs + GRACE_MARGIN_MS;
   const { taskQueue } = config;
   const activities = createActivities((name) => serviceOf(config, name));
+  const webhooks = createWebhookWorker(config, logger, pool, client);
   /** Empty until Temporal is reached; a stop may come before. */
   let worker: Worker | undefined;
   let eagerClient: WorkerRole['eagerClient'] | undefined;
@@ -107,6 +109,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
       upkeep = Promise.all([
         keepRegistering(client.connection, namespace, logger, stopping.signal),
         watchRetention(client, namespace, config.idempotencyTtlSeconds, logger, stopping.signal),
+        webhooks.run(stopping.signal),
       ]);
       logger.info({ taskQueue, namespace }, 'worker is running');
       await running;
@@ -143,7 +146,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
       taskQueue,
       dataConverter: client.options.dataConverter,
       ...code,
-      activities: { ...activities, ...version1Activities(orders) },
+      activities: { ...activities, ...webhooks.activities, ...version1Activities(orders) },
       interceptors: {
         ...interceptors,
         activity: [...(interceptors?.activity ?? []), version1Steps],

@@ -21,7 +21,10 @@ const HOUR_MS = 3_600_000;
 export const MAX_RETRY_DELAY_MS = 4 * HOUR_MS;
 
 /** This policy covers our own failures, such as a database that is down. */
-const options = { startToCloseTimeout: '30 seconds', retry: { maximumInterval: '1 minute' } } as const;
+const options = {
+  startToCloseTimeout: '30 seconds',
+  retry: { maximumInterval: '1 minute' },
+} as const;
 
 const { sendWebhook } = proxyActivities<WebhookActivities>({
   ...options,

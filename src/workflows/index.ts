@@ -10,6 +10,7 @@ export {
   purgeRecords as purgeClaims,
   reconcileSagas as reconcileOrders,
 } from '../saga/workflow/index.js';
+export { deliverWebhook } from './deliver-webhook.js';
 
 const repairOrderV2 = repairWorkflow(orderSaga);
 

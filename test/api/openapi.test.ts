@@ -11,6 +11,7 @@ import { STEP_NAMES } from '../../src/workflows/order-saga.js';
 import { openPool } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
 import { sharedTemporal } from '../support/temporal.js';
+import { webhookRequests } from '../webhooks/requests.js';
 import { A_BODY, startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';
 
@@ -38,7 +39,7 @@ describe('/openapi.json', () => {
   before(async () => {
     temporal = await proxyTo(`tcp://${(await sharedTemporal()).address}`);
     api = await startApi({
-      config: { metricsToken: 'token-metrics' },
+      config: { metricsToken: 'token-metrics', webhookAllowPrivate: true },
       temporalAddress: `127.0.0.1:${temporal.port}`,
       pool: async ({ url }) => {
         postgres = await proxyTo(url);
@@ -188,6 +189,7 @@ describe('/openapi.json', () => {
       }),
       retryUndo: (path) => undoRequest(path, 'retry'),
       resolveUndo: (path) => undoRequest(path, 'resolve'),
+      ...webhookRequests,
       readHealth: () => ({ url: '/healthz' }),
       readReadiness: () => ({ url: '/readyz' }),
       readMetrics: () => ({ url: '/metrics', headers: as('token-metrics') }),

@@ -4,6 +4,7 @@ import type { TSchema } from 'typebox';
 import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { COMPENSATION_STATES, SAGA_STATUSES, STEP_STATES } from '../../saga/common/index.js';
 import { STEP_NAMES } from '../../workflows/order-saga.js';
+import { WEBHOOK_SCHEMAS } from './webhook-components.js';
 
 /** Of `Location`, if the API is at the root of its host. */
 export const LOCATION_PATTERN = '^/orders/ORD-[0-9a-f]{32}$';
@@ -114,6 +115,7 @@ export const ANSWER_SCHEMAS = {
     ),
     data: Type.String({ contentMediaType: 'application/json', description: 'An Order.' }),
   }),
+  ...WEBHOOK_SCHEMAS,
   Health: Type.Object({ status: oneOf(['alive'], 'The process answers.') }),
   Check: Type.Object({
     name: Type.String(),

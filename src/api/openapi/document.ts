@@ -26,6 +26,7 @@ const DOCUMENT: Partial<OpenAPIV3_1.Document> = {
   tags: [
     { name: 'orders', description: 'For clients.' },
     { name: 'operators', description: 'For people who settle what a service refuses to undo.' },
+    { name: 'webhooks', description: 'Signed events about orders and refunds.' },
     { name: 'server', description: 'Without a token.' },
   ],
   components: {

@@ -12,11 +12,12 @@ import {
   textAnswer,
 } from './responses.js';
 import type { Responses } from './responses.js';
+import { webhookOperations } from './webhook-operations.js';
 
 /** What the document says of a route beyond the schemas that the route itself is checked by. */
 export interface Operation {
   readonly operationId: string;
-  readonly tag: 'orders' | 'operators' | 'server';
+  readonly tag: 'orders' | 'operators' | 'webhooks' | 'server';
   readonly summary: string;
   readonly description?: string;
   /** Whose token it takes; none where it is left out. */
@@ -179,6 +180,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     'End a stuck undo that a person then settles by other means',
     'No new call is made; one under way is heard out, and may end the undo as `done`. Pay by other means only once the order shows it as `resolved`. Who said so and why is kept with the order.',
   ),
+
+  ...webhookOperations(OF_AN_ORDER, WITH_BODY),
 
   'GET /healthz': {
     operationId: 'readHealth',

@@ -5,9 +5,13 @@ import { EVENT_TYPES } from '../../webhooks/endpoints.js';
 
 const time = Type.String({ format: 'date-time' });
 const orNull = (schema: TSchema): TSchema => Type.Union([schema, Type.Null()]);
-const listOf = (name: string): TSchema => Type.Array(Type.Unsafe({ $ref: `#/components/schemas/${name}` }));
+const listOf = (name: string): TSchema =>
+  Type.Array(Type.Unsafe({ $ref: `#/components/schemas/${name}` }));
 
-const eventType = Type.String({ description: 'Later releases may add types.', examples: [...EVENT_TYPES] });
+const eventType = Type.String({
+  description: 'Later releases may add types.',
+  examples: [...EVENT_TYPES],
+});
 
 const endpoint = {
   id: Type.String(),

@@ -66,7 +66,8 @@ export function webhookOperations(common: readonly string[], ofBody: readonly st
       ...OF_TENANTS,
       operationId: 'resendWebhookDelivery',
       summary: 'Send a delivery again',
-      description: 'The request has the same `webhook-id` and body as before. A disabled endpoint is enabled again.',
+      description:
+        'The request has the same `webhook-id` and body as before. A disabled endpoint is enabled again.',
       hidesBody: true,
       responses: {
         202: answer('The delivery is pending again.', 'WebhookDelivery', NO_STORE),

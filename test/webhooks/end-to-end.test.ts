@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { ORDER, SOLD_OUT } from '../faults/orders.js';
+import { sharedStack } from '../support/stack.js';
+import type { RunningStack } from '../support/stack.js';
+import { until } from '../support/until.js';
+import { startReceiver, verify } from './support.js';
+import type { Receiver, Respond } from './support.js';
+
+describe('webhooks, on the servers of npm start,', () => {
+  let stack: RunningStack;
+  const cleanUps: (() => Promise<void>)[] = [];
+
+  const api = (path: string): string => `http://127.0.0.1:${stack.env['PORT'] ?? ''}${path}`;
+  const deliveriesOf = async (orderId: unknown, token?: string) =>
+    (await stack.get(`/orders/${String(orderId)}/deliveries`, token)).json['deliveries'] as {
+      status: string;
+    }[];
+  const workflows = async () =>
+    (await stack.temporal.workflow.count(`WorkflowType = 'deliverWebhook'`)).count;
+
+  async function subscribe(respond?: Respond): Promise<Receiver & { secret: string }> {
+    const receiver = await startReceiver(respond);
+    const { json } = await stack.send('/webhook-endpoints', { body: { url: receiver.url } });
+    cleanUps.push(async () => {
+      const headers = { authorization: 'Bearer demo-token' };
+      await fetch(api(`/webhook-endpoints/${String(json['id'])}`), { method: 'DELETE', headers });
+      receiver.close();
+    });
+    return { ...receiver, secret: String(json['secret']) };
+  }
+
+  before(async function () {
+    this.timeout(180_000); // builds, downloads and starts on a fresh machine
+    stack = await sharedStack();
+  });
+  afterEach(() => Promise.all(cleanUps.splice(0).map((cleanUp) => cleanUp())));
+
+  it('carry the order’s document, and cost a tenant without endpoints no workflow', async () => {
+    const { received, secret } = await subscribe();
+    const before = await workflows();
+    const other = await stack.post(ORDER, { token: 'other-token' });
+
+    for (const [index, [body, type]] of (
+      [
+        [ORDER, 'order.confirmed'],
+        [SOLD_OUT, 'order.cancelled'],
+      ] as const
+    ).entries()) {
+      const { orderId } = (await stack.post(body)).json;
+      await until(() => received.length > index);
+
+      const event = verify(secret, received[index]!);
+      assert.equal(event.type, type);
+      assert.deepEqual(event.data, (await stack.get(`/orders/${String(orderId)}`)).json);
+    }
+
+    await until(async () => (await workflows()) >= before + 2);
+    assert.equal(await workflows(), before + 2);
+    assert.deepEqual(await deliveriesOf(other.json['orderId'], 'other-token'), []);
+  });
+
+  it('are retried and counted, while a hanging receiver holds up no order', async () => {
+    const hanging = await subscribe(() => undefined);
+    const flaky = await subscribe((response, count) =>
+      response.writeHead(count === 1 ? 503 : 200).end(),
+    );
+
+    const placed = await Promise.all(Array.from({ length: 12 }, () => stack.post(ORDER)));
+    await until(() => hanging.received.length >= 10);
+    placed.push(await stack.post(ORDER));
+    await until(() => flaky.received.length >= 14);
+
+    assert.deepEqual(new Set(placed.map(({ status }) => status)), new Set([201]));
+    assert.equal(new Set(flaky.received.map(({ headers }) => headers['webhook-id'])).size, 13);
+    const metrics = await (await fetch(api('/metrics'))).text();
+    assert.match(metrics, /^order_saga_webhook_attempts_total\{result="rejected"\} [1-9]/m);
+  });
+});

@@ -1,0 +1,287 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import type pg from 'pg';
+import { createDeliveries } from '../../src/webhooks/deliveries.js';
+import { createEndpoints, EVENT_TYPES } from '../../src/webhooks/endpoints.js';
+import type { EventType } from '../../src/webhooks/endpoints.js';
+import { renderBody } from '../../src/webhooks/event-body.js';
+import { createQueue } from '../../src/webhooks/queue.js';
+import type { Query } from '../../src/webhooks/queue.js';
+import { createDatabase } from '../support/postgres.js';
+import type { TestDatabase } from '../support/postgres.js';
+import { insertOrder, insertRefund } from './support.js';
+import type { Event } from './support.js';
+
+const OPEN = { status: 'processing', decision: null };
+const REJECTED = { statusCode: 500, error: 'The receiver returned 500.' };
+const ACCEPTED = { statusCode: 200, error: null };
+const UI = { namespace: 'default', temporalUiUrl: undefined };
+
+describe('webhooks in Postgres:', () => {
+  let database: TestDatabase;
+  let tenant: string;
+  const query: Query = async <Row extends pg.QueryResultRow>(sql: string, values?: unknown[]) =>
+    (await database.pool.query<Row>(sql, values)).rows;
+  const queue = createQueue(query);
+
+  const subscribe = async (events: readonly EventType[] = EVENT_TYPES) =>
+    (await createEndpoints(database.pool).create(tenant, 'https://shop.example', events))!;
+  const order = (columns?: object) => insertOrder(database.pool, tenant, columns);
+  const orders = (count: number) => Promise.all(Array.from({ length: count }, () => order()));
+  const update = (orderId: string, set: string) =>
+    query(`update orders set ${set} where order_id = $1`, [orderId]);
+  const deliveriesOf = (orderId: string) =>
+    createDeliveries(database.pool).ofOrder(tenant, orderId);
+  const typesOf = async (orderId: string) => (await deliveriesOf(orderId)).map(({ type }) => type);
+
+  before(async () => {
+    database = await createDatabase('orders');
+  });
+  beforeEach(async () => {
+    tenant = randomUUID();
+    await query('delete from webhook_events; delete from webhook_endpoints');
+  });
+  after(() => database.drop());
+
+  describe('an event', () => {
+    it('is written only for subscribed endpoints of the order’s tenant', async () => {
+      await subscribe(['order.cancelled']);
+      await order();
+      await insertOrder(database.pool, 'another', {
+        status: 'cancelled',
+        decision: 'undo',
+        reason: 'x',
+      });
+      assert.deepEqual(await query('select from webhook_events'), []);
+
+      const subscribed = [await subscribe(), await subscribe(['order.confirmed'])];
+      const deliveries = await deliveriesOf(await order());
+
+      assert.deepEqual(
+        deliveries.map(({ endpointId }) => endpointId).sort(),
+        subscribed.map(({ id }) => id).sort(),
+      );
+      assert.equal(deliveries[0]?.eventId, deliveries[1]?.eventId);
+    });
+
+    it('is written once for each state that an order reaches', async () => {
+      await subscribe();
+      const orderId = await order(OPEN);
+
+      await update(orderId, `steps = '[{"waitingSince": "a", "endedAt": "b"}, {}]'`);
+      assert.deepEqual(await typesOf(orderId), []);
+      for (const set of [
+        `steps = '[{"waitingSince": "a"}]'`,
+        `status = 'compensating', decision = 'undo', reason = 'payment-expired'`,
+        `status = 'needs_attention'`,
+        `status = 'cancelled'`,
+      ]) {
+        await update(orderId, set);
+        await update(orderId, set);
+      }
+
+      assert.deepEqual(await typesOf(orderId), [
+        'order.requires_action',
+        'order.needs_attention',
+        'order.cancelled',
+      ]);
+    });
+
+    it('is not written when an order that ended earlier is saved again', async () => {
+      const orderId = await order();
+      await subscribe();
+
+      await update(orderId, `status = 'confirmed', steps = '[]'`);
+
+      assert.deepEqual(await typesOf(orderId), []);
+    });
+
+    it('reports a refund’s success, its failure, and a failure after a success', async () => {
+      await subscribe(['refund.succeeded', 'refund.failed']);
+      const orderId = await order();
+      for (const sets of [
+        [`status = 'cancelled'`],
+        [`status = 'confirmed'`, 'failed_later_at = now()'],
+      ]) {
+        const refundId = await insertRefund(database.pool, tenant, orderId);
+        for (const set of sets)
+          await query(`update order_refunds set ${set} where refund_id = $1`, [refundId]);
+      }
+
+      const events = (await bodies()).map((body) => JSON.parse(body) as Event);
+
+      assert.deepEqual(await typesOf(orderId), [
+        'refund.failed',
+        'refund.succeeded',
+        'refund.failed',
+      ]);
+      assert.deepEqual(
+        events.map(({ type, data }) => [type, data['status'], data['amount']]).sort(),
+        [
+          ['refund.failed', 'failed', 300],
+          ['refund.failed', 'failed', 300],
+          ['refund.succeeded', 'succeeded', 300],
+        ],
+      );
+    });
+
+    it('rolls back with the state change', async () => {
+      await subscribe();
+      const orderId = await order(OPEN);
+
+      await query(
+        `begin; update orders set status = 'confirmed', decision = 'keep' where order_id = '${orderId}'; rollback`,
+      );
+
+      assert.deepEqual(await typesOf(orderId), []);
+    });
+
+    it('keeps its id when a restore loses it and the order is rebuilt', async () => {
+      await subscribe();
+      const orderId = await order();
+      const [before] = await deliveriesOf(orderId);
+
+      await query('delete from webhook_events; delete from orders');
+      await order({ order_id: orderId });
+
+      const [after] = await deliveriesOf(orderId);
+      assert.match(before!.eventId, /^evt_[0-9a-f]{32}$/);
+      assert.equal(after?.eventId, before?.eventId);
+    });
+
+    it('that cannot be written does not fail the order', async () => {
+      await subscribe();
+      await query('alter table webhook_deliveries add constraint broken check (false)');
+
+      const orderId = await order().finally(() =>
+        query('alter table webhook_deliveries drop constraint broken'),
+      );
+
+      assert.deepEqual(await query('select status from orders where order_id = $1', [orderId]), [
+        { status: 'confirmed' },
+      ]);
+    });
+
+    it('shows the order as it was, in the same bytes for every endpoint', async () => {
+      await Promise.all([subscribe(['order.confirmed']), subscribe(['order.confirmed'])]);
+      const orderId = await order({ metadata: { cart: '7' }, amount_minor_64: 999_999_999_999 });
+      await update(orderId, `metadata = '{}'`);
+      await insertRefund(database.pool, tenant, orderId);
+      await query(`update order_refunds set status = 'confirmed' where order_id = $1`, [orderId]);
+
+      const [first = '', second] = await bodies();
+
+      const { data } = JSON.parse(first) as Event;
+      assert.equal(first, second);
+      assert.deepEqual(
+        [data['metadata'], data['amount'], data['amountRefunded']],
+        [{ cart: '7' }, 999_999_999_999, 0],
+      );
+    });
+
+    /** Each rendering has another link, as if it ran in another build. */
+    async function bodies(): Promise<string[]> {
+      const pending = await Promise.all(
+        (await queue.take()).map((delivery) => queue.read(delivery)),
+      );
+      return Promise.all(
+        pending.map(
+          async (one, index) =>
+            (await renderBody(query, { ...UI, temporalUiUrl: `/${index}` }, one!))!,
+        ),
+      );
+    }
+  });
+
+  describe('the queue', () => {
+    it('gives a delivery to one worker, and again once it is overdue', async () => {
+      await subscribe();
+      await orders(5);
+
+      const taken = (await Promise.all([queue.take(), queue.take(), queue.take()])).flat();
+      assert.equal(taken.length, 5);
+      assert.deepEqual(await queue.take(), []);
+
+      await queue.record(taken[0]!, ACCEPTED, undefined);
+      await query('update webhook_deliveries set overdue_at = now()');
+      assert.equal((await queue.take()).length, 4);
+    });
+
+    it('holds back the backlog of a failing endpoint until an attempt succeeds', async () => {
+      await subscribe();
+      await orders(70);
+      const failed = [];
+
+      for (let taken = await queue.take(); taken.length > 0; taken = await queue.take()) {
+        assert.equal(taken.length, 10);
+        for (const delivery of taken) await queue.record(delivery, REJECTED, 3_600_000);
+        failed.push(...taken);
+      }
+      assert.equal(failed.length, 50);
+
+      await queue.record(failed[0]!, ACCEPTED, undefined);
+      assert.equal((await queue.take()).length, 10);
+    });
+
+    it('ends the deliveries of a deleted endpoint', async () => {
+      const { id } = await subscribe();
+      const started = await order();
+      const [delivery] = await queue.take();
+      const queued = await order();
+
+      await createEndpoints(database.pool).delete(tenant, id);
+      assert.equal(await queue.read(delivery!), undefined);
+      assert.deepEqual(await queue.take(), []);
+      await queue.endOrphans();
+
+      for (const orderId of [started, queued]) {
+        const [ended] = await deliveriesOf(orderId);
+        assert.deepEqual(
+          [ended?.status, ended?.lastError],
+          ['failed', 'The endpoint was deleted.'],
+        );
+      }
+      assert.deepEqual(await typesOf(await order()), []);
+    });
+
+    it('signs with rotated secrets for 24 hours', async () => {
+      const first = await subscribe();
+      const second = await createEndpoints(database.pool).rotateSecret(tenant, first.id);
+      const third = await createEndpoints(database.pool).rotateSecret(tenant, first.id);
+      await order();
+      const [delivery] = await queue.take();
+      const secretsAfter = async (hours: number) => {
+        await query(
+          `update webhook_endpoints set old_secrets = jsonb_set(old_secrets, '{1,expiresAt}',
+             to_jsonb((old_secrets #>> '{1,expiresAt}')::timestamptz - make_interval(hours => $1)))`,
+          [hours],
+        );
+        return (await queue.read(delivery!))?.secrets;
+      };
+
+      assert.deepEqual(await secretsAfter(23), [third?.secret, second?.secret, first.secret]);
+      assert.deepEqual(await secretsAfter(1), [third?.secret, second?.secret]);
+    });
+
+    it('purges events and deliveries after 30 days, and then deleted endpoints', async () => {
+      const deleted = await subscribe();
+      const old = await order();
+      await createEndpoints(database.pool).delete(tenant, deleted.id);
+      const kept = await subscribe();
+      const recent = await order();
+      await query(`update webhook_endpoints set created_at = now() - interval '40 days'`);
+      await query(
+        `update webhook_events set created_at = now() - interval '1 day' * case order_id when $1 then 31 else 29 end`,
+        [old],
+      );
+
+      while (await queue.purge());
+
+      assert.equal((await query('select from webhook_deliveries')).length, 1);
+      assert.deepEqual(await query('select order_id from webhook_events'), [{ order_id: recent }]);
+      assert.deepEqual(await query('select endpoint_id from webhook_endpoints'), [
+        { endpoint_id: kept.id },
+      ]);
+    });
+  });
+});

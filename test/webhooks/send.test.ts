@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { get } from 'node:http';
+import { retryDelayMs } from '../../src/webhooks/backoff.js';
+import { fixedLookup, send } from '../../src/webhooks/send.js';
+import { newSecret } from '../../src/webhooks/signature.js';
+import { createSlots } from '../../src/webhooks/slots.js';
+import { startReceiver, verify, withStatus } from './support.js';
+import type { Receiver, Respond } from './support.js';
+
+const MESSAGE = {
+  eventId: 'evt_1',
+  body: '{"type":"注文 ✓"}',
+  secrets: [newSecret(), newSecret()],
+};
+
+describe('a webhook request', () => {
+  let receiver: Receiver;
+  const sendTo = async (respond: Respond, options = {}) => {
+    receiver = await startReceiver(respond);
+    return send(receiver.url, MESSAGE, { allowPrivate: true, ...options });
+  };
+  afterEach(() => receiver.close());
+
+  it('verifies under each of its secrets, but under no other and not with another body', async () => {
+    const { error } = await sendTo(withStatus(200));
+
+    const request = receiver.received[0]!;
+    assert.equal(error, null);
+    for (const secret of MESSAGE.secrets) assert.equal(verify(secret, request).type, '注文 ✓');
+    assert.throws(() => verify(newSecret(), request));
+    assert.throws(() => verify(MESSAGE.secrets[0]!, { ...request, body: '{}' }));
+  });
+
+  it('follows no redirect', async () => {
+    const { statusCode, error } = await sendTo(withStatus(307, { location: '/elsewhere' }));
+
+    assert.deepEqual([statusCode, error], [307, 'The receiver returned 307.']);
+    assert.equal(receiver.received.length, 1);
+  });
+
+  it('does not wait for the body of the response', async () => {
+    const { error } = await sendTo((response) => response.writeHead(200).write('never ends'));
+
+    assert.equal(error, null);
+  });
+
+  it('times out', async () => {
+    const attempt = await sendTo(() => undefined, { timeoutMs: 50 });
+
+    assert.deepEqual(attempt, { statusCode: null, error: 'No response within 0.05 s.' });
+  });
+
+  it('fails on a cut connection and on a protocol switch, without naming the host', async () => {
+    for (const respond of [
+      (response) => response.destroy(),
+      withStatus(101, { connection: 'upgrade', upgrade: 'other' }),
+    ] satisfies Respond[]) {
+      assert.equal((await sendTo(respond)).error, 'The connection failed: ECONNRESET.');
+      receiver.close();
+    }
+  });
+
+  it('does not connect to a loopback address, even if only DNS reveals it', async () => {
+    receiver = await startReceiver();
+    let connections = 0;
+    receiver.server.on('connection', () => (connections += 1));
+    const options = { allowPrivate: false, resolve: () => Promise.resolve(['127.0.0.1']) };
+
+    for (const host of ['127.0.0.1', '2130706433', '[::ffff:127.0.0.1]', 'rebound.example']) {
+      const { error } = await send(receiver.url.replace('127.0.0.1', host), MESSAGE, options);
+      assert.match(error ?? '', /private/, host);
+    }
+    assert.equal(connections, 0);
+  });
+
+  it('connects to the checked address, and keeps the name as its Host', async () => {
+    receiver = await startReceiver();
+    const url = new URL(receiver.url.replace('127.0.0.1', 'shop.example'));
+    const lookup = fixedLookup([{ address: '127.0.0.1', family: 4 }]);
+
+    // With a family, Node asks for one address. Without, it asks for all.
+    for (const options of [{}, { family: 4 }])
+      await once(get(url, { ...options, lookup, agent: false }), 'response');
+
+    assert.deepEqual(
+      receiver.received.map(({ headers }) => headers['host']),
+      [url.host, url.host],
+    );
+  });
+});
+
+describe('the delay before a webhook retry', () => {
+  const HOUR_MS = 3_600_000;
+
+  it('is at most 5 s at first and 4 h at last, with jitter', () => {
+    const first = Array.from({ length: 50 }, () => retryDelayMs(1));
+
+    assert.ok(first.every((ms) => ms >= 3_750 && ms <= 5_000));
+    assert.ok(new Set(first).size > 1);
+    assert.ok(retryDelayMs(5_000) >= 3 * HOUR_MS && retryDelayMs(5_000) <= 4 * HOUR_MS);
+  });
+
+  it('follows Retry-After in seconds or as a date, up to 4 h', () => {
+    assert.equal(retryDelayMs(1, '120'), 120_000);
+    assert.ok(retryDelayMs(1, new Date(Date.now() + HOUR_MS).toUTCString()) > HOUR_MS / 2);
+    assert.equal(retryDelayMs(1, '9'.repeat(400)), 4 * HOUR_MS);
+    for (const useless of ['0', '-1', 'soon', '']) {
+      const ms = retryDelayMs(1, useless);
+      assert.ok(ms >= 3_750 && ms <= 5_000, useless);
+    }
+  });
+});
+
+describe('webhook slots', () => {
+  it('are limited per endpoint and overall, and busy endpoints leave some for others', () => {
+    const take = createSlots();
+    const takeAll = (id: string) =>
+      Array.from({ length: 20 }, () => take(id)).filter((free) => free !== undefined);
+
+    const taken = Array.from({ length: 70 }, (_, index) => takeAll(`endpoint-${index}`));
+
+    assert.deepEqual(
+      taken.map((slots) => slots.length),
+      [10, 10, 10, 10, ...Array<number>(60).fill(1), ...Array<number>(6).fill(0)],
+    );
+    taken[0]![0]!();
+    assert.equal(takeAll('another').length, 1);
+  });
+});
