@@ -59,6 +59,44 @@ describe('webhooks, on the servers of npm start,', () => {
     assert.deepEqual(await deliveriesOf(other.json['orderId'], 'other-token'), []);
   });
 
+  it('follow an order from its pending payment to its refund', async () => {
+    const { received, secret } = await subscribe();
+    const event = async (index: number) => {
+      await until(() => received.length > index);
+      return verify(secret, received[index]!);
+    };
+
+    const { json } = await stack.post({
+      ...ORDER,
+      paymentMethod: 'pm_requires_action',
+      metadata: { cart: '7' },
+    });
+    const pending = await event(0);
+    const { url } = json['nextAction'] as { url: string };
+    await fetch(url, {
+      method: 'POST',
+      body: new URLSearchParams({ result: 'approve' }),
+      redirect: 'manual',
+    });
+    const confirmed = await event(1);
+    const refunds = `/orders/${String(json['orderId'])}/refunds`;
+    const headers = {
+      authorization: 'Bearer demo-token',
+      'content-type': 'application/json',
+      'idempotency-key': 'a',
+    };
+    await fetch(api(refunds), { method: 'POST', headers, body: '{"amount": 1}' });
+    const refunded = await event(2);
+
+    assert.deepEqual([pending.type, pending.data['nextAction']], ['order.requires_action', null]);
+    assert.deepEqual(
+      [confirmed.type, confirmed.data['metadata']],
+      ['order.confirmed', { cart: '7' }],
+    );
+    assert.equal(refunded.type, 'refund.succeeded');
+    assert.deepEqual({ refunds: [refunded.data] }, (await stack.get(refunds)).json);
+  });
+
   it('are retried and counted, while a hanging receiver holds up no order', async () => {
     const hanging = await subscribe(() => undefined);
     const flaky = await subscribe((response, count) =>
