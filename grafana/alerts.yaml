@@ -10,6 +10,21 @@ groups:
           summary: '{{ $value }} orders need a person: an undo does not get through, and money or goods are held.'
           runbook: docs/operations.md#orderneedsperson
 
+      - alert: RefundNeedsOperator
+        expr: max(order_saga_attention_refunds) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $value }} refunds of confirmed orders need an operator.'
+          runbook: docs/operations.md#refundneedsoperator
+
+      - alert: PaymentNeedsOperator
+        expr: sum by (reason) (increase(order_saga_payment_alerts_total[1h])) > 0
+        labels: { severity: page }
+        annotations:
+          summary: 'The payment provider disagrees with an order: {{ $labels.reason }}.'
+          runbook: docs/operations.md#paymentneedsoperator
+
       - alert: UndoFails
         # A minute of failures is a restart; five are not.
         expr: sum by (step) (rate(order_saga_step_duration_seconds_count{direction="undo",result!="done"}[5m])) > 0
@@ -35,9 +50,9 @@ groups:
         # longer than STEP_DEADLINE_MS and its window, lest the one order of a quiet hour wakes somebody.
         expr: >-
           sum by (step)
-          (rate(order_saga_step_duration_seconds_count{direction="forward",result=~"unknown|rejected"}[2m])) > 0
+          (rate(order_saga_step_duration_seconds_count{direction="forward",step!~"refund|restock",result=~"unknown|rejected"}[2m])) > 0
           unless sum by (step)
-          (rate(order_saga_step_duration_seconds_count{direction="forward",result=~"done|refused"}[2m])) > 0
+          (rate(order_saga_step_duration_seconds_count{direction="forward",result=~"done|refused|pending"}[2m])) > 0
         for: 8m
         labels: { severity: page }
         annotations:
@@ -47,7 +62,7 @@ groups:
       - alert: ServiceUnavailable
         expr: >-
           sum by (reason)
-          (increase(order_saga_orders_ended_total{reason=~"payment-unavailable|inventory-unavailable"}[10m])) > 0
+          (increase(order_saga_orders_ended_total{reason=~"payment-unavailable|inventory-unavailable|capture-unavailable"}[10m])) > 0
         labels: { severity: warn }
         annotations:
           summary: 'Orders were given up and undone: {{ $labels.reason }}.'

@@ -34,7 +34,7 @@ describe('the house is tidy:', () => {
 
   it('.env.example has the variables that are read, and no others', () => {
     const known = namesIn(
-      ['config', 'downstream/service', 'temporal/encryption-keys']
+      ['config', 'payment-config', 'downstream/service', 'temporal/encryption-keys']
         .map((name) => read(`src/platform/${name}.ts`))
         .join(),
       /'([A-Z][A-Z0-9_]*_[A-Z0-9_]+|HOST|PORT|FAULTS)'/g,

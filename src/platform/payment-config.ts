@@ -90,5 +90,7 @@ function readCapabilities({ text, reject }: Variables): readonly PaymentCapabili
     const known = PAYMENT_CAPABILITIES.join(', ');
     reject(`PAYMENT_CAPABILITIES must be "none" or a list of ${known}, not "${wrong}".`);
   }
+  // Compose has no "else", so it puts "none" in front of the default list.
+  if (names.includes('none')) return [];
   return PAYMENT_CAPABILITIES.filter((capability) => names.includes(capability));
 }

@@ -349,7 +349,7 @@ describe('step activities', () => {
     ] as const) {
       const { details } = await failureOf(() => run('chargePayment', CHARGE, options));
 
-      assert.deepEqual(details, [{ calledOnce }]);
+      assert.deepEqual(details, [{ calledOnce }, {}]);
     }
   });
 
@@ -366,7 +366,7 @@ describe('step activities', () => {
 
       assert.deepEqual(await charge(true), {
         attempts: 1,
-        result: { chargeKey: CHARGE.key },
+        result: {},
         goesOn: true,
       });
       assert.equal(requests.length, 1);

@@ -92,7 +92,7 @@ describe('clients whose tokens are in Postgres', () => {
         ['tenantUndoes', 403],
         ['operatorReads', 404],
         ['operatorPosts', 403],
-        ['operatorCancels', 403],
+        ['operatorCancels', 404],
         ['environmentUndoes', 404],
       ],
     );

@@ -32,16 +32,22 @@ describe('GET /orders/{orderId}', () => {
     assert.equal(status, 200);
     assert.equal(headers['cache-control'], 'no-store');
     const { createdAt, updatedAt, ...rest } = json;
+    const steps = json['steps'] as { startedAt: string; endedAt: string }[];
     assert.deepEqual(rest, {
       orderId,
       sagaId,
       status: 'confirmed',
+      tenant: 'tenant-a',
       userId: 'u1',
+      ...{ reference: null, metadata: {}, amountRefunded: 0, paymentId: null },
+      ...{ nextAction: null, failure: null, cancelRequest: null },
       amount: 1000,
       currency: 'EUR',
       items,
-      steps: ['payment', 'inventory'].map((name) => ({
+      steps: ['payment', 'inventory'].map((name, index) => ({
         name,
+        startedAt: steps[index]?.startedAt,
+        endedAt: steps[index]?.endedAt,
         key: `${String(orderId)}:${name === 'payment' ? 'pay' : 'inv'}`,
         compensationKey: `${String(orderId)}:comp:${name === 'payment' ? 'pay' : 'inv'}`,
         state: 'done',

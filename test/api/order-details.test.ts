@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import Stripe from 'stripe';
 import type { OrderDocument } from '../../src/orders/documents.js';
 import { parseConfig } from '../../src/platform/config.js';
+import { eventsOf } from '../support/order-runs.js';
 import { until } from '../support/until.js';
 import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';
@@ -41,7 +42,7 @@ describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
     assert.deepEqual({ reference, metadata }, own);
     assert.ok(steps.every(({ startedAt, endedAt }) => startedAt! <= endedAt!));
     for (const change of [{ reference: 'other' }, { metadata: {} }]) {
-      assert.equal((await api.post({ key, body: { ...FULL, ...own, ...change } })).status, 422);
+      assert.equal((await api.post({ key, body: { ...FULL, ...own, ...change } })).status, 409);
     }
     const { events } = await api.client.workflow.getHandle(sagaId).fetchHistory();
     const input = String(
@@ -177,13 +178,10 @@ describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
       for (let count = 0; count < 2; count += 1)
         assert.equal(await send(eventOf(order.json['orderId'])), 200);
 
-      const { events } = await api.client.workflow
-        .getHandle(String(order.json['sagaId']))
-        .fetchHistory();
-      assert.equal(
-        events?.filter((event) => event.workflowExecutionSignaledEventAttributes).length,
-        2,
-      );
+      const handle = api.client.workflow.getHandle(String(order.json['sagaId']));
+      const signals = async () =>
+        (await eventsOf(handle)).filter((event) => event.workflowExecutionSignaledEventAttributes);
+      await until(async () => (await signals()).length === 2);
       assert.equal((await read(order)).status, 'processing');
     });
 

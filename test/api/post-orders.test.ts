@@ -348,7 +348,7 @@ describe('POST /orders refuses', () => {
     ].map(async (answer) => (await answer).json['detail']);
 
     assert.deepEqual(await Promise.all(details), [
-      'body has the unknown field discount. It may have userId, amount, currency, items, paymentMethod',
+      'body has the unknown field discount. It may have userId, amount, currency, items, paymentMethod, paymentCustomer, returnUrl, reference, metadata',
       'body/items/0 has the unknown field price. It may have sku, quantity',
       'querystring has the unknown field dryRun. It must be empty',
       'body/currency is not valid. The ISO 4217 code of a currency in use, such as USD, in any case.',

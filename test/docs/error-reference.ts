@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { format, resolveConfig } from 'prettier';
 import { API_PROBLEMS } from '../../src/api/problems.js';
+import { REFUND_FAILED } from '../../src/orders/refund-responses.js';
 import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
 import { PROTOCOL_PROBLEMS } from '../../src/platform/http/protocol-problems.js';
 import { INVENTORY_PROBLEMS } from '../../src/services/inventory/problems.js';
@@ -21,7 +22,7 @@ interface Documented {
 const TABLES: Readonly<Record<string, readonly Documented[]>> = {
   // Two reasons share a problem.
   outcomes: [...new Map(Object.values(OUTCOME_PROBLEMS).map((one) => [one.slug, one])).values()],
-  api: Object.values<Documented>(API_PROBLEMS),
+  api: [...Object.values<Documented>(API_PROBLEMS), REFUND_FAILED],
   protocol: Object.values<Documented>(PROTOCOL_PROBLEMS),
   payment: Object.values<Documented>(PAYMENT_PROBLEMS),
   inventory: Object.values<Documented>(INVENTORY_PROBLEMS),

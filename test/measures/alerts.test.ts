@@ -67,6 +67,16 @@ const WELL: Samples = {
 const CASES: readonly Case[] = [
   { what: 'all is well', samples: {}, fired: { 59: [] } },
   {
+    what: 'a refund is stuck',
+    samples: { order_saga_attention_refunds: '0x10 1x50' },
+    fired: { 9: [], 14: ['RefundNeedsOperator'] },
+  },
+  {
+    what: 'a refund fails after it has succeeded',
+    samples: { 'order_saga_payment_alerts_total{reason="refund-failed"}': '0x10 1x50' },
+    fired: { 9: [], 14: ['PaymentNeedsOperator'] },
+  },
+  {
     what: 'payment is away, before the first order is given up',
     samples: {
       [attempts('done')]: counter([60, 10], [0, 50]),

@@ -187,7 +187,9 @@ describe('every statement on claims and orders', () => {
           await act(stores, target);
 
           assert.deepEqual(await rowsOf(OWNER), before);
-          const intruding = ran.filter(({ values }) => !values.includes(OWNER));
+          const intruding = ran.filter(
+            ({ sql, values }) => !values.includes(OWNER) && !sql.includes('pg_notify'),
+          );
           assert.ok(intruding.length > 0);
           for (const { sql, values } of intruding) {
             assert.match(sql, /tenant/);

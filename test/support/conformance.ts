@@ -84,10 +84,12 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
     assert.equal(problem.status, status, said);
     // It names no order if the key may belong to an earlier one.
     const isUnnamed = slug === 'engine-unavailable' && header('location') === undefined;
+    const namesRefund = slug === 'engine-unavailable' && header('location')?.includes('/refunds/');
     assert.deepEqual(
       Object.keys(problem).sort(),
       Object.keys(example.value as object)
         .filter((field) => !(isUnnamed && field === 'orderId'))
+        .map((field) => (namesRefund && field === 'orderId' ? 'refundId' : field))
         .sort(),
       said,
     );

@@ -1,7 +1,9 @@
 import type { OpenAPIV3_1 } from 'openapi-types';
+import { REFUND_FAILED, refundResponseOf } from '../../orders/refund-responses.js';
 import { OUTCOME_PROBLEMS, responseOf } from '../../orders/responses.js';
 import { Problem, problemBody } from '../../platform/http/problem.js';
 import type { ProblemType } from '../../platform/http/problem.js';
+import { cancelled } from '../../saga/common/index.js';
 import { ALL_PROBLEMS } from '../problems.js';
 import { EXAMPLE_ORDER_ID, EXAMPLE_REFUND_ID, EXAMPLE_SAGA_ID } from './components.js';
 import type { Header } from './components.js';
@@ -17,7 +19,6 @@ const WITH_ORDER = [
   'order-not-refundable',
   'refund-exceeds-charge',
   'refunds-not-supported',
-  'refund-failed',
 ];
 
 /** Headers of problems beyond those that all have; those of an outcome come with each final answer. */
@@ -51,12 +52,20 @@ export const problemExamples = (): Record<string, OpenAPIV3_1.ExampleObject> =>
 
 function exampleOf(type: ProblemType): string {
   if (isOutcome(type.slug)) {
-    const outcome = { answerVersion: 1, status: 'cancelled', reason: type.slug } as const;
-    return responseOf(outcome, EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID).body;
+    return responseOf(cancelled(type.slug), EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID).body;
+  }
+  if (type === REFUND_FAILED) {
+    const refund = {
+      refundId: EXAMPLE_REFUND_ID,
+      orderId: EXAMPLE_ORDER_ID,
+      amountMinor: 1,
+      currency: 'USD',
+      restock: false,
+    };
+    return refundResponseOf(cancelled(type.slug), refund).body;
   }
   const members = {
     ...(WITH_ORDER.includes(type.slug) && { orderId: EXAMPLE_ORDER_ID }),
-    ...(type.slug === 'refund-failed' && { refundId: EXAMPLE_REFUND_ID }),
     ...(type.slug === 'refund-exceeds-charge' && { refundable: 100 }),
     ...(type.slug === 'not-ready' && { checks: [EXAMPLE_CHECK] }),
   };

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import proto from '@temporalio/proto';
 import type { OrderDocument } from '../../../src/orders/documents.js';
 import { settlePayment } from '../../support/approval.js';
 import { heal } from '../../support/heal.js';
@@ -49,7 +50,7 @@ describe('guarantee: a payment that needs the customer', () => {
     assert.deepEqual([final.status, await held(stack, idOf(pending))], [201, ALL]);
     await workflowOf(pending).result();
     const history = await workflowOf(pending).fetchHistory();
-    await replay('workflows', history);
+    await replay('untraced', history);
     assert.ok(
       history.events?.some(
         (event) => event.workflowExecutionSignaledEventAttributes?.signalName === 'wake',
@@ -60,9 +61,9 @@ describe('guarantee: a payment that needs the customer', () => {
       'select o::text, c::text from orders o join claims c on resource_id = order_id where order_id = $1',
       [idOf(pending)],
     );
-    const payloads = JSON.stringify(history, (_name, value: { data?: string } | null) =>
-      value?.data ? Buffer.from(value.data, 'base64').toString() : value,
-    );
+    const payloads = Buffer.from(
+      proto.temporal.api.history.v1.History.encode(history).finish(),
+    ).toString();
     const logs = await Promise.all((['api', 'worker', 'payment'] as const).map(stack.log));
     assert.ok(payloads.includes('pm_requires_action'));
     assert.ok(![JSON.stringify(rows), payloads, ...logs].some((text) => text.includes(secret)));

@@ -121,7 +121,7 @@ describe('guarantee: a refund happens once', () => {
     assert.deepEqual([await money(), (await refunds()).length], [100, 3]);
   });
 
-  it('gives one refund to twenty parallel requests under one key, which another order may use too', async () => {
+  it('gives one refund to twenty parallel requests under one key', async () => {
     const responses = await Promise.all(
       Array.from({ length: 20 }, () => refund({ amount: 300 }, 'k')),
     );

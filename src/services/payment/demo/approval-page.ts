@@ -16,6 +16,7 @@ const FORM = `<form method="post">
     </form>`;
 
 export function approvalPage({ state, orderId, amount, currency }: ChargeDetails): string {
+  const price = currency === null ? String(amount) : formatMoney(amount, currency);
   return `<!doctype html>
 <html lang="en">
   <meta charset="utf-8">
@@ -28,7 +29,7 @@ export function approvalPage({ state, orderId, amount, currency }: ChargeDetails
   </style>
   <main>
     <h1>${HEADINGS[state]}</h1>
-    <p><strong>${escapeHtml(formatMoney(amount, currency ?? 'XXX'))}</strong> for order ${escapeHtml(orderId)}</p>
+    <p><strong>${escapeHtml(price)}</strong> for order ${escapeHtml(orderId)}</p>
     ${state === 'pending' ? FORM : '<p>You can close this page.</p>'}
     <p><small>This is the demo payment service. No real money moves.</small></p>
   </main>
