@@ -13,6 +13,7 @@ import { openPool } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
+import { webhookRequests } from '../webhooks/requests.js';
 import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';
 
@@ -40,7 +41,7 @@ describe('/openapi.json', () => {
   before(async () => {
     temporal = await proxyTo(`tcp://${(await sharedTemporal()).address}`);
     api = await startApi({
-      config: { metricsToken: 'token-metrics' },
+      config: { metricsToken: 'token-metrics', webhookAllowPrivate: true },
       temporalAddress: `127.0.0.1:${temporal.port}`,
       pool: async ({ url }) => {
         postgres = await proxyTo(url);
@@ -201,6 +202,7 @@ describe('/openapi.json', () => {
       listStuckRefunds: () => ({ url: '/refunds/needing-attention', headers: as('token-a') }),
       retryRefund: (path) => operatorRequest(`${path}/refunds/${refundId}/retry`),
       resolveRefund: (path) => operatorRequest(`${path}/refunds/${refundId}/resolve`),
+      ...webhookRequests,
       readHealth: () => ({ url: '/healthz' }),
       readReadiness: () => ({ url: '/readyz' }),
       readMetrics: () => ({ url: '/metrics', headers: as('token-metrics') }),
