@@ -14,7 +14,7 @@ describe('the metrics of open orders', () => {
   });
   after(() => database.drop());
 
-  it('tell the age of the oldest, and the money of those alone that need a person', async () => {
+  it('tell the age of the oldest that waits for no customer, and the money of those alone that need a person', async () => {
     const openOrders = createOrderReader(database.pool);
     for (const [hours, status, amountMinor] of [
       [1, 'processing', 10],
@@ -32,9 +32,16 @@ describe('the metrics of open orders', () => {
       );
     }
 
+    const waiting = anInput();
+    await orderStore(database.pool).restore(waiting, waiting.record);
+    await database.pool.query(
+      `update orders set created_at = now() - interval '9 hours', steps = '[{"waitingSince": "2026-01-01"}]' where order_id = $1`,
+      [waiting.id],
+    );
+
     const text = await createOpenOrderMetrics(openOrders, createRefundStore(database.pool))();
 
-    assert.match(text, /^order_saga_open_orders\{status="processing"\} 2$/m);
+    assert.match(text, /^order_saga_open_orders\{status="processing"\} 3$/m);
     assert.match(text, /^order_saga_oldest_open_order_seconds\{status="processing"\} 108[0-9]{2}/m);
     assert.match(text, /^order_saga_attention_refunds 0$/m);
     assert.match(text, /^order_saga_attention_amount_minor_units\{currency="JPY"\} 500$/m);
