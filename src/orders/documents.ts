@@ -1,4 +1,5 @@
 /** Orders and refunds as clients see them: in responses, in event streams and in webhooks. */
+import type { Order } from '../domain/order.js';
 import type { NextAction } from '../domain/payment.js';
 import type { RefundStatus } from '../domain/refund.js';
 import { isFinal, pendingSteps } from '../saga/common/index.js';
@@ -26,7 +27,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow, progress?: SagaProg
   const steps = progress?.steps ?? stepsOf(row);
   const { paymentId, declineCode, skus } = detailsOf(steps);
   const payment = steps.find(({ name }) => name === 'payment');
-  const isCompensated = payment !== undefined && outcomeOf(payment) === 'refunded';
+  const isCompensated = payment !== undefined && wasRefunded(payment, order);
   return {
     orderId: order.orderId,
     sagaId: workflowId,
@@ -112,6 +113,12 @@ const detailsOf = (steps: readonly StepRecord[]): Details =>
 /** `refunded`, `released` or `voided`, also if the service saw the call before. */
 const outcomeOf = (step: StepRecord): string | undefined =>
   detailsOf([step]).outcome?.replace(/^already-/, '');
+
+/** Workflow version 1 stores no outcome. There, a charge that was compensated was refunded. */
+function wasRefunded(payment: StepRecord, { capture }: Order): boolean {
+  const isReversed = payment.state === 'done' && payment.compensationState === 'done' && !capture;
+  return (outcomeOf(payment) ?? (isReversed && 'refunded')) === 'refunded';
+}
 
 function linkTo({ namespace, temporalUiUrl }: TemporalUi, workflowId: string): string | null {
   if (temporalUiUrl === undefined) return null;

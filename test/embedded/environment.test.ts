@@ -29,6 +29,54 @@ describe('what the roles of npm start are told', () => {
     }
   });
 
+  const STRIPE = { PAYMENT_PROVIDER: 'stripe', STRIPE_SECRET_KEY: 'sk_test_1' };
+
+  it('has a payment token with Stripe, and names a missing key', () => {
+    assert.ok(tokensWith(STRIPE).payment);
+    assert.equal(stackSettings(STRIPE).config.orderDefaults, false);
+    assert.throws(
+      () => stackSettings({ ...STRIPE, STRIPE_SECRET_KEY: '' }),
+      /STRIPE_SECRET_KEY must be set/,
+    );
+    assert.throws(
+      () => stackSettings({ ...STRIPE, STRIPE_SECRET_KEY: 'pk_test_1' }),
+      /must begin with sk_test_/,
+    );
+  });
+
+  it('has no faults and no demo tokens with a live key', () => {
+    const live = { ...STRIPE, STRIPE_SECRET_KEY: 'sk_live_1' };
+
+    const { faults, apiKeys, operatorKeys, webhookAllowPrivate } = stackSettings({
+      ...live,
+      FAULTS: 'on',
+    }).config;
+
+    assert.deepEqual([faults, apiKeys, operatorKeys, webhookAllowPrivate], [false, [], [], false]);
+    assert.throws(
+      () => stackSettings({ ...live, API_KEYS: 'shop:demo-token' }),
+      /API_KEYS has a demo token/,
+    );
+  });
+
+  it('has all payment capabilities for the bundled service, and only the listed ones for another', () => {
+    const capabilitiesWith = (env: Record<string, string>) =>
+      stackSettings(env).config.payments.capabilities;
+    const PAYMENT_URL = 'http://payment.example';
+
+    assert.deepEqual(capabilitiesWith({}), ['pending', 'capture', 'refunds']);
+    assert.deepEqual(capabilitiesWith({ PAYMENT_URL }), []);
+    assert.deepEqual(capabilitiesWith({ PAYMENT_URL, PAYMENT_CAPABILITIES: 'Refunds, pending' }), [
+      'pending',
+      'refunds',
+    ]);
+    assert.throws(() => capabilitiesWith({ PAYMENT_CAPABILITIES: 'refund' }), /not "refund"/);
+    assert.throws(
+      () => capabilitiesWith({ PAYMENT_URL, PAYMENT_CAPTURE: 'manual' }),
+      /needs a service with "capture"/,
+    );
+  });
+
   it('has no secret but the one that was set for a service of the user’s own', () => {
     const PAYMENT_URL = 'http://payment.example';
 

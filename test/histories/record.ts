@@ -4,7 +4,7 @@ import { repairWorkflowId } from '../../src/saga/common/index.js';
 import packageJson from '../../package.json' with { type: 'json' };
 import { mochaGlobalTeardown } from '../support/global.js';
 import { startOrderRuns } from '../support/order-runs.js';
-import { anInput, memoOf } from '../support/orders.js';
+import { anInput, anOrder, memoOf } from '../support/orders.js';
 import { RECORDINGS } from './recordings.js';
 import type { Recording } from './recordings.js';
 
@@ -36,12 +36,18 @@ function withoutMachine(name: string, value: unknown): unknown {
   return name === 'identity' ? 'worker' : value;
 }
 
-async function record({ workflow, cancelAt, operator, poison, ...scenario }: Recording) {
-  const input = anInput();
+async function record({ workflow, cancelAt, operator, poison, isManual, ...scenario }: Recording) {
+  const input = anInput(anOrder(isManual && { capture: 'manual' }), { waitDeadlineSeconds: 30 });
+  const refundId = input.id.replace('ORD', 'REF');
+  const refund = { refundId, orderId: input.id, amountMinor: 1_000, currency: 'JPY', restock: true };
 const type = workflow ?? 'placeOrder';
 const { workflowId, args } = {
 placeOrder: { workflowId: input.workflowId, args: [input] },
 repairOrder: { workflowId: repairWorkflowId(input.id), args: [{ ...input, isFirstStart: false }] },
+refundOrder: {
+  workflowId: input.workflowId,
+  args: [{ ...input, id: refundId, input: refund, plan: ['refund', 'restock'] }],
+},
 reconcileOrders: { workflowId: type, args: [] },
 purgeClaims: { workflowId: type, args: [] },
 }[type];

@@ -1,10 +1,13 @@
+import type { SagaProgress } from '../../src/saga/common/index.js';
 import { DONE, SOLD_OUT, untilStuck } from '../support/order-runs.js';
 import type { OrderHandle } from '../support/order-runs.js';
+import { until } from '../support/until.js';
 import type { Call, Operation, Scenario } from '../support/world.js';
 
 export interface Recording extends Scenario {
 /** The workflow type, if it is not `placeOrder`. */
-readonly workflow?: 'repairOrder' | 'reconcileOrders' | 'purgeClaims';
+readonly workflow?: 'repairOrder' | 'refundOrder' | 'reconcileOrders' | 'purgeClaims';
+  readonly isManual?: true;
   /** Cancels the order at the first call of this operation. */
   readonly cancelAt?: Operation;
   /** Plays the operator. */
@@ -55,11 +58,37 @@ const ORDERS = {
   },
 } satisfies Record<string, Recording>;
 
+const atFirst = (calls: number, does: 'pending' | 'down' | 'never') => (call: Call) =>
+  ['charge', 'partial refund'].includes(call.operation) && call.nth <= calls ? does : undefined;
+
+const REFUND = { ...DONE, workflow: 'refundOrder' } as const;
+
+/** Orders that wait or capture, and refunds. */
+const PAYMENTS = {
+  'confirmed-after-a-wait': { ...DONE, instead: atFirst(2, 'pending') },
+  'cancelled-in-a-wait': { ...DONE, instead: atFirst(Infinity, 'pending'), cancelAt: 'charge' },
+  'payment-expired': { ...DONE, instead: atFirst(Infinity, 'pending') },
+  captured: { ...DONE, isManual: true },
+  'capture-declined': { ...DONE, isManual: true, capture: 'refused' },
+  'refund-after-a-wait': { ...REFUND, instead: atFirst(2, 'pending') },
+  'refund-after-attention': { ...REFUND, instead: atFirst(25, 'down') },
+  'refund-failed': { ...REFUND, refund: 'refused' },
+  'refund-resolved-by-operator': {
+    ...REFUND,
+    instead: atFirst(1, 'never'),
+    operator: async (handle) => {
+      await until(async () => (await handle.query<SagaProgress>('sagaProgress')).status === 'needs_attention');
+      await handle.signal('resolveUndo', { ...COMMAND, step: 'refund' });
+    },
+  },
+} satisfies Record<string, Recording>;
+
 const REPAIR = { ...DONE, workflow: 'repairOrder' } as const;
 
 /** Each way that a workflow can end, by the name of its history. */
 export const RECORDINGS: Readonly<Record<string, Recording>> = {
   ...ORDERS,
+  ...PAYMENTS,
   repair: REPAIR,
   'repair-of-confirmed': { ...REPAIR, decided: 'keep' },
   'repair-of-compensating': { ...REPAIR, decided: 'out-of-stock' },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { stepOf } from '../../src/saga/common/index.js';
-import { defineSaga } from '../../src/saga/workflow/index.js';
+import { defineForwardSaga, defineSaga, forwardWorkflow } from '../../src/saga/workflow/index.js';
 import type { Saga } from '../../src/saga/workflow/index.js';
 import { tripSaga } from '../support/trip-workflows.js';
 import type { Trip, TripActivities } from '../support/trip-workflows.js';
@@ -43,6 +43,32 @@ describe('defineSaga', () => {
       () => define({ ...NAMES, steps }),
       /"hotel" of bookTrip has the key "comp:flight"/,
     );
+  });
+
+  for (const [hotel, mistake] of [
+    [
+      { run: 'book', compensatedBy: 'train' },
+      /"hotel" of bookTrip needs as `compensatedBy` an earlier step/,
+    ],
+    [
+      { ...flight, key: 'hotel', wait: { pollSeconds: 0 } },
+      /needs a positive number as `wait.pollSeconds`/,
+    ],
+  ] as const) {
+    it(`rejects a step that ${mistake.source}`, () => {
+      assert.throws(() => define({ ...NAMES, steps: { flight, hotel } }), mistake);
+    });
+  }
+
+  it('rejects a forward-only saga that could fail after its first effect', () => {
+    const first = { run: 'book', input: ({ id }: Trip) => ({ id, what: '' }) } as const;
+    const steps = { first, second: { ...first, rejections: { No: 'no' } } };
+
+    assert.throws(
+      () => defineForwardSaga<Trip, TripActivities>()({ ...NAMES, steps }),
+      /"second" of bookTrip cannot have `rejections`/,
+    );
+    assert.throws(() => forwardWorkflow(tripSaga), /needs a saga from defineForwardSaga/);
   });
 
   it('rejects a name that JavaScript would move to the front', () => {

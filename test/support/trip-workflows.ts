@@ -1,6 +1,12 @@
 /** A user's own saga and plain workflow, for tests of the library. */
 import { ApplicationFailure, sleep } from '@temporalio/workflow';
-import { defineSaga, openSaga, repairWorkflow } from '../../src/saga/workflow/index.js';
+import {
+  defineForwardSaga,
+  defineSaga,
+  forwardWorkflow,
+  openSaga,
+  repairWorkflow,
+} from '../../src/saga/workflow/index.js';
 import type { SagaStart } from '../../src/saga/workflow/index.js';
 
 export interface Trip {
@@ -50,6 +56,24 @@ export async function bookTrip(start: SagaStart<Trip>) {
 }
 
 export const repairTrip = repairWorkflow(tripSaga);
+
+export const visaSaga = defineForwardSaga<
+  Trip,
+  { apply(input: { key: string; id: string }): Promise<unknown> }
+>()({
+  workflow: 'getVisa',
+  repair: 'repairVisa',
+  steps: {
+    visa: {
+      run: 'apply',
+      input: ({ id }) => ({ id }),
+      wait: { pollSeconds: 86_400 },
+      details: ['office'],
+    },
+  },
+});
+export const getVisa = forwardWorkflow(visaSaga);
+export const repairVisa = forwardWorkflow(visaSaga);
 
 export async function halve({ value, pauseMs }: { value: number; pauseMs?: number }) {
   if (pauseMs !== undefined) await sleep(pauseMs);
