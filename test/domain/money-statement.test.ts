@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { moneyStatement } from '../../src/domain/money-statement.js';
+import type { OrderMoney } from '../../src/domain/money-statement.js';
+import type { CompensationState, SagaStatus, StepState } from '../../src/saga/common/index.js';
+
+interface More {
+  readonly compensationOutcome?: string;
+  readonly waitingSince?: string;
+  readonly capture?: StepState;
+}
+
+function order(
+  status: SagaStatus,
+  state: StepState,
+  compensationState: CompensationState = 'none',
+  { capture, ...more }: More = {},
+): OrderMoney {
+  const payment = { name: 'payment', state, compensationState, ...more };
+  const captures = capture && [
+    { name: 'capture', state: capture, compensationState: 'none' } as const,
+  ];
+  return { status, amount: 4500, currency: 'USD', steps: [payment, ...(captures ?? [])] };
+}
+
+const CONFIRMED = order('confirmed', 'done');
+const REFUNDED = { compensationOutcome: 'refunded' };
+const VOIDED = { compensationOutcome: 'voided' };
+
+/** By statement, the orders that must have it. */
+const STATEMENTS: Readonly<Record<string, readonly OrderMoney[]>> = {
+  'Charged $45.00': [
+    CONFIRMED,
+    order('processing', 'done'),
+    order('processing', 'done', 'none', { capture: 'done' }),
+  ],
+  'Charged ¥4,500': [{ ...CONFIRMED, currency: 'JPY' }],
+  'Charged $45.00, refunded $10.00': [{ ...CONFIRMED, amountRefunded: 1000 }],
+  'Refunded $45.00': [
+    { ...CONFIRMED, amountRefunded: 4500 },
+    order('cancelled', 'done', 'done', REFUNDED),
+    order('cancelled', 'unknown', 'done', REFUNDED),
+    order('cancelled', 'done', 'done', { ...REFUNDED, capture: 'unknown' }),
+    order('cancelled', 'done', 'done'),
+    // Another step's compensation is stuck.
+    order('needs_attention', 'done', 'done', REFUNDED),
+  ],
+  'Never charged': [
+    order('cancelled', 'refused'),
+    order('cancelled', 'refused', 'done'),
+    order('cancelled', 'pending'),
+    order('cancelled', 'unknown', 'done', VOIDED),
+    order('cancelled', 'done', 'done', { ...VOIDED, capture: 'unknown' }),
+    order('cancelled', 'done', 'done', { capture: 'pending' }),
+  ],
+  'No charge remains': [
+    order('cancelled', 'unknown', 'done'),
+    order('cancelled', 'pending', 'done'),
+  ],
+  'Payment of $45.00 in progress': [
+    order('processing', 'pending'),
+    order('processing', 'running'),
+    order('processing', 'done', 'none', { capture: 'running' }),
+  ],
+  'Payment of $45.00 pending': [
+    order('processing', 'running', 'none', { waitingSince: '2026-01-01T00:00:00Z' }),
+  ],
+  'Authorized $45.00, not charged yet': [
+    order('processing', 'done', 'none', { capture: 'pending' }),
+  ],
+  'May have been charged $45.00': [order('processing', 'unknown')],
+  'Charged $45.00, refund in progress': [order('compensating', 'done', 'running')],
+  'Authorized $45.00, release of the hold in progress': [
+    order('compensating', 'done', 'pending', { capture: 'refused' }),
+  ],
+  'Charged $45.00, refund needs an operator': [order('needs_attention', 'done', 'stuck')],
+  'May have been charged $45.00, refund needs an operator': [
+    order('needs_attention', 'unknown', 'stuck'),
+    order('needs_attention', 'done', 'stuck', { capture: 'unknown' }),
+  ],
+  '$45.00 settled by an operator': [order('cancelled', 'done', 'resolved')],
+};
+
+describe('the money statement', () => {
+  for (const [statement, orders] of Object.entries(STATEMENTS)) {
+    it(`says "${statement}"`, () => {
+      for (const one of orders) assert.equal(moneyStatement(one), statement, JSON.stringify(one));
+    });
+  }
+
+  it('adds up the pending refunds, and leaves out those that failed', () => {
+    const refunds = [
+      { status: 'succeeded', amount: 1000 },
+      { status: 'pending', amount: 200 },
+      { status: 'pending', amount: 300 },
+      { status: 'failed', amount: 3000 },
+    ] as const;
+
+    assert.equal(
+      moneyStatement({ ...CONFIRMED, amountRefunded: 1000 }, refunds),
+      'Charged $45.00, refunded $10.00, refund of $5.00 pending',
+    );
+  });
+});
