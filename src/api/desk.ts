@@ -22,8 +22,15 @@ interface Asset {
   readonly digest: string;
 }
 
-/** The order desk, a page at `/`. It holds no data and no token: it calls the API as any client does. */
+/** The support console, a page at `/`. It holds no data and no token: it calls the API as any client does. */
 export function addDeskRoutes(app: HttpApp, addressOf: AddressOf): void {
+  // The playground needs the fault routes, which exist only with FAULTS=on.
+  app.get('/desk/settings', { schema: { hide: true } }, (_request, reply) =>
+    reply
+      .header('cache-control', 'no-store')
+      .send({ playground: app.hasRoute({ method: 'GET', url: '/desk/faults' }) }),
+  );
+
   for (const [url, { file, type }] of Object.entries(FILES)) {
     let reading: Promise<Asset> | undefined;
     app.get(url, { schema: { hide: true } }, async (request, reply) => {
@@ -31,7 +38,7 @@ export function addDeskRoutes(app: HttpApp, addressOf: AddressOf): void {
       const asset = await reading.catch((cause: unknown) => {
         reading = undefined;
         throw new Problem(PROTOCOL_PROBLEMS['not-found'], {
-          detail: 'The order desk is not built: run npm run build.',
+          detail: 'The support console is not built: run npm run build.',
           cause,
         });
       });

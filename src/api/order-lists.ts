@@ -1,13 +1,15 @@
 import type { FastifyRequest } from 'fastify';
+import { documentOfRow } from '../orders/documents.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { Problem } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
-import type { OrderLists } from '../store/order-lists.js';
+import { workflowIdFor } from '../saga/client/index.js';
+import { keyIn } from '../saga/common/index.js';
+import type { OrderLists, Search } from '../store/order-lists.js';
 import type { Authentication } from './auth.js';
 import { readCursor, writeCursor } from './list-cursor.js';
-import { documentOfRow } from '../orders/documents.js';
+import { DEFAULT_PAGE_SIZE, ListQuery, periodOf } from './list-query.js';
 import type { OrderDocuments } from './order-document.js';
-import { DEFAULT_PAGE_SIZE, ListQuery } from './schemas.js';
 
 export interface OrderListDependencies {
   readonly authentication: Authentication;
@@ -15,7 +17,7 @@ export interface OrderListDependencies {
   readonly documents: OrderDocuments;
 }
 
-/** `GET /orders`: a tenant's own orders; for operators, those of all tenants that need a person. */
+/** `GET /orders`: lists and searches a tenant's own orders, or those of all tenants for an operator. */
 export function addOrderListRoutes(app: HttpApp, dependencies: OrderListDependencies): void {
   const { authentication, lists, documents } = dependencies;
 
@@ -23,8 +25,15 @@ export function addOrderListRoutes(app: HttpApp, dependencies: OrderListDependen
     '/orders',
     { schema: { querystring: ListQuery }, onRequest: authentication.requireAnyone },
     async (request) => {
-      const { status, userId, cursor, limit } = request.query;
-      const filter = { tenant: tenantToList(authentication, request, status), status, userId };
+      const { q, status, userId, reference, tenant, cursor, limit } = request.query;
+      const filter = {
+        tenant: tenantToList(authentication, request, tenant),
+        search: q === undefined ? undefined : searchFor(q),
+        status,
+        userId,
+        reference,
+        ...periodOf(request.query),
+      };
       const after = cursor === undefined ? undefined : readCursor(cursor);
       const page = await lists.page(filter, after, Number(limit ?? DEFAULT_PAGE_SIZE));
       return {
@@ -40,11 +49,26 @@ export function addOrderListRoutes(app: HttpApp, dependencies: OrderListDependen
 function tenantToList(
   { operatorOf, tenantOf }: Authentication,
   request: FastifyRequest,
-  status: string | undefined,
+  wanted: string | undefined,
 ): string | undefined {
-  if (operatorOf(request) === undefined) return tenantOf(request);
-  if (status === 'needs_attention') return undefined;
+  if (operatorOf(request) !== undefined) return wanted;
+  const own = tenantOf(request);
+  if (wanted === undefined || wanted === own) return own;
   throw new Problem(PROTOCOL_PROBLEMS.forbidden, {
-    detail: 'An operator’s token lists what needs a person: add status=needs_attention.',
+    detail: 'A tenant’s token lists only its own orders. Remove the parameter tenant.',
   });
+}
+
+/** A key is found through its workflow ID, which the order keeps after the idempotency record is purged. */
+function searchFor(text: string): Search {
+  const key = keyIn(text);
+  return {
+    text,
+    // Like an order's URL, its id may come in any case.
+    orderId: text.toLowerCase().replace(/^ord-/, 'ORD-'),
+    workflowIdOf:
+      key === undefined
+        ? undefined
+        : (tenant) => workflowIdFor('order-', { tenant, scope: 'POST:/orders', key }),
+  };
 }

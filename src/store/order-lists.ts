@@ -11,11 +11,25 @@ export interface ListPosition {
   readonly orderId: string;
 }
 
+/** An order must meet every condition that is given. */
 export interface ListFilter {
   /** Undefined for the orders of all tenants. */
   readonly tenant: string | undefined;
-  readonly status: SagaStatus | undefined;
-  readonly userId: string | undefined;
+  readonly status?: SagaStatus | undefined;
+  readonly userId?: string | undefined;
+  readonly reference?: string | undefined;
+  readonly createdFrom?: Date;
+  readonly createdBefore?: Date;
+  readonly search?: Search | undefined;
+}
+
+/** An order must match one of these. */
+export interface Search {
+  /** A reference or a user id. */
+  readonly text: string;
+  readonly orderId: string;
+  /** The workflow ID that the text has as a tenant's idempotency key. Undefined if it cannot be a key. */
+  readonly workflowIdOf: ((tenant: string) => string) | undefined;
 }
 
 export interface OrderPage {
@@ -28,22 +42,27 @@ export type OrderLists = ReturnType<typeof createOrderLists>;
 
 /** Reads lists of orders, newest first. */
 export function createOrderLists(pool: pg.Pool) {
+  async function searchValues(search: Search, tenant: string | undefined): Promise<unknown[]> {
+    const { text, orderId, workflowIdOf } = search;
+    if (workflowIdOf === undefined) return [text, orderId, []];
+    const tenants =
+      tenant === undefined ? (await pool.query<{ tenant: string }>(TENANTS)).rows : [{ tenant }];
+    return [text, orderId, tenants.map((row) => workflowIdOf(row.tenant))];
+  }
+
   return {
     /** @param after where the page before ended; undefined for the first. */
     async page(
-      { tenant, status, userId }: ListFilter,
+      { tenant, status, userId, reference, createdFrom, createdBefore, search }: ListFilter,
       after: ListPosition | undefined,
       limit: number,
     ): Promise<OrderPage> {
-      const { rows } = await pool.query<ListRow>(PAGE, [
-        tenant,
-        status,
-        userId,
-        after?.createdAtUs,
-        after?.orderId,
-        // One more than is asked for tells whether there is a next page.
-        limit + 1,
-      ]);
+      const filter = [tenant, status, userId, reference, createdFrom, createdBefore];
+      // One more than is asked for tells whether there is a next page.
+      const values = [...filter, after?.createdAtUs, after?.orderId, limit + 1];
+      const { rows } = await (search === undefined
+        ? pool.query<ListRow>(PAGE, values)
+        : pool.query<ListRow>(SEARCH, [...values, ...(await searchValues(search, tenant))]));
       const shown = rows.slice(0, limit);
       const last = rows.length > limit ? shown.at(-1) : undefined;
       return {
@@ -59,14 +78,40 @@ interface ListRow extends Columns {
   readonly created_at_us: string;
 }
 
-/** Planned anew with each call's values, so that what is null is no condition, and an index fits the rest. */
-const PAGE = `
-  select ${ORDER_COLUMNS}, (extract(epoch from o.created_at) * 1000000)::bigint as created_at_us
-  from orders o
+const COLUMNS = `${ORDER_COLUMNS}, (extract(epoch from o.created_at) * 1000000)::bigint as created_at_us`;
+
+/** Postgres plans each call with its values, so a null is no condition, and an index fits the rest. */
+const FILTERED = `from orders o
   where ($1::text is null or o.tenant = $1)
     and ($2::text is null or o.status = $2)
     and ($3::text is null or o.user_id = $3)
-    and ($4::bigint is null
-      or (o.created_at, o.order_id) < (timestamptz 'epoch' + $4 * interval '1 microsecond', $5))
-  order by o.created_at desc, o.order_id desc
-  limit $6`;
+    and ($4::text is null or o.reference = $4)
+    and ($5::timestamptz is null or o.created_at >= $5)
+    and ($6::timestamptz is null or o.created_at < $6)
+    and ($7::bigint is null
+      or (o.created_at, o.order_id) < (timestamptz 'epoch' + $7 * interval '1 microsecond', $8))`;
+
+const NEWEST = 'order by o.created_at desc, o.order_id desc limit $9';
+
+const PAGE = `select ${COLUMNS} ${FILTERED} ${NEWEST}`;
+
+/** Each branch reads at most a page from its own index. One condition with "or" would sort all of a user's orders. */
+const SEARCH = `
+  with found as materialized (
+    (select o.* ${FILTERED} and o.reference = $10 ${NEWEST})
+    union all (select o.* ${FILTERED} and o.user_id = $10 ${NEWEST})
+    union all (select o.* ${FILTERED} and o.order_id = $11)
+    union all (select o.* ${FILTERED} and o.workflow_id = any($12::text[]))
+  )
+  select distinct on (o.created_at, o.order_id) ${COLUMNS} from found o ${NEWEST}`;
+
+/** Every tenant that has an order, also one without a token now. It reads one index entry per tenant. */
+const TENANTS = `
+  with recursive tenants as (
+    select min(o.tenant) as tenant from orders o
+    union all
+    select (select min(o.tenant) from orders o
+            where o.tenant > tenants.tenant)
+    from tenants where tenant is not null
+  )
+  select tenant from tenants where tenant is not null`;

@@ -8,7 +8,7 @@ import type { ApiStack } from './stack.js';
 
 const FAULT = { operation: 'charge', fault: 'hold' };
 
-describe('the order desk’s routes', () => {
+describe('the support console’s routes', () => {
   let payment: FakeService;
   let inventory: FakeService;
   let api: ApiStack;
@@ -102,6 +102,11 @@ describe('the order desk’s routes', () => {
     for (const url of ['/desk/faults', '/desk/ledgers?orderId=x']) {
       assert.equal((await without.get(url, 'token-ops')).status, 404, url);
     }
+  });
+
+  it('tell the page, without a token, whether to show the playground', async () => {
+    assert.deepEqual((await api.app.inject('/desk/settings')).json(), { playground: true });
+    assert.deepEqual((await without.app.inject('/desk/settings')).json(), { playground: false });
   });
 
   it('say 503 where a service is away', async () => {
