@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 
-/** A state that outlives a reload, and ends with the tab. It is stored before anybody can act on it. */
+/** State that survives a reload and ends with the tab. The setter stores it before it returns. */
 export function useKept<T>(name: string, first: T): readonly [T, (value: T) => void] {
   const [value, setValue] = useState<T>(() => {
     const stored = sessionStorage.getItem(name);

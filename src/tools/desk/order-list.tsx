@@ -1,167 +1,205 @@
-import { useState } from 'preact/hooks';
-import { ORDER_LIMITS } from '../../domain/limits.js';
-import { reasonOf } from '../../saga/common/index.js';
-import { money, STATUS_WORDS, timeOf } from '../api-client/order.js';
-import type { OrderDocument } from '../api-client/order.js';
-import type { Tokens } from './access.js';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { moneyStatement } from '../../domain/money-statement.js';
 import { need } from './api.js';
-import { repeat, useWhileVisible } from './while-visible.js';
+import type { OrderDocument } from './documents.js';
+import { Failure, Status, STATUSES, Time } from './labels.js';
+import { LINKS, queryString } from './route.js';
+import { tokenOf } from './tokens.js';
+import type { Tokens } from './tokens.js';
+import { usePolled } from './use-polled.js';
 
-/** 3 s between looks at the list: one statement each. The order that is shown comes by itself. */
-const REFRESH_MS = 3_000;
+const REFRESH_MS = 5_000;
 
-/** Which orders are listed, and from where on. */
-export interface Listed {
-  readonly view: 'mine' | 'attention';
-  readonly status: string;
-  readonly userId: string;
-  readonly cursor: string | undefined;
-}
-
-export const NEWEST: Listed = { view: 'mine', status: '', userId: '', cursor: undefined };
-
-interface Page {
+export interface ListedOrders {
   readonly orders: readonly OrderDocument[];
   readonly nextCursor: string | null;
 }
 
 interface OrderListProps {
   readonly tokens: Tokens;
-  readonly listed: Listed;
-  readonly onList: (listed: Listed) => void;
-  readonly selected: string | undefined;
-  readonly onSelect: (orderId: string) => void;
-  /** Another number asks for a fresh list. */
-  readonly version: number;
+  /** The search, the filters and the cursor, from the page's URL. */
+  readonly query: URLSearchParams;
 }
 
-export function OrderList(props: OrderListProps) {
-  const { tokens, listed, onList, selected, onSelect, version } = props;
-  const { view, status, userId, cursor } = listed;
-  const [answer, setAnswer] = useState<{ readonly of: string; readonly page: Page }>();
-  const [failure, setFailure] = useState('');
-  const token = view === 'attention' ? tokens.operator : tokens.tenant;
-  const filters = { status: view === 'attention' ? 'needs_attention' : status, userId };
-  const query = listQuery({ ...filters, cursor });
-  // Rows that were asked for with another filter, or by somebody else, are none of this list.
-  const list = `${token} ${listQuery(filters)}`;
-  const page = answer?.of === list ? answer.page : undefined;
-  const next = page?.nextCursor ?? undefined;
-
-  useWhileVisible(
-    (signal) => {
-      const look = async (): Promise<void> => {
-        try {
-          const found = await need<Page>(`/orders?${query}`, { token, signal });
-          setAnswer({ of: list, page: found });
-          setFailure('');
-        } catch (error) {
-          if (!signal.aborted) setFailure(reasonOf(error));
-        }
-      };
-      repeat(() => void look(), REFRESH_MS, signal);
-    },
-    [token, query, version],
+export function OrderList({ tokens, query }: OrderListProps) {
+  const token = tokenOf(tokens);
+  const isOperator = tokens.operator !== '';
+  const value = (name: string): string => query.get(name) ?? '';
+  const filters = {
+    q: value('q'),
+    status: value('status'),
+    from: value('from'),
+    to: value('to'),
+    tenant: isOperator ? value('tenant') : '',
+  };
+  const { from, to, ...others } = filters;
+  const cursor = value('cursor');
+  const path = `/orders${queryString({
+    ...others,
+    createdFrom: localTime(from, '00:00:00.000'),
+    createdTo: localTime(to, '23:59:59.999'),
+    cursor,
+  })}`;
+  const { data, failure, reload } = usePolled(
+    `${token} ${path}`,
+    (signal) => need<ListedOrders>(path, { token, signal }),
+    () => REFRESH_MS,
   );
 
-  const filter = (change: Partial<Listed>): void =>
-    onList({ ...listed, cursor: undefined, ...change });
+  const form = useFilledForm(filters);
+  const apply = (): void => {
+    const fields = [...new FormData(form.current ?? undefined)] as [string, string][];
+    location.hash = LINKS.orders(
+      Object.fromEntries(fields.map(([name, text]) => [name, text.trim()])),
+    );
+  };
+  const isFiltered = queryString(filters) !== '';
   return (
-    <section class="panel" aria-labelledby="list-title" id="orders">
-      <h2 id="list-title">Orders</h2>
-      <div class="fields">
-        <label>
-          Whose orders
-          <select
-            value={view}
-            onChange={(event) => filter({ view: event.currentTarget.value as Listed['view'] })}
-          >
-            <option value="mine">the client’s</option>
-            <option value="attention">all that need a person</option>
-          </select>
-        </label>
-        {view === 'mine' && (
+    <>
+      <h1>Orders</h1>
+      <form
+        role="search"
+        ref={form}
+        onSubmit={(event) => {
+          event.preventDefault();
+          apply();
+          reload();
+        }}
+      >
+        <div class="search">
+          <input
+            type="search"
+            name="q"
+            aria-label="Search"
+            placeholder="Order ID, reference, user or idempotency key"
+          />
+          <button type="submit" class="primary">
+            Search
+          </button>
+        </div>
+        <div class="fields filters">
           <label>
             Status
-            <select
-              value={status}
-              onChange={(event) => filter({ status: event.currentTarget.value })}
-            >
-              <option value="">any</option>
-              {Object.entries(STATUS_WORDS).map(([value, words]) => (
-                <option key={value} value={value}>
-                  {words}
+            <select name="status" onChange={apply}>
+              <option value="">Any</option>
+              {Object.entries(STATUSES).map(([status, [label]]) => (
+                <option key={status} value={status}>
+                  {label}
                 </option>
               ))}
             </select>
           </label>
-        )}
-        <label>
-          User
-          <input
-            value={userId}
-            maxLength={ORDER_LIMITS.userIdLength}
-            onChange={(event) => filter({ userId: event.currentTarget.value.trim() })}
-          />
-        </label>
-      </div>
-      <p class="failure" role="alert">
-        {failure}
-      </p>
-      {page === undefined ? (
-        <p class="quiet">{failure === '' ? '…' : 'Not known.'}</p>
-      ) : page.orders.length === 0 ? (
-        <p class="quiet">{noneOf(listed)}</p>
-      ) : (
-        <ul class="orders">
-          {page.orders.map((order) => (
-            <li key={order.orderId}>
-              <button
-                type="button"
-                class="order-row"
-                aria-current={order.orderId === selected ? 'true' : undefined}
-                onClick={() => onSelect(order.orderId)}
-              >
-                <span class={`status ${order.status}`}>{STATUS_WORDS[order.status]}</span>
-                <span class="grow">
-                  <code>…{order.orderId.slice(-8)}</code>{' '}
-                  <bdi>{order.userId ?? 'user not known'}</bdi>
-                  {order.reason !== null && <span class="quiet"> {order.reason}</span>}
-                </span>
-                <span>{money(order.amount, order.currency)}</span>
-                <time class="quiet">{timeOf(order.createdAt)}</time>
-              </button>
-            </li>
-          ))}
-        </ul>
+          {isOperator && (
+            <label>
+              Tenant
+              <input name="tenant" placeholder="All" onChange={apply} />
+            </label>
+          )}
+          <label>
+            Created from
+            <input type="date" name="from" max="9999-12-31" onChange={apply} />
+          </label>
+          <label>
+            Created to
+            <input type="date" name="to" max="9999-12-31" onChange={apply} />
+          </label>
+          {isFiltered && <a href={LINKS.orders()}>Clear filters</a>}
+        </div>
+      </form>
+      <Failure text={failure} />
+      {data === undefined && failure === '' && <p class="quiet">Loading…</p>}
+      {data?.orders.length === 0 && (
+        <p class="card quiet">
+          {isFiltered ? 'No orders match.' : 'No orders yet.'}
+          {filters.q !== '' && ' The search needs the whole value, exactly as it was sent.'}
+        </p>
       )}
-      <div class="buttons">
-        <button
-          type="button"
-          aria-disabled={cursor === undefined}
-          onClick={() => onList({ ...listed, cursor: undefined })}
-        >
-          Newest
-        </button>
-        <button
-          type="button"
-          aria-disabled={next === undefined}
-          onClick={() => next !== undefined && onList({ ...listed, cursor: next })}
-        >
-          Older
-        </button>
+      {data !== undefined && data.orders.length > 0 && (
+        <OrderTable orders={data.orders} hasTenants={isOperator} />
+      )}
+      <div class="buttons end">
+        {cursor !== '' && (
+          <a class="button" href={LINKS.orders(filters)}>
+            Newest
+          </a>
+        )}
+        {typeof data?.nextCursor === 'string' && (
+          <a class="button" href={LINKS.orders({ ...filters, cursor: data.nextCursor })}>
+            Older
+          </a>
+        )}
       </div>
-    </section>
+    </>
   );
 }
 
-function listQuery(values: Readonly<Record<string, string | undefined>>): string {
-  const query = new URLSearchParams();
-  for (const [name, value = ''] of Object.entries(values)) if (value !== '') query.set(name, value);
-  return query.toString();
+interface OrderTableProps {
+  readonly orders: readonly OrderDocument[];
+  readonly hasTenants: boolean;
 }
 
-function noneOf({ view, userId, cursor }: Listed): string {
-  const isAll = view === 'attention' && userId === '' && cursor === undefined;
-  return isAll ? 'No order needs a person.' : 'No orders here.';
+function OrderTable({ orders, hasTenants }: OrderTableProps) {
+  return (
+    <table class="list">
+      <thead>
+        <tr>
+          <th>Order</th>
+          <th>Status</th>
+          <th>Payment</th>
+          <th>Reference</th>
+          <th>User</th>
+          {hasTenants && <th>Tenant</th>}
+          <th>Created</th>
+        </tr>
+      </thead>
+      <tbody>
+        {orders.map((order) => (
+          <tr key={order.orderId}>
+            <td>
+              <OrderLink orderId={order.orderId} />
+            </td>
+            <td>
+              <Status order={order} />
+            </td>
+            <td class="main">{moneyStatement(order)}</td>
+            <td data-label="Reference">
+              {order.reference !== null && <bdi>{order.reference}</bdi>}
+            </td>
+            <td data-label="User">{order.userId !== null && <bdi>{order.userId}</bdi>}</td>
+            {hasTenants && <td data-label="Tenant">{order.tenant}</td>}
+            <td>
+              <Time at={order.createdAt} />
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+/** The start of an id is a timestamp, so its end tells orders apart. */
+export function OrderLink({ orderId }: { readonly orderId: string }) {
+  return (
+    <a class="order-link" href={LINKS.order(orderId)} title={orderId}>
+      <code>ORD-…{orderId.slice(-8)}</code>
+    </a>
+  );
+}
+
+/** Fills a form whenever the values change. Its fields stay uncontrolled, so a refresh of the list keeps what is typed. */
+function useFilledForm(values: Readonly<Record<string, string>>) {
+  const form = useRef<HTMLFormElement>(null);
+  useLayoutEffect(() => {
+    for (const [name, value] of Object.entries(values)) {
+      const field = form.current?.elements.namedItem(name) as HTMLInputElement | null;
+      if (field !== null && field.value !== value) field.value = value;
+    }
+  }, Object.values(values));
+  return form;
+}
+
+/** The list shows local times, so a date means the reader's own day. The API explains what is wrong with any other text. */
+function localTime(date: string, time: string): string {
+  const moment = new Date(`${date}T${time}`);
+  return Number.isNaN(moment.getTime()) ? date : moment.toISOString();
 }

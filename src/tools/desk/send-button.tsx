@@ -3,13 +3,13 @@ import type { ComponentChildren } from 'preact';
 interface SendButtonProps {
   readonly type?: 'submit';
   readonly class?: string;
-  /** It then takes no press and keeps the focus: a disabled one sends the keyboard back to the top of the page. */
+  /** The button then ignores presses. Unlike a disabled one, it keeps the keyboard's focus. */
   readonly isOff: boolean;
   readonly onPress?: () => void;
   readonly children: ComponentChildren;
 }
 
-/** A button whose press has an effect at the API: the second click of a double click is none of its own. */
+/** A button that changes something. It ignores the second click of a double click. */
 export function SendButton(props: SendButtonProps) {
   const { type = 'button', isOff, onPress, children } = props;
   return (
@@ -27,7 +27,7 @@ export function SendButton(props: SendButtonProps) {
   );
 }
 
-/** For a form: a key that is held down presses once. */
+/** For a form: holding Enter down submits it only once. */
 export function pressOnce(event: KeyboardEvent): void {
   if (event.repeat && event.key === 'Enter') event.preventDefault();
 }

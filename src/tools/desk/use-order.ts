@@ -1,100 +1,53 @@
-import { useEffect, useState } from 'preact/hooks';
-import { reasonOf } from '../../saga/common/index.js';
-import type { StepRecord } from '../../saga/common/index.js';
-import type { StepName } from '../../workflows/order-saga.js';
-import { changes } from '../api-client/order.js';
-import type { OrderDocument } from '../api-client/order.js';
+import { isFinal } from '../../saga/common/index.js';
 import { watchOrder } from '../api-client/watch-order.js';
-import type { Link } from '../api-client/watch-order.js';
-import type { Tokens } from './access.js';
 import { API_BASE, need } from './api.js';
-import { repeat, useWhileVisible } from './while-visible.js';
+import type { DeliveryDocument, OrderDocument, RefundDocument } from './documents.js';
+import { usePolled } from './use-polled.js';
+import type { Polled } from './use-polled.js';
+import { useWhileVisible } from './while-visible.js';
 
-/** 5 s between looks at the books of a service that may still carry out what a person has settled. */
-const LEDGER_MS = 5_000;
+const REFRESH_MS = 5_000;
+const PENDING_REFRESH_MS = 2_000;
 
-export interface LogLine {
-  /** Undefined where nobody knows: it had happened when we came to look. */
-  readonly at: string | Date | undefined;
-  readonly text: string;
+export interface OrderDetails {
+  readonly order: OrderDocument;
+  readonly refunds: readonly RefundDocument[];
+  readonly deliveries: readonly DeliveryDocument[];
 }
 
-export interface LedgerLine {
-  readonly kind: string;
-  readonly key: string;
-  readonly amount?: number;
-  readonly createdAt: string;
-}
+/** Keeps an order current. Its event stream ends when the order does, so refunds and deliveries are polled. */
+export function useOrder(orderId: string, token: string): Polled<OrderDetails> {
+  const path = `/orders/${orderId}`;
+  const polled = usePolled<OrderDetails>(
+    `${token} ${orderId}`,
+    async (signal) => {
+      const [order, { refunds }, { deliveries }] = await Promise.all([
+        need<OrderDocument>(path, { token, signal }),
+        need<Pick<OrderDetails, 'refunds'>>(`${path}/refunds`, { token, signal }),
+        need<Pick<OrderDetails, 'deliveries'>>(`${path}/deliveries`, { token, signal }),
+      ]);
+      // A refund may have ended between the reads, and the total must agree with the list.
+      const succeeded = refunds.filter(({ status }) => status === 'succeeded');
+      const amountRefunded = succeeded.reduce((sum, { amount }) => sum + amount, 0);
+      return {
+        order: { ...order, ...(refunds.length > 0 && { amountRefunded }) },
+        refunds,
+        deliveries,
+      };
+    },
+    (details) =>
+      details?.refunds.some(({ status }) => status === 'pending') ? PENDING_REFRESH_MS : REFRESH_MS,
+  );
 
-/** By the step whose service keeps them; a step may have a service that shows none. */
-export type Ledgers = Readonly<Partial<Record<StepName, readonly LedgerLine[]>>>;
-
-export interface Shown {
-  readonly order: OrderDocument | undefined;
-  readonly log: readonly LogLine[];
-  readonly link: Link;
-  readonly failure: string;
-}
-
-const NOTHING: Shown = { order: undefined, log: [], link: 'connecting', failure: '' };
-
-/** Follows one order, with a line for each change that was seen. */
-export function useOrder(orderId: string, { tenant, operator }: Tokens): Shown {
-  const [shown, setShown] = useState(NOTHING);
-  const inputs = [orderId, tenant, operator];
-  useEffect(() => setShown(NOTHING), inputs);
-  useWhileVisible((signal) => {
-    const update = (change: (shown: Shown) => Partial<Shown>): void => {
-      if (!signal.aborted) setShown((earlier) => ({ ...earlier, ...change(earlier) }));
-    };
-    let hasMissed = true;
-    const watcher = {
-      onLink: (link: Link) => {
-        hasMissed ||= link === 'lost';
-        update(() => ({ link }));
-      },
-      onDocument: (order: OrderDocument) => {
-        const seenAt = hasMissed ? undefined : new Date();
-        hasMissed = false;
-        update(({ order: before, log }) => {
-          const placed = { at: order.createdAt, text: `Order placed, ${order.orderId}` };
-          const lines = changes(before, order).map(({ text, at = seenAt }) => ({ text, at }));
-          return { order, log: [...(before === undefined ? [placed] : log), ...lines] };
-        });
-      },
-    };
-    watchOrder({ base: API_BASE, orderId, token: tenant }, watcher, signal)
-      // Another tenant's, perhaps: an operator sees the orders of all.
-      .catch(() => watchOrder({ base: API_BASE, orderId, token: operator }, watcher, signal))
-      .catch((error: unknown) => update(() => ({ failure: reasonOf(error), link: 'ended' })));
-  }, inputs);
-  return shown;
-}
-
-/** What the services have in their books for an order; undefined where they don't show it. */
-export function useLedgers(
-  order: OrderDocument | undefined,
-  token: string,
-  isShown: boolean,
-): Ledgers | undefined {
-  const [ledgers, setLedgers] = useState<Ledgers>();
+  const isOpen = polled.data !== undefined && !isFinal(polled.data.order.status);
   useWhileVisible(
     (signal) => {
-      if (!isShown || order === undefined) return;
-      const look = (): void => {
-        need<Ledgers>(`/desk/ledgers?orderId=${order.orderId}`, { token, signal }).then(
-          (found) => setLedgers(found),
-          () => undefined,
-        );
-      };
-      if (order.steps.some(isSettled)) repeat(look, LEDGER_MS, signal);
-      else look();
+      if (!isOpen) return;
+      const watcher = { onDocument: polled.reload, onLink: () => undefined };
+      // If the API rejects the stream, the next load says why.
+      watchOrder({ base: API_BASE, orderId, token }, watcher, signal).catch(polled.reload);
     },
-    [order, token, isShown],
+    [orderId, token, isOpen],
   );
-  return ledgers;
+  return polled;
 }
-
-/** Whether a person has settled an undo: its service may have taken a call before, and still carry it out. */
-export const isSettled = ({ compensationState }: StepRecord): boolean =>
-  compensationState === 'resolved';

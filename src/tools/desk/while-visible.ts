@@ -2,8 +2,8 @@ import { useEffect } from 'preact/hooks';
 import type { Inputs } from 'preact/hooks';
 
 /**
- * Acts while somebody can see the page, from anew each time it is shown; what was begun ends with the signal. A browser
- * has six connections to a host for all its tabs: hidden ones that kept theirs would leave none for an order.
+ * Starts work each time the page becomes visible, and aborts it when the page is hidden. A browser has six
+ * connections to a host for all its tabs, so hidden tabs must not keep theirs.
  */
 export function useWhileVisible(act: (signal: AbortSignal) => void, inputs: Inputs): void {
   useEffect(() => {
@@ -21,11 +21,4 @@ export function useWhileVisible(act: (signal: AbortSignal) => void, inputs: Inpu
       stopping.abort();
     };
   }, inputs);
-}
-
-/** Acts at once, and again and again until the signal. */
-export function repeat(act: () => void, everyMs: number, signal: AbortSignal): void {
-  act();
-  const timer = setInterval(act, everyMs);
-  signal.addEventListener('abort', () => clearInterval(timer));
 }

@@ -1,24 +1,24 @@
-import { CallError, newKey, problemText, slugOf } from '../api-client/http.js';
-import { call } from './api.js';
+import { CallError, newKey, problemText, slugOf } from '../../api-client/http.js';
+import { call } from '../api.js';
 import { keepFor } from './experiments.js';
 import type { Experiment } from './experiments.js';
 
-/** 10 s, what the API waits by itself: an order that takes longer is watched. */
+/** The API's default. An order that takes longer is followed on its page. */
 const WAIT_SECONDS = 10;
 
 /** A request to place an order, to be sent once or more. */
 export interface Placing {
-  /** The client's token: whose order it is, also where another is in use by the time that it is sent again. */
+  /** The tenant's token. A repeat uses it, also if the user has entered another one since. */
   readonly tenant: string;
   readonly key: string;
   readonly body: Readonly<Record<string, unknown>>;
   readonly experiment: Experiment;
 }
 
-/** What came of one or more posts; equal answers are one. */
-export interface Answered {
+/** One press of a button. Equal responses are counted together. */
+export interface Attempt {
   readonly id: string;
-  readonly at: Date;
+  readonly at: string;
   readonly what: string;
   readonly results: readonly Result[];
   readonly tookMs: number;
@@ -29,46 +29,46 @@ export interface Result {
   readonly status: number;
   readonly text: string;
   readonly isReplayed: boolean;
-  /** Of the first of them; undefined where there is none. */
+  /** From the first of these responses, if it names an order. */
   readonly orderId: string | undefined;
   readonly isProblem: boolean;
-  /** Whether it says what has become of the order; otherwise there may be one. */
+  /** Whether the response says if an order was placed. */
   readonly isDefinite: boolean;
 }
 
-/** The last that was sent. */
+/** The last request. */
 export interface Sent extends Placing {
-  /** Whether it may have made an order that we were not told of: its key is then the only one to ask with. */
+  /** Whether it may have placed an order that no response has named. Only its key may be sent then. */
   readonly isOpen: boolean;
 }
 
-/** Answers of the door: who is turned away now may have been let in before. */
-const TURNED_AWAY: readonly number[] = [401, 403, 408, 429];
+/** These come before the API looks at the key, so they say nothing about an earlier attempt. */
+const NOT_ADMITTED: readonly number[] = [401, 403, 408, 429];
 
-/** Whether a placing is open after these answers to it. */
+/** Whether a placing is open after these responses. */
 export const isOpenAfter = (results: readonly Result[], wasOpen: boolean): boolean =>
   !results.some(
-    ({ isDefinite, status }) => isDefinite && !(wasOpen && TURNED_AWAY.includes(status)),
+    ({ isDefinite, status }) => isDefinite && !(wasOpen && NOT_ADMITTED.includes(status)),
   );
 
-/** Whether two would have the same placed in the same way. */
+/** Whether two requests differ in nothing but their keys. */
 export const isSame = (one: Placing, other: Placing): boolean => textOf(one) === textOf(other);
 
 const textOf = ({ tenant, body, experiment }: Placing): string =>
   JSON.stringify([tenant, body, experiment]);
 
-/** Posts an order, with its experiment's fault, which is set already, kept for it alone. */
+/** Posts an order, then narrows its experiment's fault, which is set already, to that order. */
 export async function placeOrder(operator: string, placing: Placing): Promise<Result> {
   const { fault } = placing.experiment;
   const lasts = fault !== undefined && fault.times === undefined;
-  // What does not end by itself is watched, not waited for. The rest is, also where an earlier post has begun it.
+  // An order with a lasting fault does not end by itself, so the request must not wait for it.
   const prefer = lasts ? 'respond-async' : `wait=${WAIT_SECONDS}`;
   const result = await post(placing, { prefer });
   if (fault !== undefined) await keepFor(operator, fault, result.orderId);
   return result;
 }
 
-/** Posts many at once; those that are answered alike are counted together. */
+/** Posts many at once, and counts equal responses together. */
 export async function postAll(placings: readonly Placing[]): Promise<Result[]> {
   const results = await Promise.all(placings.map((placing) => post(placing)));
   const groups = new Map<string, Result>();
@@ -91,25 +91,25 @@ export async function post(
   headers: Readonly<Record<string, string>> = {},
 ): Promise<Result> {
   try {
-    const answer = await call('/orders', {
+    const response = await call('/orders', {
       method: 'POST',
       token: tenant,
       body,
       headers: { 'idempotency-key': key, ...headers },
     });
-    const { json, status } = answer;
-    const id = json['orderId'] ?? answer.headers.get('location')?.split('/').at(-1);
+    const { json, status } = response;
+    const id = json['orderId'] ?? response.headers.get('location')?.split('/').at(-1);
     const orderId = typeof id === 'string' ? id : undefined;
     const slug = slugOf(json);
-    // A proxy's word, or a page to sign in, says nothing of what the API has done.
+    // A proxy's error or sign-in page says nothing about what the API has done.
     const isUnknown = slug === '' && (status >= 400 || orderId === undefined);
     const isProblem = status >= 400 || isUnknown;
-    const problem = `${slug || 'refused'}: ${problemText(answer)}`;
+    const problem = `${slug}: ${problemText(response)}`;
     return {
       count: 1,
       status,
       text: isUnknown ? NOT_KNOWN : isProblem ? problem : String(json['status']),
-      isReplayed: answer.headers.get('idempotent-replayed') === 'true',
+      isReplayed: response.headers.get('idempotent-replayed') === 'true',
       orderId,
       isProblem,
       isDefinite:

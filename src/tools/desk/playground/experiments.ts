@@ -1,6 +1,6 @@
-import { need } from './api.js';
+import { need } from '../api.js';
 
-/** A fault that the downstream services are told to have. */
+/** A fault to inject into the bundled services. */
 export interface Fault {
   readonly operation: 'charge' | 'refund' | 'reserve' | 'release';
   readonly fault: string;
@@ -9,12 +9,12 @@ export interface Fault {
   readonly status?: number;
 }
 
-/** A way for an order to go, to be chosen before it is placed. */
+/** A scenario for a test order. */
 export interface Experiment {
   readonly id: string;
   readonly label: string;
-  readonly tells: string;
-  /** Members of the body. */
+  readonly description: string;
+  /** Fields of the request body. */
   readonly body?: Readonly<Record<string, unknown>>;
   /** Set before the order is placed, then kept for that order alone. */
   readonly fault?: Fault;
@@ -23,37 +23,44 @@ export interface Experiment {
 const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 
 export const EXPERIMENTS: readonly [Experiment, ...Experiment[]] = [
-  { id: 'ok', label: 'Goes through', tells: 'Charged, reserved, confirmed.' },
+  { id: 'ok', label: 'Success', description: 'Charged, reserved, confirmed.' },
   {
     id: 'declined',
     label: 'Declined',
-    tells: 'The payment is refused; nothing is to be undone.',
+    description: 'The payment is declined, so there is nothing to compensate.',
     body: { paymentMethod: 'pm_declined' },
   },
   {
     id: 'sold-out',
     label: 'Sold out',
-    tells: 'Charged, then the goods are refused: the charge is refunded.',
+    description: 'The charge succeeds and the reservation fails, so the charge is refunded.',
     body: SOLD_OUT,
   },
   {
-    id: 'lost-answer',
-    label: 'Lost answer',
-    tells:
-      'The charge happens and its answer is lost: asked again under the same key, charged once.',
+    id: '3-d-secure',
+    label: '3-D Secure',
+    description: 'The payment waits until the customer approves or declines it on another page.',
+    body: { paymentMethod: 'pm_requires_action' },
+  },
+  {
+    id: 'lost-response',
+    label: 'Lost response',
+    description:
+      'The charge succeeds and its response is lost. The retry has the same key, so it charges once.',
     fault: { operation: 'charge', fault: 'drop-after', times: 1 },
   },
   {
     id: 'held-charge',
     label: 'Held charge',
-    tells:
-      'The charge gives no answer until it is released. Cancel the order meanwhile, or release it.',
+    description:
+      'The charge does not return until you release it. You can cancel the order meanwhile.',
     fault: { operation: 'charge', fault: 'hold' },
   },
   {
-    id: 'poison-undo',
-    label: 'Poison undo',
-    tells: 'Sold out, and the refund is refused for good: the order needs a person.',
+    id: 'stuck-refund',
+    label: 'Stuck refund',
+    description:
+      'The items are sold out and the refund is rejected, so the order needs an operator.',
     body: SOLD_OUT,
     fault: { operation: 'refund', fault: 'error-before', status: 400 },
   },
@@ -62,7 +69,7 @@ export const EXPERIMENTS: readonly [Experiment, ...Experiment[]] = [
 const isSame = (one: Fault, other: Fault): boolean =>
   one.operation === other.operation && one.fault === other.fault && one.orderId === other.orderId;
 
-export const readFaults = (token: string): Promise<readonly Fault[]> =>
+const readFaults = (token: string): Promise<readonly Fault[]> =>
   need<readonly Fault[]>('/desk/faults', { token });
 
 async function changeFaults(
@@ -76,7 +83,7 @@ async function changeFaults(
 export const setFault = (token: string, fault: Fault): Promise<void> =>
   changeFaults(token, (faults) => [...faults, fault]);
 
-/** Binds a fault that befell every order to the one it was meant for, or takes it back where none came of it. */
+/** Narrows a fault from all orders to the one it was meant for, or removes it if no order was placed. */
 export const keepFor = (token: string, fault: Fault, orderId: string | undefined): Promise<void> =>
   changeFaults(token, (faults) =>
     faults.flatMap((one) => {
@@ -85,8 +92,8 @@ export const keepFor = (token: string, fault: Fault, orderId: string | undefined
     }),
   );
 
-/** Heals the services for one order, also of faults that befall every order, and lets go what they hold. */
-export async function healFor(token: string, orderId: string): Promise<void> {
+/** Removes the faults that affect this order, and releases all held calls. */
+export async function clearFaults(token: string, orderId: string): Promise<void> {
   await changeFaults(token, (faults) =>
     faults.filter((one) => one.orderId !== undefined && one.orderId !== orderId),
   );

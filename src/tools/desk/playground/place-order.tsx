@@ -1,46 +1,47 @@
 import type { TargetedEvent } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
-import { reasonOf } from '../../saga/common/index.js';
-import { newKey } from '../api-client/http.js';
-import type { Tokens } from './access.js';
-import { Answers } from './answers.js';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../../domain/limits.js';
+import { reasonOf } from '../../../saga/common/index.js';
+import { newKey } from '../../api-client/http.js';
+import { useKept } from '../kept.js';
+import { Failure } from '../labels.js';
+import { LINKS } from '../route.js';
+import { pressOnce, SendButton } from '../send-button.js';
+import type { Tokens } from '../tokens.js';
 import { EXPERIMENTS, setFault } from './experiments.js';
 import type { Experiment } from './experiments.js';
-import { useKept } from './kept.js';
 import { isOpenAfter, isSame, placeOrder, placingOf, post, postAll } from './placing.js';
-import type { Answered, Placing, Result, Sent } from './placing.js';
-import { pressOnce, SendButton } from './send-button.js';
+import type { Attempt, Placing, Result, Sent } from './placing.js';
+import { Responses } from './responses.js';
 
-/** 30 answers: what was tried in the last minutes. */
-const MAX_ANSWERS = 30;
+const MAX_ATTEMPTS = 30;
 const AT_ONCE = 20;
-const FIRST_ORDER = { userId: 'user-1', amount: 1_000, currency: 'JPY' };
+/** With `ORDER_DEFAULTS=off`, the API does not fill these in. */
+const DEFAULTS = { items: [{ sku: 'DEFAULT', quantity: 1 }], paymentMethod: 'pm_ok' };
+const FIRST_ORDER = { userId: 'user-1', amount: 4_500, currency: 'USD' };
 
-interface PlaceOrderProps {
-  readonly tokens: Tokens;
-  /** Whether the services can be told to fail. */
-  readonly hasFaults: boolean;
-  readonly onSelect: (orderId: string) => void;
-  readonly onPlaced: () => void;
-}
-
-export function PlaceOrder({ tokens, hasFaults, onSelect, onPlaced }: PlaceOrderProps) {
+export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
   const form = useRef<HTMLFormElement>(null);
   const [last, keep] = useKept<Sent | undefined>('order-desk-sent', undefined);
   const [first] = useState({ ...FIRST_ORDER, ...last?.body });
   const [experiment, setExperiment] = useState<Experiment>(
     () => EXPERIMENTS.find(({ id }) => id === last?.experiment.id) ?? EXPERIMENTS[0],
   );
-  const [answers, setAnswers] = useState<readonly Answered[]>([]);
+  const [attempts, setAttempts] = useState<readonly Attempt[]>([]);
   const [isBusy, setBusy] = useState(false);
   const [failure, setFailure] = useState('');
   const isOpen = last?.isOpen === true;
+  const canSetFaults = tokens.operator !== '';
 
   const order = (): Readonly<Record<string, unknown>> => {
     const fields = new FormData(form.current ?? undefined);
     const text = (name: string): string => fields.get(name) as string;
-    return { userId: text('userId'), amount: Number(text('amount')), currency: text('currency') };
+    return {
+      ...DEFAULTS,
+      userId: text('userId'),
+      amount: Number(text('amount')),
+      currency: text('currency'),
+    };
   };
   const run = async (what: string, send: () => Promise<readonly Result[]>): Promise<void> => {
     setBusy(true);
@@ -50,21 +51,20 @@ export function PlaceOrder({ tokens, hasFaults, onSelect, onPlaced }: PlaceOrder
     try {
       const results = await send();
       const tookMs = Math.round(performance.now() - begin);
-      const answered = { id: newKey(), at: new Date(), what, results, tookMs };
-      setAnswers((earlier) => [answered, ...earlier].slice(0, MAX_ANSWERS));
+      const attempt = { id: newKey(), at: new Date().toISOString(), what, results, tookMs };
+      setAttempts((earlier) => [attempt, ...earlier].slice(0, MAX_ATTEMPTS));
       const orderId = results.find((result) => result.orderId !== undefined)?.orderId;
-      // Who has turned to another order meanwhile may be about to cancel it, or to write why.
+      // A late response must not take the user away from another page or an open dialog.
       const isElsewhere =
-        location.hash !== shown || document.querySelector('#order :focus') !== null;
-      if (orderId !== undefined && !isElsewhere) onSelect(orderId);
-      onPlaced();
+        location.hash !== shown || document.querySelector('dialog[open]') !== null;
+      if (orderId !== undefined && !isElsewhere) location.hash = LINKS.playground(orderId);
     } catch (error) {
       setFailure(reasonOf(error));
     } finally {
       setBusy(false);
     }
   };
-  /** Sends with the key kept from before: whatever is lost now, the next press asks with the same. */
+  /** Stores the key first, so that the next press repeats it if the response is lost. */
   const sendKept = async (
     placing: Placing,
     send: () => Promise<readonly Result[]>,
@@ -74,7 +74,7 @@ export function PlaceOrder({ tokens, hasFaults, onSelect, onPlaced }: PlaceOrder
     keep({ ...placing, isOpen: isOpenAfter(results, isOpen) });
     return results;
   };
-  /** Only a final answer ends a key: who starts over before may buy twice. */
+  /** A new key before a definite response could place the order twice. */
   const mayBegin = (): boolean => {
     if (isOpen) setFailure('It is not known yet whether the last order was placed. Send it again.');
     return !isOpen;
@@ -113,7 +113,7 @@ export function PlaceOrder({ tokens, hasFaults, onSelect, onPlaced }: PlaceOrder
   };
 
   return (
-    <section class="panel" aria-labelledby="place-title">
+    <section class="card" aria-labelledby="place-title">
       <h2 id="place-title">Place an order</h2>
       <form ref={form} onSubmit={submit} onKeyDown={pressOnce}>
         <div class="fields">
@@ -127,7 +127,7 @@ export function PlaceOrder({ tokens, hasFaults, onSelect, onPlaced }: PlaceOrder
             />
           </label>
           <label>
-            Amount, minor units
+            Amount (minor units)
             <input
               name="amount"
               type="number"
@@ -144,9 +144,9 @@ export function PlaceOrder({ tokens, hasFaults, onSelect, onPlaced }: PlaceOrder
           </label>
         </div>
         <fieldset class="choices">
-          <legend>What is to happen</legend>
-          {EXPERIMENTS.filter(({ fault }) => hasFaults || fault === undefined).map((one) => (
-            <label key={one.id}>
+          <legend>Scenario</legend>
+          {EXPERIMENTS.filter(({ fault }) => canSetFaults || fault === undefined).map((one) => (
+            <label key={one.id} class="choice">
               <input
                 type="radio"
                 name="experiment"
@@ -158,14 +158,11 @@ export function PlaceOrder({ tokens, hasFaults, onSelect, onPlaced }: PlaceOrder
             </label>
           ))}
         </fieldset>
-        <p class="hint" aria-live="polite">
-          {experiment.tells}
+        <p class="quiet" aria-live="polite">
+          {experiment.description}
         </p>
-        {!hasFaults && (
-          <p class="hint">
-            Lost answers, held calls and poison undos need FAULTS=on and the services that come with
-            it.
-          </p>
+        {!canSetFaults && (
+          <p class="quiet">The scenarios that inject faults need an operator token.</p>
         )}
         <div class="buttons">
           <SendButton type="submit" class="primary" isOff={isBusy}>
@@ -194,15 +191,13 @@ export function PlaceOrder({ tokens, hasFaults, onSelect, onPlaced }: PlaceOrder
           </SendButton>
         </div>
         {last !== undefined && (
-          <p class="hint">
+          <p class="quiet">
             Idempotency-Key <code>{last.key}</code>
           </p>
         )}
       </form>
-      <p class="failure" role="alert">
-        {failure}
-      </p>
-      <Answers answers={answers} isBusy={isBusy} isOpen={isOpen} onSelect={onSelect} />
+      <Failure text={failure} />
+      <Responses attempts={attempts} isBusy={isBusy} isOpen={isOpen} />
     </section>
   );
 }

@@ -1,0 +1,101 @@
+/** The orders and refunds that need an operator. */
+import { need } from './api.js';
+import type { RefundDocument } from './documents.js';
+import { Failure, Time } from './labels.js';
+import { OrderLink } from './order-list.js';
+import type { ListedOrders } from './order-list.js';
+import { LINKS } from './route.js';
+import { stuckCompensations, stuckRefund } from './stuck.js';
+import type { Stuck } from './stuck.js';
+import { usePolled } from './use-polled.js';
+import type { Polled } from './use-polled.js';
+
+const REFRESH_MS = 5_000;
+const ORDERS = '/orders?status=needs_attention&limit=100';
+
+interface Case {
+  readonly orderId: string;
+  readonly createdAt: string;
+  readonly stuck: readonly Stuck[];
+}
+
+export interface Attention {
+  /** Oldest first. */
+  readonly cases: readonly Case[];
+  readonly hasMoreOrders: boolean;
+}
+
+export function useAttention(token: string): Polled<Attention> {
+  const load = async (signal: AbortSignal): Promise<Attention> => {
+    const [{ orders, nextCursor }, { refunds }] = await Promise.all([
+      need<ListedOrders>(ORDERS, { token, signal }),
+      need<{ refunds: readonly RefundDocument[] }>('/refunds/needing-attention', { token, signal }),
+    ]);
+    const cases = [
+      ...orders.map((order) => ({ ...order, stuck: stuckCompensations(order) })),
+      ...refunds.map((refund) => ({ ...refund, stuck: [stuckRefund(refund)] })),
+    ];
+    cases.sort((one, other) => one.createdAt.localeCompare(other.createdAt));
+    return { cases, hasMoreOrders: nextCursor !== null };
+  };
+  return usePolled(token, load, () => REFRESH_MS);
+}
+
+/** The number for the tab. A failed load must not look like zero. */
+export function AttentionCount({ data, failure }: Polled<Attention>) {
+  if (failure !== '') return <span class="badge calm">unknown</span>;
+  if (data === undefined) return null;
+  return (
+    <span class={`badge ${data.cases.length > 0 ? 'bad' : 'calm'}`}>
+      {data.cases.length}
+      {data.hasMoreOrders && '+'}
+    </span>
+  );
+}
+
+export function AttentionPage({ data, failure }: Polled<Attention>) {
+  return (
+    <>
+      <h1>Needs an operator</h1>
+      <p class="quiet">
+        Stuck compensations and refunds, oldest first. Open one to retry or resolve it.
+      </p>
+      <Failure text={failure} />
+      {data?.cases.length === 0 && failure === '' && (
+        <p class="card quiet">Nothing needs an operator.</p>
+      )}
+      {data !== undefined && data.cases.length > 0 && (
+        <table class="list">
+          <thead>
+            <tr>
+              <th>Order</th>
+              <th>What is stuck</th>
+              <th>Last error</th>
+              <th>Created</th>
+            </tr>
+          </thead>
+          <tbody>
+            {data.cases.map(({ orderId, createdAt, stuck }) => (
+              <tr key={`${orderId} ${createdAt}`}>
+                <td>
+                  <OrderLink orderId={orderId} />
+                </td>
+                <td class="main">{stuck.map(({ name }) => name).join(', ')}</td>
+                <td>{stuck.flatMap(({ lastError }) => lastError ?? []).join('; ')}</td>
+                <td>
+                  <Time at={createdAt} />
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+      {data?.hasMoreOrders === true && (
+        <p>
+          This page has only the newest 100 orders.{' '}
+          <a href={LINKS.orders({ status: 'needs_attention' })}>List all of them</a>.
+        </p>
+      )}
+    </>
+  );
+}
