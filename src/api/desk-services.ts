@@ -32,14 +32,13 @@ export interface DeskServiceDependencies {
 }
 
 /**
- * Shows the order desk what the downstream services have in their books, and lets it spoil their answers.
- * For trying things out: to be added only where those services open their fault endpoints too. Nothing that
- * an order depends on goes this way.
+ * Lets the console's playground read the services' ledgers and inject faults. Add these routes only with `FAULTS=on`.
+ * No order depends on them.
  */
 export function addDeskServiceRoutes(app: HttpApp, dependencies: DeskServiceDependencies): void {
   const { authentication, readOrder, config } = dependencies;
   const both: readonly FaultyService[] = [
-    { ...config.payment, operations: ['charge', 'refund'] },
+    { ...config.payment, operations: ['charge', 'capture', 'refund'] },
     { ...config.inventory, operations: ['reserve', 'release'] },
   ];
   const forOperators = { onRequest: authentication.requireOperator };

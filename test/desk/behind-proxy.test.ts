@@ -53,12 +53,19 @@ for (const setting of ['PUBLIC_URL', 'X-Forwarded-Prefix'] as const) {
     });
 
     for (const path of [PREFIX, `${PREFIX}/`]) {
-      it(`the order desk at ${path} places an order, watches it and links to the reference`, async () => {
+      it(`the console at ${path} places an order, links to it and links to the reference`, async () => {
         await page.goto(proxy.url + path);
 
+        await page.getByRole('link', { name: 'Playground' }).click();
         await page.getByRole('button', { name: 'Place order' }).click();
-        await page.getByText('charge 1000').first().waitFor();
+        await page.getByText('charge 4500').waitFor();
+        const orderId = /ORD-\w+/.exec(page.url())?.[0] ?? '';
+        await page.getByRole('link', { name: 'Orders' }).click();
+        await page.getByRole('link', { name: orderId.slice(-8) }).click();
+        await page.reload();
+        await page.getByText('Order confirmed').waitFor();
 
+        assert.equal(page.url(), `${proxy.url}${path}#${orderId}`);
         const link = await page.getByRole('link', { name: 'API reference' }).getAttribute('href');
         assert.equal(link, `${proxy.url}${PREFIX}/docs`);
       });

@@ -46,7 +46,7 @@ function findChromium(): string | undefined {
 async function startPackaged(): Promise<Browser> {
   if (process.platform !== 'linux' || process.arch !== 'x64') {
     throw new Error(
-      'The order desk is tested in Chromium, and there is none in PATH. Install it, or name a Chromium or Chrome in ' +
+      'The support console is tested in Chromium, and there is none in PATH. Install it, or name a Chromium or Chrome in ' +
         'CHROMIUM_PATH.',
     );
   }

@@ -1,412 +1,546 @@
 import assert from 'node:assert/strict';
-import { EventEmitter, once } from 'node:events';
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { AxeBuilder } from '@axe-core/playwright';
-import type { Browser, Locator, Page, Request } from 'playwright-core';
-import type { StepRecord } from '../../src/saga/common/index.js';
+import type { Browser, BrowserContextOptions, Locator, Page, Request } from 'playwright-core';
+import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
 import { heal } from '../support/heal.js';
+import { startServer } from '../support/local-server.js';
 import { impatientStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
 import { startBrowser } from './browser.js';
 
-/** A folder for pictures of the page, for eyes; none are taken where it is not set. */
+/** A folder for screenshots. None are taken if it is not set. */
 const PICTURES = process.env['DESK_PICTURES'];
 
-/** The narrowest telephone and a desktop. */
-const WIDTHS = [360, 1440];
+const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
+const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
+const REJECT_REFUNDS = [{ operation: 'refund', fault: 'error-before', status: 400 }] as const;
+const MARKUP = '<img src="x" alt="markup"><b>bold</b>';
+const PATIENCE_MS = Number(process.env['DESK_PATIENCE'] ?? 60_000);
 
-/** 60 s for the page to show something: as patient as a test is with the stack. */
-const PATIENCE_MS = 60_000;
-
-describe('order desk', function () {
+describe('support console', function () {
   this.timeout(120_000);
   let stack: RunningStack;
   let browser: Browser;
   let page: Page;
-  /** What the browser complains of: scripts, styles and connections that the page's policy forbids, and bugs. */
-  let complaints: string[] = [];
+  /** Bugs, and whatever the page's content security policy forbids. */
+  let errors: string[] = [];
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
     [stack, browser] = await Promise.all([impatientStack(), startBrowser()]);
   });
-  beforeEach(async () => {
-    page = await openDesk();
-  });
+  beforeEach(() => newPage());
   afterEach(async function () {
     if (this.currentTest?.state === 'failed') await picture(`failed-${Date.now()}`);
     await page.context().close();
     await heal(stack);
-    assert.deepEqual(complaints.splice(0), []);
+    assert.deepEqual(errors.splice(0), []);
   });
   after(() => browser.close());
 
-  it('shows a first order, its replay, and a key that is used for another body', async () => {
-    await press('Place order');
-    await sees(answer(0), '201', 'confirmed');
-    await press('Send it again');
-    await sees(answer(0), 'Same key, same body', '201', 'replayed', 'confirmed');
-    await press('Same key, other amount');
-    await sees(answer(0), '409', 'idempotency-key-reused');
+  it('finds an order by id, reference, user and key, and keeps its place over reload and back', async () => {
+    const [key, reference, userId] = [randomUUID(), `#1 & ${randomUUID()}`, randomUUID()];
+    const { json } = await stack.post({ ...ORDER, reference, userId }, { key });
+    const orderId = String(json['orderId']);
+    await open();
 
-    await sees(row('Charge'), 'done', ':pay', 'charge 1000');
-    await sees(row('Reserve'), 'done', ':inv', 'reserve');
-    assert.match(await linkToTemporal(), /\/workflows\/order-[0-9a-f]{32}$/);
-  });
-
-  it('shows one order of twenty posts of one key, and twenty of twenty keys', async () => {
-    await press('One key, twenty at once');
-    await sees(answer(0), '201', 'confirmed');
-    const links = await answer(0).getByRole('button').allInnerTexts();
-    assert.equal(new Set(links).size, 1);
-
-    await press('Twenty orders at once');
-    await sees(answer(0), '20 keys at once', '20 ×', '201');
-    await press('Send it again');
-    await sees(answer(0), 'Same key', '201', 'replayed');
-  });
-
-  it('places one order for a double click, a held Enter, a reload and an answer that is lost', async () => {
-    const user = page.getByLabel('User').first();
-    await user.fill('double-click');
-    await button('Place order').hover();
-    for (const clickCount of [1, 2]) {
-      await page.mouse.down({ clickCount });
-      await page.mouse.up({ clickCount });
-      await sees(answer(0), '201', 'confirmed');
+    for (const text of [orderId, userId, key, reference]) {
+      await search('no such order');
+      await sees(main(), 'No orders match');
+      await search(` ${text} `);
+      await sees(rows(), orderId.slice(-8), 'Confirmed', 'Charged $45.00');
+      assert.equal(await rows().count(), 1);
     }
-    await press('Send it again');
-    await sees(answer(0), 'replayed');
-    assert.equal(await ordersOf('double-click'), 1);
-
-    await user.fill('held-enter');
-    await user.focus();
-    for (let n = 0; n < 3; n++) {
-      await page.keyboard.down('Enter');
-      await sees(answer(0), 'New key', '201', 'confirmed');
-    }
-    await page.keyboard.up('Enter');
-    await press('Send it again');
-    await sees(answer(0), 'replayed');
-    assert.equal(await ordersOf('held-enter'), 1);
-
-    await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
-    await user.fill('reload');
-    await press('Place order');
-    await until(async () => (await ordersOf('reload')) === 1);
+    await linkTo(orderId).click();
     await page.reload();
-    await sees(page.locator('main'), 'its answer not heard');
-    await press('Place order');
-    await heal(stack);
-    await sees(answer(0), '201', 'confirmed');
-    assert.equal(await ordersOf('reload'), 1);
+    await moneyIs('Charged $45.00');
+    await page.goBack();
 
-    await user.fill('lost-answer');
-    const gatewayTimeout = { status: 504, contentType: 'text/html', body: '<h1>Time-out</h1>' };
-    await page.route(
-      '**/orders',
-      async (route) => {
-        await route.fetch();
-        await route.fulfill(gatewayTimeout);
-      },
-      { times: 1 },
+    await linkTo(orderId).waitFor();
+    assert.equal(await page.getByRole('searchbox').inputValue(), reference);
+  });
+
+  it('filters by status, tenant and the reader’s own dates, page by page', async () => {
+    const userId = randomUUID();
+    const declined = await place({ userId, paymentMethod: 'pm_declined' });
+    await Promise.all(Array.from({ length: 20 }, () => place({ userId })));
+    // February 2 in Tokyo.
+    const sql = `update orders set created_at = '2020-02-01T16:00Z' where order_id = $1`;
+    await stack.ordersPool.query(sql, [declined]);
+    await page.context().close();
+    await newPage({ timezoneId: 'Asia/Tokyo' });
+    await open(`orders?q=${userId}`);
+    const hasRows = (count: number) => until(async () => (await rows().count()) === count);
+
+    await hasRows(20);
+    await page.getByRole('link', { name: 'Older' }).click();
+    await sees(rows(), declined.slice(-8), 'Never charged');
+    await page.getByRole('link', { name: 'Newest' }).click();
+    await hasRows(20);
+    await page.getByLabel('Status').selectOption('Cancelled');
+    await hasRows(1);
+    await page.getByLabel('Created to').fill('2020-02-01');
+    await sees(main(), 'No orders match');
+    await page.getByLabel('Created to').fill('2020-02-02');
+    await page.getByLabel('Created from').fill('2020-02-02');
+    await hasRows(1);
+    await page.getByLabel('Tenant').fill('nobody');
+    await page.keyboard.press('Enter');
+    await sees(main(), 'No orders match');
+    await page.getByRole('link', { name: 'Clear filters' }).click();
+    await hasRows(20);
+    assert.equal(await page.getByLabel('Status').inputValue(), '');
+  });
+
+  it('refunds a part and then the rest, each once, and explains a wrong amount', async () => {
+    const orderId = await place();
+    await open(orderId);
+    await button('Refund').dblclick();
+    for (const [text, problem] of [
+      ['10,50', 'written like 45.00'],
+      ['10.005', 'written like 45.00'],
+      ['0', 'above zero'],
+      ['45.01', 'at most $45.00'],
+    ] as const) {
+      await page.getByLabel('Amount').fill(text);
+      await page.keyboard.press('Enter');
+      await sees(dialog().getByRole('alert'), problem);
+    }
+    assert.deepEqual(await refundsOf(orderId), []);
+
+    await page.getByLabel('Amount').fill('1.15');
+    assert.ok(await page.getByLabel('Restock').isDisabled());
+    await button('Refund $1.15').dblclick();
+    await moneyIs('Charged $45.00, refunded $1.15');
+    await press('Refund');
+    await page.getByLabel('Restock').check();
+    await page.getByLabel('Your name').fill('Grace');
+    await press('Refund $43.85');
+
+    await moneyIs('Refunded $45.00');
+    await sees(entries(), 'Refund of $43.85 requested, with restock', 'Grace (token ops)');
+    await sees(entries(), 'Restock succeeded');
+    assert.equal(await button('Refund').count(), 0);
+    assert.deepEqual(
+      (await refundsOf(orderId)).map(({ amount }) => amount),
+      [115, 4385],
     );
-    await press('Place order');
-    await sees(answer(0), '504', 'not known whether it was placed');
-    await page.getByLabel('Amount').fill('2000');
-    await press('Place order');
-    await sees(page.getByRole('alert'), 'not known yet whether the last order was placed');
-    await page.getByLabel('Amount').fill('1000');
-    await press('Place order');
-    await sees(answer(0), '201', 'replayed');
-    assert.equal(await ordersOf('lost-answer'), 1);
-    // Once there is an answer, another press is another order.
-    await press('Place order');
-    await until(async () => (await ordersOf('lost-answer')) === 2);
   });
 
-  it('leaves a person at the order that they have turned to when a late answer comes', async () => {
-    await choose('Poison undo');
-    await press('Place order');
-    const why = page.getByLabel('Why, for the auditor');
-    await why.waitFor();
-    await choose('Goes through');
-    const placeLate = async (turn: () => Promise<void>): Promise<void> => {
-      const answers = await page.locator('.answers li').count();
-      await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
-      await press('Place order');
-      await sees(page.locator('main'), 'waiting for the answer');
-      await turn();
-      const shown = page.url();
-      await heal(stack);
-      await until(async () => (await page.locator('.answers li').count()) > answers);
-      await sees(answer(0), '201', 'confirmed');
-      assert.equal(page.url(), shown);
-    };
+  it('repeats a refund whose response was lost under the same key, also after a reload', async () => {
+    const orderId = await place();
+    const keys: unknown[] = [];
+    await page.route('**/refunds', async (route) => {
+      if (route.request().method() !== 'POST') return route.continue();
+      if (keys.push(route.request().headers()['idempotency-key']) > 2) return route.continue();
+      await route.fetch();
+      return route.fulfill({ status: 504, contentType: 'text/html', body: '<h1>Timeout</h1>' });
+    });
+    await open(orderId);
+    await press('Refund');
+    await page.getByLabel('Amount').fill('10');
+    await press('Refund $10.00');
+    await sees(dialog(), 'not known whether this refund was made');
+    assert.ok(await page.getByLabel('Amount').isDisabled());
+    await Promise.all([page.waitForResponse((one) => one.status() === 504), press('Send again')]);
 
-    await placeLate(() => why.fill('the customer was called'));
-    assert.equal(await why.inputValue(), 'the customer was called');
-    await placeLate(() => answer(0).getByRole('button').click());
+    await page.reload();
+    await press('Refund');
+    await press('Send again');
+
+    await sees(page.getByRole('status'), 'The refund of $10.00 succeeded');
+    await moneyIs('Charged $45.00, refunded $10.00');
+    assert.deepEqual([keys.length, new Set(keys).size], [3, 1]);
+    assert.equal((await refundsOf(orderId)).length, 1);
   });
 
-  it('shows a compensation beside the ledgers: what was sold out is refunded', async () => {
-    await choose('Sold out');
-    await press('Place order');
+  it('lists a stuck refund, retries it and resolves it', async () => {
+    const orderId = await place();
+    await stack.payment.faults([...REJECT_REFUNDS]);
+    await open(orderId);
+    await press('Refund');
+    await press('Refund $45.00');
+    await moneyIs('Charged $45.00, refund of $45.00 pending');
 
-    await sees(answer(0), '422', 'out-of-stock');
-    await sees(row('Charge'), 'done', 'charge 1000');
-    await sees(row('Reserve'), 'refused');
-    await sees(row('Undo: Refund'), 'done', ':comp:pay', 'refund 1000');
-    await sees(page.getByRole('log'), 'Order cancelled, out-of-stock');
+    await page.getByRole('link', { name: /^Needs an operator [1-9]/ }).click();
+    await sees(rows(), orderId.slice(-8), 'Refund of $45.00');
+    await linkTo(orderId).click();
+    await act('Retry', 'one more try');
+    await sees(main(), 'still stuck after the retry');
+    await act('Resolve', 'paid by bank transfer');
+
+    await moneyIs('Refunded $45.00');
+    await sees(entries(), 'Operator chose to resolve', 'ops', 'paid by bank transfer');
+    const [refund] = await refundsOf(orderId);
+    assert.deepEqual(
+      refund?.steps[0]?.interventions?.map(({ action }) => action),
+      ['retry', 'resolve'],
+    );
   });
 
-  it('shows a declined order, and a lost answer that is asked for again and charged once', async () => {
-    await choose('Declined');
-    await press('Place order');
-    await sees(answer(0), '402', 'payment-declined');
-    await sees(row('Charge'), 'refused', '–');
+  it('resolves a stuck compensation by keyboard alone', async () => {
+    const orderId = await placeStuck();
+    await open('attention');
+    await linkTo(orderId).waitFor();
 
-    await choose('Lost answer');
-    await press('Place order');
-    await sees(answer(0), '201', 'confirmed');
-    await sees(row('Charge'), 'done', '2', 'charge 1000');
-    assert.equal(await row('Charge').getByText('charge 1000').count(), 1);
+    await enter(linkTo(orderId));
+    await moneyIs('Charged $45.00, refund needs an operator');
+    await enter(button('Resolve'));
+    await dialog().waitFor();
+    await page.keyboard.press('Escape');
+    await dialog().waitFor({ state: 'detached' });
+    await enter(button('Resolve'));
+    await dialog().waitFor();
+    await page.keyboard.type('refunded by bank transfer');
+    await page.keyboard.press('Enter');
+
+    await moneyIs('$45.00 settled by an operator');
+    assert.ok(await hasFocus(page.getByRole('heading', { level: 1 })));
+    assert.equal((await read(orderId)).reason, 'resolved-by-operator');
   });
 
-  it('cancels an order whose charge is held, and follows it only while somebody sees it', async () => {
-    await choose('Held charge');
-    await press('Place order');
-    await sees(answer(0), '202', 'processing');
-    await sees(row('Charge'), 'running');
+  it('follows an order only while the page is visible, and cancels it after a confirmation', async () => {
+    const orderId = await place({ paymentMethod: 'pm_requires_action' });
     const isStream = (request: Request): boolean => request.url().endsWith('/events');
+    await Promise.all([page.waitForResponse(/events$/), open(orderId)]);
+    await moneyIs('Payment of $45.00 pending');
     await Promise.all([page.waitForEvent('requestfailed', isStream), hide(true)]);
     await Promise.all([page.waitForEvent('request', isStream), hide(false)]);
 
-    await press('Send it again');
-    await sees(answer(0), '409', 'request-in-progress');
-    await press('Cancel the order');
+    await press('Cancel order');
+    await press('Close');
+    assert.equal((await read(orderId)).cancelRequest, null);
+    await press('Cancel order');
+    await dialog().getByRole('button', { name: 'Cancel order' }).dblclick();
 
-    await sees(page.getByRole('log'), 'Order cancelled, order-cancelled');
-    await sees(page.locator('main'), 'Final:');
-    // The order was known before it was asked for again: another one may begin.
-    await choose('Declined');
-    await press('Place order');
-    await sees(answer(0), '402');
+    await moneyIs('Never charged');
+    await sees(entries(), 'Cancel requested', 'ops');
+    await sees(entries(), 'Payment voided');
   });
 
-  it('finds an undo that is stuck, and resolves it, by the keyboard alone', async () => {
-    const before = await stuckCount();
-    await tabTo(page.getByLabel('Goes through'));
-    while (!(await page.getByLabel('Poison undo').isChecked())) {
-      await page.keyboard.press('ArrowDown');
-    }
-    await tabTo(button('Place order'));
-    await page.keyboard.press('Enter');
-    await sees(page.getByRole('log'), 'Order needs a person');
-    assert.ok(await hasFocus(button('Place order')));
-    await until(async () => (await stuckCount()) > before);
+  it('works with a tenant token alone, with an operator token alone, and asks if it has neither', async () => {
+    const [confirmed, stuck] = [await place(), await placeStuck()];
+    await heal(stack);
+    await open(stuck);
 
-    await page.getByLabel('User').last().fill('nobody');
-    await page.keyboard.press('Enter');
-    await sees(page.locator('#orders'), 'No orders here.');
-    await tabTo(button(/^Need a person/));
-    await page.keyboard.press('Enter');
-    const orderId = /ORD-\w+/.exec(page.url())?.[0] ?? '';
-    const inList = page.locator('.order-row').filter({ hasText: orderId.slice(-8) });
-    await sees(inList, 'needs a person');
-    await tabTo(page.getByLabel('Why, for the auditor'));
-    await page.keyboard.type('refunded by bank transfer');
-    // It must not take the first of two buttons for what is meant.
-    await page.keyboard.press('Enter');
-    await tabTo(button('Resolve: to be settled by hand'));
-    await page.keyboard.press('Enter');
+    await useTokens('demo-token', '');
+    await sees(main(), 'Enter an operator token to retry or resolve it');
+    await open(confirmed);
+    await press('Refund');
+    await press('Refund $45.00');
+    await moneyIs('Refunded $45.00');
 
-    await sees(page.getByRole('log'), 'ops says resolve', 'cancelled, resolved-by-operator');
-    await inList.waitFor({ state: 'detached', timeout: PATIENCE_MS });
-    assert.ok(await hasFocus(page.getByRole('heading', { name: orderId })));
-    const { json } = await stack.get(`/orders/${orderId}`);
-    assert.equal(json['reason'], 'resolved-by-operator');
-    const [payment] = json['steps'] as StepRecord[];
-    assert.deepEqual(
-      payment?.interventions?.map(({ action }) => action),
-      ['resolve'],
-    );
+    await useTokens('revoked', 'ops-token');
+    await sees(page.getByRole('alert'), 'rejected the tenant token');
+    await open(stuck);
+    await act('Retry', 'the service is fixed');
+    await sees(entries(), 'Refund succeeded (compensation)');
+    await open('playground');
+    await sees(main(), 'Enter a tenant token to place orders');
+
+    await useTokens('', 'revoked');
+    await sees(main(), 'Sign in', 'rejected the operator token');
+    assert.equal(await page.getByRole('navigation').count(), 0);
   });
 
-  it('says that a retry has not helped, and that a service has refunded what a person has settled', async () => {
-    await choose('Poison undo');
-    await press('Place order');
-    const say = async (why: string, action: string): Promise<void> => {
-      await page.getByLabel('Why, for the auditor').fill(why);
-      await press(action);
-    };
-    await say('tried once more', 'Retry the undo');
-    await sees(page.locator('form.undo'), 'ops said retry at', 'still stuck');
+  it('says when it is out of date, and goes on after the API restarts', async () => {
+    await open(await place());
+    await moneyIs('Charged $45.00');
 
-    const orderId = /ORD-\w+/.exec(page.url())?.[0] ?? '';
-    const refunds = async (): Promise<number> =>
-      (await stack.payment.calls(orderId)).filter(({ operation }) => operation === 'refund').length;
-    const before = await refunds();
-    await stack.payment.faults([{ operation: 'refund', fault: 'hold' }]);
-    await say('the service is repaired', 'Retry the undo');
-    await until(async () => (await refunds()) > before);
-    await say('by bank transfer', 'Resolve: to be settled by hand');
-    await sees(page.locator('main'), 'a service may still carry out');
-    await stack.payment.release();
-    await sees(page.getByRole('alert'), 'has made the refund after all');
+    await stack.whileGone('api', () => sees(main(), 'may be out of date', 'unknown'));
 
-    // What had happened before the page came has the time that is known of it, or none.
-    await page.reload();
-    const timeOf = (text: string): Promise<string> =>
-      page.getByRole('log').locator('li').filter({ hasText: text }).locator('time').innerText();
-    await sees(page.getByRole('log'), 'by bank transfer');
-    assert.match(await timeOf('by bank transfer'), /\d:\d\d:\d\d/);
-    assert.equal(await timeOf('Charge done'), '');
+    await page.getByText('may be out of date').waitFor({ state: 'detached' });
+    errors = errors.filter((text) => !/net::ERR_|503/.test(text));
   });
 
-  it('knows nothing and leaves no fault where its tokens are refused', async () => {
-    const useTokens = async (whose: string, token: string): Promise<void> => {
-      await page.getByLabel(`${whose}’s token`).fill(token);
-      await press('Use these');
-    };
-    await page.locator('.order-row').first().waitFor();
-    await page.locator('summary').click();
-    await useTokens('Client', 'revoked');
-    await choose('Held charge');
-    await press('Place order');
-    await sees(answer(0), '401');
-    assert.deepEqual(await stack.payment.json('/faults'), []);
+  it('has no playground with FAULTS=off', async () => {
+    await page.goto(`${await stack.startApi({ FAULTS: 'off' })}/#playground`);
 
-    await useTokens('Operator', 'revoked');
-    await button('Need a person: not known').click();
-    await sees(page.locator('#orders'), 'Not known.');
-    assert.equal(await page.locator('.order-row').count(), 0);
+    await sees(main(), 'The playground needs FAULTS=on');
+    assert.equal(await page.getByRole('link', { name: 'Playground' }).count(), 0);
   });
 
-  it('goes on when the API is restarted under the open page', async () => {
-    await choose('Poison undo');
-    await press('Place order');
-    await sees(page.getByRole('log'), 'Order needs a person');
-
-    await stack.whileGone('api', () => sees(page.locator('main'), 'The connection is lost'));
-    await sees(page.locator('main'), 'Live:');
-    await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
-    await press('Release held calls, heal the services');
-    await sees(page.locator('main'), 'The services are healed.');
-    assert.deepEqual(await stack.payment.json('/faults'), []);
-    await page.getByLabel('Why, for the auditor').fill('the service is repaired');
-    await press('Retry the undo');
-
-    // The order's own log: the form, with what it says, is gone as soon as the undo is no longer stuck.
-    await sees(page.getByRole('log'), 'ops says retry');
-    await sees(page.getByRole('log'), 'Refund done', 'Order cancelled, out-of-stock');
-    // What a page can't keep its browser from saying of a server that is away.
-    complaints = complaints.filter((text) => !/net::ERR_|503/.test(text));
-  });
-
-  it('lists by status and user, page by page, with a hundred orders running', async () => {
-    await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
-    const order = { userId: 'crowd', amount: 1_000 };
-    const headers = { prefer: 'respond-async' };
-    await Promise.all(Array.from({ length: 100 }, () => stack.post(order, { headers })));
-
-    await page.getByLabel('User').last().fill('crowd');
-    await page.keyboard.press('Enter');
-    const rows = page.locator('.order-row');
-    await until(async () => (await rows.filter({ hasText: 'crowd' }).count()) === 20);
-    // A list that was asked for while the crowd came in may still be there: paging begins at the newest of all.
-    const { json } = await stack.get('/orders?userId=crowd');
-    const [{ orderId = '' } = {}] = json['orders'] as { orderId?: string }[];
-    const newest = `…${orderId.slice(-8)}`;
-    await until(async () => (await firstInList()) === newest);
-    for (let n = 0; n < 4; n++) {
-      const top = await firstInList();
-      await press('Older');
-      await until(async () => (await firstInList()) !== top);
-    }
-    assert.ok(await button('Older').isDisabled());
-    await press('Newest');
-    await until(async () => (await firstInList()) === newest);
-    // A list that is not there yet has no place to go on from, whatever the one before had.
-    const mayGo = new EventEmitter();
-    const goes = once(mayGo, 'go');
-    await page.route(/status=processing/, (route) => goes.then(() => route.continue()));
-    await page.getByLabel('Status').selectOption('processing');
-    assert.ok(await button('Older').isDisabled());
-    mayGo.emit('go');
-    await until(() => button('Older').isEnabled());
-    await page.unrouteAll({ behavior: 'ignoreErrors' });
-    await rows.first().click();
-    await sees(page.getByRole('log'), 'Order placed');
-
-    await stack.payment.faults([]);
-    await stack.payment.release();
-    await sees(page.locator('main'), 'Final:');
-  });
-
-  for (const colorScheme of ['light', 'dark'] as const) {
-    for (const width of WIDTHS) {
-      it(`is fit for all to use, ${width} px wide and ${colorScheme}`, async () => {
-        await page.context().close();
-        page = await openDesk(width, colorScheme);
-        // It turns the direction of what follows.
-        const userId = `\u202e${'W'.repeat(63)}`;
-        await page.getByLabel('User').first().fill(userId);
-        await choose('Sold out');
-        await press('Place order');
-        await sees(row('Undo: Refund'), 'done');
-        await sees(page.locator('.order-row bdi'), userId);
-        await choose('Poison undo');
-        await press('Place order');
-        await button('Retry the undo').waitFor({ timeout: PATIENCE_MS });
-        await page.locator('summary').click();
-        await assertAccessible(`${colorScheme}-${width}`);
-
-        const overflow = await page.evaluate(
-          'document.documentElement.scrollWidth - document.documentElement.clientWidth',
-        );
-        assert.equal(overflow, 0, 'nothing sticks out');
+  for (const [width, colorScheme] of [
+    [1280, 'light'],
+    [1280, 'dark'],
+    [360, 'light'],
+    [360, 'dark'],
+  ] as const) {
+    it(`is accessible and shows markup as text, ${width} px wide and ${colorScheme}`, async () => {
+      await page.context().close();
+      await newPage({ viewport: { width, height: 800 }, colorScheme });
+      const check = (name: string) => checkPage(`${name}-${colorScheme}-${width}`);
+      const receiver = await startServer(
+        (_request, response) => void response.writeHead(500).end(),
+      );
+      const endpoint = await stack.send('/webhook-endpoints', {
+        method: 'POST',
+        body: { url: receiver.url },
       });
-    }
-  }
+      try {
+        // U+202E reverses the text that follows it.
+        const metadata = { [MARKUP]: MARKUP, long: 'W'.repeat(200) };
+        await open(await place({ userId: `\u202e${'W'.repeat(63)}`, reference: MARKUP, metadata }));
+        await sees(entries(), 'Webhook order.confirmed pending', receiver.url, '500');
+      } finally {
+        await stack.send(`/webhook-endpoints/${String(endpoint.json['id'])}`, { method: 'DELETE' });
+        receiver.close();
+      }
+      await press('Refund');
+      await page.getByLabel('Amount').fill('10');
+      await page.getByLabel('Reason').fill(MARKUP);
+      await check('refund');
+      await stack.payment.faults([...REJECT_REFUNDS]);
+      await press('Refund $10.00');
+      await act('Retry', MARKUP);
+      await sees(entries(), 'Operator chose to retry', MARKUP);
+      await sees(entries(), 'Refund of $10.00 requested', MARKUP);
+      await sees(page.getByRole('region', { name: 'Details' }), MARKUP);
+      await sees(page.getByRole('region', { name: 'Metadata' }), MARKUP + MARKUP);
+      await check('order');
 
-  async function openDesk(width = 1440, colorScheme: 'light' | 'dark' = 'light'): Promise<Page> {
-    const viewport = { width, height: 900 };
-    const context = await browser.newContext({ viewport, colorScheme });
-    const opened = await context.newPage();
-    opened.setDefaultTimeout(PATIENCE_MS);
-    // Statuses that the page shows as answers are no complaint.
-    opened.on('console', (message) => {
-      const text = message.text();
-      if (message.type() === 'error' && !/status of (40[129]|422|504)/.test(text))
-        complaints.push(text);
+      await open('attention');
+      await sees(rows(), 'Refund of $10.00');
+      await check('attention');
+      await open('orders');
+      await sees(rows(), MARKUP);
+      await press('Tokens');
+      await check('list');
+      await press('Tokens');
+      await heal(stack);
+      await open('playground');
+      await experiment('Sold out');
+      await moneyIs('Refunded $45.00');
+      await sees(ledgers(), 'charge 4500', 'refund 4500');
+      await check('playground');
     });
-    opened.on('pageerror', (error) => complaints.push(String(error)));
-    await opened.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/`);
-    await opened.getByLabel('Poison undo').waitFor();
-    return opened;
   }
 
-  const button = (name: string | RegExp): Locator =>
-    page.getByRole('button', typeof name === 'string' ? { name, exact: true } : { name });
+  describe('playground', () => {
+    beforeEach(() => open('playground'));
 
+    it('shows an order, its replay, and a key that is used for another body', async () => {
+      await press('Place order');
+      await sees(response(0), '201', 'confirmed');
+      await press('Send it again');
+      await sees(response(0), 'Same key, same body', '201', 'replayed', 'confirmed');
+      await press('Same key, other amount');
+      await sees(response(0), '409', 'idempotency-key-reused');
+
+      await sees(ledgers(), 'charge 4500', 'reserve');
+      const link = await page.getByRole('link', { name: /Temporal Web UI/ }).getAttribute('href');
+      assert.match(link ?? '', /\/workflows\/order-[0-9a-f]{32}$/);
+    });
+
+    it('shows one order of twenty posts of one key, and twenty of twenty keys', async () => {
+      await press('One key, twenty at once');
+      await sees(response(0), '201', 'confirmed');
+      const links = await response(0).getByRole('link').allInnerTexts();
+      assert.equal(new Set(links).size, 1);
+
+      await press('Twenty orders at once');
+      await sees(response(0), '20 keys at once', '20 ×', '201');
+      await press('Send it again');
+      await sees(response(0), 'Same key', '201', 'replayed');
+    });
+
+    it('places one order for a double click, a held Enter, a reload and a lost response', async () => {
+      const user = page.getByLabel('User');
+      await user.fill('double-click');
+      await button('Place order').hover();
+      for (const clickCount of [1, 2]) {
+        await page.mouse.down({ clickCount });
+        await page.mouse.up({ clickCount });
+        await sees(response(0), '201', 'confirmed');
+      }
+      await press('Send it again');
+      await sees(response(0), 'replayed');
+      assert.equal(await ordersOf('double-click'), 1);
+
+      await user.fill('held-enter');
+      await user.focus();
+      for (let n = 0; n < 3; n++) {
+        await page.keyboard.down('Enter');
+        await sees(response(0), 'New key', '201', 'confirmed');
+      }
+      await page.keyboard.up('Enter');
+      await press('Send it again');
+      await sees(response(0), 'replayed');
+      assert.equal(await ordersOf('held-enter'), 1);
+
+      await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
+      await user.fill('reload');
+      await press('Place order');
+      await until(async () => (await ordersOf('reload')) === 1);
+      await page.reload();
+      await sees(page.locator('main'), 'The last order got no response');
+      await press('Place order');
+      await heal(stack);
+      await sees(response(0), '201', 'confirmed');
+      assert.equal(await ordersOf('reload'), 1);
+
+      await user.fill('lost-response');
+      const gatewayTimeout = { status: 504, contentType: 'text/html', body: '<h1>Time-out</h1>' };
+      await page.route(
+        '**/orders',
+        async (route) => {
+          await route.fetch();
+          await route.fulfill(gatewayTimeout);
+        },
+        { times: 1 },
+      );
+      await press('Place order');
+      await sees(response(0), '504', 'not known whether it was placed');
+      await page.getByLabel('Amount').fill('2000');
+      await press('Place order');
+      await sees(page.getByRole('alert'), 'not known yet whether the last order was placed');
+      await page.getByLabel('Amount').fill('4500');
+      await press('Place order');
+      await sees(response(0), '201', 'replayed');
+      assert.equal(await ordersOf('lost-response'), 1);
+      // Once there is a response, another press is another order.
+      await press('Place order');
+      await until(async () => (await ordersOf('lost-response')) === 2);
+    });
+
+    it('stays on the page that the user has turned to when a late response comes', async () => {
+      await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
+      await page.getByLabel('User').fill('late');
+      await press('Place order');
+      await page.getByRole('link', { name: 'Orders' }).click();
+      await sees(rows(), 'late', 'Processing');
+      await heal(stack);
+
+      await sees(rows(), 'late', 'Confirmed');
+      assert.ok(page.url().endsWith('#orders'));
+    });
+
+    it('shows a decline, and a lost response that is retried and charged once', async () => {
+      await experiment('Declined');
+      await sees(response(0), '402', 'payment-declined');
+      await moneyIs('Never charged');
+
+      await experiment('Lost response');
+      await sees(entries(), 'Payment succeeded', 'Attempts2', 'Last error');
+      await sees(ledgers(), 'charge 4500');
+      assert.equal(await ledgers().getByText('charge 4500').count(), 1);
+    });
+
+    it('links to the 3-D Secure page, and confirms the order after the approval', async () => {
+      await experiment('3-D Secure');
+      await sees(entries(), 'Payment waiting for the customer');
+      const [approval] = await Promise.all([
+        page.context().waitForEvent('page'),
+        page.getByRole('link', { name: 'Open the 3-D Secure page' }).click(),
+      ]);
+      await approval.getByRole('button', { name: 'Approve' }).click();
+      await page.bringToFront();
+
+      await moneyIs('Charged $45.00');
+      await sees(entries(), 'Order confirmed');
+    });
+
+    it('releases a held charge, and clears the fault of a stuck refund', async () => {
+      await experiment('Held charge');
+      await sees(entries(), 'Payment in progress');
+      await press('Clear faults and release held calls');
+      await sees(entries(), 'Order confirmed');
+
+      await experiment('Stuck refund');
+      await moneyIs('Charged $45.00, refund needs an operator');
+      await press('Clear faults and release held calls');
+      await sees(ledgers(), 'The faults are cleared');
+      assert.deepEqual(await stack.payment.json('/faults'), []);
+      await act('Retry', 'the service is fixed');
+      await moneyIs('Refunded $45.00');
+    });
+  });
+
+  async function newPage(options: BrowserContextOptions = {}): Promise<void> {
+    page = await (await browser.newContext(options)).newPage();
+    page.setDefaultTimeout(PATIENCE_MS);
+    page.on('pageerror', (error) => errors.push(String(error)));
+    page.on('console', (message) => {
+      const isExpected = /status of (40[129]|422|504)/.test(message.text());
+      if (message.type() === 'error' && !isExpected) errors.push(message.text());
+    });
+  }
+
+  async function open(fragment = ''): Promise<void> {
+    await page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/#${fragment}`);
+  }
+
+  async function place(fields: object = {}): Promise<string> {
+    return String((await stack.post({ ...ORDER, ...fields })).json['orderId']);
+  }
+
+  async function placeStuck(): Promise<string> {
+    await stack.payment.faults([...REJECT_REFUNDS]);
+    const { json } = await stack.post(
+      { ...ORDER, ...SOLD_OUT },
+      { headers: { prefer: 'respond-async' } },
+    );
+    const orderId = String(json['orderId']);
+    await until(async () => (await read(orderId)).status === 'needs_attention');
+    return orderId;
+  }
+
+  const read = async (orderId: string) =>
+    (await stack.get(`/orders/${orderId}`)).json as OrderDocument;
+  const refundsOf = async (orderId: string) =>
+    (await stack.get(`/orders/${orderId}/refunds`)).json['refunds'] as RefundDocument[];
+  const ordersOf = async (userId: string): Promise<number> =>
+    ((await stack.get(`/orders?userId=${userId}`)).json['orders'] as unknown[]).length;
+
+  const main = (): Locator => page.getByRole('main');
+  const dialog = (): Locator => page.getByRole('dialog');
+  const rows = (): Locator => page.locator('.list tbody tr');
+  const entries = (): Locator => page.locator('.timeline li');
+  const ledgers = (): Locator => page.getByRole('region', { name: 'Service ledgers' });
+  const linkTo = (orderId: string): Locator => page.getByRole('link', { name: orderId.slice(-8) });
+  /** The playground's nth newest response. */
+  const response = (nth: number): Locator => page.locator('.responses li').nth(nth);
+  const button = (name: string): Locator => page.getByRole('button', { name, exact: true });
   const press = (name: string): Promise<void> => button(name).click();
+  const moneyIs = (text: string): Promise<void> =>
+    page
+      .locator('.money')
+      .and(page.getByText(text, { exact: true }))
+      .waitFor();
 
-  const choose = (label: string): Promise<void> => page.getByLabel(label, { exact: true }).check();
-
-  /** The nth newest answer. */
-  const answer = (nth: number): Locator => page.locator('.answers li').nth(nth);
-
-  /** The row of a step or an undo. */
-  const row = (what: string): Locator =>
-    page.getByRole('row').filter({ has: page.getByRole('cell', { name: new RegExp(`^${what}`) }) });
-
-  /** Waits until all of it is there. */
+  /** Waits until one element has all the texts. */
   async function sees(where: Locator, ...texts: readonly string[]): Promise<void> {
-    let matching = where;
-    for (const hasText of texts) matching = matching.filter({ hasText });
-    await matching.first().waitFor({ timeout: PATIENCE_MS });
+    await texts
+      .reduce((matching, hasText) => matching.filter({ hasText }), where)
+      .first()
+      .waitFor();
+  }
+
+  async function search(text: string): Promise<void> {
+    await page.getByRole('searchbox').fill(text);
+    await page.keyboard.press('Enter');
+  }
+
+  async function act(action: 'Retry' | 'Resolve', reason: string): Promise<void> {
+    await press(action);
+    await dialog().getByLabel('Reason').fill(reason);
+    await dialog().getByRole('button', { name: action }).dblclick();
+    await dialog().waitFor({ state: 'detached' });
+  }
+
+  async function experiment(label: string): Promise<void> {
+    await page.getByLabel(label, { exact: true }).check();
+    await press('Place order');
+  }
+
+  async function useTokens(tenant: string, operator: string): Promise<void> {
+    await press('Tokens');
+    await page.getByLabel('Tenant token').fill(tenant);
+    await page.getByLabel('Operator token').fill(operator);
+    await press('Save tokens');
   }
 
   const hasFocus = (target: Locator): Promise<boolean> =>
@@ -415,46 +549,36 @@ describe('order desk', function () {
       return element === document.activeElement;
     });
 
-  async function tabTo(target: Locator): Promise<void> {
+  /** Reaches an element with Tab, and presses Enter. */
+  async function enter(target: Locator): Promise<void> {
     for (let presses = 0; presses < 200 && !(await hasFocus(target)); presses++) {
       await page.keyboard.press('Tab');
     }
-    assert.ok(await hasFocus(target), 'Tab never came there');
+    assert.ok(await hasFocus(target), 'Tab never reached it');
+    await page.keyboard.press('Enter');
   }
 
-  /** What a browser tells a page whose tab is put behind another, or before it. */
+  /** What a browser tells a page when its tab is hidden or shown. */
   const hide = (isHidden: boolean): Promise<unknown> =>
     page.evaluate(
       `Object.defineProperty(document, 'hidden', { value: ${isHidden}, configurable: true });
        document.dispatchEvent(new Event('visibilitychange'));`,
     );
 
-  const linkToTemporal = async (): Promise<string> =>
-    (await page.getByRole('link', { name: /Temporal Web UI/ }).getAttribute('href')) ?? '';
-
-  const stuckCount = async (): Promise<number> =>
-    Number(/\d+/.exec(await button(/^Need a person: \d/).innerText())?.[0]);
-
-  const ordersOf = async (userId: string): Promise<number> => {
-    const { json } = await stack.get(`/orders?userId=${userId}`);
-    return (json['orders'] as unknown[]).length;
-  };
-
-  /** The id alone: what else a row says may change under the eyes. */
-  const firstInList = async (): Promise<string | undefined> =>
-    /…\w+/.exec(await page.locator('.order-row').first().innerText())?.[0];
-
   async function picture(name: string): Promise<void> {
     if (PICTURES === undefined) return;
     await page.screenshot({ path: join(PICTURES, `${name}.png`), fullPage: true });
   }
 
-  async function assertAccessible(name: string): Promise<void> {
+  async function checkPage(name: string): Promise<void> {
     await picture(name);
     const { violations } = await new AxeBuilder({ page }).analyze();
     assert.deepEqual(
-      violations.map(({ id, impact, nodes }) => `${String(impact)} ${id}: ${nodes[0]?.html ?? ''}`),
+      violations.map(({ id, nodes }) => `${name}, ${id}: ${nodes[0]?.html ?? ''}`),
       [],
     );
+    const overflow = 'document.documentElement.scrollWidth - document.documentElement.clientWidth';
+    assert.equal(await page.evaluate(overflow), 0, `${name} is wider than the screen`);
+    assert.equal(await page.locator('img, b').count(), 0, `${name} shows markup as elements`);
   }
 });

@@ -2,9 +2,13 @@ import assert from 'node:assert/strict';
 import { sharedStack } from '../support/stack.js';
 import { startBrowser } from './browser.js';
 
-describe('the order desk in a browser', () => {
-  it('places an order and replays it', async () => {
+const MARKUP = '<img src="x" alt="markup">';
+
+describe('the support console in a browser', () => {
+  it('finds an order, shows its metadata as text, and refunds a part once', async () => {
     const stack = await sharedStack();
+    const order = { userId: 'smoke', amount: 4500, currency: 'USD', reference: 'smoke-1' };
+    const { json } = await stack.post({ ...order, metadata: { note: MARKUP } });
     const browser = await startBrowser();
     try {
       const page = await browser.newPage();
@@ -12,19 +16,17 @@ describe('the order desk in a browser', () => {
       page.on('pageerror', (error) => errors.push(error));
       await page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/`);
 
-      await page.getByLabel('User').first().fill('smoke');
-      await page.getByRole('button', { name: 'Place order' }).click();
-      await page.getByText('charge 1000').first().waitFor();
-      await page.getByRole('button', { name: 'Send it again' }).click();
-      await page.getByText('replayed', { exact: true }).waitFor();
+      await page.getByRole('searchbox').fill('smoke-1');
+      await page.keyboard.press('Enter');
+      await page.getByRole('link', { name: String(json['orderId']).slice(-8) }).click();
+      await page.getByText(MARKUP).waitFor();
+      await page.getByRole('button', { name: 'Refund', exact: true }).click();
+      await page.getByLabel('Amount').fill('10');
+      await page.getByRole('button', { name: 'Refund $10.00' }).dblclick();
+      await page.getByText('Charged $45.00, refunded $10.00', { exact: true }).waitFor();
 
-      const orders = (await stack.get('/orders?userId=smoke')).json['orders'] as {
-        status: string;
-      }[];
-      assert.deepEqual(
-        orders.map(({ status }) => status),
-        ['confirmed'],
-      );
+      const { refunds } = (await stack.get(`/orders/${String(json['orderId'])}/refunds`)).json;
+      assert.equal((refunds as unknown[]).length, 1);
       assert.deepEqual(errors, []);
     } finally {
       await browser.close();

@@ -17,7 +17,7 @@ const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 /** Large enough for the timeline of a compensated order, with each activity's key. */
 const VIEWPORT = { width: 1680, height: 1150 };
-const DESK = { width: 1280, height: 760 };
+const DESK = { width: 1280, height: 800 };
 /** What the Web UI shows of a workflow, without its menu. */
 const BESIDE_MENU = { x: 257, y: 48, width: 1423 };
 
@@ -95,10 +95,22 @@ async function takeSavedView(page: Page): Promise<void> {
 async function takeDesk(page: Page): Promise<void> {
   await heal(stack);
   await page.setViewportSize(DESK);
-  await page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/`);
-  await page.getByLabel('Sold out').check();
-  await page.getByRole('button', { name: 'Place order', exact: true }).click();
-  await page.getByText('Undo: Refund').waitFor();
+  const orderId = orderIdOf(
+    await stack.post({
+      ...ORDER,
+      reference: 'SHOP-10482',
+      metadata: { channel: 'web', coupon: 'WELCOME10' },
+    }),
+  );
+  await page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/#${orderId}`);
+  await page.getByRole('button', { name: 'Refund', exact: true }).click();
+  await page.getByLabel('Amount').fill('10');
+  await page.getByLabel('Reason').fill('The box arrived damaged');
+  await page.getByLabel('Your name').fill('Grace');
+  await page.getByRole('button', { name: 'Refund $10.00' }).click();
+  await page.getByText('Charged $45.00, refunded $10.00').waitFor();
+  await page.reload();
+  await page.getByText('Charged $45.00, refunded $10.00').waitFor();
   await picture(page, 'order-desk', { ...DESK, x: 0, y: 0 });
 }
 

@@ -11,7 +11,9 @@ import { usePolled } from './use-polled.js';
 import type { Polled } from './use-polled.js';
 
 const REFRESH_MS = 5_000;
-const ORDERS = '/orders?status=needs_attention&limit=100';
+/** The most that the API returns of each kind. */
+const LIMIT = 100;
+const ORDERS = `/orders?status=needs_attention&limit=${LIMIT}`;
 
 interface Case {
   readonly orderId: string;
@@ -22,7 +24,7 @@ interface Case {
 export interface Attention {
   /** Oldest first. */
   readonly cases: readonly Case[];
-  readonly hasMoreOrders: boolean;
+  readonly hasMore: boolean;
 }
 
 export function useAttention(token: string): Polled<Attention> {
@@ -36,7 +38,7 @@ export function useAttention(token: string): Polled<Attention> {
       ...refunds.map((refund) => ({ ...refund, stuck: [stuckRefund(refund)] })),
     ];
     cases.sort((one, other) => one.createdAt.localeCompare(other.createdAt));
-    return { cases, hasMoreOrders: nextCursor !== null };
+    return { cases, hasMore: nextCursor !== null || refunds.length === LIMIT };
   };
   return usePolled(token, load, () => REFRESH_MS);
 }
@@ -48,7 +50,7 @@ export function AttentionCount({ data, failure }: Polled<Attention>) {
   return (
     <span class={`badge ${data.cases.length > 0 ? 'bad' : 'calm'}`}>
       {data.cases.length}
-      {data.hasMoreOrders && '+'}
+      {data.hasMore && '+'}
     </span>
   );
 }
@@ -90,10 +92,10 @@ export function AttentionPage({ data, failure }: Polled<Attention>) {
           </tbody>
         </table>
       )}
-      {data?.hasMoreOrders === true && (
+      {data?.hasMore === true && (
         <p>
-          This page has only the newest 100 orders.{' '}
-          <a href={LINKS.orders({ status: 'needs_attention' })}>List all of them</a>.
+          This page has at most {LIMIT} orders and {LIMIT} refunds.{' '}
+          <a href={LINKS.orders({ status: 'needs_attention' })}>List all these orders</a>.
         </p>
       )}
     </>

@@ -132,7 +132,7 @@ function ofRefund(refund: RefundDocument): Entry[] {
   const request: Entry = {
     at: refund.createdAt,
     title: `${name} requested${restock ? ', with restock' : ''}`,
-    tone: status === 'pending' && steps.length === 0 ? 'busy' : 'calm',
+    tone: 'calm',
     facts: { By: actorOf(refund), Reason: reason, ID: refundId },
   };
   const failure: Entry = {
@@ -143,7 +143,10 @@ function ofRefund(refund: RefundDocument): Entry[] {
   };
   const ofSteps = steps.flatMap((step) => {
     const what = step.name === 'refund' ? name : 'Restock';
-    return withActions(what, step, ofStep(what, step), step.state === 'stuck');
+    // The stored steps do not show a call that is in flight.
+    const isInFlight = status === 'pending' && step.name === 'refund' && step.state === 'pending';
+    const entries = ofStep(what, isInFlight ? { ...step, state: 'running' } : step);
+    return withActions(what, step, entries, step.state === 'stuck');
   });
   return [request, ...ofSteps, ...(status === 'failed' ? [failure] : [])];
 }

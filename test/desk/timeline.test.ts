@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import type { OrderDocument, RefundDocument, StepDocument } from '../../src/orders/documents.js';
+import { timelineOf } from '../../src/tools/desk/timeline.js';
+
+const at = (second: number): string => new Date(second * 1_000).toISOString();
+
+const step = (name: string, fields: Partial<StepDocument>): StepDocument => ({
+  name,
+  key: name,
+  state: 'done',
+  compensationKey: `comp:${name}`,
+  compensationState: 'none',
+  ...fields,
+});
+
+const order = (status: OrderDocument['status'], steps: StepDocument[]): OrderDocument =>
+  ({
+    status,
+    steps,
+    reason: null,
+    cancelRequest: null,
+    createdAt: at(0),
+    updatedAt: at(10),
+  }) as OrderDocument;
+
+const oldestFirst = (...given: Parameters<typeof timelineOf>): string[] =>
+  timelineOf(...given)
+    .map(({ title }) => title)
+    .reverse();
+
+describe('the console’s timeline', () => {
+  it('keeps the steps of an earlier release in order, although they have no times', () => {
+    const interventions = [{ action: 'retry', who: 'ada', why: 'fixed', at: at(5) } as const];
+    const steps = [
+      step('payment', { compensationState: 'done', interventions }),
+      step('inventory', { state: 'unknown', compensationState: 'done' }),
+    ];
+
+    assert.deepEqual(oldestFirst(order('cancelled', steps), [], []), [
+      'Order placed',
+      'Payment succeeded',
+      'Stock reservation ended without a result',
+      'Stock release succeeded (compensation)',
+      'Operator chose to retry: Refund',
+      'Refund succeeded (compensation)',
+      'Order cancelled',
+    ]);
+  });
+
+  it('merges waits, deliveries and a refund that failed later by their times', () => {
+    const steps = [
+      step('payment', { waitingSince: at(1), endedAt: at(8) }),
+      step('capture', { endedAt: at(9) }),
+    ];
+    const refund = {
+      ...{ amount: 1000, currency: 'USD', status: 'failed', createdAt: at(20), updatedAt: at(30) },
+      steps: [step('refund', { endedAt: at(21) })],
+    } as RefundDocument;
+    const delivery = {
+      ...{ type: 'order.requires_action', url: 'https://shop.example/hook', attempts: 1 },
+      ...{ lastStatusCode: 204, lastError: null, createdAt: at(1), lastAttemptAt: at(2) },
+      status: 'succeeded',
+    } as const;
+
+    assert.deepEqual(oldestFirst(order('confirmed', steps), [refund], [delivery]), [
+      'Order placed',
+      'Authorization waiting for the customer',
+      'Webhook order.requires_action delivered',
+      'Authorization succeeded',
+      'Capture succeeded',
+      'Order confirmed',
+      'Refund of $10.00 requested',
+      'Refund of $10.00 succeeded',
+      'Refund of $10.00 failed',
+    ]);
+  });
+});
