@@ -16,7 +16,7 @@ const PICTURES = process.env['DESK_PICTURES'];
 
 const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
-const REJECT_REFUNDS = [{ operation: 'refund', fault: 'error-before', status: 400 }] as const;
+const REJECT_REFUNDS = [{ operation: 'refund', fault: 'error-before', status: 400 }];
 const MARKUP = '<img src="x" alt="markup"><b>bold</b>';
 const PATIENCE_MS = Number(process.env['DESK_PATIENCE'] ?? 60_000);
 
@@ -159,7 +159,7 @@ describe('support console', function () {
 
   it('lists a stuck refund, retries it and resolves it', async () => {
     const orderId = await place();
-    await stack.payment.faults([...REJECT_REFUNDS]);
+    await stack.payment.faults(REJECT_REFUNDS);
     await open(orderId);
     await press('Refund');
     await press('Refund $45.00');
@@ -277,7 +277,6 @@ describe('support console', function () {
         (_request, response) => void response.writeHead(500).end(),
       );
       const endpoint = await stack.send('/webhook-endpoints', {
-        method: 'POST',
         body: { url: receiver.url },
       });
       try {
@@ -286,14 +285,17 @@ describe('support console', function () {
         await open(await place({ userId: `\u202e${'W'.repeat(63)}`, reference: MARKUP, metadata }));
         await sees(entries(), 'Webhook order.confirmed pending', receiver.url, '500');
       } finally {
-        await stack.send(`/webhook-endpoints/${String(endpoint.json['id'])}`, { method: 'DELETE' });
+        await fetch(`${apiUrl()}/webhook-endpoints/${String(endpoint.json['id'])}`, {
+          method: 'DELETE',
+          headers: { authorization: 'Bearer demo-token' },
+        });
         receiver.close();
       }
       await press('Refund');
       await page.getByLabel('Amount').fill('10');
       await page.getByLabel('Reason').fill(MARKUP);
       await check('refund');
-      await stack.payment.faults([...REJECT_REFUNDS]);
+      await stack.payment.faults(REJECT_REFUNDS);
       await press('Refund $10.00');
       await act('Retry', MARKUP);
       await sees(entries(), 'Operator chose to retry', MARKUP);
@@ -469,8 +471,10 @@ describe('support console', function () {
     });
   }
 
+  const apiUrl = (): string => `http://127.0.0.1:${stack.env['PORT'] ?? ''}`;
+
   async function open(fragment = ''): Promise<void> {
-    await page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/#${fragment}`);
+    await page.goto(`${apiUrl()}/#${fragment}`);
   }
 
   async function place(fields: object = {}): Promise<string> {
@@ -478,7 +482,7 @@ describe('support console', function () {
   }
 
   async function placeStuck(): Promise<string> {
-    await stack.payment.faults([...REJECT_REFUNDS]);
+    await stack.payment.faults(REJECT_REFUNDS);
     const { json } = await stack.post(
       { ...ORDER, ...SOLD_OUT },
       { headers: { prefer: 'respond-async' } },
