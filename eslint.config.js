@@ -27,8 +27,9 @@ const LAYERS = {
   workflows: ['saga/common', 'saga/workflow', 'domain', 'activities'],
   'workflows/legacy': [],
   orders: ['saga', 'domain', 'platform', 'store', ...SAGAS],
-  api: ['saga', 'domain', 'platform', 'store', ...SAGAS, 'orders'],
-  worker: ['saga', 'domain', 'platform', 'activities', ...SAGAS, 'orders'],
+  webhooks: ['saga', 'platform', 'store', 'workflows/deliver-webhook.ts', 'orders'],
+  api: ['saga', 'domain', 'platform', 'store', ...SAGAS, 'orders', 'webhooks'],
+  worker: ['saga', 'domain', 'platform', 'activities', ...SAGAS, 'orders', 'webhooks'],
   app: ['platform', 'api', 'worker'],
   tools: ['saga', 'domain', 'platform', 'services', 'store', ...SAGAS, 'orders', 'api'],
 };

@@ -43,6 +43,7 @@ import { createReadOrder } from './read-order.js';
 import { addRefundRoutes } from './refunds.js';
 import { logRequests } from './request-log.js';
 import { createStoredTokens } from './stored-tokens.js';
+import { addWebhookRoutes } from './webhook-routes.js';
 
 export interface ApiDependencies {
   readonly config: Config;
@@ -131,6 +132,8 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
       isSupported,
     });
     addPaymentNotificationRoutes(app, { config, reader, payments });
+    const allowPrivate = config.webhookAllowPrivate;
+    addWebhookRoutes(app, { authentication, readOrder, pool, allowPrivate });
     if (config.encryptionKeys.byId.size > 0) {
       const codec = encryptionCodec(config.encryptionKeys);
       addCodecRoutes(app, { authentication, codec, temporalUiUrl });

@@ -12,11 +12,12 @@ import {
   textAnswer,
 } from './responses.js';
 import type { Responses } from './responses.js';
+import { webhookOperations } from './webhook-operations.js';
 
 /** What the document says of a route beyond the schemas that the route itself is checked by. */
 export interface Operation {
   readonly operationId: string;
-  readonly tag: 'orders' | 'operators' | 'server';
+  readonly tag: 'orders' | 'operators' | 'webhooks' | 'server';
   readonly summary: string;
   readonly description?: string;
   /** Whose token it takes; none where it is left out. */
@@ -281,6 +282,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     'Mark the stuck step of a refund as settled by other means',
     'No new call is made, and the refund ends `succeeded`. A call in flight may still end the step as `done`, so pay by other means only once the step is `resolved`.',
   ),
+
+  ...webhookOperations(OF_AN_ORDER, WITH_BODY),
 
   'GET /healthz': {
     operationId: 'readHealth',
