@@ -5,6 +5,7 @@ import { HELP as CONFORMANCE_HELP } from '../conformance/command-line.js';
 import { HELP as DEMO_HELP } from '../demo/help.js';
 import { ROLE_SCRIPTS, scriptUrl } from '../embedded/programs.js';
 import type { ServedRole } from '../embedded/launch-options.js';
+import { HELP as STRIPE_CHECK_HELP } from '../stripe-check/help.js';
 import type { Run } from './command.js';
 import { EXIT } from './exit-codes.js';
 
@@ -56,6 +57,7 @@ Exit codes: 0 done, 1 failed, 2 not understood.`,
     ['demo', 'Show the guarantees on a temporary stack.', DEMO_HELP],
     ['clients', 'Add, list, rotate and revoke API tokens.', CLIENTS_HELP],
     ['conformance', 'Check a service against the downstream contract.', CONFORMANCE_HELP],
+    ['stripe-check', 'Check your Stripe sandbox with a test key.', STRIPE_CHECK_HELP],
   ] as const) {
     program
       .command(name)
