@@ -46,3 +46,9 @@ export const DeliveriesQuery = Type.Object(
   },
   closed,
 );
+
+/** No body, or the empty object that some clients send in its place. */
+export const NoBody = Type.Unsafe<null | Record<string, never>>({
+  type: ['object', 'null'],
+  ...closed,
+});
