@@ -44,8 +44,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/saga/postgres/records.ts',
-        find: 'await write(statements.insert,',
-        replace: '!(await read(request)) && await write(statements.insert,',
+        find: 'if (rows.admit === undefined) return insertOn(pool);',
+        replace: 'if (rows.admit === undefined) return !(await read(request)) && insertOn(pool);',
       },
       {
         file: 'src/saga/postgres/records.ts',
@@ -207,8 +207,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/saga/client/recovery.ts',
-        find: "'closed-without-result') return repair(saga, found.memo);",
-        replace: "'closed-without-result') return 'running';",
+        find: 'return repair(await outcomes.asStarted(saga, found.runId), found.memo);',
+        replace: "return 'running';",
       },
     ],
   },

@@ -1,9 +1,13 @@
+import { Readable } from 'node:stream';
 import { isGrpcServiceError, WorkflowNotFoundError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
+import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
 
 /** gRPC's status code NOT_FOUND. */
 const NOT_FOUND = 5;
+
+/** Histories are fetched while earlier ones replay. */
+const FETCHES = 8;
 
 export interface ReplayFailure {
   /** `workflowId/runId`. */
@@ -27,15 +31,20 @@ export async function replayFailures(
 ): Promise<ReplayFailure[]> {
   const orderIds = new Map<string, string | undefined>();
   async function* histories(): AsyncGenerator<{ workflowId: string; history: unknown }> {
-    for await (const { workflowId, runId, type, memo } of client.workflow.list()) {
-      const handle = client.workflow.getHandle(workflowId, runId);
-      const history = await handle.fetchHistory().catch(ignoreDeleted);
+    const runs = Readable.from(client.workflow.list()).map(fetchRun, { concurrency: FETCHES });
+    for await (const { info, history } of runs as AsyncIterable<
+      Awaited<ReturnType<typeof fetchRun>>
+    >) {
       if (history === undefined) continue;
-      types.add(type);
-      const run = `${workflowId}/${runId}`;
-      orderIds.set(run, memo?.['resourceId'] as string | undefined);
+      types.add(info.type);
+      const run = `${info.workflowId}/${info.runId}`;
+      orderIds.set(run, info.memo?.['resourceId'] as string | undefined);
       yield { workflowId: run, history };
     }
+  }
+  async function fetchRun(info: WorkflowExecutionInfo) {
+    const handle = client.workflow.getHandle(info.workflowId, info.runId);
+    return { info, history: await handle.fetchHistory().catch(ignoreDeleted) };
   }
   const failures: ReplayFailure[] = [];
   const results = Worker.runReplayHistories({ workflowBundle: { codePath } }, histories());

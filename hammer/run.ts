@@ -206,10 +206,11 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
     await watched;
     await receiver.close();
   }
-  phase('check', 'orders, ledgers, stock, histories');
+  phase('check', 'orders, refunds, ledgers, stock');
   await payment.calls();
   await inventory.calls();
   await collectBooks(product, clients, recorder);
+  phase('histories', 'every workflow run is replayed');
   const bundle = join(values.product, 'dist/workflow-bundle.js');
   const replayed = new Set<string>();
   for (const failure of await replayFailures(temporal, bundle, replayed)) {
