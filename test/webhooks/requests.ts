@@ -2,6 +2,7 @@ import type { InjectOptions } from 'fastify';
 
 const ENDPOINT = `/webhook-endpoints/we_${'0'.repeat(32)}`;
 const headers = { authorization: 'Bearer token-a', 'content-type': 'application/json' };
+const payload = '{}';
 
 /** A well-formed request for each webhook operation, for `test/api/openapi.test.ts`. None of them stores anything there. */
 export const webhookRequests: Readonly<Record<string, (orderPath: string) => InjectOptions>> = {
@@ -12,13 +13,19 @@ export const webhookRequests: Readonly<Record<string, (orderPath: string) => Inj
     payload: JSON.stringify({ url: 'http://127.0.0.1/' }),
   }),
   listWebhookEndpoints: () => ({ url: '/webhook-endpoints', headers }),
-  deleteWebhookEndpoint: () => ({ method: 'DELETE', url: ENDPOINT, headers }),
-  rotateWebhookSecret: () => ({ method: 'POST', url: `${ENDPOINT}/rotate-secret`, headers }),
+  deleteWebhookEndpoint: () => ({ method: 'DELETE', url: ENDPOINT, headers, payload }),
+  rotateWebhookSecret: () => ({
+    method: 'POST',
+    url: `${ENDPOINT}/rotate-secret`,
+    headers,
+    payload,
+  }),
   listWebhookDeliveries: () => ({ url: `${ENDPOINT}/deliveries`, headers }),
   resendWebhookDelivery: () => ({
     method: 'POST',
     url: `${ENDPOINT}/deliveries/del_${'0'.repeat(32)}/resend`,
     headers,
+    payload,
   }),
   listOrderDeliveries: (path) => ({ url: `${path}/deliveries`, headers }),
 };
