@@ -23,6 +23,8 @@ const SUITES = {
     'cli/processes',
     'examples/',
     'saga/test-kit',
+    'webhooks/delivery',
+    'stripe/',
     // Grouped by stack, because each change of stack is a restart. The shared one:
     'compatibility/releases',
     'promises/',
@@ -31,6 +33,7 @@ const SUITES = {
     'cli/stock',
     'measures/dashboard',
     'desk/smoke',
+    'webhooks/end-to-end',
     'readme',
     // The impatient one:
     'promises/cancel-and-operator',
@@ -38,6 +41,7 @@ const SUITES = {
     'promises/interrupted/',
     // Their own:
     'promises/interrupted/killed-processes',
+    'stripe/stack',
     'upgrade/data-folder',
     'packages/',
   ],

@@ -1,5 +1,6 @@
 /** The routes for clients and browsers. Probes and `/metrics` get no other spelling, as a proxy may block them by path. */
-const PUBLIC_ROUTE = /^\/(?:orders|desk|docs|problems|openapi\.json)(?:\/|$)/;
+const PUBLIC_ROUTE =
+  /^\/(?:orders|refunds|webhook-endpoints|stripe|payment-notifications|desk|docs|problems|openapi\.json)(?:\/|$)/;
 
 /**
  * Makes the function that cleans a request's URL before routing.

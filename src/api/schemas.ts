@@ -2,11 +2,8 @@ import { Type } from 'typebox';
 import type { Static, TSchema, TStringOptions } from 'typebox';
 import { CURRENCIES } from '../domain/currencies.js';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../domain/limits.js';
-import { SAGA_STATUSES } from '../saga/common/index.js';
-import type { SagaStatus } from '../saga/common/index.js';
 import { STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
 import type { StepName } from '../workflows/order-saga.js';
-import { CURSOR_PATTERN } from './list-cursor.js';
 
 /** An unknown member is refused, never dropped: it may be the one that matters to its sender. */
 export const closed = { additionalProperties: false };
@@ -127,36 +124,6 @@ export const EventsQuery = Type.Object(
   {
     lastEventId: Type.Optional(
       Type.String({ description: 'The same as the header `Last-Event-ID`, which goes first.' }),
-    ),
-  },
-  closed,
-);
-
-/** 20 orders a page: a screen of them. 100 at most, some 100 KB. */
-export const DEFAULT_PAGE_SIZE = 20;
-
-/** The query of `GET /orders`. Numbers come as text. `cleanRequests` removes an empty `cursor` or `limit`. */
-export const ListQuery = Type.Object(
-  {
-    status: Type.Optional(
-      Type.Unsafe<SagaStatus>({
-        type: 'string',
-        enum: SAGA_STATUSES,
-        description: 'Where the orders stand. An operator’s token takes needs_attention only.',
-      }),
-    ),
-    userId: Type.Optional(text(ORDER_LIMITS.userIdLength, 'Who ordered.')),
-    cursor: Type.Optional(
-      Type.String({
-        pattern: `^$|${CURSOR_PATTERN}`,
-        description: 'nextCursor of the page before, with the same filters.',
-      }),
-    ),
-    limit: Type.Optional(
-      Type.String({
-        pattern: '^([1-9][0-9]?|100)?$',
-        description: `How many orders, 1–100. Default ${DEFAULT_PAGE_SIZE}.`,
-      }),
     ),
   },
   closed,

@@ -9,7 +9,8 @@ import { createEndpoints, EVENT_TYPES, MAX_ENDPOINTS } from '../webhooks/endpoin
 import { targetError } from '../webhooks/targets.js';
 import type { Authentication } from './auth.js';
 import type { ReadOrder } from './read-order.js';
-import { DEFAULT_PAGE_SIZE, NoQuery, OrderParams } from './schemas.js';
+import { DEFAULT_PAGE_SIZE } from './list-query.js';
+import { NoQuery, OrderParams } from './schemas.js';
 import {
   DeliveriesQuery,
   DeliveryParams,

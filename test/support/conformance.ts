@@ -53,7 +53,7 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
       if (value === undefined) continue;
       assert.ok(ajv.validate(schema as object, value), `${said} with ${name}: ${value}`);
     }
-    if (verb === 'head') return;
+    if (verb === 'head' || (status === 204 && response.content === undefined)) return;
     const [type = ''] = (header('content-type') ?? '').split(';');
     const media = response.content?.[type];
     assert.ok(media, `${said}: ${type}, which the document does not have`);

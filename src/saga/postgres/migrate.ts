@@ -63,13 +63,16 @@ export async function applyMigrations(
     await client.query(BEGIN);
     const migrator = migratorOf(client, await locate());
     const has = await migrator.getDatabaseVersion();
-    const newest = await migrator.getMaxVersion();
-    const next = has < newest ? has + 1 : has;
+    const later = (await migrator.getMigrations())
+      .map(({ version }) => version)
+      .filter((version) => version > has);
+    const isLast = later.length <= 1;
+    const next = later.length === 0 ? has : Math.min(...later);
     // Also checks the applied files against their stored checksums.
     applied.push(...(await migrator.migrate(String(next))).map(({ version }) => version));
-    if (next >= newest && applied[0] === 1) await onCreated?.();
+    if (isLast && applied[0] === 1) await onCreated?.();
     await client.query('commit');
-    if (next >= newest) return applied;
+    if (isLast) return applied;
   }
 }
 
