@@ -138,8 +138,13 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
   });
 
   it('frees the amount of a refund that fails after it has succeeded', async () => {
-    const order = await pay('pm_card_refundFail');
+    const order = await pay('pm_card_visa');
     const location = (await refund(order, {})).headers.get('location')!;
+    const { id } = stripe.account
+      .refunds()
+      .find(({ metadata }) => metadata['order_id'] === idOf(order))!;
+
+    stripe.account.settleRefund(id, 'failed');
 
     await until(async () => (await stack.get(location)).json['status'] === 'failed');
 

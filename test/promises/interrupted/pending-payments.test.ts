@@ -17,13 +17,13 @@ const idOf = ({ json }: WireAnswer): string => String(json['orderId']);
 
 describe('guarantee: a payment that needs the customer', () => {
   let stack: RunningStack;
-  /** Another API, whose orders capture manually and wait for two seconds. */
+  /** Another API, whose orders capture manually and wait for four seconds. */
   let api: string;
 
   before(async function () {
     this.timeout(180_000);
     stack = await impatientStack();
-    api = await stack.startApi({ PAYMENT_CAPTURE: 'manual', PAYMENT_ACTION_TIMEOUT_SECONDS: '2' });
+    api = await stack.startApi({ PAYMENT_CAPTURE: 'manual', PAYMENT_ACTION_TIMEOUT_SECONDS: '4' });
   });
   afterEach(() => heal(stack));
 
