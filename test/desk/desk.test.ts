@@ -18,7 +18,7 @@ const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 const REJECT_REFUNDS = [{ operation: 'refund', fault: 'error-before', status: 400 }];
 const MARKUP = '<img src="x" alt="markup"><b>bold</b>';
-const PATIENCE_MS = Number(process.env['DESK_PATIENCE'] ?? 60_000);
+const PATIENCE_MS = 60_000;
 
 describe('support console', function () {
   this.timeout(120_000);
@@ -155,6 +155,36 @@ describe('support console', function () {
     await moneyIs('Charged $45.00, refunded $10.00');
     assert.deepEqual([keys.length, new Set(keys).size], [3, 1]);
     assert.equal((await refundsOf(orderId)).length, 1);
+  });
+
+  it('shows a refund that the provider rejects, and frees its amount', async () => {
+    const orderId = await place();
+    // Someone has refunded at the provider.
+    await stack.payment.json(`/charges/${orderId}:pay/refunds`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', 'idempotency-key': randomUUID() },
+      body: JSON.stringify({ orderId, amount: 4000 }),
+    });
+    await open(orderId);
+    await press('Refund');
+    await press('Refund $45.00');
+
+    await sees(entries(), 'Refund of $45.00 failed', 'Failure code');
+    await press('Close');
+    await press('Refund');
+    await page.getByLabel('Amount').fill('5');
+    await press('Refund $5.00');
+    await moneyIs('Charged $45.00, refunded $5.00');
+  });
+
+  it('says that a sold-out order with manual capture was never charged', async () => {
+    const api = await stack.startApi({ PAYMENT_CAPTURE: 'manual' });
+    const { json } = await stack.post({ ...ORDER, ...SOLD_OUT }, { api });
+
+    await open(String(json['orderId']));
+
+    await moneyIs('Never charged');
+    await sees(entries(), 'Authorization voided');
   });
 
   it('lists a stuck refund, retries it and resolves it', async () => {

@@ -10,7 +10,7 @@ import type { OrderDocument } from './documents.js';
 import { useKept } from './kept.js';
 
 /** A refund that takes longer is followed on the order's page. */
-const WAIT_SECONDS = 5;
+const WAIT_SECONDS = 3;
 
 /** These come before the API looks at the key, so they say nothing about an earlier attempt. */
 const NOT_ADMITTED: readonly number[] = [401, 403, 404, 408, 429];

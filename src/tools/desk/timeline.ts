@@ -143,6 +143,8 @@ function ofRefund(refund: RefundDocument): Entry[] {
   };
   const ofSteps = steps.flatMap((step) => {
     const what = step.name === 'refund' ? name : 'Restock';
+    // The entry for the failure says the same, with the provider's code.
+    if (step.state === 'refused') return withActions(what, step, [], false);
     // The stored steps do not show a call that is in flight.
     const isInFlight = status === 'pending' && step.name === 'refund' && step.state === 'pending';
     const entries = ofStep(what, isInFlight ? { ...step, state: 'running' } : step);
