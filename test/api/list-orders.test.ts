@@ -145,14 +145,17 @@ describe('GET /orders', () => {
 
   it('finds a posted order by its key after the idempotency record is purged', async () => {
     const key = randomUUID();
-    // Without Temporal the request fails, but its order is stored first.
-    await api.post({ key, body: { userId: `user of ${key}`, amount: 1000 } });
-    await api.database.pool.query('delete from claims');
+    const withTemporal = await startApi({ config: { waitSeconds: 0 } });
+    try {
+      const { json } = await withTemporal.post({ key });
+      await withTemporal.database.pool.query('delete from claims');
 
-    const found = await ids({ q: key });
+      const found = await withTemporal.get(`/orders?q=${key}`);
 
-    assert.equal(found.length, 1);
-    assert.deepEqual(found, await ids({ userId: `user of ${key}` }));
+      assert.deepEqual(idsOf(found.json), [json['orderId']]);
+    } finally {
+      await withTemporal.stop();
+    }
   });
 
   it('pages through the matches of every kind, each order once', async () => {

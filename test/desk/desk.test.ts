@@ -160,11 +160,14 @@ describe('support console', function () {
   it('shows a refund that the provider rejects, and frees its amount', async () => {
     const orderId = await place();
     // Someone has refunded at the provider.
-    await stack.payment.json(`/charges/${orderId}:pay/refunds`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json', 'idempotency-key': randomUUID() },
-      body: JSON.stringify({ orderId, amount: 4000 }),
-    });
+    await fetch(
+      `http://127.0.0.1:${stack.env['PAYMENT_PORT'] ?? ''}/charges/${orderId}:pay/refunds`,
+      {
+        method: 'POST',
+        headers: { 'content-type': 'application/json', 'idempotency-key': randomUUID() },
+        body: JSON.stringify({ orderId, amount: 4000 }),
+      },
+    );
     await open(orderId);
     await press('Refund');
     await press('Refund $45.00');

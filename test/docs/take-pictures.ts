@@ -97,20 +97,13 @@ async function takeDesk(page: Page): Promise<void> {
   await page.setViewportSize(DESK);
   const orderId = orderIdOf(
     await stack.post({
-      ...ORDER,
+      ...SOLD_OUT,
       reference: 'SHOP-10482',
       metadata: { channel: 'web', coupon: 'WELCOME10' },
     }),
   );
   await page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/#${orderId}`);
-  await page.getByRole('button', { name: 'Refund', exact: true }).click();
-  await page.getByLabel('Amount').fill('10');
-  await page.getByLabel('Reason').fill('The box arrived damaged');
-  await page.getByLabel('Your name').fill('Grace');
-  await page.getByRole('button', { name: 'Refund $10.00' }).click();
-  await page.getByText('Charged $45.00, refunded $10.00').waitFor();
-  await page.reload();
-  await page.getByText('Charged $45.00, refunded $10.00').waitFor();
+  await page.getByText('Refunded $45.00').waitFor();
   await picture(page, 'order-desk', { ...DESK, x: 0, y: 0 });
 }
 
