@@ -11,6 +11,7 @@ const SCRIPTS = [
   'test:extended',
   'test:faults',
   'test:tutorial',
+  'test:stripe',
   'test:schema',
   'test:named',
   'hammer:ci',

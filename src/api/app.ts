@@ -84,11 +84,12 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
         void reply.header('cache-control', 'no-store');
       done();
     });
+    const limits = addRateLimits(app, config.rateLimitPerMinute);
     const authentication = createAuthentication({
       apiKeys: config.apiKeys,
       operatorKeys: config.operatorKeys,
       storedTokens,
-      limits: addRateLimits(app, config.rateLimitPerMinute),
+      limits,
     });
     const readOrder = createReadOrder(authentication, reader);
     logRequests(app, authentication);
@@ -131,7 +132,7 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
       documents,
       isSupported,
     });
-    addPaymentNotificationRoutes(app, { config, reader, payments });
+    addPaymentNotificationRoutes(app, { config, reader, payments, limits });
     const allowPrivate = config.webhookAllowPrivate;
     addWebhookRoutes(app, { authentication, readOrder, pool, allowPrivate });
     if (config.encryptionKeys.byId.size > 0) {

@@ -11,11 +11,14 @@ import { createTokenCheck, unauthorized } from '../platform/http/bearer-token.js
 import { Problem } from '../platform/http/problem.js';
 import type { OrderReader } from '../store/orders.js';
 import { API_PROBLEMS } from './problems.js';
+import type { RateLimits } from './rate-limits.js';
 
 export interface NotificationDependencies {
   readonly config: Config;
   readonly reader: OrderReader;
   readonly payments: PaymentUpdates;
+  /** Only requests without a valid token or signature are limited. A provider sends from few addresses. */
+  readonly limits: RateLimits;
 }
 
 type Refresh = (orderId: unknown, isAboutRefund: boolean) => Promise<void>;
@@ -25,9 +28,9 @@ export function addPaymentNotificationRoutes(
   app: HttpApp,
   dependencies: NotificationDependencies,
 ): void {
-  const { config, reader, payments } = dependencies;
-  const isAllowed =
-    config.paymentToken === undefined ? () => true : createTokenCheck(config.paymentToken);
+  const { config, reader, payments, limits } = dependencies;
+  const hasToken =
+    config.paymentToken === undefined ? undefined : createTokenCheck(config.paymentToken);
 
   /** An unknown order is no error: a provider's account may serve other systems too. */
   const refresh: Refresh = async (orderId, isAboutRefund) => {
@@ -43,7 +46,11 @@ export function addPaymentNotificationRoutes(
     '/payment-notifications',
     {
       schema: { hide: true, body: Type.Object({ orderId: Type.String() }) },
-      onRequest: (request, _reply, done) => done(isAllowed(request) ? undefined : unauthorized()),
+      onRequest: (request, _reply, done) => {
+        const isAllowed = hasToken?.(request);
+        if (isAllowed !== true) limits.countUnknown(request);
+        done(isAllowed === false ? unauthorized() : undefined);
+      },
     },
     async (request, reply) => {
       await refresh(request.body.orderId, true);
@@ -52,13 +59,15 @@ export function addPaymentNotificationRoutes(
   );
 
   const secret = config.payments.stripe.webhookSecret;
-  if (secret !== undefined) void app.register((scope) => addStripeWebhook(scope, secret, refresh));
+  if (secret !== undefined)
+    void app.register((scope) => addStripeWebhook(scope, secret, refresh, limits));
 }
 
 async function addStripeWebhook(
   app: FastifyInstance,
   secret: string,
   refresh: Refresh,
+  limits: RateLimits,
 ): Promise<void> {
   const { webhooks } = (await import('stripe')).default;
   // The signature covers the bytes as they were sent.
@@ -72,12 +81,14 @@ async function addStripeWebhook(
     return { received: true };
   });
 
-  function verify({ body, headers }: FastifyRequest): unknown {
+  function verify(request: FastifyRequest): unknown {
+    const { body, headers } = request;
     try {
       return Object(
         webhooks.constructEvent(body as Buffer, headers['stripe-signature'] ?? '', secret),
       );
     } catch {
+      limits.countUnknown(request);
       // The SDK's error holds the whole body, which may have a client secret.
       throw new Problem(API_PROBLEMS['signature-invalid']);
     }

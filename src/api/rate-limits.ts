@@ -10,6 +10,9 @@ const MINUTE_MS = 60_000;
 /** 20,000 callers are counted at a time; beyond that the one seen longest ago begins anew. */
 const MAX_COUNTED = 20_000;
 
+/** These routes count a request themselves, once they know who sent it. */
+const AUTHENTICATED = /^\/(?:orders|refunds|webhook-endpoints|stripe|payment-notifications)/;
+
 /** Counts requests in this process. Every method throws a Problem `rate-limited` where there were too many. */
 export interface RateLimits {
   /** Counts a request of a client that is known, by client and address; reads apart from the rest. */
@@ -31,8 +34,7 @@ export function addRateLimits(app: HttpApp, perMinute: number): RateLimits {
   const unknown = createCounter(perMinute);
   app.addHook('onRequest', (request, _reply, done) => {
     const { url = '' } = request.routeOptions;
-    // These need a token, hence count for themselves.
-    if (!PROBES.has(url) && !url.startsWith('/orders')) unknown.count(addressOf(request));
+    if (!PROBES.has(url) && !AUTHENTICATED.test(url)) unknown.count(addressOf(request));
     done();
   });
   return {

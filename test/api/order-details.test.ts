@@ -145,12 +145,12 @@ describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
       );
     const sign = (payload: string, change = {}) =>
       Stripe.webhooks.generateTestHeaderString({ payload, secret: SECRET, ...change });
-    const send = async (payload: string, signature: string | null = sign(payload)) => {
+    const send = async (payload: string, signature: string | null = sign(payload), to = api) => {
       const headers = {
         'content-type': 'application/json; charset=utf-8',
         ...(signature && { 'stripe-signature': signature }),
       };
-      return (await api.app.inject({ method: 'POST', url: '/stripe/webhook', headers, payload }))
+      return (await to.app.inject({ method: 'POST', url: '/stripe/webhook', headers, payload }))
         .statusCode;
     };
 
@@ -170,6 +170,18 @@ describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
       );
       assert.equal(await send(event), 200);
       assert.doesNotMatch(api.logLines.join(), /canary/);
+    });
+
+    it('however many come, and limits only those that are not signed', async () => {
+      const { payments } = parseConfig({ STRIPE_WEBHOOK_SECRET: SECRET });
+      const strict = await startApi({ config: { payments, rateLimitPerMinute: 1 } });
+      const event = eventOf('of another system');
+      const statuses = [];
+      for (const signature of [null, null, sign(event), sign(event)])
+        statuses.push(await send(event, signature, strict));
+      await strict.stop();
+
+      assert.deepEqual(statuses, [400, 429, 200, 200]);
     });
 
     it('as a reason to ask again, and never as a payment', async () => {

@@ -3,7 +3,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { writeIfChanged } from './write-if-changed.js';
 
-/** A step of `npm run build`: bundles the order desk, so that the page needs nothing but this server. */
+/** A step of `npm run build`: bundles the support console, so that the page needs nothing but this server. */
 const source = fileURLToPath(new URL('../../../src/tools/desk/', import.meta.url));
 const target = fileURLToPath(new URL('../../desk/', import.meta.url));
 
