@@ -6,6 +6,7 @@ import type { TestDatabase } from '../support/postgres.js';
 import { SEED } from '../support/seed.js';
 import { brokenClauses } from './conformance.js';
 import { FAULTS } from './fake-faults.js';
+import type { Fault, Operation } from './fake-faults.js';
 import { startFakeStripe } from './fake-stripe.js';
 import type { FakeStripe } from './fake-stripe.js';
 import { definite, newOrder, startStripeService, TOKEN } from './service.js';
@@ -67,23 +68,31 @@ describe('the payment service in Stripe mode, under faults', () => {
   });
 
   it('moves money once, whichever call to Stripe fails in whichever way', async () => {
-    const service = await start();
-    for (const [name, [kept, ...calls]] of Object.entries(STORIES)) {
-      for (const operation of ['create', 'confirm', 'capture', 'cancel', 'refund'] as const) {
-        for (const fault of FAULTS) {
+    // A fake for each case, so that the SDK's pauses after a cut connection overlap.
+    async function runStories(fault: Fault, operation: Operation): Promise<void> {
+      const fake = await startFakeStripe();
+      const service = await startStripeService(database.pool, fake);
+      try {
+        for (const [name, [kept, ...calls]] of Object.entries(STORIES)) {
           // That refund needs an operator; adapter.test.ts covers it.
           if (kept === 700 && operation === 'refund' && fault === 'error-before') continue;
           const [orderId, message] = [newOrder(), `${name}, ${operation}, ${fault}`];
-          stripe.fail(operation, fault, 2);
+          fake.fail(operation, fault, 2);
           for (const [call, status] of calls) {
             assert.equal((await definite(() => call(service, orderId))).status, status, message);
           }
-          stripe.heal();
-          await stripe.deliverLate();
-          assertMoney(stripe.moneyOf(orderId), kept, message);
+          fake.heal();
+          await fake.deliverLate();
+          assertMoney(fake.moneyOf(orderId), kept, message);
         }
+      } finally {
+        await service.app.close();
+        await fake.close();
       }
     }
+
+    const operations = ['create', 'confirm', 'capture', 'cancel', 'refund'] as const;
+    await Promise.all(FAULTS.flatMap((fault) => operations.map((one) => runStories(fault, one))));
   });
 
   it('keeps no money if a process stops at any statement, and resumes after the compensation', async () => {
