@@ -1,7 +1,9 @@
 /** stripe-mock checks each request against Stripe's OpenAPI description, and returns fixed objects. */
 import assert from 'node:assert/strict';
 import { parseConfig } from '../../../src/platform/config.js';
+import type { Config } from '../../../src/platform/config.js';
 import type { NewPayment, Provider } from '../../../src/services/payment/adapter/provider.js';
+import { createStripeClient } from '../../../src/services/payment/stripe/client.js';
 import { createStripeProvider } from '../../../src/services/payment/stripe/provider.js';
 import { startStripeMock } from './programs.js';
 import type { StandIn } from './programs.js';
@@ -23,13 +25,14 @@ const FULL: NewPayment = {
 
 describe('the Stripe provider against stripe-mock', () => {
   let mock: StandIn;
+  let config: Config;
   let provider: Provider;
   let log: unknown[];
 
   before(async function () {
     this.timeout(600_000);
     mock = await startStripeMock();
-    const config = parseConfig({ STRIPE_API_URL: mock.url, STRIPE_SECRET_KEY: mock.secretKey });
+    config = parseConfig({ STRIPE_API_URL: mock.url, STRIPE_SECRET_KEY: mock.secretKey });
     const write = (...line: unknown[]): void => void log.push(line);
     provider = createStripeProvider(config, { info: write, error: write });
   });
@@ -57,8 +60,10 @@ describe('the Stripe provider against stripe-mock', () => {
   });
 
   it('would notice an invalid request', async () => {
-    const long = { ...PLAIN, paymentCustomer: 'c'.repeat(5_001) };
+    const params = { amount: 1000, currency: 'eur', no_such_parameter: true };
 
-    await assert.rejects(provider.create(long, 'key'), { name: 'Rejected' });
+    await assert.rejects(createStripeClient(config).paymentIntents.create(params), {
+      statusCode: 400,
+    });
   });
 });
