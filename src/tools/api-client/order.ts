@@ -1,24 +1,23 @@
 import { formatMoney, moneyAtStake } from '../../domain/money.js';
-import type { OrderItem } from '../../domain/order.js';
-import { isFinal } from '../../saga/common/index.js';
+import type { OrderDocument as CurrentDocument } from '../../orders/documents.js';
+import { isFinal, isWaiting } from '../../saga/common/index.js';
 import type { Intervention, SagaStatus, StepRecord } from '../../saga/common/index.js';
 import { labelsOf } from '../../workflows/order-saga.js';
 
+/** The fields that an API of the first release does not send. */
+type LaterField =
+  | 'tenant'
+  | 'reference'
+  | 'metadata'
+  | 'amountRefunded'
+  | 'paymentId'
+  | 'nextAction'
+  | 'failure'
+  | 'cancelRequest';
+
 /** An order as `GET /orders/{orderId}` shows it. */
-export interface OrderDocument {
-  readonly orderId: string;
-  readonly sagaId: string;
-  readonly status: SagaStatus;
-  readonly userId: string | null;
-  readonly amount: number;
-  readonly currency: string;
-  readonly items: readonly OrderItem[];
-  readonly steps: readonly StepRecord[];
-  readonly reason: string | null;
-  readonly createdAt: string;
-  readonly updatedAt: string;
-  readonly temporalUi: string | null;
-}
+export type OrderDocument = Omit<CurrentDocument, LaterField> &
+  Partial<Pick<CurrentDocument, LaterField>>;
 
 export const STATUS_WORDS: Readonly<Record<SagaStatus, string>> = {
   processing: 'processing',
@@ -33,13 +32,17 @@ export const money = (amountMinor: number, currency: string): string =>
   formatMoney(amountMinor, currency, []);
 
 /** Who acted, with the token's name if they gave another one. */
-export const actorOf = ({ who, operator = who }: Intervention): string =>
+export const actorOf = ({ who, operator = who }: Pick<Intervention, 'who' | 'operator'>): string =>
   operator === who ? who : `${who} (token ${operator})`;
 
 export function whereTheMoneyIs({ steps, amount, currency }: OrderDocument): string {
   const text = moneyAtStake(money(amount, currency), steps).replaceAll('**', '');
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
+
+/** A step's state, or `waiting` while it waits for an outside event. */
+export const stateOf = (step: StepRecord | undefined): string =>
+  step?.state === 'running' && isWaiting(step) ? 'waiting' : (step?.state ?? 'pending');
 
 export interface Change {
   readonly text: string;
@@ -56,9 +59,9 @@ export function changes(
     before?.steps.find((step) => step.name === name);
   const status = after.status === (before?.status ?? 'processing') ? [] : [endOf(after)];
   const forward = after.steps.flatMap((step) =>
-    step.state === (earlier(step)?.state ?? 'pending')
+    stateOf(step) === stateOf(earlier(step))
       ? []
-      : [{ text: `${labelsOf(step.name).run} ${step.state}, key ${step.key}` }],
+      : [{ text: `${labelsOf(step.name).run} ${stateOf(step)}, key ${step.key}` }],
   );
   // Undos run newest first.
   const back = [...after.steps].reverse().flatMap((step) => {

@@ -31,6 +31,22 @@ export interface Api {
 /** 15 s beyond what the API was asked to wait: it bounds all its own waits, and answers 503 within ten. */
 const ANSWER_LIMIT_MS = 15_000;
 
+export interface AsOperator {
+  /** Whether to call with an operator's token, which reaches the orders of all tenants. */
+  readonly operator?: boolean;
+}
+
+export const callerOf = ({ operator }: AsOperator): Caller =>
+  operator === true ? 'operator' : 'tenant';
+
+export const orderPath = (orderId: string): string => `/orders/${encodeURIComponent(orderId)}`;
+
+interface AskOptions extends Omit<Call, 'base' | 'token' | 'signal'> {
+  readonly waitSeconds?: number;
+  /** What to tell the user if no response comes. */
+  readonly repeatHint?: string;
+}
+
 /** Finds the API and the caller's token, and says so where it is a stack that nobody named. */
 export async function apiFor(
   { env, terminal, interrupted }: Context,
@@ -51,19 +67,25 @@ export async function apiFor(
 export async function ask(
   { base, token, interrupted }: Api,
   path: string,
-  options: Omit<Call, 'base' | 'token' | 'signal'> & { readonly waitSeconds?: number } = {},
+  options: AskOptions = {},
 ): Promise<Answer> {
-  const { waitSeconds = 0, ...rest } = options;
+  const { waitSeconds = 0, repeatHint, ...rest } = options;
   const late = AbortSignal.timeout(ANSWER_LIMIT_MS + waitSeconds * 1_000);
   try {
     const signal = AbortSignal.any([interrupted, late]);
     return await call(path, { ...rest, base, token, signal });
   } catch (error) {
-    if (interrupted.aborted) throw new CommandFailure(EXIT.interrupted, 'Ended by ctrl-c.');
+    if (interrupted.aborted) {
+      throw new CommandFailure(
+        EXIT.interrupted,
+        'Ended by ctrl-c.',
+        repeatHint ? { todo: repeatHint } : {},
+      );
+    }
     if (!late.aborted && !(error instanceof CallError)) throw error;
     const why = late.aborted ? 'gives no answer' : 'can not be reached';
     throw new CommandFailure(EXIT.unreachable, `The API at ${base} ${why}.`, {
-      todo: 'Nothing is lost: see "npx order-saga doctor", then send it again, an order with the same key.',
+      todo: `Nothing is lost: see "npx order-saga doctor". ${repeatHint ?? 'Then run the command again.'}`,
     });
   }
 }
@@ -75,12 +97,29 @@ export async function demand(...args: Parameters<typeof ask>): Promise<Answer['j
   return answer.json;
 }
 
+/** @throws CommandFailure for a tenant, who would be shown only its own orders and take them for all. */
+export async function demandOperator(api: Api): Promise<void> {
+  // A tenant may not list another tenant's orders, and none has this name.
+  const { status } = await ask(api, '/orders?limit=1&tenant=*');
+  // An API of the first release does not know the parameter, and gives an unfiltered list to tenants only.
+  const isTenant =
+    status === 400 ? (await ask(api, '/orders?limit=1')).status === 200 : status === 403;
+  if (!isTenant) return;
+  throw new CommandFailure(EXIT.refused, 'This is the token of a tenant, not of an operator.', {
+    todo: 'Make one with "npx order-saga clients add NAME --operator", and set ORDER_SAGA_OPERATOR_TOKEN.',
+  });
+}
+
 /** A problem of the API, for people: its title, then what to do. */
-export function refused({ base }: Pick<Api, 'base'>, { status, json }: Answer): CommandFailure {
+export function refused(
+  { base }: Pick<Api, 'base'>,
+  { status, json }: Answer,
+  subject = 'order',
+): CommandFailure {
   const { title, detail, type } = json;
   const slug = slugOf(json);
   if (slug === 'not-found') {
-    return new CommandFailure(EXIT.refused, 'There is no such order (404 not-found).', {
+    return new CommandFailure(EXIT.refused, `There is no such ${subject} (404 not-found).`, {
       todo: 'A tenant sees its own orders only. "npx order-saga explain" takes a key as well as an id.',
       problem: json,
     });

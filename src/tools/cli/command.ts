@@ -1,5 +1,7 @@
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { Context } from './api.js';
+import { idempotencyKey, integer } from './arguments.js';
 import type { ExitCode } from './exit-codes.js';
 
 /** Runs a command with what `--json` makes of the terminal. */
@@ -10,3 +12,16 @@ export type Run = (
 
 export const withJson = (command: Command): Command =>
   command.option('--json', 'write JSON, one value; of watch, one a line');
+
+/** Adds the options of `KeyedOptions`. */
+export const withKey = (command: Command): Command =>
+  command
+    .option(
+      '-k, --key <key>',
+      'the Idempotency-Key; without one a new key is made and shown',
+      idempotencyKey,
+    )
+    .option('-w, --wait <seconds>', 'for the outcome; 0 does not wait', integer(0, 60), 10);
+
+export const operatorOption = (): Option =>
+  new Option('--operator', 'use an operator’s token, which reaches the orders of all tenants');

@@ -1,14 +1,14 @@
 /** How a command ended. Scripts go by these: they are as fixed as an address of the API. */
 export const EXIT = {
   done: 0,
-  /** The order has ended and did not go through. */
+  /** The order or refund has ended and did not go through. */
   notThrough: 1,
   usage: 2,
   refused: 3,
   unreachable: 4,
   /** `explain` has found a contradiction, or `doctor` a failure. */
   unsound: 5,
-  /** The order goes on; the time to wait for its end is over. */
+  /** The order or refund goes on. */
   unfinished: 6,
   interrupted: 130,
 } as const;
@@ -16,14 +16,14 @@ export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
 export const EXIT_CODES_HELP = `
 Exit codes:
-  0    done; for submit and watch: the order is confirmed
-  1    the order has ended and did not go through: declined, out of stock, cancelled
+  0    done; for submit and watch: the order is confirmed; for refund: it has succeeded
+  1    the order has ended and did not go through: declined, out of stock, cancelled; or the refund failed
   2    the command line or the environment is not understood
   3    refused by the API: see the problem that is shown
   4    not reachable: the API, Postgres, Temporal or a service; nothing is lost, try again
   5    not sound: explain has found a contradiction, doctor a failure
-  6    not finished: the order goes on, the time to wait is over
-  130  ended by ctrl-c; an order that was sent goes on`;
+  6    not finished: the order or refund goes on; its payment is pending, or the time to wait is over
+  130  ended by ctrl-c; an order or refund that was sent goes on`;
 
 /** A command that can't do what it was asked to; its message is for people. */
 export class CommandFailure extends Error {

@@ -11,6 +11,7 @@ import { explain } from './explain/explain.js';
 import type { ExplainOptions } from './explain/explain.js';
 import { retry, settle } from './ops.js';
 import type { OperatorsWord, RetryOptions } from './ops.js';
+import { addStuckRefundCommands } from './refund-commands.js';
 import { stock } from './stock.js';
 import { upgrade } from './upgrade.js';
 
@@ -23,8 +24,8 @@ export function addOperatorCommands(program: Command, run: Run): void {
     .addHelpText(
       'after',
       `
-Reads the claim and the order in Postgres, the workflow in Temporal, and the ledgers and calls of both services;
-holds each against the others; and counts. What disagrees is named, and ends with exit code 5.
+Compares the idempotency record, the order and its refunds in Postgres, the workflows in Temporal, the ledgers and
+calls of both services, and the payment's current state. It names each contradiction, and then exits with 5.
 Beside the API's, it takes DATABASE_URL, the TEMPORAL_… variables, PAYMENT_URL, PAYMENT_TOKEN, INVENTORY_URL and
 INVENTORY_TOKEN, as the worker does; or, where none is set, the stack on DATA_DIR.
 
@@ -40,12 +41,13 @@ ${EXIT_CODES_HELP}`,
 
   withJson(program.command('doctor'))
     .description(
-      'Look whether servers, schema, retention, worker, schedules and clocks fit, and say what to do.',
+      'Check the servers, schema, worker, schedules, clocks, Stripe and refunds, and say what to do.',
     )
     .addHelpText(
       'after',
       `
 Changes nothing. Takes the same variables as explain, and TASK_QUEUE and IDEMPOTENCY_TTL_SECONDS, as the worker has them.
+It also takes PAYMENT_PROVIDER, PAYMENT_CAPABILITIES and PAYMENT_CAPTURE, as the API has them.
 A warning leaves the exit code 0, a failure makes it 5.
 ${EXIT_CODES_HELP}`,
     )
@@ -87,8 +89,7 @@ Examples:
 
   const ops = program
     .command('ops')
-    .description('Settle an undo that is stuck, or try all again, with an operator’s token.')
-    .usage('retry|resolve <order> <step> --why <text>');
+    .description('Retry or resolve stuck compensations and refunds, with an operator’s token.');
   const word = (action: 'retry' | 'resolve', description: string, examples: string): Command =>
     withJson(ops.command(action))
       .description(description)
@@ -129,4 +130,6 @@ After ctrl-c the same command goes on with those that are still stuck.`,
     .action((order: string, step: StepName, options: OperatorsWord) =>
       run(options, (context) => settle(context, 'resolve', order, step, options)),
     );
+
+  addStuckRefundCommands(ops, run);
 }

@@ -2,11 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { StepName } from '../../workflows/order-saga.js';
 import { slugOf } from '../api-client/http.js';
 import type { Answer } from '../api-client/http.js';
-import { apiFor, ask, refused } from './api.js';
+import { apiFor, ask, demandOperator, orderPath, refused } from './api.js';
 import type { Api, Context } from './api.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
-import { demandOperator } from './orders.js';
 import type { OrderPage } from './orders.js';
 import type { Terminal } from './terminal.js';
 
@@ -141,7 +140,7 @@ const tell = (
   step: StepName,
   { who, why }: OperatorsWord,
 ): Promise<Answer> =>
-  ask(api, `/orders/${encodeURIComponent(orderId)}/undo/${action}`, {
+  ask(api, `${orderPath(orderId)}/undo/${action}`, {
     method: 'POST',
     body: { step, why, ...(who !== undefined && { who }) },
   });

@@ -1,7 +1,13 @@
+import { moneyStatement } from '../../domain/money-statement.js';
+import type { NextAction } from '../../domain/payment.js';
+import type { RefundDocument, StepDocument } from '../../orders/documents.js';
+import { isWaiting } from '../../saga/common/index.js';
 import type { SagaStatus } from '../../saga/common/index.js';
-import { actorOf, money, STATUS_WORDS, whereTheMoneyIs } from '../api-client/order.js';
+import { orderSaga } from '../../workflows/order-saga.js';
+import { actorOf, money, stateOf, STATUS_WORDS } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
-import { table } from './terminal.js';
+import { refundLines } from './refund-text.js';
+import { indented, plain, table } from './terminal.js';
 import type { Style, Terminal } from './terminal.js';
 
 const COLOURS: Readonly<Record<SagaStatus, Style>> = {
@@ -16,57 +22,121 @@ export const paintedStatus = ({ paint }: Terminal, status: SagaStatus): string =
   paint(COLOURS[status], STATUS_WORDS[status]);
 
 /** An order as `status` shows it. */
-export function orderLines(terminal: Terminal, order: OrderDocument): readonly string[] {
-  const { paint } = terminal;
+export function orderLines(
+  terminal: Terminal,
+  order: OrderDocument,
+  refunds: readonly RefundDocument[],
+): readonly string[] {
   const reason = order.reason === null ? '' : `, ${order.reason}`;
-  const facts: readonly (readonly [string, string | null])[] = [
-    ['amount', money(order.amount, order.currency)],
+  const sections = [
+    table(factsOf(order)),
+    table(order.steps.flatMap(stepRows).map((row) => row.map(plain))),
+    order.steps.flatMap(errorLines),
+    refundLines(terminal, refunds),
+    [moneyStatement(order, refunds)],
+    isPaymentPending(order) ? pendingPaymentLines(order.orderId, order.nextAction) : [],
+  ].filter((lines) => lines.length > 0);
+  return [
+    `${terminal.paint('bold', order.orderId)}  ${paintedStatus(terminal, order.status)}${reason}`,
+    ...sections.flatMap((lines, index) => [...(index === 0 ? [] : ['']), ...indented(lines)]),
+  ];
+}
+
+function factsOf(order: OrderDocument): readonly (readonly string[])[] {
+  const { amountRefunded = 0, currency, failure, metadata = {}, cancelRequest } = order;
+  const canceller = cancelRequest?.who ?? cancelRequest?.operator;
+  const by = canceller === undefined ? '' : ` by ${actorOf({ ...cancelRequest, who: canceller })}`;
+  const facts: readonly (readonly [string, string | null | undefined])[] = [
+    ['amount', money(order.amount, currency)],
+    ['refunded', amountRefunded > 0 ? money(amountRefunded, currency) : null],
+    ['tenant', order.tenant],
     ['user', order.userId],
+    ['reference', order.reference],
     ['items', order.items.map(({ sku, quantity }) => `${quantity} × ${sku}`).join(', ')],
+    ...Object.entries(metadata).map(
+      ([key, value], index) => [index === 0 ? 'metadata' : '', `${key}=${value}`] as const,
+    ),
+    ['payment id', order.paymentId],
+    ['decline code', failure?.declineCode],
+    ['unavailable', failure?.skus?.join(', ')],
+    ['cancel', cancelRequest && `requested at ${cancelRequest.at}${by}`],
     ['workflow', order.sagaId],
     ['created', order.createdAt],
     ['updated', order.updatedAt],
     ['Web UI', order.temporalUi],
   ];
-  const steps = order.steps.flatMap((step) => [
-    [step.name, step.state, step.key, callsOf(step.attempts)],
-    ['  undo', step.compensationState, step.compensationKey, ''],
+  return facts.flatMap(([name, value]) => (value ? [[name, plain(value)]] : []));
+}
+
+function stepRows(step: StepDocument): readonly (readonly string[])[] {
+  const { name, compensationState, compensationKey, compensationOutcome = '' } = step;
+  // A step that this release does not know may have a compensation.
+  const hasCompensation = !(name in orderSaga.steps) || orderSaga.steps[name]?.compensate;
+  return [
+    [name, stateOf(step), step.key, callsOf(step.attempts)],
+    ...(hasCompensation
+      ? [['  compensation', compensationState, compensationKey, compensationOutcome]]
+      : []),
     ...(step.interventions ?? []).map((one) => [
       '',
       one.action,
       `${actorOf(one)}: ${one.why}`,
       one.at,
     ]),
-  ]);
-  return [
-    `${paint('bold', order.orderId)}  ${paintedStatus(terminal, order.status)}${reason}`,
-    ...indented(table(facts.flatMap(([name, value]) => (value === null ? [] : [[name, value]])))),
-    '',
-    ...indented(table(steps)),
-    '',
-    `  ${whereTheMoneyIs(order)}`,
   ];
 }
 
-/** Orders one a line, as `list` shows them. */
-export function listLines(terminal: Terminal, orders: readonly OrderDocument[]): readonly string[] {
-  const { paint } = terminal;
-  const head = ['ORDER', 'STATUS', 'AMOUNT', 'USER', 'CREATED', 'REASON'];
+const errorLines = ({ name, lastError, compensationLastError }: StepDocument): readonly string[] =>
+  [
+    ...(lastError ? [`last error of ${name}: ${lastError}`] : []),
+    ...(compensationLastError
+      ? [`last error of the ${name} compensation: ${compensationLastError}`]
+      : []),
+  ].map(plain);
+
+export const isPaymentPending = ({ status, steps }: OrderDocument): boolean =>
+  status === 'processing' && steps.some(isWaiting);
+
+/** What to do about a pending payment. Whoever has a client secret can pay or read the payment, so it is not shown. */
+export function pendingPaymentLines(
+  orderId: string,
+  action: NextAction | null | undefined,
+): readonly string[] {
+  switch (action?.type) {
+    case 'redirect':
+      return ['The payment is pending. Send the customer to:', `  ${plain(action.url)}`];
+    case 'client_secret':
+      return [
+        'The payment is pending. Your checkout page must complete it with the client secret:',
+        `  npx order-saga status ${orderId} --json | jq -r .nextAction.clientSecret`,
+        'To get a redirect URL instead, place orders with --return-url.',
+      ];
+    default:
+      return ['The payment is pending. It waits for the customer or the payment provider.'];
+  }
+}
+
+/** Orders one a line, as `list` shows them. New columns go last, for scripts that count them. */
+export function listLines(
+  terminal: Terminal,
+  orders: readonly OrderDocument[],
+  withTenant: boolean,
+): readonly string[] {
+  const head = ['ORDER', 'STATUS', 'AMOUNT', 'USER', 'CREATED', 'REASON', 'REFERENCE'];
   return table([
-    head.map((name) => paint('bold', name)),
+    [...head, ...(withTenant ? ['TENANT'] : [])].map((name) => terminal.paint('bold', name)),
     ...orders.map((order) => [
       order.orderId,
       paintedStatus(terminal, order.status),
       money(order.amount, order.currency),
-      order.userId ?? '-',
+      plain(order.userId ?? '-'),
       order.createdAt,
       order.reason ?? '-',
+      plain(order.reference ?? '-'),
+      ...(withTenant ? [order.tenant ?? '-'] : []),
     ]),
   ]);
 }
-
-export const indented = (lines: readonly string[]): readonly string[] =>
-  lines.map((line) => `  ${line}`);
 
 const callsOf = (attempts: number | undefined): string =>
   attempts === undefined ? '' : `${attempts} ${attempts === 1 ? 'call' : 'calls'}`;

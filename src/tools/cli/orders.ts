@@ -3,20 +3,20 @@ import { CallError } from '../api-client/http.js';
 import { changes, timeOf } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
 import { watchOrder } from '../api-client/watch-order.js';
-import { apiFor, ask, demand } from './api.js';
-import type { Api, Context } from './api.js';
+import { apiFor, callerOf, demand, demandOperator, orderPath } from './api.js';
+import type { AsOperator, Context } from './api.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
-import { listLines, orderLines, paintedStatus } from './order-text.js';
-
-interface AsOperator {
-  /** Whether an operator asks, who may read the orders of all tenants. */
-  readonly operator?: boolean;
-}
-
-const callerOf = ({ operator }: AsOperator) => (operator === true ? 'operator' : 'tenant');
-
-const pathOf = (orderId: string): string => `/orders/${encodeURIComponent(orderId)}`;
+import {
+  isPaymentPending,
+  listLines,
+  orderLines,
+  paintedStatus,
+  pendingPaymentLines,
+} from './order-text.js';
+import { retryRefundHint } from './refund-text.js';
+import { refundsOf } from './refunds.js';
+import { plain } from './terminal.js';
 
 /** `status`: where an order stands. */
 export async function status(
@@ -26,9 +26,13 @@ export async function status(
 ): Promise<ExitCode> {
   const { terminal } = context;
   const api = await apiFor(context, callerOf(options));
-  const order = (await demand(api, pathOf(orderId))) as unknown as OrderDocument;
+  const order = (await demand(api, orderPath(orderId))) as unknown as OrderDocument;
   if (terminal.json) terminal.out(JSON.stringify(order));
-  else for (const line of orderLines(terminal, order)) terminal.out(line);
+  else {
+    const refunds = order.status === 'confirmed' ? await refundsOf(api, orderId) : [];
+    for (const line of orderLines(terminal, order, refunds)) terminal.out(line);
+    for (const refund of refunds) if (refund.needsAttention) terminal.note(retryRefundHint(refund));
+  }
   for (const { name, compensationState } of order.steps) {
     if (compensationState !== 'stuck') continue;
     terminal.note(
@@ -47,7 +51,7 @@ export async function watch(
   const { terminal, interrupted } = context;
   const api = await apiFor(context, callerOf(options));
   // Asked for first: an unknown order is told as a problem, and an API that is away is not waited for.
-  let last = (await demand(api, pathOf(orderId))) as unknown as OrderDocument;
+  let last = (await demand(api, orderPath(orderId))) as unknown as OrderDocument;
   show(undefined, last);
   if (!isFinal(last.status)) await follow();
   if (!isFinal(last.status))
@@ -66,7 +70,12 @@ export async function watch(
     }
     // What had happened before has no time, unless the order says when.
     for (const { text, at = before && after.updatedAt } of changes(before, after)) {
-      terminal.out(`  ${at === undefined ? ' '.repeat(8) : timeOf(at)}  ${text}`);
+      terminal.out(`  ${at === undefined ? ' '.repeat(8) : timeOf(at)}  ${plain(text)}`);
+    }
+    if (isPaymentPending(after) && !(before && isPaymentPending(before))) {
+      for (const line of pendingPaymentLines(orderId, after.nextAction)) terminal.note(line);
+      // An event stream never carries the action.
+      if (before) terminal.note(`For the customer's next step: npx order-saga status ${orderId}`);
     }
   }
 
@@ -91,11 +100,23 @@ export async function watch(
   }
 }
 
+export interface CancelOptions extends AsOperator {
+  readonly who?: string;
+}
+
 /** `cancel`: asks for an order to be undone. */
-export async function cancel(context: Context, orderId: string): Promise<ExitCode> {
+export async function cancel(
+  context: Context,
+  orderId: string,
+  options: CancelOptions,
+): Promise<ExitCode> {
   const { terminal } = context;
-  const api = await apiFor(context, 'tenant');
-  const answer = await demand(api, `${pathOf(orderId)}/cancel`, { method: 'POST' });
+  const { who, operator } = options;
+  const api = await apiFor(context, callerOf(options));
+  const answer = await demand(api, `${orderPath(orderId)}/cancel`, {
+    method: 'POST',
+    ...(who !== undefined && { body: { who } }),
+  });
   if (terminal.json) {
     terminal.out(JSON.stringify(answer));
     return EXIT.done;
@@ -106,13 +127,20 @@ export async function cancel(context: Context, orderId: string): Promise<ExitCod
       ? `${orderId} is cancelled.`
       : `${orderId}: the cancel is taken. It ends cancelled, unless its workflow had ended before.`,
   );
-  if (!hasEnded) terminal.note(`Next: npx order-saga watch ${orderId}`);
+  if (!hasEnded)
+    terminal.note(`Next: npx order-saga watch ${orderId}${operator ? ' --operator' : ''}`);
   return EXIT.done;
 }
 
 export interface ListOptions extends AsOperator {
   readonly status?: string;
   readonly user?: string;
+  /** An order id, a reference, a user id or an idempotency key. */
+  readonly search?: string;
+  readonly reference?: string;
+  readonly createdFrom?: string;
+  readonly createdTo?: string;
+  readonly tenant?: string;
   readonly limit?: number;
   readonly cursor?: string;
 }
@@ -124,22 +152,20 @@ export interface OrderPage {
   readonly nextCursor: string | null;
 }
 
-/** @throws CommandFailure for a tenant, who would be shown its own orders, and take "none" for all. */
-export async function demandOperator(api: Api): Promise<void> {
-  if ((await ask(api, '/orders?limit=1')).status !== 200) return;
-  throw new CommandFailure(EXIT.refused, 'This is the token of a tenant, not of an operator.', {
-    todo: 'Make one with "npx order-saga clients add NAME --operator", and set ORDER_SAGA_OPERATOR_TOKEN.',
-  });
-}
-
-/** `list`: a tenant's orders, newest first; for operators, those of all tenants that need a person. */
+/** `list`: a tenant's orders, or for an operator those of all tenants, newest first. */
 export async function list(context: Context, options: ListOptions): Promise<ExitCode> {
   const { terminal } = context;
+  const { operator = false, search, reference, createdFrom, createdTo, tenant } = options;
   const api = await apiFor(context, callerOf(options));
-  if (options.operator === true) await demandOperator(api);
+  if (operator) await demandOperator(api);
+  const filters = { q: search, reference, createdFrom, createdTo, tenant };
+  // An operator who is not searching gets the orders that need one.
+  const isQueue = operator && Object.values(filters).every((value) => value === undefined);
+  const status = options.status ?? (isQueue ? 'needs_attention' : 'all');
   const query = new URLSearchParams();
   const wanted = {
-    status: options.status ?? (options.operator === true ? 'needs_attention' : undefined),
+    ...filters,
+    status: status === 'all' ? undefined : status,
     userId: options.user,
     limit: options.limit?.toString(),
     cursor: options.cursor,
@@ -153,7 +179,7 @@ export async function list(context: Context, options: ListOptions): Promise<Exit
     return EXIT.done;
   }
   if (page.orders.length === 0) terminal.note('There are no such orders.');
-  else for (const line of listLines(terminal, page.orders)) terminal.out(line);
+  else for (const line of listLines(terminal, page.orders, operator)) terminal.out(line);
   if (page.nextCursor !== null) {
     terminal.note(`There are more: the same command with --cursor ${page.nextCursor}`);
   }

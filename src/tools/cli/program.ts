@@ -1,16 +1,17 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
 import { VERSION } from '../../platform/version.js';
-import { keyIn, SAGA_STATUSES } from '../../saga/common/index.js';
-import { integer } from './arguments.js';
-import { withJson } from './command.js';
+import { SAGA_STATUSES } from '../../saga/common/index.js';
+import { collectMetadata, integer } from './arguments.js';
+import { operatorOption, withJson, withKey } from './command.js';
 import type { Run } from './command.js';
 import { addEnvFileOption } from './env-file.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
 import { addOperatorCommands } from './operator-commands.js';
 import { cancel, list, status, watch } from './orders.js';
-import type { ListOptions } from './orders.js';
+import type { CancelOptions, ListOptions } from './orders.js';
 import { addProcessCommands } from './process-commands.js';
+import { addRefundCommands } from './refund-commands.js';
 import { submit } from './submit.js';
 import type { Submission } from './submit.js';
 
@@ -36,6 +37,7 @@ Examples:
   npx order-saga submit --user ada --amount 1000           an order of 1000 JPY, under a new key
   npx order-saga submit --user ada --amount 1000 --key k1  twice: the second time replays the answer
   npx order-saga explain k1                                what was done under this key, by the books
+  npx order-saga refund ORD-0190… --amount 300             a partial refund
   npx order-saga list --status needs_attention
   npx order-saga doctor
 ${SERVERS_HELP}
@@ -44,7 +46,7 @@ ${EXIT_CODES_HELP}`,
   addEnvFileOption(program);
   addProcessCommands(program, run);
 
-  withJson(program.command('submit'))
+  withKey(withJson(program.command('submit')))
     .description(
       'Place an order, or ask again for what became of it: the same key is the same order.',
     )
@@ -57,8 +59,10 @@ ${EXIT_CODES_HELP}`,
     .option('-c, --currency <code>', 'ISO 4217; the API’s default is JPY')
     .option('-i, --item <sku[=n]>', 'what is ordered, and how many; may be repeated', collectItems)
     .option('-p, --payment-method <token>', 'of the payment provider; the API’s default is pm_ok')
-    .option('-k, --key <key>', 'the Idempotency-Key; without one a new key is made and shown', key)
-    .option('-w, --wait <seconds>', 'for the order’s end; 0 does not wait', integer(0, 60), 10)
+    .option('--payment-customer <id>', 'the provider’s customer who owns a saved payment method')
+    .option('--return-url <url>', 'where the customer goes after approving a pending payment')
+    .option('--reference <text>', 'your own order number; it is searchable')
+    .option('-m, --metadata <key=value>', 'stored with the order; may be repeated', collectMetadata)
     .addHelpText(
       'after',
       `
@@ -66,8 +70,11 @@ Examples:
   npx order-saga submit -u ada -a 1999 -c EUR -i BOOK=2 -i PEN
   npx order-saga submit -u ada -a 1000 -i SOLD-OUT       charged, refused, refunded: exit code 1
   npx order-saga submit -u ada -a 1000 -p pm_declined    nothing is charged: exit code 1
+  npx order-saga submit -u ada -a 1000 --reference A-17 -m channel=web
+  npx order-saga submit -u ada -a 1000 -p pm_requires_action   pending, with a URL to approve it: exit code 6
   npx order-saga submit -u ada -a 1000 -k k1 --wait 0    and later the same again: what became of k1
 
+With ORDER_DEFAULTS=off, as with Stripe, --currency, --item and --payment-method are required.
 Whenever no answer came, send the same command with the same key: nothing is done twice.
 The same key with another order is refused, 409 idempotency-key-reused, exit code 3.
 ${EXIT_CODES_HELP}`,
@@ -76,7 +83,7 @@ ${EXIT_CODES_HELP}`,
 
   withJson(program.command('status'))
     .argument('<order>', 'an order id, ORD-…')
-    .description('Show where an order stands: its steps, their undos, and where the money is.')
+    .description('Show an order: its details, steps, errors and refunds, and where the money is.')
     .addOption(operatorOption())
     .addHelpText('after', '\nExample:\n  npx order-saga status ORD-0190… --json | jq -r .status')
     .action((order: string, options: ListOptions) =>
@@ -99,33 +106,45 @@ ${EXIT_CODES_HELP}`,
     .description(
       'Ask for an order to be undone. Repeating it changes nothing; a confirmed order refuses.',
     )
-    .action((order: string, options: object) => run(options, (context) => cancel(context, order)));
+    .addOption(operatorOption())
+    .option('--who <name>', 'stored with the order')
+    .action((order: string, options: CancelOptions) =>
+      run(options, (context) => cancel(context, order, options)),
+    );
 
   withJson(program.command('list'))
     .description(
-      'List orders, newest first; with --operator those of all tenants that need a person.',
+      'List or search orders, newest first. --operator alone lists those that need an operator.',
     )
-    .addOption(new Option('-s, --status <status>', 'where they stand').choices(SAGA_STATUSES))
+    .addOption(
+      new Option('-s, --status <status>', 'where they stand').choices([...SAGA_STATUSES, 'all']),
+    )
     .option('-u, --user <id>', 'who ordered')
+    .option('-q, --search <text>', 'an exact order id, reference, user id or idempotency key')
+    .option('--reference <text>', 'your own order number')
+    .option('--created-from <time>', 'inclusive: 2026-01-31 (UTC) or 2026-01-31T09:30:00Z')
+    .option('--created-to <time>', 'inclusive, in the same form')
+    .addOption(
+      new Option('-t, --tenant <name>', 'whose orders; implies --operator').implies({
+        operator: true,
+      }),
+    )
     .option('-l, --limit <n>', 'how many', integer(1, 100), 20)
     .option('--cursor <cursor>', 'nextCursor of the page before, with the same filters')
     .addOption(operatorOption())
     .addHelpText(
       'after',
-      '\nExample:\n  npx order-saga list --status cancelled --user ada --limit 5',
+      `
+Examples:
+  npx order-saga list --status cancelled --user ada --limit 5
+  npx order-saga list --operator --search A-17
+  npx order-saga list --tenant acme --created-from 2026-01-01 --created-to 2026-01-31`,
     )
     .action((options: ListOptions) => run(options, (context) => list(context, options)));
 
+  addRefundCommands(program, run);
   addOperatorCommands(program, run);
   return program;
-}
-
-const operatorOption = (): Option =>
-  new Option('--operator', 'ask as an operator, who may read the orders of all tenants');
-
-function key(value: string): string {
-  if (keyIn(value) !== undefined) return value;
-  throw new InvalidArgumentError('It must be 1 to 255 visible ASCII characters.');
 }
 
 /** `SKU` or `SKU=2`, each time one more. */

@@ -1,25 +1,27 @@
-import { randomUUID } from 'node:crypto';
+import type { NextAction } from '../../domain/payment.js';
 import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { slugOf } from '../api-client/http.js';
-import type { Answer } from '../api-client/http.js';
-import { apiFor, ask, refused } from './api.js';
+import { apiFor, refused } from './api.js';
 import type { Context } from './api.js';
 import { EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
-import { paintedStatus } from './order-text.js';
+import { keyedJson, postOnce } from './keyed-request.js';
+import type { KeyedOptions, KeyedResponse } from './keyed-request.js';
+import { paintedStatus, pendingPaymentLines } from './order-text.js';
+import { indented } from './terminal.js';
 import type { Terminal } from './terminal.js';
 
-export interface Submission {
+export interface Submission extends KeyedOptions {
   readonly user: string;
   /** Minor units. */
   readonly amount: number;
   readonly currency?: string;
   readonly item?: readonly { readonly sku: string; readonly quantity: number }[];
   readonly paymentMethod?: string;
-  /** The client's key; a new one where it is left out. */
-  readonly key?: string;
-  /** How long to wait for the order's end; 0 for not at all. */
-  readonly wait: number;
+  readonly paymentCustomer?: string;
+  readonly returnUrl?: string;
+  readonly reference?: string;
+  readonly metadata?: Readonly<Record<string, string>>;
 }
 
 const OUTCOME_SLUGS: ReadonlySet<string> = new Set(
@@ -29,40 +31,35 @@ const OUTCOME_SLUGS: ReadonlySet<string> = new Set(
 /** `submit`: places an order, or asks again for what became of it. */
 export async function submit(context: Context, submission: Submission): Promise<ExitCode> {
   const { terminal } = context;
-  const { key = randomUUID(), wait } = submission;
   const api = await apiFor(context, 'tenant');
-  // Before the order is sent: whoever loses the answer needs the key to ask for it again.
-  if (submission.key === undefined) terminal.note(`Idempotency-Key: ${key}`);
-  if (wait > 0) terminal.note(`Waiting for the order’s end, ${wait} s at most …`);
-  const answer = await ask(api, '/orders', {
-    method: 'POST',
-    body: bodyOf(submission),
-    headers: { 'idempotency-key': key, prefer: wait > 0 ? `wait=${wait}` : 'respond-async' },
-    waitSeconds: wait,
-  });
-  const isOutcome = OUTCOME_SLUGS.has(slugOf(answer.json));
-  if (answer.status >= 400 && !isOutcome) throw refused(api, answer);
-  show(terminal, key, answer);
+  const request = { path: '/orders', body: bodyOf(submission) };
+  const response = await postOnce(api, terminal, request, submission);
+  const isOutcome = OUTCOME_SLUGS.has(slugOf(response.json));
+  if (response.status >= 400 && !isOutcome) throw refused(api, response);
+  if (terminal.json) terminal.out(JSON.stringify(keyedJson(response)));
+  else show(terminal, response);
   if (isOutcome) return EXIT.notThrough;
-  return answer.status === 202 && wait > 0 ? EXIT.unfinished : EXIT.done;
+  return response.status === 202 && submission.wait > 0 ? EXIT.unfinished : EXIT.done;
 }
 
-function bodyOf({ user, amount, currency, item, paymentMethod }: Submission): object {
+/** JSON leaves out the fields that are undefined. */
+function bodyOf(submission: Submission): object {
+  const { user: userId, amount, currency, item: items, reference, metadata } = submission;
+  const { paymentMethod, paymentCustomer, returnUrl } = submission;
   return {
-    userId: user,
+    userId,
     amount,
-    ...(currency !== undefined && { currency }),
-    ...(item !== undefined && { items: item }),
-    ...(paymentMethod !== undefined && { paymentMethod }),
+    currency,
+    items,
+    paymentMethod,
+    paymentCustomer,
+    returnUrl,
+    reference,
+    metadata,
   };
 }
 
-function show(terminal: Terminal, key: string, { status, headers, json }: Answer): void {
-  const isReplayed = headers.get('idempotent-replayed') === 'true';
-  if (terminal.json) {
-    terminal.out(JSON.stringify({ key, httpStatus: status, replayed: isReplayed, answer: json }));
-    return;
-  }
+function show(terminal: Terminal, { key, status, json, isReplayed }: KeyedResponse): void {
   const { out, note, paint } = terminal;
   const orderId = String(json['orderId']);
   const slug = slugOf(json);
@@ -78,6 +75,11 @@ function show(terminal: Terminal, key: string, { status, headers, json }: Answer
   out(`  key       ${key}`);
   out(`  workflow  ${String(json['sagaId'])}`);
   if (isReplayed) out('  replayed  the key was there already: this is the answer of its order');
+  if ('nextAction' in json) {
+    const lines = pendingPaymentLines(orderId, json['nextAction'] as NextAction | null);
+    for (const line of indented(lines)) out(line);
+  }
+  if (slug !== '') note(`Details: npx order-saga status ${orderId}`);
   note(
     status === 202
       ? `It goes on. Next: npx order-saga watch ${orderId}`

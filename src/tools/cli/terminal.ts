@@ -59,6 +59,15 @@ export function table(rows: readonly (readonly string[])[]): readonly string[] {
   );
 }
 
+export const indented = (lines: readonly string[]): readonly string[] =>
+  lines.map((line) => `  ${line}`);
+
+/** Somebody else's text on one line, without escapes, colours or changes of direction. */
+export const plain = (text: string): string =>
+  text
+    .replaceAll(/[\t\r\n\u2028\u2029]/g, ' ')
+    .replaceAll(/[\p{Control}\u202a-\u202e\u2066-\u2069]/gu, '\ufffd');
+
 const widthOf = (text: string): number => text.replace(COLOUR, '').length;
 
 /* eslint-disable no-control-regex -- that is what a colour is */

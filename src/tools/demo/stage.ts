@@ -3,20 +3,14 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Environment } from '../../platform/config.js';
-import { findSurroundings } from '../cli/surroundings.js';
+import { findSurroundings, isSet } from '../cli/surroundings.js';
 import type { Surroundings } from '../cli/surroundings.js';
 import { launch } from '../embedded/launcher.js';
 import { freeStackPorts } from '../embedded/ports.js';
 import { programOf } from '../embedded/programs.js';
 import { readStack } from '../embedded/stack-file.js';
 import type { RoleName } from '../embedded/stack-file.js';
-
-/** What the story needs, unless the environment says otherwise: a worker to kill by itself, and short patience. */
-const SETTINGS = {
-  SPLIT_ROLES: 'on',
-  STEP_TIMEOUT_MS: '3000',
-  RECONCILE_INTERVAL_SECONDS: '5',
-};
+import { demoSettings, mayMoveMoney } from './settings.js';
 
 /** 60 s for what the story waits for: each takes some seconds. */
 const PATIENCE_MS = 60_000;
@@ -43,6 +37,11 @@ export interface StageOptions {
 
 /** Starts the stack as `npm start` does. @throws Error where it can't be started; nothing is left then. */
 export async function openStage({ env: given, say, interrupted }: StageOptions): Promise<Stage> {
+  if (mayMoveMoney(given)) {
+    say(
+      'The demo uses its own servers and the demo payment service, not those of your environment.',
+    );
+  }
   const { env, folder } = await environmentOf(given);
   const stopping = new AbortController();
   const signal = AbortSignal.any([stopping.signal, interrupted]);
@@ -97,19 +96,15 @@ export async function openStage({ env: given, say, interrupted }: StageOptions):
 async function environmentOf(
   given: Environment,
 ): Promise<{ readonly env: Environment; readonly folder: string | undefined }> {
-  const env: Record<string, string | undefined> = { ...SETTINGS, ...given };
-  // The demo asks its own stack, whatever the shell says of another one.
-  for (const name of Object.keys(env)) if (name.startsWith('ORDER_SAGA_')) env[name] = undefined;
+  const env = demoSettings(given);
   for (const [name, port] of Object.entries(await freeStackPorts()))
-    if (isUnset(env[name])) env[name] = port;
-  if (!isUnset(env['DATA_DIR'])) return { env, folder: undefined };
+    if (!isSet(env, name)) env[name] = port;
+  if (isSet(env, 'DATA_DIR')) return { env, folder: undefined };
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-demo-')));
   // Where root runs it, Postgres runs as another user and must get through.
   await chmod(folder, 0o711);
   return { env: { ...env, DATA_DIR: resolve(folder, 'data') }, folder };
 }
-
-const isUnset = (value: string | undefined): boolean => value === undefined || value.trim() === '';
 
 /** Waits for a condition. @throws Error that names it where a minute is not enough. */
 export async function until(what: string, holds: () => Promise<boolean>): Promise<void> {

@@ -150,9 +150,9 @@ export function createTeller(stage: Stage, { out, paint }: Terminal) {
 
   /** What all orders of the demo come to. */
   function tally(): Tally {
-    const total: { -readonly [Name in keyof Counts]: number } = { ...NOTHING };
+    const total: Record<Exclude<keyof Counts, 'holds'>, number> = { ...NOTHING };
     for (const counts of counted.values()) {
-      for (const name of Object.keys(total) as (keyof Counts)[]) {
+      for (const name of Object.keys(total) as (keyof typeof total)[]) {
         total[name] += counts[name];
       }
     }

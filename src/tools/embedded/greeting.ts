@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
+import type { Config } from '../../platform/config.js';
 import type { StackSettings } from './environment.js';
 import { passwordFile } from './postgres-place.js';
 import { ROLES } from './stack-file.js';
@@ -20,12 +21,12 @@ export interface Addresses {
 /** What is shown when the stack is ready: where everything is, an order to paste, and how to stop. */
 export function greeting(settings: StackSettings, addresses: Addresses): readonly string[] {
   const { dataDir, config } = settings;
-  const token = config.apiKeys[0]?.token ?? '';
   const rows: readonly (readonly [string, string | undefined])[] = [
-    ['Order desk', `${addresses.api}/`],
+    ['Support console', `${addresses.api}/`],
     ['API', addresses.api],
     ['Worker', addresses.worker],
     ['Payment', addresses.payment],
+    ...stripeRows(settings, addresses.api),
     ['Inventory', addresses.inventory],
     ['Temporal Web UI', addresses.temporalUi],
     ['Temporal', addresses.temporal],
@@ -43,12 +44,58 @@ export function greeting(settings: StackSettings, addresses: Addresses): readonl
       value === undefined ? [] : [`  ${name.padEnd(18)} ${value}`],
     ),
     '',
-    'Place an order:',
-    `  curl -i ${addresses.api}/orders -H ${quoted(`Authorization: Bearer ${token}`)} ` +
-      `-H 'Content-Type: application/json' -H 'Idempotency-Key: ${randomUUID()}' ` +
-      `-d '{"userId":"user-1","amount":1000}'`,
+    ...exampleOrder(config, addresses.api),
     '',
     'Ctrl-c drains and stops everything; the data stays.',
+  ];
+}
+
+function stripeRows(
+  { config, env }: StackSettings,
+  api: string,
+): readonly (readonly [string, string])[] {
+  const { provider, isLive, stripe } = config.payments;
+  if (provider !== 'stripe') return [];
+  const mode = isLive ? 'LIVE mode: orders move real money' : 'test mode';
+  return [
+    ['Stripe', env['PAYMENT_URL'] === undefined ? mode : 'through the service at PAYMENT_URL'],
+    [
+      'Stripe webhooks',
+      stripe.webhookSecret === undefined
+        ? 'off: STRIPE_WEBHOOK_SECRET is not set, so pending payments are polled'
+        : `${api}/stripe/webhook`,
+    ],
+  ];
+}
+
+/** With a live key it shows no token, and no payment method: Stripe's test methods do not work there. */
+function exampleOrder(
+  { apiKeys, payments, orderDefaults }: Config,
+  api: string,
+): readonly string[] {
+  const { isLive, provider } = payments;
+  const token = isLive ? undefined : apiKeys[0]?.token;
+  const authorization =
+    token === undefined
+      ? '"Authorization: Bearer $ORDER_SAGA_TOKEN"'
+      : quoted(`Authorization: Bearer ${token}`);
+  const testMethod = provider === 'stripe' ? 'pm_card_visa' : 'pm_ok';
+  const body = {
+    userId: 'user-1',
+    amount: 1_000,
+    ...((provider === 'stripe' || !orderDefaults) && {
+      currency: 'USD',
+      items: [{ sku: 'DEFAULT', quantity: 1 }],
+      paymentMethod: isLive ? 'YOUR_PAYMENT_METHOD_ID' : testMethod,
+    }),
+  };
+  return [
+    token === undefined
+      ? 'Place an order, with a tenant’s token in ORDER_SAGA_TOKEN:'
+      : 'Place an order:',
+    `  curl -i ${api}/orders -H ${authorization} ` +
+      `-H 'Content-Type: application/json' -H 'Idempotency-Key: ${randomUUID()}' ` +
+      `-d ${quoted(JSON.stringify(body))}`,
   ];
 }
 

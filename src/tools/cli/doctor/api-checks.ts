@@ -11,7 +11,7 @@ import { check, fail, ok, warn } from './check.js';
 import type { Check, Found } from './check.js';
 
 /** 5 s: `/readyz` bounds its own checks at two. */
-const ANSWER_LIMIT_MS = 5_000;
+export const ANSWER_LIMIT_MS = 5_000;
 
 /** 2 s: an HTTP date has whole seconds only. */
 const MAX_SKEW_MS = 2_000;
@@ -120,7 +120,7 @@ export function skewFound(whose: string, skewMs: number, maxMs: number): Found {
   );
 }
 
-function get(service: Service, path: string): Promise<ServiceResponse> {
+export function get(service: Service, path: string): Promise<ServiceResponse> {
   const signal = AbortSignal.timeout(ANSWER_LIMIT_MS);
   return callService(service, { method: 'GET', path }, signal).catch((cause: unknown) => {
     throw new Error(`${service.url}${path} can not be reached: ${reasonOf(cause)}`, { cause });

@@ -9,6 +9,7 @@ import type { Style, Terminal } from '../terminal.js';
 import { httpChecks } from './api-checks.js';
 import { warn } from './check.js';
 import type { Check } from './check.js';
+import { paymentChecks } from './payment-checks.js';
 import { postgresChecks } from './postgres-checks.js';
 import { temporalChecks } from './temporal-checks.js';
 
@@ -31,10 +32,11 @@ export async function doctor({ env: given, terminal }: Context): Promise<ExitCod
   try {
     const checks = await Promise.all([
       ...httpChecks(surroundings),
+      paymentChecks(surroundings),
       ...postgresChecks(config),
       ...temporalChecks(client, namespace, config),
     ]);
-    return report(terminal, [...addressCheck(surroundings), ...checks]);
+    return report(terminal, [...addressCheck(surroundings), ...checks.flat()]);
   } finally {
     await close();
   }

@@ -3,7 +3,9 @@ import type { Config } from '../../../platform/config.js';
 import { DatabaseClient } from '../../../platform/postgres/client.js';
 import { schemaVersions } from '../../../platform/postgres/migrate.js';
 import type { DatabaseName } from '../../../platform/postgres/migrate.js';
+import { createPool } from '../../../platform/postgres/pool.js';
 import { WORKFLOW_VERSION, workflowVersion } from '../../../platform/postgres/workflow-version.js';
+import { createRefundStore } from '../../../store/refunds.js';
 import { skewFound, skewOf } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Found } from './check.js';
@@ -12,6 +14,8 @@ const ANSWER_LIMIT_MS = 5_000;
 
 /** 1 s: what is less misleads nobody who reads a log. */
 const MAX_SKEW_MS = 1_000;
+
+const NO_DATABASE = warn('DATABASE_URL is not set: not looked at', 'Set DATABASE_URL.');
 
 /** The databases that the environment names: there, migrated, and by which clock. */
 export function postgresChecks(config: Config): readonly Promise<Check>[] {
@@ -46,7 +50,31 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
       return warn(detail, 'Once every API and worker runs this release: npx order-saga upgrade.');
     }),
   );
-  return [...schemas, version, clock];
+  const refunds = check('refunds', 'See "schema of orders".', () =>
+    stuckRefunds(config.databaseUrl),
+  );
+  return [...schemas, version, refunds, clock];
+}
+
+async function stuckRefunds(url: string | undefined): Promise<Found> {
+  if (url === undefined) return NO_DATABASE;
+  const pool = createPool({
+    connectionString: url,
+    max: 1,
+    applicationName: 'order-saga doctor',
+    onIdleError: () => undefined,
+    connectTimeoutMs: ANSWER_LIMIT_MS,
+  });
+  try {
+    const count = await createRefundStore(pool).countNeedingAttention();
+    if (count === 0) return ok('none needs an operator');
+    return warn(
+      `${count} ${count === 1 ? 'needs' : 'need'} an operator`,
+      'See which, and why: npx order-saga ops list-refunds',
+    );
+  } finally {
+    await pool.end();
+  }
 }
 
 function schema(name: DatabaseName, url: string | undefined): Promise<Found> {
@@ -79,7 +107,7 @@ async function withClient(
   url: string | undefined,
   look: (client: pg.Client) => Promise<Found>,
 ): Promise<Found> {
-  if (url === undefined) return warn('DATABASE_URL is not set: not looked at', 'Set DATABASE_URL.');
+  if (url === undefined) return NO_DATABASE;
   const client = new DatabaseClient({
     connectionString: url,
     application_name: 'order-saga doctor',

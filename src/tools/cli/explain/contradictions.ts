@@ -1,10 +1,12 @@
 import { responseOf } from '../../../orders/responses.js';
-import { isFinal, repairWorkflowId, stepKeys } from '../../../saga/common/index.js';
-import type { SagaOutcome, StepRecord } from '../../../saga/common/index.js';
+import { isFinal, repairWorkflowId } from '../../../saga/common/index.js';
+import type { SagaOutcome } from '../../../saga/common/index.js';
+import type { SagaRow } from '../../../saga/postgres/index.js';
 import type { OrderRow } from '../../../store/order-rows.js';
-import { orderSaga } from '../../../workflows/order-saga.js';
-import type { BookedStep, Evidence, WorkflowEvidence } from './evidence.js';
+import { balanceContradictions } from './balance-contradictions.js';
+import type { Evidence, WorkflowEvidence } from './evidence.js';
 import { ledgerContradictions } from './ledger-contradictions.js';
+import { refundContradictions } from './refund-contradictions.js';
 
 /**
  * Everything in which the records of an order disagree, a line each; none where all is well.
@@ -17,6 +19,7 @@ export function contradictionsIn(evidence: Evidence): readonly string[] {
     ...workflowContradictions(evidence),
     ...ledgerContradictions(evidence),
     ...balanceContradictions(evidence),
+    ...refundContradictions(evidence),
   ];
 }
 
@@ -76,59 +79,26 @@ function workflowContradictions(evidence: Evidence): readonly string[] {
   }
   const own = isOfThisOrder ? [workflow] : [];
   for (const one of [...own, ...(repair === undefined ? [] : [repair])]) {
-    found.push(...closeContradictions(order, one));
+    found.push(...closeContradictions(order, 'order', one));
+  }
+  for (const refund of evidence.refunds) {
+    if (refund.workflow) found.push(...closeContradictions(refund, 'refund', refund.workflow));
   }
   return found;
 }
 
-function closeContradictions(order: OrderRow, workflow: WorkflowEvidence): readonly string[] {
+function closeContradictions(
+  row: SagaRow,
+  subject: 'order' | 'refund',
+  workflow: WorkflowEvidence,
+): readonly string[] {
   const { workflowId, status, result } = workflow;
   if (status === 'FAILED')
     return [`the workflow ${workflowId} has failed: a bug, a person must look`];
   if (status !== 'COMPLETED') return [];
   const { status: end } = (result ?? {}) as Partial<SagaOutcome>;
   // A repair of a kept order changes nothing and says so by its own result.
-  const isRepair = workflowId === repairWorkflowId(order.id);
-  if (end === order.status || (isRepair && order.status === 'confirmed')) return [];
-  return [`the workflow ${workflowId} ended ${String(end)}, and the order is ${order.status}`];
+  const isRepair = workflowId === repairWorkflowId(row.id);
+  if (end === row.status || (isRepair && row.status === 'confirmed')) return [];
+  return [`the workflow ${workflowId} ended ${String(end)}, and the ${subject} is ${row.status}`];
 }
-
-/** Of each step, what its forward call and its undo are named, as one reads the ledgers. */
-const WORDS = {
-  payment: { done: 'charge', undone: 'refund' },
-  inventory: { done: 'reservation', undone: 'release' },
-} as const satisfies Record<BookedStep, object>;
-
-/** Where an order has ended, nothing is held that its end does not say, and nothing is missing. */
-function balanceContradictions(evidence: Evidence): readonly string[] {
-  const { order } = evidence;
-  if (!isFinal(order.status)) return [];
-  const steps = order.steps ?? [];
-  return (['payment', 'inventory'] as const).flatMap((name) => {
-    const { done, undone } = WORDS[name];
-    const { ledger } = evidence[name];
-    const dones = ledger.filter(
-      ({ key, kind }) => kind !== 'void' && key === stepKeys(orderSaga, order.id, name).key,
-    );
-    const undones = ledger.filter(({ kind }) => kind === 'refund' || kind === 'release');
-    const record = steps.find((step) => step.name === name);
-    const found: string[] = [];
-    if (order.status === 'confirmed') {
-      if (dones.length !== 1) found.push(`the order is confirmed with ${dones.length} ${done}s`);
-      if (undones.length > 0) found.push(`the order is confirmed and has a ${undone}`);
-      return found;
-    }
-    if (record?.state === 'done' && dones.length === 0)
-      found.push(`the ${done} is said to be done and is not there`);
-    if (record?.state === 'refused' && dones.length > 0)
-      found.push(`the ${done} is said to be refused and is there`);
-    if (dones.length > undones.length && !isSettled(record)) {
-      found.push(`the order is cancelled and its ${done} has no ${undone}`);
-    }
-    return found;
-  });
-}
-
-/** A person has settled this undo by other means: what is still in the ledger is meant to be there. */
-const isSettled = (record: StepRecord | undefined): boolean =>
-  record?.compensationState === 'resolved';

@@ -4,10 +4,12 @@ import type { Evidence, LedgerLine } from './evidence.js';
 export interface Counts {
   readonly orders: number;
   readonly charges: number;
+  /** Absent if no hold was placed. */
+  readonly holds?: number;
   readonly refunds: number;
   readonly reservations: number;
   readonly releases: number;
-  /** Forward keys that were undone before their call came, and bar it for ever. */
+  /** `void` entries: the key was compensated before it charged or reserved, and is blocked permanently. */
   readonly chargesBarred: number;
   readonly reservationsBarred: number;
 }
@@ -17,8 +19,10 @@ type Books = Pick<Evidence, 'payment' | 'inventory'>;
 export function countsOf({ payment, inventory }: Books): Counts {
   const count = (lines: readonly LedgerLine[], kind: LedgerLine['kind']): number =>
     lines.filter((line) => line.kind === kind).length;
+  const holds = count(payment.ledger, 'authorize');
   return {
     orders: 1,
+    ...(holds > 0 && { holds }),
     charges: count(payment.ledger, 'charge'),
     refunds: count(payment.ledger, 'refund'),
     reservations: count(inventory.ledger, 'reserve'),
@@ -30,14 +34,15 @@ export function countsOf({ payment, inventory }: Books): Counts {
 
 /** "1 order, 1 charge, 1 refund, 0 reservations, 0 releases", and what is barred where there is any. */
 export function countsInWords(counts: Counts): string {
-  const { chargesBarred, reservationsBarred } = counts;
+  const { holds = 0, chargesBarred, reservationsBarred } = counts;
   return [
     number(counts.orders, 'order'),
+    ...(holds > 0 ? [`${number(holds, 'hold')}${chargesBarred > 0 ? ' voided' : ''}`] : []),
     number(counts.charges, 'charge'),
     number(counts.refunds, 'refund'),
     number(counts.reservations, 'reservation'),
     number(counts.releases, 'release'),
-    ...(chargesBarred > 0 ? [`${number(chargesBarred, 'charge')} barred`] : []),
+    ...(chargesBarred > 0 && holds === 0 ? [`${number(chargesBarred, 'charge')} barred`] : []),
     ...(reservationsBarred > 0 ? [`${number(reservationsBarred, 'reservation')} barred`] : []),
   ].join(', ');
 }

@@ -7,6 +7,8 @@ import { summaryOf } from '../../../platform/downstream/meaning.js';
 import { withinTimeLimit } from '../../../saga/client/index.js';
 import type { ClaimEvidence } from '../../../store/order-evidence.js';
 import type { OrderRow } from '../../../store/order-rows.js';
+import type { RefundRow } from '../../../store/refund-rows.js';
+import type { ChargeEvidence } from './charge.js';
 
 /** What Temporal knows of a workflow. */
 export interface WorkflowEvidence {
@@ -26,7 +28,7 @@ export interface WorkflowEvidence {
 }
 
 export interface LedgerLine {
-  readonly kind: 'charge' | 'refund' | 'reserve' | 'release' | 'void';
+  readonly kind: 'authorize' | 'charge' | 'refund' | 'reserve' | 'release' | 'void';
   readonly key: string;
   readonly orderId: string;
   /** Of the payment service, in minor units. */
@@ -38,7 +40,7 @@ export interface LedgerLine {
 }
 
 export interface SeenCall {
-  readonly operation: 'charge' | 'refund' | 'reserve' | 'release';
+  readonly operation: 'charge' | 'capture' | 'refund' | 'reserve' | 'release';
   readonly key: string;
   readonly effect: boolean;
   readonly status: number | null;
@@ -55,6 +57,10 @@ export interface ServiceEvidence {
 /** The steps whose service's books can be read: those that come with the product. */
 export type BookedStep = 'payment' | 'inventory';
 
+export interface RefundEvidence extends RefundRow {
+  readonly workflow: WorkflowEvidence | undefined;
+}
+
 /** All that is on record about one order. */
 export interface Evidence {
   readonly order: OrderRow;
@@ -64,9 +70,20 @@ export interface Evidence {
   /** Undefined where Temporal knows none: not yet, or no longer. */
   readonly workflow: WorkflowEvidence | undefined;
   readonly repair: WorkflowEvidence | undefined;
+  /** Oldest first. */
+  readonly refunds: readonly RefundEvidence[];
+  readonly charge: ChargeEvidence;
   readonly payment: ServiceEvidence;
   readonly inventory: ServiceEvidence;
 }
+
+export const entriesOf = (
+  { ledger }: ServiceEvidence,
+  kind: LedgerLine['kind'],
+): readonly LedgerLine[] => ledger.filter((entry) => entry.kind === kind);
+
+export const totalOf = (entries: readonly { readonly amount?: number }[]): number =>
+  entries.reduce((sum, { amount = 0 }) => sum + amount, 0);
 
 /** 10 s a call: a person who asks for a proof would rather wait than ask again. */
 export const CALL_TIMEOUT_MS = 10_000;
@@ -128,7 +145,7 @@ const isLedger = (value: unknown): value is readonly LedgerLine[] =>
 const isText = (value: unknown): boolean => typeof value === 'string';
 
 /** @returns undefined where the service has no such address. */
-async function read(service: Service, path: string): Promise<unknown> {
+export async function read(service: Service, path: string): Promise<unknown> {
   const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
   const response = await callService(service, { method: 'GET', path }, signal);
   if (response.status === 404) return undefined;

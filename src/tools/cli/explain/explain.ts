@@ -13,16 +13,19 @@ import { createClientStore } from '../../../store/clients.js';
 import { createOrderEvidence } from '../../../store/order-evidence.js';
 import type { OrderRow } from '../../../store/order-rows.js';
 import { createOrderReader } from '../../../store/orders.js';
+import { createRefundStore } from '../../../store/refunds.js';
 import { digestOfToken } from '../../clients/token.js';
 import type { Context } from '../api.js';
 import { CommandFailure, EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
 import { credentialOf, findSurroundings, unnamedServers } from '../surroundings.js';
 import type { Surroundings } from '../surroundings.js';
+import { plain } from '../terminal.js';
+import { readChargeEvidence } from './charge.js';
 import { contradictionsIn } from './contradictions.js';
 import { countsInWords, countsOf } from './counts.js';
 import { CALL_TIMEOUT_MS, readService, readWorkflow } from './evidence.js';
-import type { Evidence } from './evidence.js';
+import type { Evidence, RefundEvidence } from './evidence.js';
 import { evidenceLines } from './show.js';
 
 /** The operation that the keys of orders belong to. */
@@ -64,7 +67,7 @@ export async function explain(
   } else {
     const { out, paint } = terminal;
     for (const line of evidenceLines(terminal, evidence)) out(line);
-    for (const line of contradictions) out(paint('red', `CONTRADICTION: ${line}.`));
+    for (const line of contradictions) out(paint('red', `CONTRADICTION: ${plain(line)}.`));
     out('');
     const counts = countsInWords(countsOf(evidence));
     out(
@@ -121,6 +124,8 @@ export async function prove(
     const store = createOrderEvidence(pool);
     const order = await reach('Postgres', findOrder());
     const { orderId, tenant } = order.input;
+    // Before the ledger, which the service brings up to date when it reads from its provider.
+    const charge = await readChargeEvidence(config.payment, orderId);
     const [orders, claims, workflow, repair, payment, inventory] = await Promise.all([
       reach('Postgres', store.ordersOf(tenant, order.workflowId)),
       reach('Postgres', store.claimsOf(tenant, orderId)),
@@ -130,7 +135,18 @@ export async function prove(
       reach('inventory', readService(config.inventory, orderId)),
     ]);
     const others = orders.filter((other) => other.id !== orderId);
-    return { order, others, claims, workflow, repair, payment, inventory };
+    // After the ledgers: a refund's row is older than its entries, so none of them looks unknown.
+    const refunds = await readRefunds(order);
+    return { order, others, claims, workflow, repair, refunds, charge, payment, inventory };
+  }
+
+  async function readRefunds({ tenant, id }: OrderRow): Promise<readonly RefundEvidence[]> {
+    const refunds: RefundEvidence[] = [];
+    for (const row of await reach('Postgres', createRefundStore(pool).ofOrder(tenant, id))) {
+      const workflow = await reach('Temporal', readWorkflow(temporal.client, row.workflowId));
+      refunds.push({ ...row, workflow });
+    }
+    return refunds;
   }
 
   /** One of the environment is named there; any other is found by its digest. */

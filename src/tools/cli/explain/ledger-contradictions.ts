@@ -1,7 +1,9 @@
 import type { OrderItem } from '../../../domain/order.js';
 import { stepKeys } from '../../../saga/common/index.js';
-import { orderSaga } from '../../../workflows/order-saga.js';
+import { keyOf, orderSaga } from '../../../workflows/order-saga.js';
+import { entriesOf } from './evidence.js';
 import type { BookedStep, Evidence, LedgerLine, SeenCall } from './evidence.js';
+import { refundKeysOf } from './refund-contradictions.js';
 
 const KINDS = {
   payment: { forward: 'charge', undo: 'refund' },
@@ -10,54 +12,95 @@ const KINDS = {
 
 /** What must hold of the ledgers at any moment: one effect a key, under our keys, of the order's own size. */
 export function ledgerContradictions(evidence: Evidence): readonly string[] {
-  return (['payment', 'inventory'] as const).flatMap((name) => [
-    ...lineContradictions(evidence, name),
-    ...callContradictions(evidence, name),
-  ]);
+  return [
+    ...(['payment', 'inventory'] as const).flatMap((name) => [
+      ...entryContradictions(evidence, name),
+      ...countContradictions(evidence, name),
+      ...callContradictions(evidence, name),
+    ]),
+    ...holdContradictions(evidence),
+  ];
 }
 
-function lineContradictions({ order, ...services }: Evidence, name: BookedStep): readonly string[] {
-  const { orderId, amountMinor, currency, items } = order.input;
-  const { forward, undo } = KINDS[name];
+function entryContradictions(evidence: Evidence, name: BookedStep): readonly string[] {
+  const { orderId, amountMinor, currency, items } = evidence.order.input;
   const { key, compensationKey } = stepKeys(orderSaga, orderId, name);
-  const { ledger } = services[name];
+  // `refundContradictions` judges the keys and the amounts of these.
+  const laterKeys = [
+    ...refundKeysOf(evidence, name),
+    ...(name === 'payment' ? evidence.charge.refunds.map(({ refundKey }) => refundKey) : []),
+  ];
+  const { ledger } = evidence[name];
+  const isSplit = entriesOf(evidence[name], 'refund').length > 1;
   const found: string[] = [];
   for (const line of ledger) {
-    const expected = line.kind === undo ? compensationKey : key;
-    if (line.key !== expected)
+    const isUndo = line.kind === KINDS[name].undo;
+    const isLater = isUndo && laterKeys.includes(line.key);
+    const expected = isUndo ? compensationKey : key;
+    if (line.key !== expected && !isLater)
       found.push(`a ${line.kind} has the key ${line.key}, not ${expected}`);
     if (line.orderId !== orderId) found.push(`a ${line.kind} is of the order ${line.orderId}`);
     if (line.kind === 'void') continue;
+    // A compensation refunds what other refunds have left.
+    const mayBePart = isUndo && (isLater || isSplit);
     const isItsSize =
       name === 'payment'
-        ? line.amount === amountMinor && line.currency === currency
+        ? (mayBePart || line.amount === amountMinor) && line.currency === currency
         : sameItems(line.items ?? [], items);
     if (!isItsSize) found.push(`a ${line.kind} is not of what the order is of: ${sizeOf(line)}`);
   }
-  const of = (kind: LedgerLine['kind']): readonly LedgerLine[] =>
-    ledger.filter((line) => line.kind === kind);
-  for (const kind of [forward, undo, 'void'] as const) {
-    if (of(kind).length > 1) found.push(`there are ${of(kind).length} lines of ${kind}, not one`);
+  return found;
+}
+
+function countContradictions(evidence: Evidence, name: BookedStep): readonly string[] {
+  const { forward, undo } = KINDS[name];
+  const count = (kind: LedgerLine['kind']): number => entriesOf(evidence[name], kind).length;
+  const found = (['authorize', forward, 'release', 'void'] as const)
+    .filter((kind) => count(kind) > 1)
+    .map((kind) => `there are ${count(kind)} lines of ${kind}, not one`);
+  const refundKeys = entriesOf(evidence[name], 'refund').map(({ key }) => key);
+  for (const key of new Set(refundKeys)) {
+    const times = refundKeys.filter((other) => other === key).length;
+    if (times > 1) found.push(`there are ${times} lines of refund under ${key}, not one`);
   }
-  if (of(undo).length > 0 && of(forward).length === 0) {
+  if (count(undo) > 0 && count(forward) === 0)
     found.push(`there is a ${undo} without a ${forward}`);
-  }
-  if (of('void').length > 0 && of(forward).length > 0) {
+  if (count('void') > 0 && count(forward) > 0) {
     found.push(`there is a ${forward} under a key that was barred`);
   }
   return found;
 }
 
+/** With manual capture a hold comes before the charge. With automatic capture there is none. */
+function holdContradictions({ order, payment }: Evidence): readonly string[] {
+  const hasHold = entriesOf(payment, 'authorize').length > 0;
+  if (order.input.capture !== 'manual') {
+    return hasHold ? ['there is a hold, and the order does not use manual capture'] : [];
+  }
+  const isCharged = entriesOf(payment, 'charge').length > 0;
+  return isCharged && !hasHold ? ['the order uses manual capture, and its charge has no hold'] : [];
+}
+
 /** A service counts the calls that took effect: each must have left a line. */
-function callContradictions({ order, ...services }: Evidence, name: BookedStep): readonly string[] {
+function callContradictions(evidence: Evidence, name: BookedStep): readonly string[] {
+  const { order, charge } = evidence;
   const { key, compensationKey } = stepKeys(orderSaga, order.id, name);
-  const { ledger, calls = [] } = services[name];
-  const lacksLine = (call: SeenCall): boolean =>
-    !ledger.some(
-      (line) => line.key === call.key || (call.key === compensationKey && line.kind === 'void'),
+  const captureKey = name === 'payment' && order.input.capture && keyOf(order.id, 'capture');
+  const keys = [key, compensationKey, captureKey, ...refundKeysOf(evidence, name)];
+  const { ledger, calls = [] } = evidence[name];
+  const hasLine = (call: SeenCall): boolean =>
+    ledger.some(
+      (line) =>
+        line.key === call.key ||
+        (call.key === compensationKey && line.kind === 'void') ||
+        (call.key === captureKey && line.kind === 'charge'),
     );
-  const strangers = calls.filter((call) => call.key !== key && call.key !== compensationKey);
-  const lost = calls.filter((call) => call.effect && lacksLine(call));
+  // A refund that fails later loses its line.
+  const hasFailed = (call: SeenCall): boolean =>
+    charge.refunds.some(({ refundKey, status }) => refundKey === call.key && status === 'failed') ||
+    evidence.refunds.some(({ id, hasFailedLater }) => hasFailedLater && call.key.startsWith(id));
+  const strangers = calls.filter((call) => !keys.includes(call.key));
+  const lost = calls.filter((call) => call.effect && !hasLine(call) && !hasFailed(call));
   return [
     ...strangers.map((call) => `a ${call.operation} was called with the key ${call.key}`),
     ...lost.map((call) => `a ${call.operation} took effect at ${call.at} and has no line`),

@@ -1,23 +1,28 @@
+import { refundStatusOf } from '../../../orders/documents.js';
 import { stepsOf } from '../../../orders/steps.js';
 import { stepKeys } from '../../../saga/common/index.js';
+import type { StepRecord } from '../../../saga/common/index.js';
 import { labelsOf, orderSaga } from '../../../workflows/order-saga.js';
-import { actorOf, money } from '../../api-client/order.js';
-import { indented, paintedStatus } from '../order-text.js';
-import { table } from '../terminal.js';
+import { actorOf, money, stateOf } from '../../api-client/order.js';
+import { paintedStatus } from '../order-text.js';
+import { paintedRefundStatus } from '../refund-text.js';
+import { indented, plain, table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
 import type {
   BookedStep,
   Evidence,
   LedgerLine,
+  RefundEvidence,
   SeenCall,
   ServiceEvidence,
   WorkflowEvidence,
 } from './evidence.js';
+import { refundStep } from './refund-contradictions.js';
 
 /** The records of an order, from its claim to its ledger lines; what was found in them comes after it. */
 export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly string[] {
   const { paint } = terminal;
-  const { order, others } = evidence;
+  const { order, others, refunds } = evidence;
   const head = (title: string): string => paint('bold', title);
   return [
     head('Claim'),
@@ -33,10 +38,12 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
     ...indented(others.map((other) => `another order of this key: ${other.id}, ${other.status}`)),
     head('Workflow'),
     ...indented(workflowLines(evidence)),
-    ...(['payment', 'inventory'] as const).flatMap((name) => [
-      head(name === 'payment' ? 'Payment' : 'Inventory'),
-      ...indented(stepLines(evidence, name)),
-    ]),
+    head('Payment'),
+    ...indented([...stepLines(evidence, 'payment'), ...chargeLines(evidence)].map(plain)),
+    head('Inventory'),
+    ...indented(stepLines(evidence, 'inventory').map(plain)),
+    ...(refunds.length > 0 ? [head('Refunds')] : []),
+    ...indented(refunds.flatMap((refund) => refundLines(terminal, evidence, refund))),
   ];
 }
 
@@ -61,38 +68,94 @@ function claimLines({ order, claims }: Evidence): readonly string[] {
 }
 
 function workflowLines({ order, workflow, repair }: Evidence): readonly string[] {
-  const lines = (one: WorkflowEvidence): string => {
-    const runs = `${one.runs} ${one.runs === 1 ? 'run' : 'runs'}`;
-    return `${one.workflowId}  ${one.type} ${one.status.toLowerCase()}, ${runs}, ${one.events} events`;
-  };
   return [
-    workflow === undefined
-      ? `${order.workflowId}  unknown to Temporal: not started yet, or forgotten`
-      : lines(workflow),
-    ...(repair === undefined ? [] : [lines(repair)]),
+    workflowLine(order.workflowId, workflow),
+    ...(repair === undefined ? [] : [workflowLine(repair.workflowId, repair)]),
   ];
+}
+
+function workflowLine(workflowId: string, one: WorkflowEvidence | undefined): string {
+  if (one === undefined) return `${workflowId}  unknown to Temporal: not started yet, or forgotten`;
+  const runs = `${one.runs} ${one.runs === 1 ? 'run' : 'runs'}`;
+  return `${workflowId}  ${one.type} ${one.status.toLowerCase()}, ${runs}, ${one.events} events`;
 }
 
 /** A step and its undo: state, key, calls, and the lines that these left. */
 function stepLines({ order, ...services }: Evidence, name: BookedStep): readonly string[] {
-  const { orderId } = order.input;
-  const record = stepsOf(order).find((step) => step.name === name);
-  const keys = stepKeys(orderSaga, orderId, name);
+  const steps = stepsOf(order);
+  const record = steps.find((step) => step.name === name);
+  const capture = name === 'payment' ? steps.find((step) => step.name === 'capture') : undefined;
+  const { key, compensationKey } = stepKeys(orderSaga, order.id, name);
+  const { run, compensate } = labelsOf(name);
   const service = services[name];
   return [
     ...table([
-      [labelsOf(name).run, record?.state ?? '', keys.key, callsInWords(service, keys.key)],
-      [
-        labelsOf(name).compensate,
-        record?.compensationState ?? '',
-        keys.compensationKey,
-        callsInWords(service, keys.compensationKey),
-      ],
+      callRow(service, capture ? 'Authorize' : run, stateOf(record), key),
+      ...(capture ? [callRow(service, 'Capture', capture.state, capture.key)] : []),
+      callRow(service, compensate, record?.compensationState ?? '', compensationKey),
     ]),
-    ...(record?.interventions ?? []).map(
-      (one) => `${actorOf(one)} says ${one.action} at ${one.at}: ${one.why}`,
-    ),
+    ...interventionLines(record),
     ...ledgerLines(service.ledger),
+  ];
+}
+
+const callRow = (
+  service: ServiceEvidence,
+  label: string,
+  state: string,
+  key: string,
+): readonly string[] => [label, state, key, callsInWords(service, key)];
+
+const interventionLines = (step: StepRecord | undefined): readonly string[] =>
+  (step?.interventions ?? []).map(
+    (one) => `${actorOf(one)} says ${one.action} at ${one.at}: ${one.why}`,
+  );
+
+/** The payment as the service reports it now. */
+function chargeLines({ charge, order }: Evidence): readonly string[] {
+  const { state, paymentId, declineCode, nextActionType, refunds, error } = charge;
+  if (error !== undefined) return [`state: not known, so not compared: ${error}`];
+  if (state === undefined) return [];
+  const facts = [
+    state,
+    paymentId && `payment id ${paymentId}`,
+    declineCode && `decline code ${declineCode}`,
+    nextActionType && `waits for the customer (${nextActionType})`,
+  ];
+  // The ledger has those that succeeded.
+  const unpaid = refunds.filter(({ status }) => status !== 'succeeded');
+  return [
+    `state: ${facts.filter(Boolean).join(', ')}`,
+    ...unpaid.map(({ refundKey, amount, status, failureCode }) => {
+      const code = failureCode === undefined ? '' : `, ${failureCode}`;
+      return `state: refund ${refundKey} of ${money(amount, order.input.currency)} ${status}${code}`;
+    }),
+  ];
+}
+
+function refundLines(
+  terminal: Terminal,
+  { payment, inventory }: Evidence,
+  refund: RefundEvidence,
+): readonly string[] {
+  const { amountMinor, currency, restock } = refund.input;
+  const status = paintedRefundStatus(terminal, {
+    status: refundStatusOf(refund),
+    needsAttention: refund.status === 'needs_attention',
+  });
+  const later = refund.hasFailedLater ? ' after it had succeeded' : '';
+  const [repaid, restocked] = [refundStep(refund, 'refund'), refundStep(refund, 'restock')];
+  const details = [
+    workflowLine(refund.workflowId, refund.workflow),
+    ...table([
+      callRow(payment, 'Refund', stateOf(repaid), repaid.key),
+      ...(restock ? [callRow(inventory, 'Restock', restocked.state, restocked.key)] : []),
+    ]),
+    ...[repaid, restocked].flatMap(interventionLines),
+  ];
+  return [
+    `${refund.id}  ${money(amountMinor, currency)}  ${status}${later}`,
+    ...indented(details.map(plain)),
   ];
 }
 
