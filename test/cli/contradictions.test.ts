@@ -1,89 +1,11 @@
 import assert from 'node:assert/strict';
-import { responseOf } from '../../src/orders/responses.js';
-import { stepKeys, stepsAfter } from '../../src/saga/common/index.js';
 import type { SagaOutcome } from '../../src/saga/common/index.js';
 import { contradictionsIn } from '../../src/tools/cli/explain/contradictions.js';
-import type { Evidence, LedgerLine } from '../../src/tools/cli/explain/evidence.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { anOrder, PLAN, workflowIdOf } from '../support/orders.js';
+import type { Evidence } from '../../src/tools/cli/explain/evidence.js';
+import { anOrder } from '../support/orders.js';
+import { AT, BARRED, CHARGE, CONFIRMED, evidenceOf, ORDER, payment, PLACED, REFUND, RESERVE, SOLD_OUT, withPayment } from './evidence.js';
 
-const PLACED = new Date('2026-01-01T00:00:00Z');
-const AT = PLACED.toISOString();
-
-const ORDER = anOrder();
-const WORKFLOW = workflowIdOf(ORDER);
-const payment = stepKeys(orderSaga, ORDER.orderId, 'payment');
-const inventory = stepKeys(orderSaga, ORDER.orderId, 'inventory');
-
-const { orderId, amountMinor: amount, currency, items } = ORDER;
-const CHARGE: LedgerLine = {
-  kind: 'charge',
-  key: payment.key,
-  orderId,
-  amount,
-  currency,
-  createdAt: AT,
-};
-const REFUND: LedgerLine = { ...CHARGE, kind: 'refund', key: payment.compensationKey };
-const BARRED: LedgerLine = { ...CHARGE, kind: 'void', amount: 0, currency: null };
-const RESERVE: LedgerLine = { kind: 'reserve', key: inventory.key, orderId, items, createdAt: AT };
-
-const CONFIRMED: SagaOutcome = { answerVersion: 1, status: 'confirmed' };
-const SOLD_OUT: SagaOutcome = { answerVersion: 1, status: 'cancelled', reason: 'out-of-stock' };
-
-/** Records that agree with each other, of an order that has ended so. */
-function evidenceOf(outcome: SagaOutcome): Evidence {
-  const isKept = outcome.status === 'confirmed';
-  const answer = responseOf(outcome, orderId, WORKFLOW);
-  return {
-    order: {
-      ...{ input: ORDER, id: orderId, tenant: ORDER.tenant, plan: PLAN },
-      workflowId: WORKFLOW,
-      userId: 'u',
-      status: outcome.status,
-      decision: isKept ? 'keep' : 'undo',
-      reason: isKept ? null : outcome.reason,
-      steps: stepsAfter(orderSaga, orderId, PLAN, outcome),
-      compensatedBy: isKept ? null : WORKFLOW,
-      cancelRequestedAt: null,
-      createdAt: PLACED,
-      updatedAt: PLACED,
-    },
-    others: [],
-    claims: [
-      {
-        tenant: ORDER.tenant,
-        scope: 'POST:/orders',
-        keyDigest: 'digest',
-        requestHash: 'hash',
-        orderId,
-        workflowId: WORKFLOW,
-        status: 'completed',
-        answerStatus: answer.status,
-        answerBody: answer.body,
-        createdAt: PLACED,
-        completedAt: PLACED,
-        expiresAt: PLACED,
-        isExpired: false,
-      },
-    ],
-    workflow: {
-      workflowId: WORKFLOW,
-      type: 'placeOrder',
-      status: 'COMPLETED',
-      runs: 1,
-      events: 9,
-      startedAt: PLACED,
-      closedAt: PLACED,
-      memo: { resourceId: orderId, requestHash: 'hash' },
-      result: outcome,
-    },
-    repair: undefined,
-    payment: { ledger: isKept ? [CHARGE] : [CHARGE, REFUND], calls: [] },
-    inventory: { ledger: isKept ? [RESERVE] : [], calls: [] },
-  };
-}
-
+const { orderId } = ORDER;
 const kept = evidenceOf(CONFIRMED);
 const undone = evidenceOf(SOLD_OUT);
 const claim = kept.claims[0]!;
@@ -194,10 +116,6 @@ describe('the records of an order', () => {
     );
   });
 });
-
-function withPayment(evidence: Evidence, ledger: readonly LedgerLine[]): Evidence {
-  return { ...evidence, payment: { ledger, calls: [] } };
-}
 
 function withWorkflow(evidence: Evidence, change: Partial<Evidence['workflow']>): Evidence {
   return { ...evidence, workflow: { ...evidence.workflow!, ...change } };

@@ -14,6 +14,37 @@ describe('the greeting of npm start', () => {
     return greeting(stackSettings(env), { ...services, ...temporal, ...postgres }).join('\n');
   };
 
+  const STRIPE = { PAYMENT_PROVIDER: 'stripe', STRIPE_SECRET_KEY: 'sk_test_hidden' };
+  const bodyOf = (text: string): unknown => JSON.parse(/-d '(.*)'$/m.exec(text)?.[1] ?? '');
+  const ORDER = { userId: 'user-1', amount: 1_000 };
+  const FULL_ORDER = { ...ORDER, currency: 'USD', items: [{ sku: 'DEFAULT', quantity: 1 }] };
+
+  it('shows the support console, and an order with the fields that the settings require', () => {
+    assert.match(shown({}), /Support console +http:/);
+    assert.doesNotMatch(shown({}), /Stripe/);
+    assert.deepEqual(bodyOf(shown({})), ORDER);
+    assert.deepEqual(bodyOf(shown({ ORDER_DEFAULTS: 'off' })), { ...FULL_ORDER, paymentMethod: 'pm_ok' });
+    for (const env of [STRIPE, { ...STRIPE, ORDER_DEFAULTS: 'on' }]) {
+      assert.deepEqual(bodyOf(shown(env)), { ...FULL_ORDER, paymentMethod: 'pm_card_visa' });
+    }
+  });
+
+  it('shows Stripe’s mode and whether webhooks are on, and no secret', () => {
+    const text = shown({ ...STRIPE, STRIPE_WEBHOOK_SECRET: 'whsec_hidden' });
+
+    assert.match(text, /Stripe +test mode\n +Stripe webhooks +http:.*\/stripe\/webhook\n/);
+    assert.doesNotMatch(text, /hidden/);
+    assert.match(shown(STRIPE), /Stripe webhooks +off: STRIPE_WEBHOOK_SECRET is not set/);
+  });
+
+  it('shows no token and no test payment method with a live key', () => {
+    const text = shown({ ...STRIPE, STRIPE_SECRET_KEY: 'sk_live_hidden', API_KEYS: 'shop:hidden-token' });
+
+    assert.match(text, /Stripe +LIVE mode/);
+    assert.match(text, /-H "Authorization: Bearer \$ORDER_SAGA_TOKEN"/);
+    assert.doesNotMatch(text, /hidden|demo-token|pm_card|pm_ok|faults/i);
+  });
+
   it('says where the password is of the Postgres that it shows, unless that is another than ours', () => {
     assert.match(shown({}), /Its password is in/);
     assert.match(shown({ PAYMENT_DATABASE_URL: 'postgres://db/payment' }), /Its password is in/);

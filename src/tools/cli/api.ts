@@ -99,12 +99,10 @@ export async function demand(...args: Parameters<typeof ask>): Promise<Answer['j
 
 /** @throws CommandFailure for a tenant, who would be shown only its own orders and take them for all. */
 export async function demandOperator(api: Api): Promise<void> {
-  // A tenant may not list another tenant's orders, and none has this name.
-  const { status } = await ask(api, '/orders?limit=1&tenant=*');
-  // An API of the first release does not know the parameter, and gives an unfiltered list to tenants only.
-  const isTenant =
-    status === 400 ? (await ask(api, '/orders?limit=1')).status === 200 : status === 403;
-  if (!isTenant) return;
+  // An API of the first release gives an unfiltered list to tenants only, and rejects `tenant` with 400.
+  if ((await ask(api, '/orders?limit=1')).status !== 200) return;
+  // No tenant has this name, and a tenant may not list another's orders.
+  if (![400, 403].includes((await ask(api, '/orders?limit=1&tenant=*')).status)) return;
   throw new CommandFailure(EXIT.refused, 'This is the token of a tenant, not of an operator.', {
     todo: 'Make one with "npx order-saga clients add NAME --operator", and set ORDER_SAGA_OPERATOR_TOKEN.',
   });

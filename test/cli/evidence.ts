@@ -1,0 +1,92 @@
+/** Records of orders that agree with each other, for tests that plant a fault in them. */
+import { responseOf } from '../../src/orders/responses.js';
+import { stepKeys, stepsAfter } from '../../src/saga/common/index.js';
+import type { SagaOutcome } from '../../src/saga/common/index.js';
+import type { Evidence, LedgerLine } from '../../src/tools/cli/explain/evidence.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
+import { anOrder, PLAN, workflowIdOf } from '../support/orders.js';
+
+export const PLACED = new Date('2026-01-01T00:00:00Z');
+export const AT = PLACED.toISOString();
+
+export const ORDER = anOrder();
+const WORKFLOW = workflowIdOf(ORDER);
+export const payment = stepKeys(orderSaga, ORDER.orderId, 'payment');
+const inventory = stepKeys(orderSaga, ORDER.orderId, 'inventory');
+
+const { orderId, amountMinor: amount, currency, items } = ORDER;
+export const CHARGE: LedgerLine = {
+  kind: 'charge',
+  key: payment.key,
+  orderId,
+  amount,
+  currency,
+  createdAt: AT,
+};
+export const REFUND: LedgerLine = { ...CHARGE, kind: 'refund', key: payment.compensationKey };
+export const BARRED: LedgerLine = { ...CHARGE, kind: 'void', amount: 0, currency: null };
+export const RESERVE: LedgerLine = { kind: 'reserve', key: inventory.key, orderId, items, createdAt: AT };
+
+export const CONFIRMED: SagaOutcome = { answerVersion: 1, status: 'confirmed' };
+export const SOLD_OUT: SagaOutcome = { answerVersion: 1, status: 'cancelled', reason: 'out-of-stock' };
+
+/** Records that agree with each other, of an order that has ended so. */
+export function evidenceOf(outcome: SagaOutcome): Evidence {
+  const isKept = outcome.status === 'confirmed';
+  const answer = responseOf(outcome, orderId, WORKFLOW);
+  return {
+    order: {
+      ...{ input: ORDER, id: orderId, tenant: ORDER.tenant, plan: PLAN },
+      workflowId: WORKFLOW,
+      userId: 'u',
+      ...{ reference: null, metadata: {}, amountRefunded: 0, cancelledBy: {}, lastErrors: {} },
+      status: outcome.status,
+      decision: isKept ? 'keep' : 'undo',
+      reason: isKept ? null : outcome.reason,
+      steps: stepsAfter(orderSaga, orderId, PLAN, outcome),
+      compensatedBy: isKept ? null : WORKFLOW,
+      cancelRequestedAt: null,
+      createdAt: PLACED,
+      updatedAt: PLACED,
+    },
+    others: [],
+    claims: [
+      {
+        tenant: ORDER.tenant,
+        scope: 'POST:/orders',
+        keyDigest: 'digest',
+        requestHash: 'hash',
+        orderId,
+        workflowId: WORKFLOW,
+        status: 'completed',
+        answerStatus: answer.status,
+        answerBody: answer.body,
+        createdAt: PLACED,
+        completedAt: PLACED,
+        expiresAt: PLACED,
+        isExpired: false,
+      },
+    ],
+    workflow: {
+      workflowId: WORKFLOW,
+      type: 'placeOrder',
+      status: 'COMPLETED',
+      runs: 1,
+      events: 9,
+      startedAt: PLACED,
+      closedAt: PLACED,
+      memo: { resourceId: orderId, requestHash: 'hash' },
+      result: outcome,
+    },
+    repair: undefined,
+    refunds: [],
+    charge: { refunds: [] },
+    payment: { ledger: isKept ? [CHARGE] : [CHARGE, REFUND], calls: [] },
+    inventory: { ledger: isKept ? [RESERVE] : [], calls: [] },
+  };
+}
+
+export function withPayment(evidence: Evidence, ledger: readonly LedgerLine[]): Evidence {
+  return { ...evidence, payment: { ledger, calls: [] } };
+}
+

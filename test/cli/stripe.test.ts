@@ -1,0 +1,137 @@
+import assert from 'node:assert/strict';
+import { startFakeStripe } from '../stripe/fake-stripe.js';
+import type { FakeStripe } from '../stripe/fake-stripe.js';
+import { stackOf } from '../support/launched-stack.js';
+import { ended } from '../support/money.js';
+import { startStack } from '../support/stack.js';
+import type { RunningStack } from '../support/stack.js';
+import { command } from './command.js';
+import type { Ran } from './command.js';
+
+const orderIdOf = ({ out }: Ran): string => /ORD-[0-9a-f]{32}/.exec(out)?.[0] ?? '';
+
+describe('the command line, with Stripe and manual capture', () => {
+  let stripe: FakeStripe;
+  let stack: RunningStack;
+  const run = (...args: string[]): Promise<Ran> => command({ DATA_DIR: stack.env['DATA_DIR'] }, args);
+  const submit = (method: string, sku = 'DEFAULT', ...more: string[]): Promise<Ran> =>
+    run('submit', '-u', 'cli', '-a', '1000', '-c', 'USD', '-w', '60', '-i', sku, '-p', method, ...more);
+
+  async function explained(orderId: string, exitCode = 0): Promise<string> {
+    const ran = await run('explain', orderId);
+    assert.equal(ran.exitCode, exitCode, ran.out + ran.err);
+    if (process.env['SHOW']) console.log(ran.out, (await run('status', orderId)).out);
+    return ran.out;
+  }
+
+  before(async function () {
+    this.timeout(180_000); // builds, downloads and starts on a fresh machine
+    stripe = await startFakeStripe();
+    stack = await startStack({
+      PAYMENT_PROVIDER: 'stripe',
+      STRIPE_API_URL: stripe.url,
+      STRIPE_SECRET_KEY: stripe.secretKey,
+      PAYMENT_CAPTURE: 'manual',
+      SPLIT_ROLES: 'off',
+    });
+  });
+  after(async () => {
+    await stack.stop();
+    await stripe.close();
+  });
+
+  it('shows a captured hold with its payment id, and no compensation of the capture', async () => {
+    const orderId = orderIdOf(await submit('pm_card_visa'));
+    const { id } = stripe.intentOf(orderId);
+
+    const { out } = await run('status', orderId);
+
+    assert.match(out, new RegExp(`payment id +${id}\n`));
+    assert.match(out, /capture +done +\S+:cap.*\n\n {2}Charged \$10\.00\n$/);
+    assert.match(await explained(orderId), new RegExp(`state: charged, payment id ${id}\n.*1 hold, 1 charge, `, 's'));
+  });
+
+  it('explains a voided hold and a decline', async () => {
+    const soldOut = orderIdOf(await submit('pm_card_visa', 'SOLD-OUT'));
+    const declined = orderIdOf(await submit('pm_card_visa_chargeDeclinedInsufficientFunds'));
+
+    assert.match(await explained(soldOut), /1 order, 1 hold voided, 0 charges, 0 refunds/);
+    assert.match(await explained(declined), /state: declined, .*decline code insufficient_funds/);
+  });
+
+  it('prints a client secret only in the JSON of submit and status', async () => {
+    const placed = await submit('pm_card_authenticationRequired');
+    const orderId = orderIdOf(placed);
+    const secret = stripe.intentOf(orderId).client_secret;
+
+    const others = [['status'], ['explain'], ['explain', '--json']].map((args) => run(...args, orderId));
+
+    assert.match(placed.out, /complete it with the client secret/);
+    for (const { out, err } of [placed, ...(await Promise.all(others))]) {
+      assert.ok(out.includes(orderId) && !(out + err).includes(secret), out);
+    }
+    assert.ok((await run('status', orderId, '--json')).out.includes(secret));
+    await run('cancel', orderId);
+    await ended(stack, orderId);
+    await explained(orderId);
+  });
+
+  it('prints a redirect if the order has a return URL', async () => {
+    const returnUrl = ['--return-url', 'https://shop.example/done'];
+
+    const { out } = await submit('pm_card_authenticationRequired', 'DEFAULT', ...returnUrl);
+
+    assert.ok(out.includes(`Send the customer to:\n    ${stripe.url}/authenticate/`), out);
+  });
+
+  it('exits with 1 for a refund that Stripe rejects, and shows why', async () => {
+    const orderId = orderIdOf(await submit('pm_card_createDispute'));
+
+    const ran = await run('refund', orderId, '-w', '60');
+
+    assert.equal(ran.exitCode, 1);
+    assert.match(ran.out, /failed, charge_disputed\n/);
+    await explained(orderId);
+  });
+
+  it('finds a refund that was made in the Dashboard', async () => {
+    const orderId = orderIdOf(await submit('pm_card_visa'));
+    await run('refund', orderId, '-a', '100', '-w', '60');
+    await explained(orderId);
+
+    stripe.account.refund({ payment_intent: stripe.intentOf(orderId).id, amount: '300' });
+
+    assert.match(await explained(orderId, 5), /CONTRADICTION: .* 300 that the order does not know/);
+  });
+
+  it('finds a refund that failed later, and reports it once the order knows', async () => {
+    const orderId = orderIdOf(await submit('pm_card_visa'));
+    const refund = ['refund', orderId, '-k', 'k1', '-w', '60'];
+    assert.equal((await run(...refund)).exitCode, 0);
+
+    stripe.account.settleRefund(stripe.account.refunds().at(-1)!.id, 'failed');
+
+    assert.match(await explained(orderId, 5), /has succeeded, and the payment service reports it as failed/);
+    await stack.ordersPool.query('update order_refunds set failed_later_at = now() where order_id = $1', [orderId]);
+    assert.match(await explained(orderId), /failed after it had succeeded/);
+    assert.equal((await run(...refund)).exitCode, 1);
+  });
+
+  it('checks the key, the settings and the webhook secret', async () => {
+    const good = await run('doctor');
+    const api = await stack.startApi({ STRIPE_WEBHOOK_SECRET: 'whsec_test' });
+    const withSecret = await command({ ORDER_SAGA_URL: api, ...(await stackOf(stack.env['DATA_DIR'] ?? '')).env }, ['doctor']);
+    stripe.fail('list', 'error-before', 100);
+    const bad = await run('doctor');
+    stripe.heal();
+    if (process.env['SHOW']) console.log(bad.out);
+
+    assert.deepEqual([good.exitCode, bad.exitCode], [0, 5], good.out);
+    assert.match(good.out, /^ok +payment settings +capabilities: pending, capture, refunds; capture: manual$/m);
+    assert.match(good.out, /^ok +payment provider +stripe, test mode: the key is accepted$/m);
+    assert.match(good.out, /^warn +Stripe webhooks +off/m);
+    assert.match(withSecret.out, /^ok +Stripe webhooks /m);
+    assert.match(bad.out, /^fail +payment provider .*\n +→ Check STRIPE_SECRET_KEY/m);
+    assert.ok(!bad.out.includes(stripe.secretKey));
+  });
+});
