@@ -11,6 +11,7 @@ export {
   purgeRecords as purgeClaims,
   reconcileSagas as reconcileOrders,
 } from '../saga/workflow/index.js';
+export { deliverWebhook } from './deliver-webhook.js';
 
 export const refundOrder = forwardWorkflow(refundSaga);
 export const repairRefund = forwardWorkflow(refundSaga);
