@@ -65,8 +65,8 @@ const OUTSIDE = [[entry('re_1', 300)], reported('re_1', 300)] as const;
 const SOUND: Readonly<Record<string, Evidence>> = {
   'a hold and its capture': called(captured(HOLD, CHARGE), 'capture', `${orderId}:cap`),
   'a voided hold': soldOut(HOLD, BARRED),
-  'a capture that was refunded': manual(SOLD_OUT, ['done', 'done', 'unknown'], [HOLD, CHARGE, REFUND]),
-  'a declined capture': manual(SOLD_OUT, ['done', 'done', 'refused'], [HOLD, BARRED]),
+  'a capture that was refunded': released(manual(SOLD_OUT, ['done', 'done', 'unknown'], [HOLD, CHARGE, REFUND]), `${orderId}:comp:inv`),
+  'a declined capture': released(manual(SOLD_OUT, ['done', 'done', 'refused'], [HOLD, BARRED]), `${orderId}:comp:inv`),
   'two partial refunds': refunded([A, refund('B', 1, 'confirmed', 'done')], [A_ENTRY, entry('B:refund', 1)]),
   'a pending refund without an entry': refunded([PENDING], []),
   'a pending refund with an entry': refunded([PENDING], [A_ENTRY]),
