@@ -24,7 +24,6 @@ describe('the command line, after the order', () => {
   async function explained(orderId: string): Promise<string> {
     const { exitCode, out, err } = await run('explain', orderId);
     assert.equal(exitCode, 0, out + err);
-    if (process.env['SHOW']) console.log(out, (await run('status', orderId)).out);
     return out;
   }
 
@@ -142,6 +141,7 @@ describe('the command line, after the order', () => {
 
     assert.match(declined.out, /decline code +generic_decline\n.*Never charged\n$/s);
     assert.match(soldOut.out, /unavailable +SOLD-OUT\n.*Refunded ¥1,000\n$/s);
+    await explained(orderIdOf(soldOut));
   });
 
   it('prints the URL of a pending payment, which confirms the order', async () => {

@@ -20,7 +20,6 @@ describe('the command line, with Stripe and manual capture', () => {
   async function explained(orderId: string, exitCode = 0): Promise<string> {
     const ran = await run('explain', orderId);
     assert.equal(ran.exitCode, exitCode, ran.out + ran.err);
-    if (process.env['SHOW']) console.log(ran.out, (await run('status', orderId)).out);
     return ran.out;
   }
 
@@ -124,7 +123,6 @@ describe('the command line, with Stripe and manual capture', () => {
     stripe.fail('list', 'error-before', 100);
     const bad = await run('doctor');
     stripe.heal();
-    if (process.env['SHOW']) console.log(bad.out);
 
     assert.deepEqual([good.exitCode, bad.exitCode], [0, 5], good.out);
     assert.match(good.out, /^ok +payment settings +capabilities: pending, capture, refunds; capture: manual$/m);
