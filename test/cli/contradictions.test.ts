@@ -3,7 +3,20 @@ import type { SagaOutcome } from '../../src/saga/common/index.js';
 import { contradictionsIn } from '../../src/tools/cli/explain/contradictions.js';
 import type { Evidence } from '../../src/tools/cli/explain/evidence.js';
 import { anOrder } from '../support/orders.js';
-import { AT, BARRED, CHARGE, CONFIRMED, evidenceOf, ORDER, payment, PLACED, REFUND, RESERVE, SOLD_OUT, withPayment } from './evidence.js';
+import {
+  AT,
+  BARRED,
+  CHARGE,
+  CONFIRMED,
+  evidenceOf,
+  ORDER,
+  payment,
+  PLACED,
+  REFUND,
+  RESERVE,
+  SOLD_OUT,
+  withPayment,
+} from './evidence.js';
 
 const { orderId } = ORDER;
 const kept = evidenceOf(CONFIRMED);

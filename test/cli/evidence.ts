@@ -25,10 +25,20 @@ export const CHARGE: LedgerLine = {
 };
 export const REFUND: LedgerLine = { ...CHARGE, kind: 'refund', key: payment.compensationKey };
 export const BARRED: LedgerLine = { ...CHARGE, kind: 'void', amount: 0, currency: null };
-export const RESERVE: LedgerLine = { kind: 'reserve', key: inventory.key, orderId, items, createdAt: AT };
+export const RESERVE: LedgerLine = {
+  kind: 'reserve',
+  key: inventory.key,
+  orderId,
+  items,
+  createdAt: AT,
+};
 
 export const CONFIRMED: SagaOutcome = { answerVersion: 1, status: 'confirmed' };
-export const SOLD_OUT: SagaOutcome = { answerVersion: 1, status: 'cancelled', reason: 'out-of-stock' };
+export const SOLD_OUT: SagaOutcome = {
+  answerVersion: 1,
+  status: 'cancelled',
+  reason: 'out-of-stock',
+};
 
 /** Records that agree with each other, of an order that has ended so. */
 export function evidenceOf(outcome: SagaOutcome): Evidence {
@@ -89,4 +99,3 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
 export function withPayment(evidence: Evidence, ledger: readonly LedgerLine[]): Evidence {
   return { ...evidence, payment: { ledger, calls: [] } };
 }
-

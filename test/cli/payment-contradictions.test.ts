@@ -6,7 +6,18 @@ import { contradictionsIn } from '../../src/tools/cli/explain/contradictions.js'
 import type { Evidence, LedgerLine, RefundEvidence } from '../../src/tools/cli/explain/evidence.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { refundSaga } from '../../src/workflows/refund-saga.js';
-import { AT, BARRED, CHARGE, CONFIRMED, evidenceOf, ORDER, REFUND, RESERVE, SOLD_OUT, withPayment } from './evidence.js';
+import {
+  AT,
+  BARRED,
+  CHARGE,
+  CONFIRMED,
+  evidenceOf,
+  ORDER,
+  REFUND,
+  RESERVE,
+  SOLD_OUT,
+  withPayment,
+} from './evidence.js';
 
 type State = StepRecord['state'];
 
@@ -16,30 +27,59 @@ const kept = evidenceOf(CONFIRMED);
 const undone = evidenceOf(SOLD_OUT);
 
 /** An order with manual capture, whose steps have these states. */
-function manual(outcome: SagaOutcome, states: readonly State[], ledger: readonly LedgerLine[]): Evidence {
+function manual(
+  outcome: SagaOutcome,
+  states: readonly State[],
+  ledger: readonly LedgerLine[],
+): Evidence {
   const evidence = withPayment(evidenceOf(outcome), ledger);
   const steps = pendingSteps(orderSaga, orderId, ['payment', 'inventory', 'capture']).map(
     (step, index) => ({ ...step, state: states[index]! }),
   );
-  return { ...evidence, order: { ...evidence.order, input: { ...ORDER, capture: 'manual' }, steps } };
+  return {
+    ...evidence,
+    order: { ...evidence.order, input: { ...ORDER, capture: 'manual' }, steps },
+  };
 }
 const captured = (...ledger: LedgerLine[]) => manual(CONFIRMED, ['done', 'done', 'done'], ledger);
-const soldOut = (...ledger: LedgerLine[]) => manual(SOLD_OUT, ['done', 'refused', 'pending'], ledger);
+const soldOut = (...ledger: LedgerLine[]) =>
+  manual(SOLD_OUT, ['done', 'refused', 'pending'], ledger);
 
 /** @param states of the step `refund`, and of `restock` if the refund has it. */
-function refund(id: string, amountMinor: number, status: RefundEvidence['status'], ...states: State[]): RefundEvidence {
+function refund(
+  id: string,
+  amountMinor: number,
+  status: RefundEvidence['status'],
+  ...states: State[]
+): RefundEvidence {
   const plan = ['refund', 'restock'].slice(0, states.length);
   return {
     ...kept.order,
-    ...{ id, status, plan, workflow: undefined, request: {}, hasFailedLater: false, failedLaterCode: null },
+    ...{
+      id,
+      status,
+      plan,
+      workflow: undefined,
+      request: {},
+      hasFailedLater: false,
+      failedLaterCode: null,
+    },
     input: { refundId: id, orderId, amountMinor, currency, restock: states.length > 1 },
     steps: pendingSteps(refundSaga, id, plan).map((step, at) => ({ ...step, state: states[at]! })),
   };
 }
 const entry = (key: string, amount: number): LedgerLine => ({ ...REFUND, key, amount });
-const reported = (refundKey: string, amount: number, status = 'succeeded'): ReportedRefund => ({ refundKey, amount, status });
+const reported = (refundKey: string, amount: number, status = 'succeeded'): ReportedRefund => ({
+  refundKey,
+  amount,
+  status,
+});
 
-const refunded = (refunds: readonly RefundEvidence[], entries: readonly LedgerLine[], ...reports: ReportedRefund[]): Evidence => ({
+const refunded = (
+  refunds: readonly RefundEvidence[],
+  entries: readonly LedgerLine[],
+  ...reports: ReportedRefund[]
+): Evidence => ({
   ...withPayment(kept, [CHARGE, ...entries]),
   refunds,
   charge: { state: 'charged', refunds: reports },
@@ -59,15 +99,27 @@ const PENDING = refund('A', 300, 'processing', 'running');
 const REJECTED = refund('A', 300, 'cancelled', 'refused');
 const RESOLVED = refund('A', 300, 'confirmed', 'resolved');
 const FAILED_LATER = { ...A, hasFailedLater: true };
-const restocked = refunded([refund('B', ALL, 'confirmed', 'done', 'done')], [entry('B:refund', ALL)]);
+const restocked = refunded(
+  [refund('B', ALL, 'confirmed', 'done', 'done')],
+  [entry('B:refund', ALL)],
+);
 const OUTSIDE = [[entry('re_1', 300)], reported('re_1', 300)] as const;
 
 const SOUND: Readonly<Record<string, Evidence>> = {
   'a hold and its capture': called(captured(HOLD, CHARGE), 'capture', `${orderId}:cap`),
   'a voided hold': soldOut(HOLD, BARRED),
-  'a capture that was refunded': released(manual(SOLD_OUT, ['done', 'done', 'unknown'], [HOLD, CHARGE, REFUND]), `${orderId}:comp:inv`),
-  'a declined capture': released(manual(SOLD_OUT, ['done', 'done', 'refused'], [HOLD, BARRED]), `${orderId}:comp:inv`),
-  'two partial refunds': refunded([A, refund('B', 1, 'confirmed', 'done')], [A_ENTRY, entry('B:refund', 1)]),
+  'a capture that was refunded': released(
+    manual(SOLD_OUT, ['done', 'done', 'unknown'], [HOLD, CHARGE, REFUND]),
+    `${orderId}:comp:inv`,
+  ),
+  'a declined capture': released(
+    manual(SOLD_OUT, ['done', 'done', 'refused'], [HOLD, BARRED]),
+    `${orderId}:comp:inv`,
+  ),
+  'two partial refunds': refunded(
+    [A, refund('B', 1, 'confirmed', 'done')],
+    [A_ENTRY, entry('B:refund', 1)],
+  ),
   'a pending refund without an entry': refunded([PENDING], []),
   'a pending refund with an entry': refunded([PENDING], [A_ENTRY]),
   'a rejected refund': refunded([REJECTED], [], reported('A:refund', 300, 'failed')),
@@ -89,22 +141,67 @@ const FAULTS: readonly (readonly [string, Evidence, RegExp])[] = [
   ['a hold with automatic capture', withPayment(kept, [HOLD, CHARGE]), /not use manual capture/],
   ['a hold that stays', soldOut(HOLD), /hold was not voided/],
   ['a hold that is lost', soldOut(), /hold is said to be placed/],
-  ['a capture without an entry', called(soldOut(HOLD, BARRED), 'capture', `${orderId}:cap`), /capture took effect/],
-  ['a payment that can still be paid', { ...undone, charge: { state: 'pending', refunds: [] } }, /still pending/],
-  ['an unpaid confirmed order', { ...kept, charge: { state: 'voided', refunds: [] } }, /payment is voided/],
-  ['a compensation of only a part', withPayment(undone, [CHARGE, { ...REFUND, amount: 300 }]), /only 300 of/],
+  [
+    'a capture without an entry',
+    called(soldOut(HOLD, BARRED), 'capture', `${orderId}:cap`),
+    /capture took effect/,
+  ],
+  [
+    'a payment that can still be paid',
+    { ...undone, charge: { state: 'pending', refunds: [] } },
+    /still pending/,
+  ],
+  [
+    'an unpaid confirmed order',
+    { ...kept, charge: { state: 'voided', refunds: [] } },
+    /payment is voided/,
+  ],
+  [
+    'a compensation of only a part',
+    withPayment(undone, [CHARGE, { ...REFUND, amount: 300 }]),
+    /only 300 of/,
+  ],
   ['a refund without an entry', refunded([A], []), /A has succeeded and has no ledger entry/],
   ['a doubled refund', refunded([A], [A_ENTRY, A_ENTRY]), /2 lines of refund under A:refund/],
-  ['a refund of another amount', refunded([A], [entry('A:refund', 301)]), /is of 300, and its ledger entry of 301/],
-  ['a refund in another currency', refunded([A], [{ ...A_ENTRY, currency: 'XXX' }]), /not of what the order/],
-  ['a rejected refund with an entry', refunded([REJECTED], [A_ENTRY]), /has failed and has a ledger entry/],
-  ['a rejected refund that is pending', refunded([REJECTED], [], reported('A:refund', 300, 'pending')), /reports it as pending/],
-  ['a failure that the order missed', refunded([A], [], reported('A:refund', 300, 'failed')), /reports it as failed/],
-  ['an outside refund', refunded([], ...OUTSIDE), /refund of 300 that the order does not know, re_1/],
+  [
+    'a refund of another amount',
+    refunded([A], [entry('A:refund', 301)]),
+    /is of 300, and its ledger entry of 301/,
+  ],
+  [
+    'a refund in another currency',
+    refunded([A], [{ ...A_ENTRY, currency: 'XXX' }]),
+    /not of what the order/,
+  ],
+  [
+    'a rejected refund with an entry',
+    refunded([REJECTED], [A_ENTRY]),
+    /has failed and has a ledger entry/,
+  ],
+  [
+    'a rejected refund that is pending',
+    refunded([REJECTED], [], reported('A:refund', 300, 'pending')),
+    /reports it as pending/,
+  ],
+  [
+    'a failure that the order missed',
+    refunded([A], [], reported('A:refund', 300, 'failed')),
+    /reports it as failed/,
+  ],
+  [
+    'an outside refund',
+    refunded([], ...OUTSIDE),
+    /refund of 300 that the order does not know, re_1/,
+  ],
   ['a refund under an unknown key', refunded([], [entry('re_1', 300)]), /refund has the key re_1/],
   [
     'a resolved refund that was paid twice',
-    refunded([RESOLVED], [A_ENTRY, entry('re_1', 300)], reported('A:refund', 300), reported('re_1', 300)),
+    refunded(
+      [RESOLVED],
+      [A_ENTRY, entry('re_1', 300)],
+      reported('A:refund', 300),
+      reported('re_1', 300),
+    ),
     /does not know, re_1/,
   ],
   [
@@ -114,7 +211,11 @@ const FAULTS: readonly (readonly [string, Evidence, RegExp])[] = [
   ],
   ['a refund of a cancelled order', { ...undone, refunds: [PENDING] }, /cancelled and has refunds/],
   ['a restock without a release', restocked, /B has restocked, and there is no release/],
-  ['a release that no refund asked for', released(refunded([A], [A_ENTRY]), 'A:restock'), /release has the key A:restock/],
+  [
+    'a release that no refund asked for',
+    released(refunded([A], [A_ENTRY]), 'A:restock'),
+    /release has the key A:restock/,
+  ],
   [
     'a release for a rejected refund',
     released(refunded([refund('B', ALL, 'cancelled', 'refused', 'pending')], []), 'B:restock'),
@@ -133,6 +234,7 @@ describe('the records of holds and refunds', () => {
   }
 
   for (const [what, evidence, says] of FAULTS) {
-    it(`are contradicted by ${what}`, () => assert.match(contradictionsIn(evidence).join('\n'), says));
+    it(`are contradicted by ${what}`, () =>
+      assert.match(contradictionsIn(evidence).join('\n'), says));
   }
 });

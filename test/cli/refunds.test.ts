@@ -45,7 +45,10 @@ describe('the command line, after the order', () => {
     const partly = await run('status', orderId);
     const rest = await run('refund', orderId, '--restock', '--operator', '--who', 'ada', '--json');
 
-    assert.deepEqual([first, again, tooMuch, rest].map(({ exitCode }) => exitCode), [0, 0, 3, 0]);
+    assert.deepEqual(
+      [first, again, tooMuch, rest].map(({ exitCode }) => exitCode),
+      [0, 0, 3, 0],
+    );
     assert.match(first.out, /^REF-[0-9a-f]{32} {2}succeeded\n/);
     assert.match(again.out, /^ {2}replayed/m);
     assert.match(tooMuch.err, /refund-exceeds-charge.*700 of 1000/s);
@@ -55,7 +58,10 @@ describe('the command line, after the order', () => {
       (await run('list-refunds', orderId)).out,
       /300 .*\n {2}reason: damaged\n.*700 .*\n {2}requested by ada \(token ops\)\n {2}restock: done\n$/,
     );
-    assert.match(await explained(orderId), /\n1 order, 1 charge, 2 refunds, 1 reservation, 1 release\n$/);
+    assert.match(
+      await explained(orderId),
+      /\n1 order, 1 charge, 2 refunds, 1 reservation, 1 release\n$/,
+    );
   });
 
   it('tells how to repeat a refund that is pending or was interrupted', async () => {
@@ -73,7 +79,10 @@ describe('the command line, after the order', () => {
     await heal(stack);
     const done = await run(...args);
 
-    assert.deepEqual([interrupted, sent, waited, done].map(({ exitCode }) => exitCode), [130, 0, 6, 0]);
+    assert.deepEqual(
+      [interrupted, sent, waited, done].map(({ exitCode }) => exitCode),
+      [130, 0, 6, 0],
+    );
     for (const { err } of [interrupted, waited]) assert.match(err, /same command with --key k1/);
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
   });
@@ -81,7 +90,9 @@ describe('the command line, after the order', () => {
   for (const action of ['retry', 'resolve'] as const) {
     it(`lists a stuck refund for an operator, who can ${action} it`, async () => {
       const orderId = await confirmed();
-      await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400, times: 1 }]);
+      await stack.payment.faults([
+        { operation: 'refund', fault: 'error-before', status: 400, times: 1 },
+      ]);
       await run('refund', orderId, '--wait', '0');
       await until(async () => (await refundsOf(orderId))[0]?.needsAttention === true);
       const { refundId } = (await refundsOf(orderId))[0]!;
@@ -93,7 +104,10 @@ describe('the command line, after the order', () => {
       await until(async () => (await refundsOf(orderId))[0]?.status === 'succeeded');
       const late = await run(...settle);
 
-      assert.match(listed.out, new RegExp(`${orderId}  ${refundId}  needs an operator .*\n  last error of refund: .*400`));
+      assert.match(
+        listed.out,
+        new RegExp(`${orderId}  ${refundId}  needs an operator .*\n  last error of refund: .*400`),
+      );
       assert.match(doctor.out, /^warn +refunds +\d+ needs? an operator\n.*ops list-refunds/m);
       assert.deepEqual([settled.exitCode, late.exitCode], [0, 3]);
       assert.match(late.err, /409 refund-not-stuck/);
@@ -103,9 +117,17 @@ describe('the command line, after the order', () => {
 
   it('shows a tenant neither the refunds of others nor an operator’s list', async () => {
     const orderId = await confirmed();
-    const other = { ...env, ORDER_SAGA_TOKEN: 'other-token', ORDER_SAGA_OPERATOR_TOKEN: 'other-token' };
+    const other = {
+      ...env,
+      ORDER_SAGA_TOKEN: 'other-token',
+      ORDER_SAGA_OPERATOR_TOKEN: 'other-token',
+    };
 
-    for (const args of [['refund', orderId], ['list-refunds', orderId], ['ops', 'list-refunds']]) {
+    for (const args of [
+      ['refund', orderId],
+      ['list-refunds', orderId],
+      ['ops', 'list-refunds'],
+    ]) {
       const ran = await command(other, args);
 
       assert.deepEqual([ran.exitCode, ran.out], [3, ''], args.join(' '));
@@ -118,7 +140,9 @@ describe('the command line, after the order', () => {
     const fields = ['--reference', reference, '-m', note, '-m', 'sum=1=1', '--key', key];
     const orderId = orderIdOf(await run(...SUBMIT, ...fields, '--payment-customer', 'cus_1'));
     const found = async (...filters: string[]) =>
-      (jsonOf(await run('list', ...filters, '--json'))['orders'] as OrderDocument[]).map((order) => order.orderId);
+      (jsonOf(await run('list', ...filters, '--json'))['orders'] as OrderDocument[]).map(
+        (order) => order.orderId,
+      );
 
     const { out } = await command(env, ['status', orderId]);
 
@@ -126,7 +150,13 @@ describe('the command line, after the order', () => {
     assert.match(out, /note=�\[31mred�\]0;title� Refunded�\n/);
     assert.match(out, / sum=1=1\n/);
     const mine = ['--reference', reference];
-    for (const filters of [mine, ['-q', key], ['--operator', '-q', reference], [...mine, '--tenant', 'demo'], [...mine, '--created-from', '2020-01-01']]) {
+    for (const filters of [
+      mine,
+      ['-q', key],
+      ['--operator', '-q', reference],
+      [...mine, '--tenant', 'demo'],
+      [...mine, '--created-from', '2020-01-01'],
+    ]) {
       assert.deepEqual(await found(...filters), [orderId], filters.join(' '));
     }
     assert.deepEqual(await found(...mine, '--created-to', '2020-01-01'), []);
@@ -152,7 +182,11 @@ describe('the command line, after the order', () => {
     assert.equal(placed.exitCode, 6);
     assert.ok((await run('status', orderId)).out.includes(url));
     assert.match(await explained(orderId), /state: pending, waits for the customer \(redirect\)/);
-    await fetch(url, { method: 'POST', body: new URLSearchParams({ result: 'approve' }), redirect: 'manual' });
+    await fetch(url, {
+      method: 'POST',
+      body: new URLSearchParams({ result: 'approve' }),
+      redirect: 'manual',
+    });
     assert.equal((await run('watch', orderId)).exitCode, 0);
     assert.match(await explained(orderId), /, 1 charge, /);
   });

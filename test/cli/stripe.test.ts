@@ -13,9 +13,25 @@ const orderIdOf = ({ out }: Ran): string => /ORD-[0-9a-f]{32}/.exec(out)?.[0] ??
 describe('the command line, with Stripe and manual capture', () => {
   let stripe: FakeStripe;
   let stack: RunningStack;
-  const run = (...args: string[]): Promise<Ran> => command({ DATA_DIR: stack.env['DATA_DIR'] }, args);
+  const run = (...args: string[]): Promise<Ran> =>
+    command({ DATA_DIR: stack.env['DATA_DIR'] }, args);
   const submit = (method: string, sku = 'DEFAULT', ...more: string[]): Promise<Ran> =>
-    run('submit', '-u', 'cli', '-a', '1000', '-c', 'USD', '-w', '60', '-i', sku, '-p', method, ...more);
+    run(
+      'submit',
+      '-u',
+      'cli',
+      '-a',
+      '1000',
+      '-c',
+      'USD',
+      '-w',
+      '60',
+      '-i',
+      sku,
+      '-p',
+      method,
+      ...more,
+    );
 
   async function explained(orderId: string, exitCode = 0): Promise<string> {
     const ran = await run('explain', orderId);
@@ -47,7 +63,10 @@ describe('the command line, with Stripe and manual capture', () => {
 
     assert.match(out, new RegExp(`payment id +${id}\n`));
     assert.match(out, /capture +done +\S+:cap.*\n\n {2}Charged \$10\.00\n$/);
-    assert.match(await explained(orderId), new RegExp(`state: charged, payment id ${id}\n.*1 hold, 1 charge, `, 's'));
+    assert.match(
+      await explained(orderId),
+      new RegExp(`state: charged, payment id ${id}\n.*1 hold, 1 charge, `, 's'),
+    );
   });
 
   it('explains a voided hold and a decline', async () => {
@@ -58,12 +77,25 @@ describe('the command line, with Stripe and manual capture', () => {
     assert.match(await explained(declined), /state: declined, .*decline code insufficient_funds/);
   });
 
+  it('explains a hold that expired before its capture', async () => {
+    const capture = stripe.hold('capture');
+    const orderId = orderIdOf(await submit('pm_card_visa', 'DEFAULT', '-w', '0'));
+    await capture.arrived;
+    stripe.account.cancel(stripe.intentOf(orderId).id, 'automatic');
+    capture.release();
+    await ended(stack, orderId);
+
+    assert.match(await explained(orderId), /Capture +refused .*1 hold voided, 0 charges/s);
+  });
+
   it('prints a client secret only in the JSON of submit and status', async () => {
     const placed = await submit('pm_card_authenticationRequired');
     const orderId = orderIdOf(placed);
     const secret = stripe.intentOf(orderId).client_secret;
 
-    const others = [['status'], ['explain'], ['explain', '--json']].map((args) => run(...args, orderId));
+    const others = [['status'], ['explain'], ['explain', '--json']].map((args) =>
+      run(...args, orderId),
+    );
 
     assert.match(placed.out, /complete it with the client secret/);
     for (const { out, err } of [placed, ...(await Promise.all(others))]) {
@@ -110,8 +142,14 @@ describe('the command line, with Stripe and manual capture', () => {
 
     stripe.account.settleRefund(stripe.account.refunds().at(-1)!.id, 'failed');
 
-    assert.match(await explained(orderId, 5), /has succeeded, and the payment service reports it as failed/);
-    await stack.ordersPool.query('update order_refunds set failed_later_at = now() where order_id = $1', [orderId]);
+    assert.match(
+      await explained(orderId, 5),
+      /has succeeded, and the payment service reports it as failed/,
+    );
+    await stack.ordersPool.query(
+      'update order_refunds set failed_later_at = now() where order_id = $1',
+      [orderId],
+    );
     assert.match(await explained(orderId), /failed after it had succeeded/);
     assert.equal((await run(...refund)).exitCode, 1);
   });
@@ -119,13 +157,19 @@ describe('the command line, with Stripe and manual capture', () => {
   it('checks the key, the settings and the webhook secret', async () => {
     const good = await run('doctor');
     const api = await stack.startApi({ STRIPE_WEBHOOK_SECRET: 'whsec_test' });
-    const withSecret = await command({ ORDER_SAGA_URL: api, ...(await stackOf(stack.env['DATA_DIR'] ?? '')).env }, ['doctor']);
+    const withSecret = await command(
+      { ORDER_SAGA_URL: api, ...(await stackOf(stack.env['DATA_DIR'] ?? '')).env },
+      ['doctor'],
+    );
     stripe.fail('list', 'error-before', 100);
     const bad = await run('doctor');
     stripe.heal();
 
     assert.deepEqual([good.exitCode, bad.exitCode], [0, 5], good.out);
-    assert.match(good.out, /^ok +payment settings +capabilities: pending, capture, refunds; capture: manual$/m);
+    assert.match(
+      good.out,
+      /^ok +payment settings +capabilities: pending, capture, refunds; capture: manual$/m,
+    );
     assert.match(good.out, /^ok +payment provider +stripe, test mode: the key is accepted$/m);
     assert.match(good.out, /^warn +Stripe webhooks +off/m);
     assert.match(withSecret.out, /^ok +Stripe webhooks /m);

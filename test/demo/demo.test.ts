@@ -2,22 +2,31 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { startFakeStripe } from '../stripe/fake-stripe.js';
 import { built } from '../support/build.js';
 import { temporalCli } from '../support/temporal.js';
 
 describe('npm run demo', function () {
   this.timeout(180_000); // builds, and starts a whole stack on a busy machine
 
-  it('tells the story on a stack of its own, and every count of it is right', async () => {
+  it('tells the story on a stack of its own, without the environment’s Stripe, and every count of it is right', async () => {
     await built();
     const { path } = await temporalCli();
     const script = fileURLToPath(new URL('../../dist/demo/main.js', import.meta.url));
 
+    const stripe = await startFakeStripe();
+    const payments = {
+      PAYMENT_PROVIDER: 'stripe',
+      STRIPE_API_URL: stripe.url,
+      STRIPE_SECRET_KEY: stripe.secretKey,
+    };
+
     // Rejected where its exit code is not 0.
     const { stdout, stderr } = await promisify(execFile)(process.execPath, [script], {
-      env: { PATH: process.env['PATH'], TEMPORAL_CLI_PATH: path },
-    });
+      env: { PATH: process.env['PATH'], TEMPORAL_CLI_PATH: path, ...payments },
+    }).finally(() => stripe.close());
 
+    assert.deepEqual(stripe.requests, []);
     const titles = [...stdout.matchAll(/^([0-9]+)\. (.*)$/gm)].map(([, number = '']) => number);
     assert.deepEqual(titles, ['1', '2', '3', '4', '5', '6', '7']);
     assert.doesNotMatch(stdout, /✗|WRONG/);

@@ -20,7 +20,10 @@ describe('the settings of npm run demo', () => {
 
       const { config } = stackSettings(env);
       assert.deepEqual([config.payments.provider, config.faults], ['demo', true]);
-      assert.deepEqual(Object.keys({ ...SHOP, ...payments }).filter((name) => name in env), []);
+      assert.deepEqual(
+        Object.keys({ ...SHOP, ...payments }).filter((name) => name in env),
+        [],
+      );
       assert.equal(env['TEMPORAL_CLI_PATH'], '/bin/temporal');
     });
   }

@@ -23,7 +23,10 @@ describe('the greeting of npm start', () => {
     assert.match(shown({}), /Support console +http:/);
     assert.doesNotMatch(shown({}), /Stripe/);
     assert.deepEqual(bodyOf(shown({})), ORDER);
-    assert.deepEqual(bodyOf(shown({ ORDER_DEFAULTS: 'off' })), { ...FULL_ORDER, paymentMethod: 'pm_ok' });
+    assert.deepEqual(bodyOf(shown({ ORDER_DEFAULTS: 'off' })), {
+      ...FULL_ORDER,
+      paymentMethod: 'pm_ok',
+    });
     for (const env of [STRIPE, { ...STRIPE, ORDER_DEFAULTS: 'on' }]) {
       assert.deepEqual(bodyOf(shown(env)), { ...FULL_ORDER, paymentMethod: 'pm_card_visa' });
     }
@@ -38,7 +41,11 @@ describe('the greeting of npm start', () => {
   });
 
   it('shows no token and no test payment method with a live key', () => {
-    const text = shown({ ...STRIPE, STRIPE_SECRET_KEY: 'sk_live_hidden', API_KEYS: 'shop:hidden-token' });
+    const text = shown({
+      ...STRIPE,
+      STRIPE_SECRET_KEY: 'sk_live_hidden',
+      API_KEYS: 'shop:hidden-token',
+    });
 
     assert.match(text, /Stripe +LIVE mode/);
     assert.match(text, /-H "Authorization: Bearer \$ORDER_SAGA_TOKEN"/);
