@@ -155,24 +155,36 @@ async function startRefund(
   const scope = refundScopeOf(orderId);
   const refundId = refundIdOf({ scope, keyDigest: digestOf(readIdempotencyKey(request.raw)) });
   const known = await refundStore.ofOrder(tenant, orderId);
-  const refund: Refund = known.find(({ id }) => id === refundId)?.input ?? {
+  const earlier = known.find(({ id }) => id === refundId)?.input;
+  const refund: Refund = earlier ?? {
     ...{ refundId, orderId, currency: order.input.currency, restock },
     amountMinor: amount ?? remainderOf(order, known),
   };
+  const isRemainder = earlier === undefined && amount === undefined;
   const support = { isSupported, isUpgraded: !(await orders.options.legacy?.isRequired()) };
 
-  return reply.startOnce(refunds, () => refund, {
-    tenant,
-    scope,
-    columns: { request: { reason, who, operator: authentication.operatorOf(request) } },
-    admit: async (tx) => {
-      const all = await refundStore.lockOfOrder(tx, tenant, orderId);
-      const others = all.filter(({ id }) => id !== refundId);
-      const problem = whyNotRefundable(refund, order, others, support);
-      if (problem !== undefined) throw problem;
-    },
-  });
+  try {
+    return await reply.startOnce(refunds, () => refund, {
+      tenant,
+      scope,
+      columns: { request: { reason, who, operator: authentication.operatorOf(request) } },
+      admit: async (tx) => {
+        const all = await refundStore.lockOfOrder(tx, tenant, orderId);
+        const others = all.filter(({ id }) => id !== refundId);
+        if (isRemainder && remainderOf(order, others) !== refund.amountMinor)
+          throw new RemainderChanged();
+        const problem = whyNotRefundable(refund, order, others, support);
+        if (problem !== undefined) throw problem;
+      },
+    });
+  } catch (error) {
+    if (error instanceof RemainderChanged) return startRefund(dependencies, request, reply);
+    throw error;
+  }
 }
+
+/** Another refund was added, or failed, between the read of the remainder and the lock. Nothing was written. */
+class RemainderChanged extends Error {}
 
 // eslint-disable-next-line @typescript-eslint/require-await -- async, like the hooks beside it
 async function noBodyAsEmpty(request: FastifyRequest): Promise<void> {

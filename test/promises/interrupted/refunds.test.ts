@@ -121,6 +121,28 @@ describe('guarantee: a refund happens once', () => {
     assert.deepEqual([await money(), (await refunds()).length], [100, 3]);
   });
 
+  it('refunds the new remainder if another refund gets the lock first', async () => {
+    const waiters = `select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`;
+    const responses: Promise<WireAnswer>[] = [];
+    const holder = await stack.ordersPool.connect();
+    try {
+      await holder.query('begin');
+      await holder.query('select from orders where order_id = $1 for no key update', [orderId]);
+      for (const body of [{ amount: 300 }, {}]) {
+        responses.push(refund(body));
+        await until(
+          async () => (await stack.ordersPool.query(waiters)).rowCount === responses.length,
+        );
+      }
+    } finally {
+      await holder.query('rollback');
+      holder.release();
+    }
+
+    const amounts = (await Promise.all(responses)).map(({ json }) => json['amount']);
+    assert.deepEqual([amounts, await money()], [[300, 700], 0]);
+  });
+
   it('gives one refund to twenty parallel requests under one key', async () => {
     const responses = await Promise.all(
       Array.from({ length: 20 }, () => refund({ amount: 300 }, 'k')),
