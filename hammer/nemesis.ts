@@ -40,8 +40,12 @@ const AT_A_TIME = 3;
 const MAX_ROUNDS_MISSED = 3;
 
 export interface Nemesis {
-  /** Draws and causes faults until `signal`, and every fault once even if that takes longer. */
-  readonly rage: (signal: AbortSignal) => Promise<void>;
+  /**
+   * Draws and causes faults until `signal`, and every fault once even if that takes longer.
+   *
+   * @param forServices ends the lanes of the two services instead. Unlike the others, they leave most orders running.
+   */
+  readonly rage: (signal: AbortSignal, forServices?: AbortSignal) => Promise<void>;
   readonly count: () => number;
 }
 
@@ -113,8 +117,10 @@ export function createNemesis(
 
   return {
     count: () => count,
-    rage: async (signal) => {
-      await Promise.all(Object.keys(LANES).map((name) => runLane(name as LaneName, signal)));
+    rage: async (signal, forServices = signal) => {
+      const endOf = (name: string): AbortSignal =>
+        name === 'payment' || name === 'inventory' ? forServices : signal;
+      await Promise.all(Object.keys(LANES).map((name) => runLane(name as LaneName, endOf(name))));
     },
   };
 }

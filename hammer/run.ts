@@ -57,7 +57,11 @@ const values = new Command('npm run hammer --')
   )
   .option('--seed <text>', 'repeats the plan of an earlier run', randomBytes(4).toString('hex'))
   .option('--minutes <number>', 'how long faults are caused', positive, 1)
-  .option('--orders <number>', 'faults also go on until this many orders were sent', positive)
+  .option(
+    '--orders <number>',
+    "the services' faults go on until this many orders were sent",
+    positive,
+  )
   // Some 300 keys in a minute, 6,000 in 20 minutes; two cores bear them and the faults.
   .option('--rate <number>', 'orders a second', positive, 5)
   .addOption(
@@ -178,13 +182,21 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
     phase('faults', 'everything that can break, several at a time');
     // Not AbortSignal.timeout: on Node 20 one that only AbortSignal.any knows may be collected and never fire.
     const raging = new AbortController();
-    const end = (): void => raging.abort();
-    interrupted.signal.addEventListener('abort', end);
+    const loading = new AbortController();
+    interrupted.signal.addEventListener('abort', () =>
+      [raging, loading].forEach((one) => one.abort()),
+    );
     const hasEnough = (): boolean =>
       clients.orders.filter((order) => order.begun).length >= leastOrders;
-    setTimeout(() => void came(hasEnough, Infinity, 500).then(end), minutes * 60_000);
+    setTimeout(() => {
+      raging.abort();
+      void came(hasEnough, Infinity, 500).then(() => loading.abort());
+    }, minutes * 60_000);
     product.stripe?.startFaults();
-    await Promise.race([nemesis.rage(raging.signal), once(interrupted.signal, 'abort')]);
+    await Promise.race([
+      nemesis.rage(raging.signal, loading.signal),
+      once(interrupted.signal, 'abort'),
+    ]);
     ordering.abort();
     await played;
     interrupted.signal.throwIfAborted();
