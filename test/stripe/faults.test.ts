@@ -104,7 +104,7 @@ describe('the payment service in Stripe mode, under faults', () => {
       if (--countdown === 0) await stop();
       return result;
     };
-    const pool = { query, connect: () => database.pool.connect() } as pg.Pool;
+    const pool = { query, connect: () => database.pool.connect() } as unknown as pg.Pool;
     const [frozen, healthy] = [await start(pool), await start()];
     await frozen.compensate(newOrder());
 

@@ -87,8 +87,9 @@ const TABLES = ['provider_payments', 'provider_refunds', 'provider_checkpoint'];
 /** Copies the adapter's tables. @returns a function that restores the copy. */
 export async function backUp(pool: pg.Pool): Promise<() => Promise<void>> {
   const suffix = randomUUID().slice(0, 8);
-  const forEach = async (sql: (table: string, copy: string) => string): Promise<void> =>
-    void (await pool.query(TABLES.map((table) => sql(table, `${table}_${suffix}`)).join(';')));
+  const forEach = async (sql: (table: string, copy: string) => string): Promise<void> => {
+    await pool.query(TABLES.map((table) => sql(table, `${table}_${suffix}`)).join(';'));
+  };
   await forEach((table, copy) => `create table ${copy} as table ${table}`);
   return () => forEach((table, copy) => `delete from ${table}; insert into ${table} table ${copy}`);
 }

@@ -66,13 +66,13 @@ export function createSandbox(provider: Provider, patienceMs: number) {
     },
   };
 
-  async function giveBack(payment: TestPayment): Promise<void> {
+  async function giveBack(payment: TestPayment): Promise<unknown> {
     const { status } = await provider.retrieve(payment.id);
-    if (status === 'canceled') return;
-    if (status !== 'paid') return void (await cancel(payment));
+    if (status === 'canceled') return undefined;
+    if (status !== 'paid') return cancel(payment);
     const refunds = (await provider.refunds(payment.id)).filter((one) => one.status !== 'failed');
     const remainder = refunds.reduce((rest, { amount }) => rest - amount, payment.amount);
-    if (remainder > 0) await refund(payment, remainder);
+    return remainder > 0 ? refund(payment, remainder) : undefined;
   }
 }
 

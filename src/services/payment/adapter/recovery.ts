@@ -52,7 +52,7 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
   let losses = 1;
   let recoveredLosses = 0;
 
-  const sweepOnce = async (): Promise<void> => void (await queue('', '', listAndAdopt));
+  const sweepOnce = (): Promise<void> => queue('', '', listAndAdopt).then(() => undefined);
 
   async function sweep(): Promise<void> {
     const late = sleep(WAIT_MS, true, { ref: false });
