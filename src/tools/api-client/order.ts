@@ -1,4 +1,4 @@
-import { formatMoney, moneyAtStake } from '../../domain/money.js';
+import { formatMoney } from '../../domain/money.js';
 import type { OrderDocument as CurrentDocument } from '../../orders/documents.js';
 import { isFinal, isWaiting } from '../../saga/common/index.js';
 import type { Intervention, SagaStatus, StepRecord } from '../../saga/common/index.js';
@@ -34,11 +34,6 @@ export const money = (amountMinor: number, currency: string): string =>
 /** Who acted, with the token's name if they gave another one. */
 export const actorOf = ({ who, operator = who }: Pick<Intervention, 'who' | 'operator'>): string =>
   operator === who ? who : `${who} (token ${operator})`;
-
-export function whereTheMoneyIs({ steps, amount, currency }: OrderDocument): string {
-  const text = moneyAtStake(money(amount, currency), steps).replaceAll('**', '');
-  return text.charAt(0).toUpperCase() + text.slice(1);
-}
 
 /** A step's state, or `waiting` while it waits for an outside event. */
 export const stateOf = (step: StepRecord | undefined): string =>
