@@ -58,17 +58,17 @@ export function openWaits(
     const { wait } = stepOf(definition, name);
     const begunMs = Date.now();
     // A timer and not the clock, so that a new release may change the deadline without breaking replay.
-    let isExpired = false;
+    const deadline = { hasPassed: false };
     timer
       ?.run(() => sleep(waitDeadlineMs(wait, limits), { summary: `Deadline: ${name}` }))
       .then(
-        () => (isExpired = true),
+        () => (deadline.hasPassed = true),
         () => undefined,
       );
     for (;;) {
-      await condition(() => isWoken || isExpired, pollDelayMs(wait, Date.now() - begunMs));
+      await condition(() => isWoken || deadline.hasPassed, pollDelayMs(wait, Date.now() - begunMs));
       // The last call comes after the deadline, so that a lost event does not cancel a step that has succeeded.
-      const isLast: boolean = isExpired;
+      const isLast = deadline.hasPassed;
       isWoken = false;
       const result = await call(true).catch(ignoreOutage);
       if (result !== undefined && !isPending(result.result)) return result;
