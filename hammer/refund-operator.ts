@@ -72,6 +72,6 @@ async function settleByHand(
   if (sent.kind !== 'ok') return false;
   // Stripe replays its 500 under this key, so only the Dashboard can return the money.
   if (isKeySpent && sent.wire.status === 503)
-    return product.stripe?.refundInDashboard(orderId, key, amount) === true;
+    return product.stripe.refundInDashboard(orderId, key, amount);
   return sent.wire.status === 200 || sent.wire.status === 201;
 }
