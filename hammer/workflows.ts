@@ -14,6 +14,9 @@ const TASK_PATIENCE_MS = 10_000;
 /** 3 s for visibility to list a new workflow: the embedded server writes it each second. */
 const LIST_PATIENCE_MS = 3_000;
 
+/** A refund is looked for as soon as it starts, and visibility lags more under load. */
+const REFUND_LIST_PATIENCE_MS = 8_000;
+
 /** 3 minutes after all else has ended: what was cut short waits out its time-outs and backoffs. */
 const CLOSE_PATIENCE_MS = 180_000;
 
@@ -70,7 +73,7 @@ export async function refundWorkflowOf(client: Client, refundId: string): Promis
     }
     return workflowId !== '';
   };
-  await until(isListed, LIST_PATIENCE_MS, `${refundId} is listed`, 200);
+  await until(isListed, REFUND_LIST_PATIENCE_MS, `${refundId} is listed`, 200);
   return client.workflow.getHandle(workflowId);
 }
 
