@@ -97,7 +97,7 @@ describe('the README agrees with the repository:', () => {
   it('every metric has a row', () => {
     const rows = namesIn(read('docs/observability.md'), /^\| `(order_saga_[a-z_]+)`/gm);
     const metrics = within('src/')
-      .filter((file) => file.includes('metrics'))
+      .filter((file) => /metrics|alerts/.test(file))
       .flatMap((file) => namesIn(read(file), /'(order_saga_[a-z_]+)'/g));
 
     assert.ok(rows.length > 10);

@@ -373,6 +373,7 @@ describe('/openapi.json', () => {
           return send('placeOrder', { headers: { ...keptKey, prefer: 'wait=60' } });
         },
       },
+      listOrders: { forbidden: () => send('listOrders', { url: '/orders?tenant=tenant-b' }) },
       cancelOrder: {
         'card-data-refused': () => sendBody('cancelOrder', { who: '4242 4242 4242 4242' }),
         'order-not-cancellable': () => send('cancelOrder'),

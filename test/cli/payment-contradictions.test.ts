@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { pendingSteps } from '../../src/saga/common/index.js';
 import type { SagaOutcome, StepRecord } from '../../src/saga/common/index.js';
-import type { ReportedRefund } from '../../src/tools/cli/explain/charge.js';
+import type { ReportedRefund } from '../../src/tools/cli/explain/evidence.js';
 import { contradictionsIn } from '../../src/tools/cli/explain/contradictions.js';
 import type { Evidence, LedgerLine, RefundEvidence } from '../../src/tools/cli/explain/evidence.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
@@ -170,7 +170,7 @@ const FAULTS: readonly (readonly [string, Evidence, RegExp])[] = [
   ],
   [
     'a refund in another currency',
-    refunded([A], [{ ...A_ENTRY, currency: 'XXX' }]),
+    refunded([A], [{ ...A_ENTRY, currency: 'CHF' }]),
     /not of what the order/,
   ],
   [

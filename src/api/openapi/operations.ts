@@ -133,7 +133,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     security: ['bearer', 'operator'],
     responses: {
       200: answer('A page of orders.', 'OrderList', [NO_STORE], LINKS_OF_LIST),
-      ...problems(OF_AN_ORDER),
+      ...problems([...OF_AN_ORDER, 'forbidden']),
     },
   },
 

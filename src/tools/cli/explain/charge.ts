@@ -3,26 +3,7 @@ import type { Body } from '../../../platform/downstream/response.js';
 import { reasonOf } from '../../../saga/common/index.js';
 import { keyOf } from '../../../workflows/order-saga.js';
 import { read } from './evidence.js';
-
-export interface ReportedRefund {
-  readonly refundKey: string;
-  readonly amount: number;
-  readonly status: string;
-  readonly failureCode?: string | undefined;
-}
-
-/** What `GET /charges/{key}` reports. It lists its fields one by one, so that no client secret is copied. */
-export interface ChargeEvidence {
-  /** Undefined if the service has no such payment, or no such route. */
-  readonly state?: string | undefined;
-  readonly paymentId?: string | undefined;
-  readonly declineCode?: string | undefined;
-  readonly nextActionType?: string | undefined;
-  /** All but the compensation's, including those made at the provider directly. */
-  readonly refunds: readonly ReportedRefund[];
-  /** Why the payment could not be read. */
-  readonly error?: string;
-}
+import type { ChargeEvidence, ReportedRefund } from './evidence.js';
 
 /** The route is optional for a service, so an error is part of the evidence and is not thrown. */
 export async function readChargeEvidence(

@@ -8,7 +8,6 @@ import { withinTimeLimit } from '../../../saga/client/index.js';
 import type { ClaimEvidence } from '../../../store/order-evidence.js';
 import type { OrderRow } from '../../../store/order-rows.js';
 import type { RefundRow } from '../../../store/refund-rows.js';
-import type { ChargeEvidence } from './charge.js';
 
 /** What Temporal knows of a workflow. */
 export interface WorkflowEvidence {
@@ -52,6 +51,26 @@ export interface ServiceEvidence {
   readonly ledger: readonly LedgerLine[];
   /** Since it was started; undefined where it keeps no such list. */
   readonly calls: readonly SeenCall[] | undefined;
+}
+
+export interface ReportedRefund {
+  readonly refundKey: string;
+  readonly amount: number;
+  readonly status: string;
+  readonly failureCode?: string | undefined;
+}
+
+/** What `GET /charges/{key}` reports. It lists its fields one by one, so that no client secret is copied. */
+export interface ChargeEvidence {
+  /** Undefined if the service has no such payment, or no such route. */
+  readonly state?: string | undefined;
+  readonly paymentId?: string | undefined;
+  readonly declineCode?: string | undefined;
+  readonly nextActionType?: string | undefined;
+  /** All but the compensation's, including those made at the provider directly. */
+  readonly refunds: readonly ReportedRefund[];
+  /** Why the payment could not be read. */
+  readonly error?: string;
 }
 
 /** The steps whose service's books can be read: those that come with the product. */
