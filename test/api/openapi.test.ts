@@ -419,8 +419,9 @@ describe('/openapi.json', () => {
         const [, operation] = operationsOf(document).find(([, one]) => one.operationId === id)!;
         // Most need thousands of connections for it: shown in test/http.
         const isTooMuch = (slug: string): boolean => slug === 'overloaded' && id !== 'placeOrder';
+        const isRetired = (slug: string): boolean => slug === 'forbidden' && id === 'cancelOrder';
         const provocable = slugsOf(operation).filter(
-          (slug) => !OF_ANY_REQUEST.includes(slug) && !isTooMuch(slug),
+          (slug) => !OF_ANY_REQUEST.includes(slug) && !isTooMuch(slug) && !isRetired(slug),
         );
 
         assert.deepEqual(

@@ -45,7 +45,7 @@ describe('@order-saga/core, installed in the subscription example,', function ()
     await Promise.all([project.remove(), database.drop()]);
   });
 
-  it('passes publint and arethetypeswrong', () => lintTarball(tarball, '--profile', 'esm-only'));
+  it('passes publint and arethetypeswrong', () => lintTarball(tarball));
 
   it('brings no server, CLI or web page, and declares all that it imports', async () => {
     const installed = (path: string) => join(project.folder, 'node_modules', path);

@@ -13,7 +13,8 @@ import { STEP_NAMES } from '../../workflows/order-saga.js';
 import { WEBHOOK_SCHEMAS } from './webhook-components.js';
 
 /** Of `Location`, if the API is at the root of its host. */
-export const LOCATION_PATTERN = '^/orders/ORD-[0-9a-f]{32}(/refunds/REF-[0-9a-f]{32})?$';
+export const LOCATION_PATTERN = '^/orders/ORD-[0-9a-f]{32}$';
+export const REFUND_LOCATION_PATTERN = '^/orders/ORD-[0-9a-f]{32}/refunds/REF-[0-9a-f]{32}$';
 
 /** For what stays as it is: a client that is generated from it may throw at any other value. */
 const oneOf = <Value extends string>(values: readonly Value[], description: string) =>
@@ -267,7 +268,7 @@ export const HEADERS = {
     type: 'string',
     enum: ['no-store'],
   }),
-  Location: header('The order or the refund.', { type: 'string', pattern: LOCATION_PATTERN }),
+  Location: header('The order.', { type: 'string', pattern: LOCATION_PATTERN }),
   'Retry-After': header('Seconds to wait before the next request; more for an older order.', {
     type: 'string',
     pattern: '^[1-9][0-9]*$',

@@ -4,7 +4,7 @@ import type { OpenAPIV3_1 } from 'openapi-types';
 import type { HttpApp } from '../../platform/http/app.js';
 import { VERSION } from '../../platform/version.js';
 import type { AddressOf } from '../public-url.js';
-import { ANSWER_SCHEMAS, LOCATION_PATTERN } from './components.js';
+import { ANSWER_SCHEMAS, LOCATION_PATTERN, REFUND_LOCATION_PATTERN } from './components.js';
 import { OPERATIONS } from './operations.js';
 import type { Operation } from './operations.js';
 import { problemExamples } from './problem-documents.js';
@@ -84,7 +84,9 @@ export function documented(
 function servedAt(document: object, base: string): object {
   if (base === '') return document;
   const text = JSON.stringify({ ...document, servers: [{ url: base }] }, (_name, value: unknown) =>
-    value === LOCATION_PATTERN ? LOCATION_PATTERN.replace('^', '') : value,
+    value === LOCATION_PATTERN || value === REFUND_LOCATION_PATTERN
+      ? value.replace('^', '')
+      : value,
   );
   return JSON.parse(text) as object;
 }

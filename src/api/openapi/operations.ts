@@ -3,6 +3,7 @@ import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { REQUEST_HEADERS } from './components.js';
 import {
   answer,
+  atRefund,
   emptyAnswer,
   eventAnswer,
   LINKS_OF_LIST,
@@ -189,6 +190,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
         ...OF_AN_ORDER,
         ...WITH_BODY,
         'card-data-refused',
+        // Every token may cancel now. Generated clients have a type for this response, so it stays.
+        'forbidden',
         'not-found',
         'order-not-cancellable',
         'engine-unavailable',
@@ -214,7 +217,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     description: 'A key belongs to one order and never expires. The order stays `confirmed`.',
     security: ['bearer', 'operator'],
     headers: [REQUEST_HEADERS.IdempotencyKey, REQUEST_HEADERS.Prefer],
-    responses: {
+    responses: atRefund({
       201: answer('The refund has succeeded.', 'PlacedRefund', [
         NO_STORE,
         'Location',
@@ -239,7 +242,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
           'refund-failed',
         ],
       ]),
-    },
+    }),
   },
   'GET /orders/:orderId/refunds': {
     operationId: 'listRefunds',

@@ -1,6 +1,11 @@
 import type { OpenAPIV3_1 } from 'openapi-types';
 import { ALL_PROBLEMS } from '../problems.js';
-import { EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID, HEADERS } from './components.js';
+import {
+  EXAMPLE_ORDER_ID,
+  EXAMPLE_SAGA_ID,
+  HEADERS,
+  REFUND_LOCATION_PATTERN,
+} from './components.js';
 import type { AnswerName, Header, HeaderName } from './components.js';
 import { headersOfProblem, isOutcome } from './problem-documents.js';
 
@@ -73,6 +78,24 @@ export function problems(slugs: readonly string[]): Responses {
   }
   return Object.fromEntries(
     [...byStatus].map(([status, ofStatus]) => [String(status), problemResponse(ofStatus)]),
+  );
+}
+
+/** The same responses, with a `Location` that names a refund. */
+export function atRefund(responses: Responses): Responses {
+  const located = {
+    description: 'The refund.',
+    schema: { type: 'string', pattern: REFUND_LOCATION_PATTERN },
+  };
+  return Object.fromEntries(
+    Object.entries(responses).map(([status, one]) => {
+      const location = one.headers?.['Location'];
+      const headers = {
+        ...one.headers,
+        ...(location && { Location: { ...location, ...located } }),
+      };
+      return [status, { ...one, headers } as Response];
+    }),
   );
 }
 

@@ -4,7 +4,7 @@ import { registry } from '../../../platform/metrics/registry.js';
 
 const MESSAGES = {
   'refund-failed':
-    'A refund failed after the provider accepted it. Return the money by other means.',
+    'A refund failed after the provider accepted it. Check the order before you pay by other means: the shop may refund the amount again.',
   'unexpected-refund': 'The provider has a refund that was reported as failed. Check the payment.',
   'unexpected-payment':
     'The provider has a payment that no order accounts for. Cancel or refund it at the provider.',
