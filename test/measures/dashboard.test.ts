@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { registry } from '../../src/platform/metrics/registry.js';
+// Registers the metric that only a payment service with a provider has.
+import '../../src/services/payment/adapter/alerts.js';
 import { alertRules } from '../support/alerts.js';
 import type { Rule } from '../support/alerts.js';
 import { parseQuery, seriesOf, takes } from '../support/promql.js';
@@ -53,8 +55,6 @@ describe('dashboard and alerts', () => {
     panels = dashboard.panels;
     variables = dashboard.templating.list;
     rules = await alertRules();
-    // Only a payment service with a provider has this one.
-    await import('../../src/services/payment/adapter/alerts.js');
     const ofProvider = seriesOf(
       await registry.getSingleMetricAsString('order_saga_payment_alerts_total'),
     );

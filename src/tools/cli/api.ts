@@ -134,3 +134,9 @@ export function refused(
     { ...(todo !== '' && { todo }), problem: json },
   );
 }
+
+/** What an operator says about a retry or a resolve. */
+export interface OperatorsWord {
+  readonly who?: string;
+  readonly why: string;
+}

@@ -3,16 +3,11 @@ import type { StepName } from '../../workflows/order-saga.js';
 import { slugOf } from '../api-client/http.js';
 import type { Answer } from '../api-client/http.js';
 import { apiFor, ask, demandOperator, orderPath, refused } from './api.js';
-import type { Api, Context } from './api.js';
+import type { Api, Context, OperatorsWord } from './api.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import type { OrderPage } from './orders.js';
 import type { Terminal } from './terminal.js';
-
-export interface OperatorsWord {
-  readonly who?: string;
-  readonly why: string;
-}
 
 export interface RetryOptions extends OperatorsWord {
   /** The step whose stuck undos are all meant, in place of one order's. */

@@ -1,11 +1,10 @@
 import type { Command } from 'commander';
 import { LARGEST_AMOUNT } from '../../domain/limits.js';
-import type { AsOperator } from './api.js';
+import type { AsOperator, OperatorsWord } from './api.js';
 import { integer } from './arguments.js';
 import { operatorOption, withJson, withKey } from './command.js';
 import type { Run } from './command.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
-import type { OperatorsWord } from './ops.js';
 import { listRefunds, listStuckRefunds, refund, settleRefund } from './refunds.js';
 import type { RefundOptions } from './refunds.js';
 
