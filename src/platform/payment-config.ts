@@ -40,7 +40,8 @@ export function readPaymentConfig(
   const { text, oneOf, integer, url, reject } = variables;
   const provider = oneOf('PAYMENT_PROVIDER', 'demo', ['demo', 'stripe']);
   const capabilities =
-    readCapabilities(variables) ?? (provider === 'stripe' ? PAYMENT_CAPABILITIES : []);
+    readCapabilities(variables, 'PAYMENT_CAPABILITIES') ??
+    (provider === 'stripe' ? PAYMENT_CAPABILITIES : []);
   const capture = oneOf('PAYMENT_CAPTURE', 'automatic', ['automatic', 'manual']);
   if (capture === 'manual' && !capabilities.includes('capture')) {
     reject('PAYMENT_CAPTURE=manual needs a service with "capture" in PAYMENT_CAPABILITIES.');
@@ -80,15 +81,19 @@ export function readPaymentConfig(
   }
 }
 
-function readCapabilities({ text, reject }: Variables): readonly PaymentCapability[] | undefined {
-  const names = text('PAYMENT_CAPABILITIES')
+/** @param variable its name, or that of a flag. @returns undefined if it is not set. */
+export function readCapabilities(
+  { text, reject }: Variables,
+  variable: string,
+): readonly PaymentCapability[] | undefined {
+  const names = text(variable)
     ?.toLowerCase()
     .split(/[\s,]+/);
   if (names === undefined) return undefined;
   const wrong = names.find((name) => ![...PAYMENT_CAPABILITIES, 'none', ''].includes(name));
   if (wrong !== undefined) {
     const known = PAYMENT_CAPABILITIES.join(', ');
-    reject(`PAYMENT_CAPABILITIES must be "none" or a list of ${known}, not "${wrong}".`);
+    reject(`${variable} must be "none" or a list of ${known}, not "${wrong}".`);
   }
   // Compose has no "else", so it puts "none" in front of the default list.
   if (names.includes('none')) return [];

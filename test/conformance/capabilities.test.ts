@@ -201,7 +201,10 @@ describe('conformance of capabilities', () => {
       assert.throws(() => parse('payment', '--capabilities', 'refund'), /not "refund"/);
       assert.throws(() => parse('inventory', '--good-method', 'a'), /applies only to payment/);
       assert.throws(() => parse('step'), /--url is needed/);
-      assert.throws(() => capabilitiesToCheck(tiny, parseConfig({})), /amount of at least 20/);
+      assert.throws(
+        () => capabilitiesToCheck(tiny, parseConfig({ PAYMENT_CAPABILITIES: 'refunds' })),
+        /amount of at least 20/,
+      );
       assert.throws(() => serviceToCheck(parse('payment'), live), /live key/);
     });
   });

@@ -3,9 +3,10 @@ import type { Config } from '../../platform/config.js';
 import type { Body } from '../../platform/downstream/response.js';
 import { readService } from '../../platform/downstream/service.js';
 import type { Service } from '../../platform/downstream/service.js';
-import { PAYMENT_CAPABILITIES } from '../../platform/payment-config.js';
+import { readCapabilities } from '../../platform/payment-config.js';
 import type { PaymentCapability } from '../../platform/payment-config.js';
 import { ConfigError, readVariables } from '../../platform/variables.js';
+import type { Environment, Variables } from '../../platform/variables.js';
 import { reasonOf } from '../../saga/common/index.js';
 import { CONTRACTS } from './contract.js';
 import type { Contract } from './contract.js';
@@ -129,12 +130,8 @@ export function serviceToCheck(
   }
   const names = { url: '--url', token: `${service.toUpperCase()}_TOKEN` };
   const given = { '--url': url, [names.token]: service === 'step' ? '' : config[service].token };
-  try {
-    const address = readVariables(given, (variables) => readService(variables, names));
-    return { ...address, proxy: config.outboundProxy };
-  } catch (error) {
-    throw error instanceof ConfigError ? new UsageError(error.problems.join('\n')) : error;
-  }
+  const address = readFlags(given, (variables) => readService(variables, names));
+  return { ...address, proxy: config.outboundProxy };
 }
 
 /** @throws UsageError */
@@ -154,11 +151,17 @@ export function capabilitiesToCheck(
 }
 
 function capabilitiesOf(text: string): readonly PaymentCapability[] {
-  const names = text.toLowerCase().split(/[\s,]+/);
-  const wrong = names.find((name) => ![...PAYMENT_CAPABILITIES, 'none', ''].includes(name));
-  if (wrong === undefined) return PAYMENT_CAPABILITIES.filter((name) => names.includes(name));
-  const known = PAYMENT_CAPABILITIES.join(', ');
-  throw new UsageError(`--capabilities must be "none" or a list of ${known}, not "${wrong}".`);
+  const flag = '--capabilities';
+  return readFlags({ [flag]: text }, (variables) => readCapabilities(variables, flag)) ?? [];
+}
+
+/** Checks flags by the rules of the variables that they replace. @throws UsageError */
+function readFlags<T>(given: Environment, read: (variables: Variables) => T): T {
+  try {
+    return readVariables(given, read);
+  } catch (error) {
+    throw error instanceof ConfigError ? new UsageError(error.problems.join('\n')) : error;
+  }
 }
 
 /** @param own what holds where an option is left out; undefined for a step that only the options describe. */
