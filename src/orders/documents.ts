@@ -2,7 +2,7 @@
 import type { Order } from '../domain/order.js';
 import type { NextAction } from '../domain/payment.js';
 import type { RefundStatus } from '../domain/refund.js';
-import { isFinal, pendingSteps } from '../saga/common/index.js';
+import { DEADLINE_ERROR, isFinal, pendingSteps } from '../saga/common/index.js';
 import type { SagaProgress, StepRecord } from '../saga/common/index.js';
 import type { LastErrors, OrderRow } from '../store/order-rows.js';
 import type { RefundRow } from '../store/refund-rows.js';
@@ -87,8 +87,11 @@ export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundSta
 function documentOfStep(step: StepRecord, errors: LastErrors) {
   // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the details have fields of their own in the document
   const { details, ...shown } = step;
-  const lastError = step.lastError ?? errors[`${step.name}:forward`];
-  const compensationError = step.compensationLastError ?? errors[`${step.name}:compensation`];
+  const lastError = clearest(step.lastError, errors[`${step.name}:forward`]);
+  const compensationError = clearest(
+    step.compensationLastError,
+    errors[`${step.name}:compensation`],
+  );
   const outcome = outcomeOf(step);
   return {
     ...shown,
@@ -97,6 +100,10 @@ function documentOfStep(step: StepRecord, errors: LastErrors) {
     ...(outcome !== undefined && { compensationOutcome: outcome }),
   };
 }
+
+/** A deadline says less than the failures that led to it. */
+const clearest = (final: string | undefined, retried: string | undefined): string | undefined =>
+  final === DEADLINE_ERROR ? (retried ?? final) : (final ?? retried);
 
 /** What the services have reported. The activities check the types. */
 interface Details {

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import Stripe from 'stripe';
 import type { OrderDocument } from '../../src/orders/documents.js';
 import { parseConfig } from '../../src/platform/config.js';
+import { DEADLINE_ERROR } from '../../src/saga/common/index.js';
 import { eventsOf } from '../support/order-runs.js';
 import { until } from '../support/until.js';
 import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
@@ -72,6 +73,21 @@ describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
       assert.match(String(json['detail']), detail);
     });
   }
+
+  it('shows the service’s last error in place of a deadline that Temporal reports without it', async () => {
+    const order = await api.post({ body: FULL });
+    await api.database.pool.query(
+      `update orders set last_errors = '{"payment:forward": "returned 503"}',
+         steps = (select jsonb_agg(step || jsonb_build_object('lastError', $2::text)) from jsonb_array_elements(steps) step)
+       where order_id = $1`,
+      [order.json['orderId'], DEADLINE_ERROR],
+    );
+
+    assert.deepEqual(
+      (await read(order)).steps.map(({ lastError }) => lastError),
+      ['returned 503', DEADLINE_ERROR],
+    );
+  });
 
   it('lets an operator cancel, and records both names', async () => {
     const order = await api.post({ body: { ...FULL, paymentMethod: 'pm_pending' } });

@@ -145,6 +145,9 @@ export interface OperatorCommand extends Pick<Intervention, 'who' | 'operator' |
 /** Postgres stores neither a NUL nor half of a surrogate pair. */
 export const storable = (text: string): string => text.toWellFormed().replaceAll('\0', '');
 
+/** The error of a call that Temporal timed out without passing on why the earlier attempts failed. */
+export const DEADLINE_ERROR = 'No result before the deadline';
+
 /** An error message as a step's record keeps it. */
 export const errorText = (message: string): string => storable(message.slice(0, 500));
 

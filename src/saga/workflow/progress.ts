@@ -1,13 +1,22 @@
 import { defineSearchAttributeKey } from '@temporalio/common';
 import {
   defineQuery,
-  rootCause,
+  ServerFailure,
   setCurrentDetails,
   setHandler,
   TemporalFailure,
+  TimeoutFailure,
   upsertSearchAttributes,
 } from '@temporalio/workflow';
-import { errorText, isWaiting, pendingSteps, reasonOf, stepOf, storable } from '../common/index.js';
+import {
+  DEADLINE_ERROR,
+  errorText,
+  isWaiting,
+  pendingSteps,
+  reasonOf,
+  stepOf,
+  storable,
+} from '../common/index.js';
 import type {
   SagaDefinition,
   SagaProgress,
@@ -109,8 +118,10 @@ function timesOf(before: StepRecord, change: Partial<StepRecord>): Partial<StepR
 }
 
 export function messageOf(error: unknown): string {
-  const cause = error instanceof TemporalFailure ? rootCause(error) : undefined;
-  return errorText(cause ?? reasonOf(error));
+  let root = error;
+  while (root instanceof TemporalFailure && root.cause !== undefined) root = root.cause;
+  const isTimeout = root instanceof TimeoutFailure || root instanceof ServerFailure;
+  return isTimeout ? DEADLINE_ERROR : errorText(reasonOf(root));
 }
 
 /** @returns undefined if none of the fields is there. */
