@@ -90,12 +90,12 @@ groups:
 
       - alert: NoWorker
         # The reconciler's rounds: other people's workers poll too, and one of ours may poll where no orders are. Rounds
-        # that fail count as well, for ReconcilerFails. Keep the window above two RECONCILE_INTERVAL_SECONDS: an alert on
-        # healthy workers otherwise.
+        # that fail count as well, for ReconcilerFails. Keep the window above the Schedule's interval, which is 4 minutes
+        # or RECONCILE_INTERVAL_SECONDS if that is longer.
         expr: >-
           absent(temporal_activity_execution_latency_seconds_count{workflow_type="reconcileOrders"})
           or sum(increase(temporal_activity_execution_latency_seconds_count{workflow_type="reconcileOrders"}[5m])) == 0
-        for: 2m
+        for: 5m
         labels: { severity: page }
         annotations:
           summary: 'No worker gets on: orders are taken, and none goes on.'

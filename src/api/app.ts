@@ -73,7 +73,7 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
   const refundStore = createRefundStore(pool);
   const payments = createPaymentUpdates({ payment, orders, refunds, refundStore, logger });
   const storedTokens = createStoredTokens(createClientStore(pool));
-  const documents = { orders, namespace, temporalUiUrl };
+  const documents = { namespace, temporalUiUrl };
   const addressOf = publicAddresses(config);
 
   const addRoutes = (app: HttpApp): void => {

@@ -56,7 +56,7 @@ export function addOrderEventRoutes(app: HttpApp, dependencies: OrderEventDepend
       const stream = streams.open(client);
       if (stream === undefined) throw unavailable('overloaded');
       whenHalfOpen(request.raw.socket, stream);
-      const { event, close } = await watch.open(row, stream);
+      const { event, close } = watch.open(row, stream);
       stream.readable.once('close', close);
       // A client that left meanwhile, and an answer that waited for its turn: nobody would end the stream.
       if (reply.raw.destroyed) stream.readable.destroy();

@@ -1,5 +1,6 @@
 import type { FastifyRequest } from 'fastify';
 import { documentOfRow } from '../orders/documents.js';
+import type { TemporalUi } from '../orders/documents.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { Problem } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
@@ -9,12 +10,11 @@ import type { OrderLists, Search } from '../store/order-lists.js';
 import type { Authentication } from './auth.js';
 import { readCursor, writeCursor } from './list-cursor.js';
 import { DEFAULT_PAGE_SIZE, ListQuery, periodOf } from './list-query.js';
-import type { OrderDocuments } from './order-document.js';
 
 export interface OrderListDependencies {
   readonly authentication: Authentication;
   readonly lists: OrderLists;
-  readonly documents: OrderDocuments;
+  readonly documents: TemporalUi;
 }
 
 /** `GET /orders`: lists and searches a tenant's own orders, or those of all tenants for an operator. */

@@ -1,6 +1,8 @@
 import type { FastifyRequest } from 'fastify';
 import type { Order } from '../domain/order.js';
 import type { Orders } from '../orders/bind-orders.js';
+import { documentOfRow } from '../orders/documents.js';
+import type { TemporalUi } from '../orders/documents.js';
 import type { PaymentUpdates } from '../orders/payment-updates.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { readIdempotencyKey } from '../platform/http/idempotency-key.js';
@@ -9,8 +11,6 @@ import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import { isWaiting } from '../saga/common/index.js';
 import type { Authentication } from './auth.js';
 import type { JsonPath } from './card-data.js';
-import { orderDocument } from './order-document.js';
-import type { OrderDocuments } from './order-document.js';
 import { exceededLimit, FIELDS_WITH_DEFAULTS } from './order-limits.js';
 import type { OrderRules } from './order-limits.js';
 import type { ReadOrder } from './read-order.js';
@@ -32,7 +32,7 @@ export interface OrderRouteDependencies {
   readonly authentication: Authentication;
   readonly orders: Orders;
   readonly readOrder: ReadOrder;
-  readonly documents: OrderDocuments;
+  readonly documents: TemporalUi;
   readonly payments: PaymentUpdates;
   readonly rules: OrderRules;
 }
@@ -76,7 +76,7 @@ export function addOrderRoutes(app: HttpApp, dependencies: OrderRouteDependencie
     },
     async (request) => {
       const row = await readOrder(request, request.params.orderId);
-      const document = await orderDocument(documents, row);
+      const document = documentOfRow(documents, row);
       const isOwner = authentication.operatorOf(request) === undefined;
       const mustAct = isOwner && document.status === 'processing' && document.steps.some(isWaiting);
       return mustAct ? { ...document, ...(await payments.actionOf(row)) } : document;

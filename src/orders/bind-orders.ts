@@ -33,6 +33,7 @@ export function bindOrders(
     store: sagaStore(pool, orderSaga, ORDERS_TABLE, orderListener(logger)),
     taskQueue: config.taskQueue,
     limits: limitsOf(config),
+    stepExecution: config.stepExecution,
     workflowIdPrefix: 'order-',
     mintId: mintOrderId,
     response: (outcome, { id, workflowId }) => responseOf(outcome, id, workflowId),

@@ -2,9 +2,9 @@
 import type { Order } from '../domain/order.js';
 import type { NextAction } from '../domain/payment.js';
 import type { RefundStatus } from '../domain/refund.js';
-import { DEADLINE_ERROR, isFinal, pendingSteps } from '../saga/common/index.js';
-import type { SagaProgress, StepRecord } from '../saga/common/index.js';
-import type { LastErrors, OrderRow } from '../store/order-rows.js';
+import { pendingSteps, withNotes } from '../saga/common/index.js';
+import type { StepRecord } from '../saga/common/index.js';
+import type { OrderRow } from '../store/order-rows.js';
 import type { RefundRow } from '../store/refund-rows.js';
 import { refundSaga } from '../workflows/refund-saga.js';
 import { stepsOf } from './steps.js';
@@ -19,12 +19,9 @@ export type OrderDocument = ReturnType<typeof documentOfRow>;
 export type RefundDocument = ReturnType<typeof documentOfRefund>;
 export type StepDocument = ReturnType<typeof documentOfStep>;
 
-/** @param progress what the workflow of an open order knows beyond its row. */
-export function documentOfRow(ui: TemporalUi, row: OrderRow, progress?: SagaProgress) {
-  const { input: order, workflowId, cancelRequestedAt } = row;
-  // Only the row says that an order has ended: until it is written, no response is.
-  const status = progress === undefined || isFinal(progress.status) ? row.status : progress.status;
-  const steps = progress?.steps ?? stepsOf(row);
+export function documentOfRow(ui: TemporalUi, row: OrderRow) {
+  const { input: order, workflowId, status, cancelRequestedAt } = row;
+  const steps = withNotes(stepsOf(row), row);
   const { paymentId, declineCode, skus } = detailsOf(steps);
   const payment = steps.find(({ name }) => name === 'payment');
   const isCompensated = payment !== undefined && wasRefunded(payment, order);
@@ -42,7 +39,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow, progress?: SagaProg
     items: order.items,
     paymentId: paymentId ?? null,
     nextAction: null as NextAction | null,
-    steps: steps.map((step) => documentOfStep(step, row.lastErrors)),
+    steps: steps.map(documentOfStep),
     reason: status === 'cancelled' ? row.reason : null,
     failure:
       (declineCode ?? skus) === undefined
@@ -58,7 +55,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow, progress?: SagaProg
 export function documentOfRefund(ui: TemporalUi, row: RefundRow) {
   const { refundId, orderId, amountMinor, currency, restock } = row.input;
   const { reason = null, operator = null, who = null } = row.request;
-  const steps = row.steps ?? pendingSteps(refundSaga, refundId, row.plan ?? []);
+  const steps = withNotes(row.steps ?? pendingSteps(refundSaga, refundId, row.plan ?? []), row);
   return {
     refundId,
     orderId,
@@ -71,7 +68,7 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow) {
     restock,
     operator,
     who,
-    steps: steps.map((step) => documentOfStep(step, row.lastErrors)),
+    steps: steps.map(documentOfStep),
     createdAt: row.createdAt.toISOString(),
     updatedAt: row.updatedAt.toISOString(),
     temporalUi: linkTo(ui, row.workflowId),
@@ -83,27 +80,12 @@ export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundSta
   return status === 'confirmed' ? 'succeeded' : 'pending';
 }
 
-/** The workflow knows the error that ended a call. The row knows the errors that were retried. */
-function documentOfStep(step: StepRecord, errors: LastErrors) {
+function documentOfStep(step: StepRecord) {
   // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the details have fields of their own in the document
   const { details, ...shown } = step;
-  const lastError = clearest(step.lastError, errors[`${step.name}:forward`]);
-  const compensationError = clearest(
-    step.compensationLastError,
-    errors[`${step.name}:compensation`],
-  );
   const outcome = outcomeOf(step);
-  return {
-    ...shown,
-    ...(lastError !== undefined && { lastError }),
-    ...(compensationError !== undefined && { compensationLastError: compensationError }),
-    ...(outcome !== undefined && { compensationOutcome: outcome }),
-  };
+  return { ...shown, ...(outcome !== undefined && { compensationOutcome: outcome }) };
 }
-
-/** A deadline says less than the failures that led to it. */
-const clearest = (final: string | undefined, retried: string | undefined): string | undefined =>
-  final === DEADLINE_ERROR ? (retried ?? final) : (final ?? retried);
 
 /** What the services have reported. The activities check the types. */
 interface Details {

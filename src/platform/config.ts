@@ -1,5 +1,6 @@
 import { DEFAULT_MAX_AMOUNT, LARGEST_AMOUNT } from '../domain/limits.js';
-import type { Limits } from '../saga/common/index.js';
+import { STEP_EXECUTIONS } from '../saga/common/index.js';
+import type { Limits, StepExecution } from '../saga/common/index.js';
 import { readProxy, readService } from './downstream/service.js';
 import type { OutboundProxy, Service, ServiceNames } from './downstream/service.js';
 import { readPaymentConfig } from './payment-config.js';
@@ -59,6 +60,9 @@ export interface Config {
   readonly idempotencyTtlSeconds: number;
   readonly stepTimeoutMs: number;
   readonly stepDeadlineMs: number;
+  readonly stepExecution: StepExecution;
+  /** Activity starts and retries on the task queue, of all workers together. Undefined is no limit. */
+  readonly maxActivitiesPerSecond: number | undefined;
   readonly waitSeconds: number;
   readonly reconcileIntervalSeconds: number;
   readonly attentionAfterSeconds: number;
@@ -92,6 +96,10 @@ const MAX_PORT = 65_535;
 /** The longest delay a Node timer takes, some 24 days, less the minute that stopping a role adds at most. */
 const MAX_TIMER_MS = 2_147_483_647 - 60_000;
 const YEAR_SECONDS = 31_536_000;
+
+/** Temporal Cloud allows 500 actions per second by default. Retries in an outage must leave room for the rest. */
+const CLOUD_ACTIVITIES_PER_SECOND = 150;
+const CLOUD_ADDRESS = /\.(?:tmprl\.cloud|api\.temporal\.io)(?::\d+)?$/i;
 
 /**
  * Reads and checks the whole environment, once, at start. The only reader of it.
@@ -139,6 +147,7 @@ function configOf(variables: Variables): Config {
   const apiKeys = credentials('API_KEYS');
   const operatorKeys = credentials('OPERATOR_KEYS');
   const payments = readPaymentConfig(variables, { API_KEYS: apiKeys, OPERATOR_KEYS: operatorKeys });
+  const isCloud = CLOUD_ADDRESS.test(text('TEMPORAL_ADDRESS') ?? '');
   const isTracingDisabled = flag('OTEL_SDK_DISABLED');
   // Checked here too, so that a wrong value stops every process and the launcher.
   for (const name of TEMPORAL_SWITCHES) flag(name);
@@ -179,6 +188,14 @@ function configOf(variables: Variables): Config {
     idempotencyTtlSeconds: integer('IDEMPOTENCY_TTL_SECONDS', 86_400, 1, YEAR_SECONDS),
     stepTimeoutMs: integer('STEP_TIMEOUT_MS', 10_000, 1, MAX_TIMER_MS),
     stepDeadlineMs: integer('STEP_DEADLINE_MS', 300_000, 1, MAX_TIMER_MS),
+    stepExecution: oneOf('STEP_EXECUTION', 'regular', STEP_EXECUTIONS),
+    maxActivitiesPerSecond:
+      integer(
+        'MAX_ACTIVITIES_PER_SECOND',
+        isCloud ? CLOUD_ACTIVITIES_PER_SECOND : 0,
+        0,
+        1_000_000,
+      ) || undefined,
     waitSeconds: integer('WAIT_SECONDS', 10, 0, 60),
     reconcileIntervalSeconds: integer('RECONCILE_INTERVAL_SECONDS', 20, 1, YEAR_SECONDS),
     attentionAfterSeconds: integer('ATTENTION_AFTER_SECONDS', 900, 1, YEAR_SECONDS),
@@ -234,7 +251,7 @@ export function serviceOf(config: Config, name: string, env: Environment = proce
 export const processEnvironment = (): Environment => process.env;
 
 /** A variable a role can't do without. @throws ConfigError that names it. */
-export function required(name: string, value: string | undefined, by = 'this role'): string {
+export function required(name: string, value: string | undefined, by = 'this process'): string {
   if (value === undefined) throw new ConfigError([`${name} must be set for ${by}.`]);
   return value;
 }

@@ -18,7 +18,7 @@ export function createOrderChanges(pool: pg.Pool) {
         seen.map(({ tenant }) => tenant),
         seen.map(({ id }) => id),
         seen.map(({ updatedAt }) => updatedAt.toISOString()),
-        seen.map(({ lastErrors }) => JSON.stringify(lastErrors)),
+        seen.map(({ stepNotes }) => JSON.stringify(stepNotes ?? {})),
       ]);
       return new Map(
         rows.map((row) => [row.seen_id, row['order_id'] === null ? null : toOrderRow(row)]),
@@ -33,7 +33,7 @@ type ChangedRow = Columns & { readonly seen_id: string };
 /** A `Date` has whole milliseconds, and `pg` cuts off the rest as date_trunc does. */
 const CHANGED = `
   select seen.order_id as seen_id, ${ORDER_COLUMNS}
-  from unnest($1::text[], $2::text[], $3::timestamptz[], $4::jsonb[]) as seen (tenant, order_id, updated_at, last_errors)
+  from unnest($1::text[], $2::text[], $3::timestamptz[], $4::jsonb[]) as seen (tenant, order_id, updated_at, step_notes)
   left join orders o on o.tenant = seen.tenant and o.order_id = seen.order_id
   where o.order_id is null or date_trunc('milliseconds', o.updated_at) <> seen.updated_at
-    or coalesce(o.last_errors, '{}') <> seen.last_errors`;
+    or coalesce(o.step_notes, '{}') <> seen.step_notes`;

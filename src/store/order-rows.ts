@@ -7,7 +7,7 @@ import type { Columns, SagaRow, SagaTable } from '../saga/postgres/index.js';
 export const ORDERS_TABLE: SagaTable<Order> = {
   name: 'orders',
   id: 'order_id',
-  support: { records: 'claims', comparisons: 'compared_workflows' },
+  support: { records: 'claims', comparisons: 'compared_workflows', leases: 'leases' },
   columns: [
     ...['user_id', 'reference', 'metadata', 'amount_minor', 'amount_minor_64', 'currency', 'items'],
     ...['payment_method', 'payment_customer', 'return_url'],
@@ -34,7 +34,7 @@ export const ORDERS_TABLE: SagaTable<Order> = {
 };
 
 /** The select list of an `OrderRow`, for the alias `o`. */
-export const ORDER_COLUMNS = `${columnsOf(ORDERS_TABLE)}, o.cancelled_by, o.last_errors, (
+export const ORDER_COLUMNS = `${columnsOf(ORDERS_TABLE)}, o.cancelled_by, (
   select sum(r.amount_minor) from order_refunds r
   where r.order_id = o.order_id and r.status = 'confirmed' and r.failed_later_at is null) as amount_refunded`;
 
@@ -44,9 +44,6 @@ export interface Actor {
   readonly who?: string;
 }
 
-/** Error messages by step and direction, such as `payment:forward`. */
-export type LastErrors = Readonly<Record<string, string>>;
-
 export interface OrderRow extends SagaRow<Order> {
   /** Null if the row was rebuilt from Temporal, which never sees the user, the reference or the metadata. */
   readonly userId: string | null;
@@ -55,7 +52,6 @@ export interface OrderRow extends SagaRow<Order> {
   /** The sum of the refunds that succeeded after the order was confirmed. */
   readonly amountRefunded: number;
   readonly cancelledBy: Actor;
-  readonly lastErrors: LastErrors;
 }
 
 export const toOrderRow = (row: Columns): OrderRow => ({
@@ -65,5 +61,4 @@ export const toOrderRow = (row: Columns): OrderRow => ({
   metadata: (row['metadata'] ?? {}) as OrderRow['metadata'],
   amountRefunded: Number(row['amount_refunded'] ?? 0),
   cancelledBy: row['cancelled_by'] ?? {},
-  lastErrors: (row['last_errors'] ?? {}) as LastErrors,
 });

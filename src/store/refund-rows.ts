@@ -1,12 +1,12 @@
 import type { Refund } from '../domain/refund.js';
 import { columnsOf, toSagaRow } from '../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../saga/postgres/index.js';
-import type { Actor, LastErrors } from './order-rows.js';
+import type { Actor } from './order-rows.js';
 
 export const REFUNDS_TABLE: SagaTable<Refund> = {
   name: 'order_refunds',
   id: 'refund_id',
-  support: { records: 'claims', comparisons: 'compared_workflows' },
+  support: { records: 'claims', comparisons: 'compared_workflows', leases: 'leases' },
   columns: ['order_id', 'amount_minor', 'currency', 'restock', 'request'],
   toColumns: ({ orderId, amountMinor, currency, restock }) => ({
     order_id: orderId,
@@ -24,11 +24,10 @@ export const REFUNDS_TABLE: SagaTable<Refund> = {
 };
 
 /** The select list of a `RefundRow`, for the alias `o`. */
-export const REFUND_COLUMNS = `${columnsOf(REFUNDS_TABLE)}, o.last_errors, o.failed_later_at, o.failed_later_code`;
+export const REFUND_COLUMNS = `${columnsOf(REFUNDS_TABLE)}, o.failed_later_at, o.failed_later_code`;
 
 export interface RefundRow extends SagaRow<Refund> {
   readonly request: Actor & { readonly reason?: string };
-  readonly lastErrors: LastErrors;
   readonly hasFailedLater: boolean;
   readonly failedLaterCode: string | null;
 }
@@ -36,7 +35,6 @@ export interface RefundRow extends SagaRow<Refund> {
 export const toRefundRow = (row: Columns): RefundRow => ({
   ...toSagaRow(REFUNDS_TABLE, row),
   request: row['request'] ?? {},
-  lastErrors: (row['last_errors'] ?? {}) as LastErrors,
   hasFailedLater: row['failed_later_at'] !== null,
   failedLaterCode: row['failed_later_code'] as string | null,
 });

@@ -10,7 +10,6 @@ import { bindOrders } from '../orders/bind-orders.js';
 import { bindRefunds } from '../orders/bind-refunds.js';
 import { version1Activities, version1Steps } from '../orders/legacy/activities.js';
 import { healedOrders } from '../orders/metrics.js';
-import { noteRetriedErrors } from '../orders/retried-errors.js';
 import { processEnvironment, required, serviceOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
@@ -33,11 +32,17 @@ const GRACE_MARGIN_MS = ROW_CHECK_MS + REPORT_MARGIN_MS + 1_000;
 /** An order reads its row before each call and writes it once or twice, for a few milliseconds each. */
 const POOL_SIZE = 10;
 
+/** The Schedule also proves that workers take tasks. The alert NoWorker expects a run in every five minutes. */
+const BACKSTOP_SECONDS = 240;
+
 const TUNING = {
   // About 300 kB each. An open order that is not cached is replayed for each of its tasks.
   maxCachedWorkflows: 500,
   // A hanging service holds each slot for the whole step timeout.
   maxConcurrentActivityTaskExecutions: 300,
+  // A local step holds one of each while it runs, and its order must stay cached.
+  maxConcurrentWorkflowTaskExecutions: 300,
+  maxConcurrentLocalActivityExecutions: 300,
   // Each poll fetches one task per round trip, and Temporal may be far away.
   maxConcurrentWorkflowTaskPolls: 10,
   maxConcurrentActivityTaskPolls: 10,
@@ -86,7 +91,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
     onIdleError: (err) => logger.warn({ err }, 'lost an idle connection to Postgres'),
   });
   const graceMs = config.stepTimeoutMs + GRACE_MARGIN_MS;
-  const { taskQueue } = config;
+  const { taskQueue, maxActivitiesPerSecond } = config;
   const activities = createActivities(
     (name) => serviceOf(config, name),
     config.payments.capabilities,
@@ -130,21 +135,22 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
 
   function createWorker(connection: NativeConnection): Promise<Worker> {
     const orders = bindOrders(config, logger, pool, client);
-    const noteError = noteRetriedErrors(pool, logger);
     const sagas = sagaPlugin({
       sagas: [orders, bindRefunds(config, logger, pool, client)],
+      reconcileSeconds: config.reconcileIntervalSeconds,
       schedules: {
         everySeconds: {
-          reconcileOrders: config.reconcileIntervalSeconds,
+          reconcileOrders: Math.max(BACKSTOP_SECONDS, config.reconcileIntervalSeconds),
           purgeClaims: config.purgeIntervalSeconds,
         },
         onError: (err) => logger.warn({ err }, 'no schedules yet'),
       },
       untouchedSeconds: config.reconcileIntervalSeconds,
       isStoreDown: isDatabaseUnavailable,
-      onAttempt: (report) => {
-        measureAttempt(report);
-        noteError(report);
+      onAttempt: measureAttempt,
+      log: {
+        warn: (message, { error, ...fields }) => logger.warn({ ...fields, err: error }, message),
+        error: (message, { error, ...fields }) => logger.error({ ...fields, err: error }, message),
       },
       onRecovered: (what) => healedOrders.inc({ what }),
     });
@@ -163,6 +169,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
       plugins: [sagas],
       ...versioning(config),
       ...TUNING,
+      ...(maxActivitiesPerSecond && { maxTaskQueueActivitiesPerSecond: maxActivitiesPerSecond }),
       ...WATCHDOG,
       shutdownGraceTime: graceMs,
     });

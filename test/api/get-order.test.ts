@@ -109,9 +109,10 @@ describe('GET /orders/{orderId}', () => {
     );
   });
 
-  it('adds to an open order what its workflow knows', async () => {
+  it('shows the steps of an open order without a query to its workflow', async () => {
     const placed = await idle.post({ body: { ...A_BODY, paymentMethod: 'pm_hold' } });
     await idle.startWorker();
+    const query = mock.method(idle.client.workflowService, 'queryWorkflow');
 
     await until(async () => {
       const { json } = await idle.get(placed.headers['location']!);
@@ -119,6 +120,8 @@ describe('GET /orders/{orderId}', () => {
       return json['status'] === 'processing' && payment?.['state'] === 'running';
     });
 
+    assert.equal(query.mock.callCount(), 0);
+    query.mock.restore();
     await idle.client.workflow.getHandle(String(placed.json['sagaId'])).terminate();
   });
 

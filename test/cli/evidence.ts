@@ -49,7 +49,7 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
       ...{ input: ORDER, id: orderId, tenant: ORDER.tenant, plan: PLAN },
       workflowId: WORKFLOW,
       userId: 'u',
-      ...{ reference: null, metadata: {}, amountRefunded: 0, cancelledBy: {}, lastErrors: {} },
+      ...{ reference: null, metadata: {}, amountRefunded: 0, cancelledBy: {}, stepNotes: null },
       status: outcome.status,
       decision: isKept ? 'keep' : 'undo',
       reason: isKept ? null : outcome.reason,

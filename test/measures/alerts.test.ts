@@ -164,9 +164,13 @@ const CASES: readonly Case[] = [
   {
     what: 'the workers go away',
     samples: { [ROUNDS]: counter([3, 10], [0, 50]) },
-    fired: { 13: [], 18: ['NoWorker'] },
+    fired: { 13: [], 21: ['NoWorker'] },
   },
-  { what: 'no worker was ever there', samples: { [ROUNDS]: NEVER }, fired: { 3: ['NoWorker'] } },
+  {
+    what: 'no worker was ever there',
+    samples: { [ROUNDS]: NEVER },
+    fired: { 4: [], 6: ['NoWorker'] },
+  },
   {
     what: 'tasks wait for a worker',
     samples: { [waits('5')]: NOTHING },

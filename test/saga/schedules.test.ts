@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { mock } from 'node:test';
-import { ScheduleAlreadyRunning } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { connectTemporal } from '../../src/platform/temporal/connect.js';
 import { keepSchedules, putSchedules } from '../../src/saga/worker/schedules.js';
@@ -39,15 +38,13 @@ describe('the schedules', () => {
     await close();
   });
 
-  it('are run every three intervals where they stand still, unless somebody has paused them', async () => {
+  it('are run at the start, and every three intervals if they stand still, unless somebody has paused them', async () => {
     const everyMs = 20;
     const runs: string[] = [];
     let nowMs = 0;
     mock.method(performance, 'now', () => nowMs);
     const client = {
       schedule: {
-        create: ({ scheduleId }: { readonly scheduleId: string }) =>
-          Promise.reject(new ScheduleAlreadyRunning('It is there.', scheduleId)),
         getHandle: (scheduleId: string) => ({
           scheduleId,
           describe: () =>
@@ -72,6 +69,7 @@ describe('the schedules', () => {
     }
 
     assert.deepEqual(runs, [
+      'reconcileOrders-orders SKIP at 0',
       'reconcileOrders-orders SKIP at 60',
       'reconcileOrders-orders SKIP at 120',
     ]);

@@ -73,6 +73,14 @@ describe('the test kit', () => {
       assert.deepEqual(await (await open(undefined, { input })).findAll(), []);
     });
 
+    it('finds nothing in a correct saga with local steps, and the same mistake in a wrong one', async () => {
+      assert.deepEqual(await (await open(undefined, { stepExecution: 'local' })).findAll(), []);
+      await kit?.close();
+      const { check } = await open('ignores its key', { stepExecution: 'local' });
+
+      await assert.rejects(check(pointNamed('lost response at step hotel')), /ignores its key/);
+    });
+
     const PLANTED = [
       ['ignores its key', 'doubled', /the step ignores its key/, ['lost response at step hotel']],
       ['no tombstone', 'leaked', /left no tombstone/, ['late arrival at step hotel']],

@@ -75,6 +75,9 @@ const NOTHING: {
     },
     recordProgress: ({ sagas }, { wanted, workflowId }) =>
       sagas.recordProgress(anInput(wanted), [], workflowId),
+    writeNotes: async ({ sagas }, { owned: { orderId: id } }) => {
+      await sagas.writeNotes([{ tenant: INTRUDER, id, notes: { payment: { state: 'done' } } }]);
+    },
     rewriteInput: ({ sagas }, { wanted }) =>
       sagas.rewriteInput(anInput({ ...wanted, amountMinor: 1 })),
     saveOutcome: ({ sagas }, { wanted, intent }) =>
@@ -98,6 +101,7 @@ const NOTHING: {
     takeUntouched: () => Promise.resolve(),
     comparedUntil: () => Promise.resolve(),
     setComparedUntil: () => Promise.resolve(),
+    leases: () => Promise.resolve(),
   },
   orders: {
     read: async ({ orders }, { owned }) => {
@@ -126,8 +130,6 @@ const NOTHING: {
   },
   notes: {
     noteCanceller: ({ notes }, { wanted }) => notes.noteCanceller(anInput(wanted), { who: 'eve' }),
-    noteError: ({ notes }, { wanted }) =>
-      notes.noteError(ORDERS_TABLE, anInput(wanted), 'payment:forward', 'down'),
   },
   refunds: {
     lockOfOrder: async ({ refunds }, { owned }) => {
@@ -153,6 +155,7 @@ const OF_ALL_TENANTS = [
   'countByStatus',
   'comparedUntil',
   'setComparedUntil',
+  'leases',
 ];
 
 /** The largest page of a list that the tests ask for. */
@@ -193,7 +196,7 @@ describe('every statement on claims and orders', () => {
           assert.ok(intruding.length > 0);
           for (const { sql, values } of intruding) {
             assert.match(sql, /tenant/);
-            assert.ok(values.flat().includes(INTRUDER), sql);
+            assert.ok(JSON.stringify(values).includes(INTRUDER), sql);
           }
           await database.pool.query('delete from claims where tenant = $1', [INTRUDER]);
         }

@@ -1,4 +1,4 @@
-import { planFor } from '../common/index.js';
+import { planFor, STEP_EXECUTIONS } from '../common/index.js';
 import type { SagaDefinition, SagaInstance } from '../common/index.js';
 import type { Admit, Columns, KeyedRequest } from '../postgres/index.js';
 import type { Operation, StartResult } from './idempotent-start.js';
@@ -35,7 +35,10 @@ export function bindSaga<Input>(
     response: defaultResponse,
     ...startOptionsOf<Input>(definition, given),
   };
-  const { store, legacy } = options;
+  const { store, legacy, stepExecution = 'regular' } = options;
+  if (!STEP_EXECUTIONS.includes(stepExecution)) {
+    throw new TypeError(`stepExecution must be "regular" or "local", not "${stepExecution}".`);
+  }
   const outcomes = createOutcomes(definition, options);
   const recover = createRecovery(definition, options, outcomes);
   const startOrRecover = createStart(options, recover);

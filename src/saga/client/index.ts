@@ -7,6 +7,7 @@ export type {
   SagaOutcome,
   SagaStatus,
   StepAttempt,
+  StepExecution,
   StepRecord,
 } from '../common/index.js';
 export { bindWorkflow } from './bind-workflow.js';

@@ -3,8 +3,10 @@ import type { Client } from '@temporalio/client';
 import type { SagaRef } from '../common/index.js';
 import type { BoundSaga } from './bind.js';
 import { decodePayload } from './history.js';
+import { withinTimeLimit } from './time-limit.js';
 
 const PAGE_SIZE = 500;
+const PAGE_TIMEOUT_MS = 30_000;
 
 /** Each comparison overlaps the last one: visibility lags, and the servers' clocks may differ. */
 const OVERLAP_MS = 60_000;
@@ -73,7 +75,9 @@ async function* pagesOf(client: Client, query: string): AsyncGenerator<Listed[]>
   let nextPageToken: Uint8Array = new Uint8Array();
   do {
     const request = { namespace, query, pageSize: PAGE_SIZE, nextPageToken };
-    const page = await client.workflowService.listWorkflowExecutions(request);
+    const page = await withinTimeLimit(client.connection, PAGE_TIMEOUT_MS, () =>
+      client.workflowService.listWorkflowExecutions(request),
+    );
     const sagas: Listed[] = [];
     for (const { execution, memo, closeTime, startTime } of page.executions) {
       const workflowId = execution?.workflowId ?? '';

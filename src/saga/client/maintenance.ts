@@ -34,7 +34,7 @@ export interface MaintenanceOptions {
 
 /**
  * Runs one round of the reconciler: it starts sagas that never started, repairs terminated ones, and restores lost
- * rows. `sagaPlugin` schedules it for you. Concurrent rounds are harmless.
+ * rows. `sagaPlugin` runs it for you. Concurrent rounds are harmless.
  *
  * @returns how many sagas were found in each state.
  * @example

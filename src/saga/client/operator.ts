@@ -8,6 +8,7 @@ import {
   repairWorkflowId,
   stepKeys,
   WAKE_SIGNAL,
+  withNotes,
 } from '../common/index.js';
 import type {
   Intervention,
@@ -21,7 +22,7 @@ import { boundedCall } from './bounded-call.js';
 import { callEngine, EngineUnavailable, isEngineUnavailable } from './engine.js';
 import type { SagaOptions } from './options.js';
 
-/** The row is the fallback, so a reader does not wait long for a worker. */
+/** The row is the fallback, so an operator does not wait long for a worker. */
 const QUERY_TIMEOUT_MS = 500;
 
 /** A saga as its client or an operator sees it. */
@@ -40,7 +41,7 @@ export function createOperatorActions<Input>(
   { client, store }: SagaOptions<Input>,
   recover: (saga: OpenSaga<Input>) => Promise<unknown>,
 ) {
-  const actions = {
+  return {
     /** @returns undefined for an unknown id, and for another tenant's. */
     async read(tenant: string, id: string): Promise<SagaView<Input> | undefined> {
       const row = await find(tenant, id);
@@ -83,10 +84,7 @@ export function createOperatorActions<Input>(
 
     /** The sagas of all tenants that wait for an operator, oldest first. */
     needingAttention: async (limit = 100): Promise<readonly SagaView<Input>[]> =>
-      Promise.all((await store.needingAttention(limit)).map(viewOf)),
-
-    /** What the workflow or its repair knows beyond the row. Undefined if no worker responds in time. */
-    progressOf: (row: SagaRow<Input>) => query(row.compensatedBy ?? row.workflowId),
+      (await store.needingAttention(limit)).map(viewOf),
 
     /**
      * Retries or resolves a stuck compensation, or a stuck step of a forward-only saga.
@@ -124,7 +122,6 @@ export function createOperatorActions<Input>(
       }
     },
   };
-  return actions;
 
   /** An id may come from a URL, and Postgres rejects text with a NUL. */
   async function find(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
@@ -137,10 +134,9 @@ export function createOperatorActions<Input>(
     return row?.decision === null && row.steps?.some(isWaiting) ? row : undefined;
   }
 
-  async function viewOf(row: SagaRow<Input>): Promise<SagaView<Input>> {
+  function viewOf(row: SagaRow<Input>): SagaView<Input> {
     const { id, tenant, workflowId, input, status, reason } = row;
-    const live = isFinal(status) ? undefined : await actions.progressOf(row);
-    const steps = live?.steps ?? row.steps ?? pendingSteps(definition, id, row.plan ?? []);
+    const steps = withNotes(row.steps ?? pendingSteps(definition, id, row.plan ?? []), row);
     return { id, tenant, workflowId, input, status, reason, steps };
   }
 

@@ -10,6 +10,7 @@ import type {
   SagaOutcome,
   SagaRef,
   SagaStart,
+  StepExecution,
 } from '../common/index.js';
 import { sagaStore } from '../postgres/index.js';
 import type { SagaStore, StoredResponse } from '../postgres/index.js';
@@ -48,6 +49,8 @@ export interface SagaOptions<Input> extends StartOptions<Input> {
   response(outcome: SagaOutcome, saga: WithInput<Input>): HttpResponse;
   /** In place of `mintId`: derives the id from the key, so that it outlives the key's record and its workflow. */
   deriveId?(record: RecordRef): string;
+  /** `local` tries each forward step as a local activity first. Default `regular`. It applies to new workflows. */
+  readonly stepExecution?: StepExecution;
   /** One line and some Markdown for the Web UI. */
   describe?(input: Input): { readonly staticSummary: string; readonly staticDetails: string };
   readonly legacy?: LegacyWorkflows<Input>;

@@ -11,12 +11,13 @@ export function workflowOptions<Input>(
   { scope, keyDigest, requestHash }: RecordRef,
   { isRepair = false, isFirstStart = false, isCancelled = false },
 ): WorkflowStart {
-  const { taskQueue, limits, legacy } = options;
+  const { taskQueue, limits, legacy, stepExecution } = options;
   const record = { tenant, scope, keyDigest, requestHash };
   const start: SagaStart<Input> = {
     inputVersion: 2,
     ...{ tenant, id, workflowId, input, plan: plan ?? [] },
     ...{ record, limits, isFirstStart, isCancelled },
+    ...(stepExecution === 'local' && !definition.isForwardOnly && { stepExecution }),
   };
   const names = definition.searchAttributes;
   const attributes = names && { [names.id]: id, [names.status]: 'processing' };

@@ -6,6 +6,7 @@ export * from './pending.js';
 export * from './protocol.js';
 export * from './reason-of.js';
 export * from './state.js';
+export * from './step-notes.js';
 export * from './steps.js';
 export * from './timeouts.js';
 export * from './within.js';

@@ -38,6 +38,10 @@ export interface Limits {
   readonly recordTtlSeconds: number;
 }
 
+/** How the first attempt of a forward step runs: as a regular or a local activity. */
+export const STEP_EXECUTIONS = ['regular', 'local'] as const;
+export type StepExecution = (typeof STEP_EXECUTIONS)[number];
+
 /** The input of a saga's workflow and of its repair. */
 export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
   readonly inputVersion: 2;
@@ -48,6 +52,8 @@ export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
   readonly isFirstStart: boolean;
   /** True if a cancel came before the start. */
   readonly isCancelled: boolean;
+  /** Default `regular`. */
+  readonly stepExecution?: StepExecution;
 }
 
 /** Tells an activity which saga and which run it works for. */
@@ -69,6 +75,10 @@ export interface StepContext extends RunContext {
   readonly canWait?: boolean;
   /** True for the step of a forward-only saga. Like a compensation, it is skipped once settled, and never aborted. */
   readonly isForwardOnly?: boolean;
+  /** For a local activity: whether the workflow has seen a cancel. */
+  readonly isCancelled?: boolean;
+  /** Calls that a local activity made before this activity took over. */
+  readonly earlierAttempts?: number;
 }
 
 /** What the worker makes of a step activity's return value. */

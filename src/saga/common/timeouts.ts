@@ -1,8 +1,11 @@
 import type { StepWait } from './definition.js';
 import type { Limits } from './protocol.js';
 
-/** An activity learns of a cancel at its next heartbeat. */
-export const HEARTBEAT_INTERVAL_MS = 1_000;
+/** Temporal retries an activity after this long without a heartbeat, sooner than after the step timeout. */
+export const HEARTBEAT_TIMEOUT_MS = 6_000;
+
+/** About as long as a service takes to restart. */
+export const FIRST_BACKOFF_MS = 500;
 
 /** The time that an attempt has, before its call, to read the saga's row. */
 export const ROW_CHECK_MS = 1_000;

@@ -1,5 +1,6 @@
 /** The idempotency records and saga rows in Postgres. */
 export { borrow } from './borrow.js';
+export type { Leases } from './leases.js';
 export {
   applyMigrations,
   explainMissingTable,
@@ -20,6 +21,6 @@ export type {
   StoredResponse,
 } from './records.js';
 export { sagaStore } from './store.js';
-export type { OpenSaga, SagaStore, StoreListener } from './store.js';
+export type { NotedSaga, OpenSaga, SagaStore, StoreListener } from './store.js';
 export { columnsOf, toSagaRow } from './table.js';
 export type { Columns, SagaRow, SagaTable } from './table.js';

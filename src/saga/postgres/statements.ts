@@ -91,6 +91,23 @@ export function statementsFor(table: SagaTable<unknown>, field: PersistentField)
       update ${name} o set steps = ${mergedSteps}, undone_by = nullif($4, o.workflow_id), updated_at = now()
       where tenant = $1 and ${id} = $2 and decision is null`,
 
+    /** It skips locked rows, and returns their ids. Waiting for them could deadlock with another worker's batch. */
+    writeNotes: `
+      with given as (select * from jsonb_to_recordset($1) as given (tenant text, id text, notes jsonb)),
+      changed as (
+        select given.* from given join ${name} o on o.tenant = given.tenant and o.${id} = given.id
+        where o.status not in ('confirmed', 'cancelled') and not coalesce(o.step_notes, '{}') @> given.notes
+      ),
+      free as (
+        select changed.* from changed join ${name} o on o.${id} = changed.id for no key update of o skip locked
+      ),
+      written as (
+        update ${name} o set step_notes = coalesce(o.step_notes, '{}') || (
+          select jsonb_object_agg(key, coalesce(o.step_notes -> key, '{}') || value) from jsonb_each(free.notes))
+        from free where o.${id} = free.id
+      )
+      select id from changed except select id from free`,
+
     rewriteInput: `
       update ${name} o set (${own}) = (select ${own} from jsonb_populate_record(o, $3))
       where tenant = $1 and ${id} = $2 and decision is null`,

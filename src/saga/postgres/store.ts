@@ -8,8 +8,10 @@ import type {
   SagaOutcome,
   SagaRef,
   SagaStatus,
+  StepNotes,
   StepRecord,
 } from '../common/index.js';
+import { createLeases } from './leases.js';
 import { explainMissingTable, NotMigrated } from './migrate.js';
 import { announceOutcome, announceProgress } from './outcome-feed.js';
 import { prepared } from './prepared.js';
@@ -24,6 +26,10 @@ export interface OpenSaga<Input = unknown> extends SagaRow<Input> {
   /** Undefined if the idempotency record is lost or purged. */
   readonly record: RecordRef | undefined;
   readonly hasResponse: boolean;
+}
+
+export interface NotedSaga extends Pick<SagaRef, 'tenant' | 'id'> {
+  readonly notes: StepNotes;
 }
 
 export interface OutcomeWrite {
@@ -67,7 +73,7 @@ export function sagaStore<Input>(
   const field = persistentFieldOf(definition);
   const sql = statementsFor(table, field);
   const onNotifyError = (error: unknown): void => listener.onNotifyError?.(error);
-  const { records } = supportOf(table);
+  const { records, leases } = supportOf(table);
   const valuesOf = (saga: SagaInstance<Input>, extra?: Columns): unknown[] => {
     const columns = { ...table.toColumns(saga.input), ...extra, plan: saga.plan };
     return [saga.tenant, saga.id, saga.workflowId, JSON.stringify(columns)];
@@ -76,12 +82,15 @@ export function sagaStore<Input>(
   return {
     pool,
     records: createRecords(pool, records),
+    leases: createLeases(pool, leases),
 
     /** @throws NotMigrated if the store needs the library's tables and they are missing. An outage is no error. */
     async requireTables(): Promise<void> {
       if (table.support !== undefined) return;
       try {
-        await pool.query('select from saga_requests limit 0').catch(explainMissingTable);
+        await pool
+          .query('select from saga_requests, saga_leases limit 0')
+          .catch(explainMissingTable);
       } catch (error) {
         if (error instanceof NotMigrated) throw error;
       }
@@ -131,6 +140,12 @@ export function sagaStore<Input>(
     ): Promise<void> {
       await pool.query(sql.recordProgress, [tenant, id, JSON.stringify(steps), runBy]);
       announceProgress(pool, workflowId).catch(onNotifyError);
+    },
+
+    /** Merges notes into the rows of open sagas. @returns the ids of the rows that were locked, to try again. */
+    async writeNotes(sagas: readonly NotedSaga[]): Promise<ReadonlySet<string>> {
+      const { rows } = await pool.query<{ id: string }>(sql.writeNotes, [JSON.stringify(sagas)]);
+      return new Set(rows.map(({ id }) => id));
     },
 
     /** Replaces the input and the plan of an undecided saga. */

@@ -1,5 +1,5 @@
 import pg from 'pg';
-import type { SagaInstance, SagaStatus, StepRecord } from '../common/index.js';
+import type { SagaInstance, SagaStatus, StepNotes, StepRecord } from '../common/index.js';
 
 export type Columns = Readonly<Record<string, unknown>>;
 
@@ -12,7 +12,7 @@ export interface SagaTable<Input> {
   readonly columns: readonly string[];
   /** A condition on the rows, if other sagas share the table. */
   readonly only?: string;
-  /** Tables to use in place of `saga_requests` and `saga_comparisons`. They need the same columns. */
+  /** Tables to use in place of `saga_requests`, `saga_comparisons` and `saga_leases`. They need the same columns. */
   readonly support?: SupportTables;
   toColumns(input: Input): Columns;
   fromRow(row: Columns): Input;
@@ -21,10 +21,11 @@ export interface SagaTable<Input> {
 export interface SupportTables {
   readonly records: string;
   readonly comparisons: string;
+  readonly leases: string;
 }
 
 export const supportOf = ({ support }: SagaTable<unknown>): SupportTables =>
-  support ?? { records: 'saga_requests', comparisons: 'saga_comparisons' };
+  support ?? { records: 'saga_requests', comparisons: 'saga_comparisons', leases: 'saga_leases' };
 
 /** One workflow type's rows in the library's own table. */
 export const defaultTable = <Input>(workflow: string): SagaTable<Input> => ({
@@ -40,8 +41,10 @@ export interface SagaRow<Input = unknown> extends SagaInstance<Input> {
   readonly status: SagaStatus;
   readonly decision: 'keep' | 'undo' | null;
   readonly reason: string | null;
-  /** Null until the decision. */
+  /** Null until the saga waits or is decided. */
   readonly steps: readonly StepRecord[] | null;
+  /** What workers have noted beyond `steps`. `withNotes` combines the two. */
+  readonly stepNotes: StepNotes | null;
   /** The workflow that runs the compensations: the saga's own, or its repair. */
   readonly compensatedBy: string | null;
   readonly cancelRequestedAt: Date | null;
@@ -57,6 +60,7 @@ const STATE_COLUMNS = {
   decision: 'decision',
   reason: 'reason',
   steps: 'steps',
+  stepNotes: 'step_notes',
   compensatedBy: 'undone_by',
   cancelRequestedAt: 'cancel_requested_at',
   createdAt: 'created_at',

@@ -3,7 +3,7 @@ import { TestWorkflowEnvironment } from '@temporalio/testing';
 import type { WorkerOptions } from '@temporalio/worker';
 import pLimit from 'p-limit';
 import { limitsWith, planFor, reasonOf } from '../common/index.js';
-import type { Limits, SagaDefinition, SagaStart } from '../common/index.js';
+import type { Limits, SagaDefinition, SagaStart, StepExecution } from '../common/index.js';
 import { failurePoints, NO_FAILURE } from './failure-points.js';
 import type { FailurePoint } from './failure-points.js';
 import { judgeStep, judgeWorkflow } from './findings.js';
@@ -30,6 +30,8 @@ export interface TestKitOptions<Input, Step extends string> extends Pick<
   /** Default: Temporal's time-skipping test server, which the SDK downloads. The kit does not close yours. */
   readonly environment?: TestWorkflowEnvironment;
   readonly limits?: Partial<Limits>;
+  /** As you bind the saga. Default `regular`. */
+  readonly stepExecution?: StepExecution;
 }
 
 export interface TestKit {
@@ -70,7 +72,15 @@ const LIMITS = { stepDeadlineMs: 20_000, attentionAfterSeconds: 20 };
 export async function createTestKit<Input, Step extends string>(
   options: TestKitOptions<Input, Step>,
 ): Promise<TestKit> {
-  const { saga, input: inputOf, effects, environment: given, limits, ...workerOptions } = options;
+  const {
+    saga,
+    input: inputOf,
+    effects,
+    environment: given,
+    limits,
+    stepExecution = 'regular',
+    ...workerOptions
+  } = options;
   if (saga.isForwardOnly) throw new TypeError('The test kit cannot check a forward-only saga.');
   const steps = Object.keys(saga.steps) as Step[];
   const unmeasured = steps.find((step) => typeof effects[step] !== 'function');
@@ -140,6 +150,7 @@ export async function createTestKit<Input, Step extends string>(
       limits: limitsWith({ ...LIMITS, ...limits }),
       isFirstStart: true,
       isCancelled: false,
+      stepExecution,
     };
     const trial = createTrial(saga, start, point, environment);
     trials.set(id, trial);

@@ -39,6 +39,7 @@ export function createTrial(
   const trial = {
     calls: [] as Call[],
     decision: undefined as Decision | undefined,
+    cancelRequestedAt: null as Date | null,
     isReached: point.fault === undefined,
     /** The step whose compensation would need an operator. */
     stuckStep: undefined as string | undefined,
@@ -54,8 +55,8 @@ export function createTrial(
   };
   return trial;
 
-  async function intercept(activityId: string, run: () => Promise<unknown>): Promise<unknown> {
-    const target = targets.get(activityId);
+  async function intercept(key: string, run: () => Promise<unknown>): Promise<unknown> {
+    const target = targets.get(key);
     if (target === undefined) return run();
     const drop = (note: string, failure: ApplicationFailure): never => {
       trial.calls.push({ ...target, hasArrived: false, note });
@@ -73,6 +74,9 @@ export function createTrial(
       }
     };
     if (trial.isReached || target.at !== point.at || target.step !== point.step) return deliver('');
+    // Only the regular activity, which follows a failed local one, waits for a retry.
+    if (point.fault === 'terminate' && activityInfo().isLocal)
+      return drop('request lost', retryable());
     trial.isReached = true;
     if (point.fault === 'rejection') return drop('rejected', final(point.rejection ?? 'Rejected'));
     if (point.fault === 'lost request') return drop('request lost', retryable());
@@ -93,7 +97,12 @@ export function createTrial(
   async function commit(isCancelled: boolean): Promise<Decision> {
     const isTarget = point.at === 'commit' && !trial.isReached;
     // A compensation runs only if the saga fails, and a cancel at the commit makes all of them run.
-    if (isCancelled || point.at === 'compensation' || (isTarget && point.fault === 'cancel')) {
+    if (
+      isCancelled ||
+      trial.cancelRequestedAt !== null ||
+      point.at === 'compensation' ||
+      (isTarget && point.fault === 'cancel')
+    ) {
       trial.abort(saga.cancelReason);
     }
     const decision = (trial.decision ??= { decision: 'keep' });
@@ -114,7 +123,10 @@ export function createTrial(
       throw retryable(TERMINATE_WITHIN_MS);
     }
     // The commit has recorded its cancel, as it does with one that comes through the store.
-    if (point.at === 'step') await cancelAndWait(environment, start.workflowId);
+    if (point.at !== 'step') return;
+    // A workflow hears of no cancel during a local activity. The next step finds it in the row.
+    if (activityInfo().isLocal) trial.cancelRequestedAt = new Date();
+    else await cancelAndWait(environment, start.workflowId);
   }
 }
 

@@ -1,4 +1,3 @@
-import { activityInfo } from '@temporalio/activity';
 import type { Connection } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
 import type { ActivityInterceptorsFactory, WorkerOptions } from '@temporalio/worker';
@@ -35,14 +34,20 @@ export function createKitWorker(
     },
   };
   // Without stored steps, a repair repeats every compensation.
-  const read = (ref: Pick<SagaRef, 'id'>) =>
-    Promise.resolve({ decision: trialOf(ref).decision?.decision ?? null, steps: null });
+  const read = (ref: Pick<SagaRef, 'id'>) => {
+    const { decision, cancelRequestedAt } = trialOf(ref);
+    return Promise.resolve({
+      decision: decision?.decision ?? null,
+      steps: null,
+      cancelRequestedAt,
+    });
+  };
   const faults: ActivityInterceptorsFactory = () => ({
     inbound: {
       execute: (input, next) => {
-        const { activityId } = activityInfo();
-        const trial = [...trials].find(([id]) => activityId.startsWith(`${id}:`))?.[1];
-        return trial === undefined ? next(input) : trial.intercept(activityId, () => next(input));
+        const { key = '' } = Object(input.args[0]) as { key?: string };
+        const trial = [...trials].find(([id]) => key.startsWith(`${id}:`))?.[1];
+        return trial === undefined ? next(input) : trial.intercept(key, () => next(input));
       },
     },
   });

@@ -1,12 +1,6 @@
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
-import {
-  allowedDelayMs,
-  HEARTBEAT_INTERVAL_MS,
-  reasonOf,
-  REPORT_MARGIN_MS,
-  SAGA_FAILURES,
-} from '../common/index.js';
+import { allowedDelayMs, reasonOf, REPORT_MARGIN_MS, SAGA_FAILURES } from '../common/index.js';
 import type { StepAttempt, StepContext } from '../common/index.js';
 
 /** After this many attempts, a stuck compensation's own backoff is longer than any delay that a service may request. */
@@ -34,7 +28,9 @@ export async function runAttempt<T>(
   const onCancel = (): void => {
     if ((direction === 'forward' && !isForwardOnly) || !isCancelRequested()) controller.abort();
   };
-  const beat = setInterval(() => context.heartbeat(), HEARTBEAT_INTERVAL_MS);
+  // Temporal Cloud bills each heartbeat, so a healthy call sends none. A cancel arrives with the next one.
+  const beatMs = (info.heartbeatTimeoutMs ?? 0) / 2;
+  const beat = beatMs > 0 ? setInterval(() => context.heartbeat(), beatMs) : undefined;
   let timer: NodeJS.Timeout | undefined;
   let limitMs = timeoutMs;
   cancellationSignal.addEventListener('abort', onCancel, { once: true });

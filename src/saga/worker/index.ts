@@ -1,8 +1,10 @@
 /** The Temporal worker plugin that runs sagas. */
 import type { WorkerPlugin } from '@temporalio/worker';
+import { reconcileOnce } from '../client/index.js';
 import type { BoundSaga, MaintenanceOptions } from '../client/index.js';
-import { HEARTBEAT_INTERVAL_MS } from '../common/index.js';
+import { keepLeasedRounds } from './leased-rounds.js';
 import { createMaintenance } from './maintenance-activities.js';
+import { createNoteWriter } from './note-writer.js';
 import { keepSchedules } from './schedules.js';
 import type { ScheduleSettings } from './schedules.js';
 import {
@@ -22,10 +24,17 @@ export { purgeOnce, reconcileOnce } from '../client/index.js';
 export { requireActivities, stepInterceptor };
 export { execution } from './store-activities.js';
 
-export interface SagaPluginOptions extends Omit<MaintenanceOptions, 'log' | 'checkIn'> {
+/** The SDK's own throttle would hold a heartbeat back, and with it the news of a cancel. */
+const MAX_HEARTBEAT_DELAY_MS = 1_000;
+
+const HOURLY = { everySeconds: { reconcileSagas: 3_600, purgeRecords: 3_600 } };
+
+export interface SagaPluginOptions extends Omit<MaintenanceOptions, 'checkIn'> {
   /** They share a Temporal client and the worker's task queue. */
   readonly sagas: readonly [BoundSaga, ...BoundSaga[]];
-  /** The reconciler runs every 20 s and the purge every hour, unless you change that. `false` makes no Schedules. */
+  /** How often one of the workers runs the reconciler, which costs no Temporal action. Default 20. */
+  readonly reconcileSeconds?: number;
+  /** Hourly by default: the purge, and the reconciler as a backstop. `false` turns off all reconciling and purging. */
   readonly schedules?: ScheduleSettings | false;
   readonly onAttempt?: AttemptListener;
 }
@@ -38,8 +47,10 @@ export interface SagaPluginOptions extends Omit<MaintenanceOptions, 'log' | 'che
  * await Worker.create({ taskQueue, workflowsPath, activities, plugins: [sagaPlugin({ sagas: [trips] })] });
  */
 export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
-  const { sagas, schedules = { everySeconds: { reconcileSagas: 20, purgeRecords: 3_600 } } } =
-    options;
+  const { sagas, schedules = HOURLY } = options;
+  const notes = new Map(
+    sagas.map((saga) => [saga.definition.workflow, createNoteWriter(saga.options.store)]),
+  );
   const sagaNamed = (name: string): BoundSaga => {
     const saga = sagas.find(({ definition }) => definition.workflow === name);
     if (saga === undefined)
@@ -55,9 +66,11 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
         requireActivities(saga.definition, activities);
         requireTaskQueue(saga, rest.taskQueue);
       }
-      const steps = stepInterceptor(sagaNamed, options.onAttempt);
+      const steps = stepInterceptor(sagaNamed, options.onAttempt, (context, note) =>
+        notes.get(context.saga)?.add(context, context.step, note),
+      );
       return {
-        maxHeartbeatThrottleInterval: HEARTBEAT_INTERVAL_MS,
+        maxHeartbeatThrottleInterval: MAX_HEARTBEAT_DELAY_MS,
         ...rest,
         activities: { ...own, ...activities },
         interceptors: { ...interceptors, activity: [...(interceptors?.activity ?? []), steps] },
@@ -68,7 +81,11 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
       const isRunning = (): boolean => ['INITIALIZED', 'RUNNING'].includes(worker.getState());
       const stopped = new AbortController();
       const keeping =
-        schedules && keepSchedules(client, taskQueue, schedules, isRunning, stopped.signal);
+        schedules &&
+        Promise.all([
+          keepSchedules(client, taskQueue, schedules, isRunning, stopped.signal),
+          keepReconciling(options, stopped.signal),
+        ]);
       const types = sagas.flatMap(({ definition }) => [definition.workflow, definition.repair]);
       const scheduled = Object.keys(schedules ? schedules.everySeconds : {});
       const running = next(worker);
@@ -85,8 +102,25 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
         throw error;
       } finally {
         stopped.abort();
-        await keeping;
+        await Promise.all([keeping, ...[...notes.values()].map(({ close }) => close())]);
       }
     },
   };
+}
+
+function keepReconciling(options: SagaPluginOptions, signal: AbortSignal): Promise<void> {
+  const { sagas, reconcileSeconds = 20, log = console } = options;
+  const { client, store, taskQueue } = sagas[0].options;
+  const checkIn = (): void => signal.throwIfAborted();
+  return keepLeasedRounds(
+    {
+      leases: store.leases,
+      name: `reconcile/${client.options.namespace}/${taskQueue}`,
+      everySeconds: reconcileSeconds,
+      round: () =>
+        client.withAbortSignal(signal, () => reconcileOnce(sagas, { ...options, checkIn })),
+      onError: (error) => log.warn('a round of the reconciler failed', { error }),
+    },
+    signal,
+  );
 }

@@ -3,17 +3,26 @@ import { purgeOnce, reconcileOnce } from '../client/index.js';
 import type { BoundSaga, MaintenanceOptions } from '../client/index.js';
 import type { MaintenanceActivities } from '../common/index.js';
 
+/** Temporal Cloud bills each heartbeat, so a short run sends none. */
+const HEARTBEAT_EVERY_MS = 10_000;
+
 /** The activities of the two Schedules. */
 export const createMaintenance = (
   sagas: readonly BoundSaga[],
   options: MaintenanceOptions,
 ): MaintenanceActivities => ({
-  reconcile: () => reconcileOnce(sagas, { ...options, log, checkIn }),
-  purge: () => purgeOnce(sagas, { checkIn }),
+  reconcile: () => reconcileOnce(sagas, { ...options, log, checkIn: checkingIn() }),
+  purge: () => purgeOnce(sagas, { checkIn: checkingIn() }),
 });
 
-/** Heartbeats. @throws CancelledFailure if Temporal has timed this run out, so that the next one may be running. */
-function checkIn(): void {
-  heartbeat();
-  cancellationSignal().throwIfAborted();
+/** The function throws `CancelledFailure` if Temporal has timed this run out, so that the next one may be running. */
+function checkingIn(): () => void {
+  let lastMs = performance.now();
+  return () => {
+    if (performance.now() - lastMs >= HEARTBEAT_EVERY_MS) {
+      lastMs = performance.now();
+      heartbeat();
+    }
+    cancellationSignal().throwIfAborted();
+  };
 }

@@ -1,9 +1,9 @@
-import { ScheduleAlreadyRunning } from '@temporalio/client';
+import { ScheduleAlreadyRunning, ScheduleNotFoundError } from '@temporalio/client';
 import type { Client, ScheduleOptions } from '@temporalio/client';
 import { TemporalTimeout, withinTimeLimit } from '../client/index.js';
 import { keepDoing } from '../runtime/index.js';
 
-/** Schedules are lost with Temporal's data, and nothing recovers sagas until they are back. */
+/** Schedules are lost with Temporal's data. */
 const PACE = { intervalMs: 20_000, retryMs: 2_000 };
 
 const CALL_TIMEOUT_MS = 10_000;
@@ -55,14 +55,15 @@ export async function putSchedules(
       action: { type: 'startWorkflow', workflowType, workflowId: scheduleId, taskQueue },
       policies: { overlap: 'SKIP', catchupWindow: '1 minute' },
     } satisfies Omit<ScheduleOptions, 'scheduleId'>;
-    try {
-      await client.schedule.create({ scheduleId, ...options });
-      continue;
-    } catch (error) {
-      if (!(error instanceof ScheduleAlreadyRunning)) throw error;
-    }
     const handle = client.schedule.getHandle(scheduleId);
-    const { spec, info, state } = await handle.describe();
+    const found = await handle.describe().catch(ignoring(ScheduleNotFoundError));
+    if (found === undefined) {
+      const first = { scheduleId, ...options, state: { triggerImmediately: true } };
+      await client.schedule.create(first).catch(ignoring(ScheduleAlreadyRunning));
+      seen.set(scheduleId, { runs: 0, sinceMs: performance.now() });
+      continue;
+    }
+    const { spec, info, state } = found;
     if (spec.intervals?.[0]?.every !== seconds * 1_000) {
       // A paused Schedule stays paused.
       await handle.update((current) => ({ ...options, state: current.state }));
@@ -71,10 +72,16 @@ export async function putSchedules(
     // After Temporal's clock was ahead, no timer fires until the true time catches up (server 1.32). A trigger needs none.
     const now = performance.now();
     const last = seen.get(scheduleId);
-    if (last?.runs === info.numActionsTaken && !state.paused) {
-      if (now - last.sinceMs < seconds * 1_000 * MISSED_RUNS) continue;
-      await handle.trigger('SKIP');
-    }
+    const isStill = last?.runs === info.numActionsTaken;
+    if (isStill && now - last.sinceMs < seconds * 1_000 * MISSED_RUNS) continue;
+    // A new worker also triggers a run, so that its metrics show one without waiting for the interval.
+    if ((isStill || last === undefined) && !state.paused) await handle.trigger('SKIP');
     seen.set(scheduleId, { runs: info.numActionsTaken, sinceMs: now });
   }
 }
+
+const ignoring =
+  (type: new (...args: never[]) => Error) =>
+  (error: unknown): undefined => {
+    if (!(error instanceof type)) throw error;
+  };

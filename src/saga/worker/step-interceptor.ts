@@ -17,9 +17,11 @@ import type {
   SagaRef,
   StepAttempt,
   StepContext,
+  StepRecord,
   StepResult,
 } from '../common/index.js';
 import type { SagaRow } from '../postgres/index.js';
+import { noteOfError, noteOfResult, noteOfStart } from './attempt-notes.js';
 import { runAttempt } from './attempt.js';
 import { isReset } from './store-activities.js';
 
@@ -34,7 +36,7 @@ export interface AttemptReport extends Pick<
 
 export type AttemptListener = (report: AttemptReport) => void;
 
-type Row = Pick<SagaRow, 'decision' | 'steps'> | undefined;
+type Row = (Pick<SagaRow, 'decision' | 'steps'> & Partial<SagaRow>) | undefined;
 
 /** A saga's definition, and the way to its rows. */
 interface SagaRows {
@@ -47,6 +49,7 @@ interface SagaRows {
 export function stepInterceptor(
   sagaNamed: (name: string) => SagaRows,
   onAttempt?: AttemptListener,
+  onNote?: (context: StepContext, note: Partial<StepRecord>) => void,
 ): ActivityInterceptorsFactory {
   return () => ({
     inbound: {
@@ -55,15 +58,23 @@ export function stepInterceptor(
           sagaStep?: StepContext;
         };
         if (context === undefined) return next(input);
-        const call = (attempt: StepAttempt) => next({ ...input, args: [argument, attempt] });
+        const note = (fields: Partial<StepRecord> | undefined): void =>
+          fields && onNote?.(context, fields);
+        const call = (attempt: StepAttempt): Promise<unknown> => {
+          note(noteOfStart(context));
+          return next({ ...input, args: [argument, attempt] });
+        };
         const begunMs = performance.now();
         const report = (end: object): void =>
           onAttempt?.({ ...context, seconds: (performance.now() - begunMs) / 1_000, ...end });
         try {
-          const result = await runStep(sagaNamed(context.saga), context, call);
+          const saga = sagaNamed(context.saga);
+          const result = await runStep(saga, context, call);
+          note(noteOfResult(context, saga.definition, result));
           report({ result: result.result });
           return result;
         } catch (error) {
+          note(noteOfError(context, error));
           report({ error });
           throw error;
         }
@@ -78,12 +89,16 @@ function runStep(
   call: (attempt: StepAttempt) => Promise<unknown>,
 ): Promise<StepResult> {
   const { step, direction } = context;
-  const { attempt: attempts, scheduledTimestampMs } = activityInfo();
+  const { attempt, scheduledTimestampMs } = activityInfo();
+  const attempts = attempt + (context.earlierAttempts ?? 0);
   const isFirstRun = context.isFirstStart && !isReset(context);
 
   return runAttempt(context, async (begin) => {
     const row = await readRow();
     if (direction === 'forward' && !context.isForwardOnly) rejectIfDecided(row);
+    if (context.isCancelled !== undefined && (context.isCancelled || row?.cancelRequestedAt)) {
+      throw expected(SAGA_FAILURES.stepVoided, 'Not called: the saga was cancelled');
+    }
     const field = persistentFieldOf(context);
     const before = row?.steps?.find((one) => one.name === step && isSettled(one, field));
     if (before !== undefined) {

@@ -12,6 +12,8 @@ import {
 } from '@temporalio/workflow';
 import type { ActivityOptions } from '@temporalio/workflow';
 import {
+  FIRST_BACKOFF_MS,
+  HEARTBEAT_TIMEOUT_MS,
   maxBackoffMs,
   REPORT_MARGIN_MS,
   RESTORED_AFTER_MS,
@@ -29,13 +31,9 @@ import type {
   StepResult,
   StoreActivities,
 } from '../common/index.js';
+import { runLocally } from './local-step.js';
+import type { StepCall } from './local-step.js';
 import type { Progress } from './progress.js';
-
-/** About as long as a service takes to restart. */
-const FIRST_BACKOFF_MS = 500;
-
-/** Five missed heartbeats find a dead worker sooner than the step timeout does. */
-const HEARTBEAT_TIMEOUT_MS = 5_000;
 
 /** A long outage leaves thousands of stuck compensations. They retry rarely, behind all other activities. */
 const STUCK_RETRY = { initialInterval: FIRST_BACKOFF_MS, maximumInterval: 600_000 };
@@ -55,9 +53,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
   const state = (): SagaWrite => ({ ...context, start, steps: progress.steps() });
 
   return {
-    /** @param isRepeat true for a waiting step's later calls. Their rejection is never that of the only call. */
-    runStep: (name: string, stepInput: object, isRepeat: boolean) =>
-      call(name, 'forward', stepInput, limits.stepDeadlineMs, isFirstStart && !isRepeat),
+    runStep,
     runPersistent,
     commit: (isCancelled: boolean) =>
       write('Commit', (store) => store.commitSaga({ ...state(), isCancelled })),
@@ -72,26 +68,40 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       CancellationScope.nonCancellable(() => durableStore(summary).recordSagaProgress(state())),
   };
 
+  /** @param isRepeat true for a waiting step's later calls. Their rejection is never that of the only call. */
+  function runStep(name: string, stepInput: object, isRepeat: boolean): Promise<StepResult> {
+    const { stepDeadlineMs } = limits;
+    const callWithin = (deadlineMs: number, change?: Partial<StepContext>): StepCall =>
+      callOf(name, 'forward', stepInput, deadlineMs, change);
+    if (isRepeat) return schedule(callWithin(stepDeadlineMs, { isFirstStart: false }));
+    if (start.stepExecution !== 'local') return schedule(callWithin(stepDeadlineMs));
+    return runLocally(callWithin(stepDeadlineMs), stepDeadlineMs, (leftMs) =>
+      schedule(
+        callWithin(Math.max(leftMs, Math.min(limits.stepTimeoutMs, stepDeadlineMs)), {
+          isFirstStart: false,
+          earlierAttempts: 1,
+        }),
+      ),
+    ).then(toStepResult);
+  }
+
   /** Calls a compensation or a forward-only step until it would need an operator. A stuck one has no deadline. */
   function runPersistent(name: string, isStuck: boolean): Promise<StepResult> {
     const step = stepOf(definition, name);
     const deadlineMs = isStuck ? undefined : limits.attentionAfterSeconds * 1_000;
-    if (definition.isForwardOnly) return call(name, 'forward', step.input?.(input), deadlineMs);
-    return call(
-      name,
-      'compensation',
-      step.compensationInput?.(input, progress.of(name).key),
-      deadlineMs,
-    );
+    if (definition.isForwardOnly)
+      return schedule(callOf(name, 'forward', step.input?.(input), deadlineMs));
+    const compensationInput = step.compensationInput?.(input, progress.of(name).key);
+    return schedule(callOf(name, 'compensation', compensationInput, deadlineMs));
   }
 
-  function call(
+  function callOf(
     name: string,
     direction: StepContext['direction'],
     activityInput: object | undefined,
     deadlineMs: number | undefined,
-    isFirst = isFirstStart,
-  ): Promise<StepResult> {
+    change?: Partial<StepContext>,
+  ): StepCall {
     const step = stepOf(definition, name);
     const record = progress.of(name);
     const isForward = direction === 'forward';
@@ -108,14 +118,15 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       step: name,
       direction,
       timeoutMs,
-      isFirstStart: isFirst,
+      isFirstStart,
       ...(isForward && step.wait && { canWait: true }),
       ...(definition.isForwardOnly && { isForwardOnly: true }),
+      ...change,
     };
-    return schedule(
+    return {
       activity,
-      { ...activityInput, key, sagaStep },
-      {
+      input: { ...activityInput, key, sagaStep },
+      options: {
         activityId: key,
         summary: shorten(`${action}${caveat} · ${key}`),
         startToCloseTimeout: attemptMs,
@@ -129,29 +140,28 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
             }
           : retryUntil(Math.max(deadlineMs, attemptMs))),
       },
-    );
+    };
   }
 }
 
 /** A deadline that passed because no worker could decode the input says nothing about the service, so it starts over. */
-function schedule(
-  name: string,
-  input: { readonly key: string; readonly sagaStep: StepContext },
-  options: ActivityOptions,
-): Promise<StepResult> {
-  return scheduleActivity<unknown>(name, [input], options).then(toStepResult, (error: unknown) => {
-    for (let cause = error; cause instanceof TemporalFailure; cause = cause.cause) {
-      if (!(cause instanceof ApplicationFailure) || cause.type !== SAGA_FAILURES.payloadUnreadable)
-        continue;
-      // Attempts count from 1 again, so a rejection must not pass for that of the only call.
-      return schedule(
-        name,
-        { ...input, sagaStep: { ...input.sagaStep, isFirstStart: false } },
-        options,
-      );
-    }
-    throw error;
-  });
+function schedule({ activity, input, options }: StepCall): Promise<StepResult> {
+  return scheduleActivity<unknown>(activity, [input], options).then(
+    toStepResult,
+    (error: unknown) => {
+      for (let cause = error; cause instanceof TemporalFailure; cause = cause.cause) {
+        if (
+          !(cause instanceof ApplicationFailure) ||
+          cause.type !== SAGA_FAILURES.payloadUnreadable
+        )
+          continue;
+        // Attempts count from 1 again, so a rejection must not pass for that of the only call.
+        const sagaStep = { ...input.sagaStep, isFirstStart: false };
+        return schedule({ activity, input: { ...input, sagaStep }, options });
+      }
+      throw error;
+    },
+  );
 }
 
 /** A worker without the plugin returns the bare result. The history keeps it, so the saga must be able to go on. */
@@ -165,7 +175,7 @@ function toStepResult(returned: unknown): StepResult {
   return { attempts: 1, result: returned };
 }
 
-function retryUntil(deadlineMs: number): ActivityOptions {
+function retryUntil(deadlineMs: number): Pick<ActivityOptions, 'scheduleToCloseTimeout' | 'retry'> {
   const maximumInterval = maxBackoffMs(deadlineMs);
   const initialInterval = Math.min(FIRST_BACKOFF_MS, maximumInterval);
   return { scheduleToCloseTimeout: deadlineMs, retry: { initialInterval, maximumInterval } };
@@ -202,7 +212,8 @@ function shorten(summary: string): string {
 
 /** What the activity itself threw. Undefined after a timeout or a cancel. */
 export function applicationFailureOf(error: unknown): ApplicationFailure | undefined {
-  const cause = error instanceof ActivityFailure ? error.cause : undefined;
+  // A local activity's failure may come without the wrapper.
+  const cause = error instanceof ActivityFailure ? error.cause : error;
   return cause instanceof ApplicationFailure ? cause : undefined;
 }
 

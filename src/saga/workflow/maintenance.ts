@@ -8,7 +8,7 @@ const { reconcile, purge } = proxyActivities<MaintenanceActivities>({
   retry: { maximumAttempts: 1 },
 });
 
-/** Resumes or repairs interrupted sagas. A Schedule runs it, and concurrent runs are harmless. */
+/** Resumes or repairs interrupted sagas. A Schedule runs it, as a backstop for the workers' own rounds. */
 export const reconcileSagas = (): Promise<Record<string, number>> => reconcile();
 
 /** Deletes expired idempotency records. A Schedule runs it. */

@@ -10,12 +10,12 @@ import {
 } from '@temporalio/workflow';
 import {
   DEADLINE_ERROR,
+  detailsOf,
   errorText,
   isWaiting,
   pendingSteps,
   reasonOf,
   stepOf,
-  storable,
 } from '../common/index.js';
 import type {
   SagaDefinition,
@@ -67,7 +67,7 @@ export function trackProgress(definition: SagaDefinition, start: SagaStart): Pro
 
   function update(name: string, change: Partial<StepRecord>, cause: Cause = {}): void {
     const before = of(name);
-    const details = pick(cause.reported, stepOf(definition, name).details);
+    const details = detailsOf(cause.reported, stepOf(definition, name).details);
     const errorField = change.state === undefined ? 'compensationLastError' : 'lastError';
     records.set(name, {
       ...before,
@@ -122,15 +122,4 @@ export function messageOf(error: unknown): string {
   while (root instanceof TemporalFailure && root.cause !== undefined) root = root.cause;
   const isTimeout = root instanceof TimeoutFailure || root instanceof ServerFailure;
   return isTimeout ? DEADLINE_ERROR : errorText(reasonOf(root));
-}
-
-/** @returns undefined if none of the fields is there. */
-function pick(reported: unknown, fields: readonly string[] = []): StepRecord['details'] {
-  const entries = Object.entries(Object(reported) as object).filter(([name]) =>
-    fields.includes(name),
-  );
-  if (entries.length === 0) return undefined;
-  const clean = (_name: string, value: unknown): unknown =>
-    typeof value === 'string' ? storable(value) : value;
-  return JSON.parse(JSON.stringify(Object.fromEntries(entries), clean)) as StepRecord['details'];
 }

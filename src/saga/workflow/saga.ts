@@ -96,6 +96,7 @@ export function repairWorkflow<Input>(
 
 function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progress) {
   const { plan } = start;
+  const isLocal = start.stepExecution === 'local';
   const calls = sagaCalls(definition, start, progress);
   const untilDecided = openWaits(definition, start, progress, calls);
   const compensateInTurn = openPersistentCalls(definition, start, progress, calls);
@@ -112,7 +113,9 @@ function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progres
     const index = plan.indexOf(name);
     if (index < 0) return undefined;
     if (index <= lastStep) throw new TypeError(`The step "${name}" is repeated or out of order.`);
-    if (isCancelled()) throw new CancelledFailure('The saga was cancelled');
+    // A local step's activity checks for a cancel itself, so that the result is recorded.
+    if (isLocal ? start.isCancelled : isCancelled())
+      throw new CancelledFailure('The saga was cancelled');
     lastStep = index;
     phase = { is: 'in a step' };
     progress.update(name, { state: 'running' });
@@ -135,7 +138,9 @@ function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progres
     const state = rejection === undefined ? 'unknown' : 'refused';
     progress.update(name, { state }, { error, reported: rejection?.reported });
     if (rejection !== undefined) {
-      const end = rejection.calledOnce === true ? lastStep : lastStep + 1;
+      // With local steps, a lost workflow task may have gone further than this one.
+      const unsure = isLocal ? plan.length : lastStep + 1;
+      const end = rejection.calledOnce === true ? lastStep : unsure;
       return { reason: rejection.reason, affected: plan.slice(0, end) };
     }
     if (error instanceof ApplicationFailure && error.type === SAGA_FAILURES.waitExpired) {

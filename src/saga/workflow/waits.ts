@@ -32,7 +32,7 @@ type Call = (isRepeat: boolean) => Promise<StepResult>;
  */
 export function openWaits(
   definition: SagaDefinition,
-  { limits }: SagaStart,
+  { limits, stepExecution }: SagaStart,
   progress: Progress,
   calls: SagaCalls,
 ): (name: string, call: Call, hasDeadline?: boolean) => Promise<StepResult> {
@@ -40,7 +40,8 @@ export function openWaits(
   setHandler(defineSignal(WAKE_SIGNAL), () => void (isWoken = true));
 
   return async (name, call, hasDeadline = true) => {
-    isWoken = false;
+    // Next to a local activity, a replay may see a signal at another point. A stale one only costs a call.
+    if (stepExecution !== 'local') isWoken = false;
     const first = await call(false);
     if (!isPending(first.result)) return first;
     const waitingSince = progress.of(name).waitingSince ?? new Date().toISOString();

@@ -1,0 +1,69 @@
+/**
+ * A workflow stores its steps only when it waits, decides or ends. In between, workers note each call in the row, so
+ * that a reader needs no query, which Temporal Cloud bills. Notes may be late or lost, and no decision depends on them.
+ */
+import { DEADLINE_ERROR, storable } from './protocol.js';
+import { isFinal } from './state.js';
+import type { SagaStatus, StepRecord } from './state.js';
+
+/** By step name. */
+export type StepNotes = Readonly<Record<string, Partial<StepRecord>>>;
+
+/** A note can only move a call forward from these states. */
+const NOTED_FROM: Readonly<Record<string, readonly string[]>> = {
+  running: ['pending'],
+  done: ['pending', 'running', 'stuck'],
+};
+
+const isNewer = (noted: string | undefined, stored: string): boolean =>
+  NOTED_FROM[noted ?? '']?.includes(stored) === true;
+
+/** The stored steps, with what the workers have noted since. */
+export function withNotes(
+  steps: readonly StepRecord[],
+  { status, stepNotes }: { readonly status: SagaStatus; readonly stepNotes: StepNotes | null },
+): readonly StepRecord[] {
+  return steps.map((step) => {
+    const { state, startedAt, endedAt, attempts, details, ...note } = stepNotes?.[step.name] ?? {};
+    const { compensationState, compensationStartedAt, compensationEndedAt } = note;
+    const isOpen = !isFinal(status);
+    const hasRun = isOpen && isNewer(state, step.state);
+    const hasCompensated = isOpen && isNewer(compensationState, step.compensationState);
+    return {
+      ...step,
+      ...(hasRun && defined({ state, startedAt: step.startedAt ?? startedAt, endedAt, attempts })),
+      ...(hasCompensated &&
+        defined({
+          compensationState,
+          compensationStartedAt: step.compensationStartedAt ?? compensationStartedAt,
+          compensationEndedAt,
+        })),
+      ...((hasRun || hasCompensated) && details && { details: { ...step.details, ...details } }),
+      ...defined({
+        lastError: clearest(step.lastError, note.lastError),
+        compensationLastError: clearest(step.compensationLastError, note.compensationLastError),
+      }),
+    };
+  });
+}
+
+/** The workflow knows the error that ended a call, and the notes know those that were retried. A deadline says least. */
+const clearest = (final: string | undefined, retried: string | undefined): string | undefined =>
+  final === DEADLINE_ERROR ? (retried ?? final) : (final ?? retried);
+
+const defined = (fields: object): Partial<StepRecord> =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+
+/** Picks a step's `details` from what an activity reported. @returns undefined if none of the fields is there. */
+export function detailsOf(
+  reported: unknown,
+  fields: readonly string[] = [],
+): StepRecord['details'] {
+  const entries = Object.entries(Object(reported) as object).filter(([name]) =>
+    fields.includes(name),
+  );
+  if (entries.length === 0) return undefined;
+  const clean = (_name: string, value: unknown): unknown =>
+    typeof value === 'string' ? storable(value) : value;
+  return JSON.parse(JSON.stringify(Object.fromEntries(entries), clean)) as StepRecord['details'];
+}

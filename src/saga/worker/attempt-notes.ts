@@ -1,0 +1,35 @@
+/** What a worker notes about an attempt, in the fields of a step's record. */
+import { activityInfo } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
+import { detailsOf, errorText, isPending } from '../common/index.js';
+import type { SagaDefinition, StepContext, StepRecord, StepResult } from '../common/index.js';
+
+type Note = Partial<StepRecord>;
+
+/** The start is that of the first attempt, so a retry changes nothing. */
+export function noteOfStart({ direction }: StepContext): Note {
+  const at = new Date(activityInfo().scheduledTimestampMs).toISOString();
+  return direction === 'forward'
+    ? { state: 'running', startedAt: at }
+    : { compensationState: 'running', compensationStartedAt: at };
+}
+
+export function noteOfResult(
+  { direction, step }: StepContext,
+  { steps }: SagaDefinition,
+  { result, attempts, before }: StepResult,
+): Note | undefined {
+  if (before !== undefined || isPending(result)) return undefined;
+  const at = new Date().toISOString();
+  const details = detailsOf(result, steps[step]?.details);
+  return direction === 'forward'
+    ? { state: 'done', endedAt: at, attempts, ...(details && { details }) }
+    : { compensationState: 'done', compensationEndedAt: at, ...(details && { details }) };
+}
+
+/** Only for an error that is retried. The workflow stores the others. */
+export function noteOfError({ direction }: StepContext, error: unknown): Note | undefined {
+  if (!(error instanceof ApplicationFailure) || error.nonRetryable) return undefined;
+  const text = errorText(error.message);
+  return direction === 'forward' ? { lastError: text } : { compensationLastError: text };
+}

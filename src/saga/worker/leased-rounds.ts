@@ -1,0 +1,49 @@
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Leases } from '../postgres/index.js';
+
+/** After a failure, such as an outage of Postgres. */
+const RETRY_MS = 5_000;
+
+/** Node's timers overflow after 24 days. */
+const MAX_TIMER_MS = 86_400_000;
+
+export interface LeasedRounds {
+  readonly leases: Leases;
+  readonly name: string;
+  readonly everySeconds: number;
+  readonly round: () => Promise<unknown>;
+  readonly onError: (error: unknown) => void;
+}
+
+/**
+ * Runs a round at each interval in one of the processes that call this, until the signal aborts. The others wake when
+ * the lease expires, so a dead holder delays nothing. The lease only saves work: rounds must be safe to overlap.
+ */
+export async function keepLeasedRounds(
+  { leases, name, everySeconds, round, onError }: LeasedRounds,
+  signal: AbortSignal,
+): Promise<void> {
+  const everyMs = everySeconds * 1_000;
+  while (!signal.aborted) {
+    const dueMs = await takeTurn().catch((error: unknown) => {
+      if (!signal.aborted) onError(error);
+      return performance.now() + Math.min(everyMs, RETRY_MS);
+    });
+    const waitMs = Math.min(Math.max(dueMs - performance.now(), 0), MAX_TIMER_MS);
+    await sleep(Math.ceil(waitMs) + 1, undefined, { signal }).catch(() => undefined);
+  }
+
+  /** @returns when the lease expires. */
+  async function takeTurn(): Promise<number> {
+    const holder = randomUUID();
+    const take = () => leases.take(name, holder, everySeconds);
+    const { isHeld, leftMs } = await take();
+    const dueMs = performance.now() + leftMs;
+    if (!isHeld) return dueMs;
+    const renew = (): void => void take().catch(() => undefined);
+    const renewal = setInterval(renew, Math.min(everyMs / 2, MAX_TIMER_MS));
+    await round().finally(() => clearInterval(renewal));
+    return dueMs;
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * A forward step's first attempt as a local activity.
+ *
+ * A local activity can span workflow tasks that a replay takes for one. The replay then sees a cancel earlier or later
+ * than the run did. So nothing here branches on the cancel: the activity gets it as input, and its result is recorded.
+ */
+import {
+  ApplicationFailure,
+  CancellationScope,
+  scheduleLocalActivity,
+  sleep,
+  TemporalFailure,
+  workflowInfo,
+} from '@temporalio/workflow';
+import type { ActivityOptions } from '@temporalio/workflow';
+import { msToNumber } from '@temporalio/common';
+import { allowedDelayMs, FIRST_BACKOFF_MS, maxBackoffMs } from '../common/index.js';
+import type { StepContext } from '../common/index.js';
+
+/** Started, task scheduled, task started. A task that was lost leaves more events. */
+const FIRST_TASK_HISTORY_LENGTH = 3;
+
+export interface StepCall {
+  readonly activity: string;
+  readonly input: { readonly key: string; readonly sagaStep: StepContext };
+  readonly options: ActivityOptions & { readonly startToCloseTimeout: number };
+}
+
+/** @param fallBack retries the call as a regular activity, within what is left of the deadline. */
+export async function runLocally(
+  { activity, input, options }: StepCall,
+  deadlineMs: number,
+  fallBack: (leftMs: number) => Promise<unknown>,
+): Promise<unknown> {
+  const endMs = Date.now() + deadlineMs;
+  const { historyLength, unsafe } = workflowInfo();
+  // A lost task may have made this call and later ones. A replay runs the activity again if it has no result.
+  const isFirstTry = historyLength === FIRST_TASK_HISTORY_LENGTH && !unsafe.isReplaying;
+  const sagaStep: StepContext = {
+    ...input.sagaStep,
+    isFirstStart: input.sagaStep.isFirstStart && isFirstTry,
+    isCancelled: CancellationScope.current().consideredCancelled,
+  };
+  const { summary, startToCloseTimeout } = options;
+  const once = { summary, startToCloseTimeout, retry: { maximumAttempts: 1 } };
+  try {
+    return await CancellationScope.nonCancellable(() =>
+      scheduleLocalActivity(activity, [{ ...input, sagaStep }], once),
+    );
+  } catch (error) {
+    if (!(error instanceof TemporalFailure)) throw error;
+    const failure = [error, error.cause].find((one) => one instanceof ApplicationFailure);
+    if (failure?.nonRetryable) throw error;
+    await backOff(msToNumber(failure?.nextRetryDelay ?? 0), endMs - Date.now(), deadlineMs);
+    return fallBack(endMs - Date.now());
+  }
+}
+
+/** The first timer is shielded. It ends the workflow task, after which a run and its replay agree about a cancel. */
+async function backOff(requestedMs: number, leftMs: number, deadlineMs: number): Promise<void> {
+  const firstMs = Math.min(FIRST_BACKOFF_MS, maxBackoffMs(deadlineMs));
+  await CancellationScope.nonCancellable(() => sleep(firstMs, { summary: 'Backoff' }));
+  if (requestedMs <= firstMs) return;
+  const restMs = allowedDelayMs(requestedMs, leftMs, deadlineMs) - firstMs;
+  await sleep(Math.max(restMs, 1), { summary: 'Retry-After' });
+}

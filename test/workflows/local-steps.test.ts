@@ -1,0 +1,151 @@
+import assert from 'node:assert/strict';
+import { Worker } from '@temporalio/worker';
+import { anInput } from '../support/orders.js';
+import { DONE, endOf, eventsOf, SOLD_OUT, startOrderRuns } from '../support/order-runs.js';
+import type { OrderHandle, OrderRuns } from '../support/order-runs.js';
+import { until } from '../support/until.js';
+import { workflowBundle } from '../support/workflow-bundle.js';
+import { BEHAVIOURS, countOf, effectsHeld, operationsOf } from '../support/world.js';
+import type { Call } from '../support/world.js';
+
+const aLocalInput = () => ({ ...anInput(), stepExecution: 'local' as const });
+
+const regularActivitiesOf = async (handle: OrderHandle) =>
+  (await eventsOf(handle)).flatMap(
+    (event) => event.activityTaskScheduledEventAttributes?.activityType?.name ?? [],
+  );
+
+describe('local steps', () => {
+  let runs: OrderRuns;
+  const ended: OrderHandle[] = [];
+
+  before(async () => {
+    runs = await startOrderRuns();
+  });
+  after(() => runs.stop());
+
+  async function run(scenario: Parameters<OrderRuns['run']>[0], input = aLocalInput()) {
+    const result = await runs.run(scenario, input);
+    ended.push(result.handle);
+    return result;
+  }
+
+  it('confirm an order in one workflow task, without a regular activity', async () => {
+    const { ends, seen, handle } = await run(DONE);
+
+    assert.equal(ends, 'confirmed');
+    assert.equal(operationsOf(seen), 'charge reserve save');
+    assert.deepEqual(await regularActivitiesOf(handle), []);
+  });
+
+  it('are compensated by regular activities, and a step that was rejected at its only call is not', async () => {
+    const { ends, handle } = await run(SOLD_OUT);
+
+    assert.equal(ends, 'out-of-stock');
+    assert.deepEqual(await regularActivitiesOf(handle), ['refundPayment']);
+  });
+
+  it('hand a failed call over to a regular activity, and count both attempts', async () => {
+    const { ends, handle, id } = await run({ ...DONE, payment: 'done-later' });
+
+    assert.equal(ends, 'confirmed');
+    assert.deepEqual(await regularActivitiesOf(handle), ['chargePayment']);
+    const { steps } = (await runs.world.store.read('demo', id))!;
+    assert.deepEqual(
+      steps?.map(({ attempts }) => attempts),
+      [2, 1],
+    );
+  });
+
+  it('compensate the whole plan if a rejected call was not the only one', async () => {
+    const { ends, seen } = await run({ ...DONE, payment: 'refused-later' });
+
+    assert.equal(ends, 'payment-declined');
+    assert.equal(operationsOf(seen), 'charge decide release refund save');
+  });
+
+  it('leave both effects or none, whatever the services do', async () => {
+    const scenarios = BEHAVIOURS.flatMap((one) => [
+      { ...DONE, payment: one },
+      { ...DONE, inventory: one },
+    ]);
+
+    for (const { ends, seen } of await Promise.all(scenarios.map((one) => run(one)))) {
+      assert.equal(effectsHeld(seen), ends === 'confirmed' ? 2 : 0, JSON.stringify(seen.scenario));
+    }
+  });
+
+  it('make no further call after a cancel that is in the row', async () => {
+    const input = aLocalInput();
+    const onCall = async ({ operation }: Call) => {
+      if (operation === 'charge') await runs.world.store.requestCancel('demo', input.id);
+    };
+
+    const { ends, seen } = await run({ ...DONE, onCall }, input);
+
+    assert.equal(ends, 'order-cancelled');
+    assert.deepEqual([countOf(seen, 'reserve'), effectsHeld(seen)], [0, 0]);
+  });
+
+  it('stop retrying at a cancel that comes through Temporal alone', async () => {
+    const input = aLocalInput();
+    const onCall = async ({ operation, nth }: Call) => {
+      if (operation === 'charge' && nth === 1) await runs.handleOf(input.workflowId).cancel();
+    };
+
+    const { ends, seen } = await run({ ...DONE, payment: 'unknown-happened', onCall }, input);
+
+    assert.equal(ends, 'order-cancelled');
+    assert.deepEqual([countOf(seen, 'charge'), effectsHeld(seen)], [1, 0]);
+  });
+
+  it('wait for a pending payment, and go on', async () => {
+    const instead = ({ operation, nth }: Call) =>
+      operation === 'charge' && nth === 1 ? ('pending' as const) : undefined;
+
+    const { ends, seen } = await run({ ...DONE, instead });
+
+    assert.deepEqual([ends, countOf(seen, 'charge'), effectsHeld(seen)], ['confirmed', 2, 2]);
+  });
+
+  it('let a call outlast its workflow task, and hear of a cancel that came meanwhile', async () => {
+    const input = aLocalInput();
+    const handle = runs.handleOf(input.workflowId);
+    const isCancelSeen = async () => {
+      const events = await eventsOf(handle);
+      const cancel = events.findIndex((one) => one.workflowExecutionCancelRequestedEventAttributes);
+      return (
+        cancel >= 0 && events.slice(cancel).some((one) => one.workflowTaskCompletedEventAttributes)
+      );
+    };
+    const onCall = async ({ operation }: Call) => {
+      if (operation !== 'charge') return;
+      await handle.cancel();
+      await until(isCancelSeen);
+    };
+    const limits = { ...input.limits, stepTimeoutMs: 20_000, stepDeadlineMs: 60_000 };
+    const seen = await runs.world.prepare(input, { ...DONE, onCall });
+    await runs.client.workflow.start('placeOrder', {
+      ...{ taskQueue: runs.taskQueue, workflowId: input.workflowId },
+      args: [{ ...input, limits }],
+      workflowTaskTimeout: '1s',
+    });
+    ended.push(handle);
+
+    assert.equal(await endOf(handle), 'order-cancelled');
+    assert.deepEqual([countOf(seen, 'reserve'), effectsHeld(seen)], [0, 0]);
+  });
+
+  it('replay', async () => {
+    const histories = await Promise.all(
+      ended.map(async (one) => ({ workflowId: one.workflowId, history: await one.fetchHistory() })),
+    );
+    const options = { workflowBundle: await workflowBundle() };
+    const errors = [];
+
+    for await (const { error } of Worker.runReplayHistories(options, histories)) errors.push(error);
+
+    assert.ok(errors.length > 0);
+    assert.deepEqual(errors.filter(Boolean), []);
+  });
+});
