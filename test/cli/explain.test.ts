@@ -84,13 +84,13 @@ describe('explain and doctor', () => {
       );
       assert.match(
         said.out,
-        action === 'retry' ? /tried again at once/ : /Pay only once .*resolved/,
+        action === 'retry' ? /compensation is retried now/ : /only after .*resolved/,
       );
       await ended(stack, orderId);
 
       await agrees(orderId, { ...NONE, charges: 1, refunds: action === 'retry' ? 1 : 0 });
       const { out } = await run('explain', orderId);
-      assert.match(out, new RegExp(`ada \\(token ops\\) says ${action} at .*: by bank transfer\n`));
+      assert.match(out, new RegExp(`${action} at .* by ada \\(token ops\\): by bank transfer\n`));
     });
   }
 
@@ -139,7 +139,7 @@ describe('explain and doctor', () => {
       assert.match(ran.out, /\n1 order, 1 charge, 0 refunds, 1 reservation, 0 releases\n$/);
     }
     assert.doesNotMatch(claimed.out, /purged/);
-    assert.match(purged.out, /past its life and purged/);
+    assert.match(purged.out, /has expired and was purged/);
   });
 
   it('tells the keys of tenants apart', async () => {

@@ -148,7 +148,7 @@ describe('the command line', () => {
     const ran = await watching;
 
     assert.equal(cancelled.exitCode, 0);
-    assert.match(cancelled.out, /the cancel is taken/);
+    assert.match(cancelled.out, /the cancel was accepted/);
     assert.equal(ran.exitCode, 1);
     assert.match(ran.out, /Refund done, key .*:comp:pay\n/);
     assert.match(ran.out, /Order cancelled, order-cancelled\n$/);
@@ -258,7 +258,7 @@ describe('the command line', () => {
     assert.match(stuck.err, new RegExp(`npx order-saga ops retry ${orderId} payment --why`));
     assert.match(listed.out, new RegExp(`${orderId}  needs a person`));
     assert.equal(ran.exitCode, 0);
-    assert.match(ran.out, /is tried again at once/);
+    assert.match(ran.out, /compensation is retried now/);
     const shown = await run(['status', orderId, '--operator']);
     assert.match(shown.out, /retry +ada \(token ops\): healed/);
     const { error } = jsonOf(again) as { error: { type: string } };

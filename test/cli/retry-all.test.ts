@@ -58,8 +58,8 @@ describe('ops retry --all', () => {
       'c 202',
     ]);
     assert.equal(ran.exitCode, 3);
-    assert.deepEqual(ran.out.match(/^\w+(?=: the undo of payment is tried again)/gm), ['a', 'c']);
-    assert.match(ran.err, /^refused: There is no such order .*\n2 tried again, 1 refused\.$/m);
+    assert.deepEqual(ran.out.match(/^\w+(?=: the payment compensation is retried)/gm), ['a', 'c']);
+    assert.match(ran.err, /^refused: There is no such order .*\n2 retried, 1 rejected\.$/m);
   });
 
   it('says in JSON which were tried again and which were not', async () => {
@@ -83,7 +83,7 @@ describe('ops retry --all', () => {
     const ran = await run();
 
     assert.deepEqual(asked, [...whole.slice(0, 2), whole[1], 'a 429', ...whole.slice(2)]);
-    assert.match(ran.err, /going on in 0\.01 s/);
+    assert.match(ran.err, /Resuming in 0\.01 s/);
   });
 
   it('ends at ctrl-c, and says how far it has come', async () => {
@@ -92,7 +92,7 @@ describe('ops retry --all', () => {
     const ran = await run([], { interrupted: ctrlC.signal, onOut: () => ctrlC.abort() });
 
     assert.equal(ran.exitCode, 130);
-    assert.match(ran.err, /^1 tried again, 0 refused\.\nEnded by ctrl-c\.$/m);
+    assert.match(ran.err, /^1 retried, 0 rejected\.\nEnded by ctrl-c\.$/m);
     assert.ok(!asked.includes('c 202'));
   });
 

@@ -33,7 +33,7 @@ describe('npm run demo', function () {
     assert.ok([...stdout.matchAll(/✓/g)].length >= 18, stdout);
     assert.match(
       stdout,
-      /\nEvery count is right: 5 orders, 4 charges, 2 refunds, 2 reservations, 0 releases, 1 charge barred, 1 reservation barred, told in [0-9]+ s\.\n$/,
+      /\nEvery count is right: 5 orders, 4 charges, 2 refunds, 2 reservations, 0 releases, 1 charge blocked, 1 reservation blocked, in [0-9]+ s\.\n$/,
     );
     assert.match(stderr, /worker was ended by SIGKILL; it is started again/);
     assert.match(stderr, /\nStopped\.\n$/);

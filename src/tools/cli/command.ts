@@ -11,17 +11,22 @@ export type Run = (
 ) => Promise<void>;
 
 export const withJson = (command: Command): Command =>
-  command.option('--json', 'write JSON, one value; of watch, one a line');
+  command.option('--json', 'print one JSON value; watch prints one per line');
 
 /** Adds the options of `KeyedOptions`. */
 export const withKey = (command: Command): Command =>
   command
     .option(
       '-k, --key <key>',
-      'the Idempotency-Key; without one a new key is made and shown',
+      'the Idempotency-Key; by default a new key is generated and printed',
       idempotencyKey,
     )
-    .option('-w, --wait <seconds>', 'for the outcome; 0 does not wait', integer(0, 60), 10);
+    .option(
+      '-w, --wait <seconds>',
+      'how long to wait for the outcome; 0 does not wait',
+      integer(0, 60),
+      10,
+    );
 
 export const operatorOption = (): Option =>
   new Option('--operator', 'use an operator’s token, which reaches the orders of all tenants');

@@ -17,13 +17,13 @@ export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 export const EXIT_CODES_HELP = `
 Exit codes:
   0    done; for submit and watch: the order is confirmed; for refund: it has succeeded
-  1    the order has ended and did not go through: declined, out of stock, cancelled; or the refund failed
-  2    the command line or the environment is not understood
-  3    refused by the API: see the problem that is shown
-  4    not reachable: the API, Postgres, Temporal or a service; nothing is lost, try again
-  5    not sound: explain has found a contradiction, doctor a failure
-  6    not finished: the order or refund goes on; its payment is pending, or the time to wait is over
-  130  ended by ctrl-c; an order or refund that was sent goes on`;
+  1    the order was cancelled, for example because it was declined or out of stock; or the refund failed
+  2    usage error: the command line or the environment is invalid
+  3    the API rejected the request, or there is no such order or key
+  4    the API, Postgres, Temporal or a service is unreachable; nothing is lost, try again
+  5    explain found a contradiction, or a doctor check failed
+  6    the order or refund is still running: its payment is pending, or the wait timed out
+  130  interrupted by ctrl-c; an order or refund that was sent keeps running`;
 
 /** A command that can't do what it was asked to; its message is for people. */
 export class CommandFailure extends Error {

@@ -20,15 +20,15 @@ import { upgrade } from './upgrade.js';
 export function addOperatorCommands(program: Command, run: Run): void {
   withJson(program.command('explain'))
     .argument('<order|key>', 'an order id, ORD-…, or an Idempotency-Key')
-    .description('Prove what was done for an order or under a key, by every record there is of it.')
-    .option('-t, --tenant <name>', 'whose key it is; left out, that of the token')
+    .description('Show every record of an order or a key, and check that the records agree.')
+    .option('-t, --tenant <name>', 'the tenant that used the key; default: the token’s tenant')
     .addHelpText(
       'after',
       `
 Compares the idempotency record, the order and its refunds in Postgres, the workflows in Temporal, the ledgers and
 calls of both services, and the payment's current state. It names each contradiction, and then exits with 5.
-Beside the API's, it takes DATABASE_URL, the TEMPORAL_… variables, PAYMENT_URL, PAYMENT_TOKEN, INVENTORY_URL and
-INVENTORY_TOKEN, as the worker does; or, where none is set, the stack on DATA_DIR.
+It needs the worker's DATABASE_URL, TEMPORAL_… variables, PAYMENT_URL, PAYMENT_TOKEN, INVENTORY_URL and
+INVENTORY_TOKEN. By default it uses the stack on DATA_DIR.
 
 Examples:
   npx order-saga explain ORD-0190…
@@ -49,7 +49,7 @@ ${EXIT_CODES_HELP}`,
       `
 Changes nothing. Takes the same variables as explain, and TASK_QUEUE and IDEMPOTENCY_TTL_SECONDS, as the worker has them.
 It also takes PAYMENT_PROVIDER, PAYMENT_CAPABILITIES and PAYMENT_CAPTURE, as the API has them.
-A warning leaves the exit code 0, a failure makes it 5.
+It exits with 5 if a check fails. Warnings do not change the exit code.
 ${EXIT_CODES_HELP}`,
     )
     .action((options: object) => run(options, doctor));
@@ -94,40 +94,49 @@ Examples:
   const word = (action: 'retry' | 'resolve', description: string, examples: string): Command =>
     withJson(ops.command(action))
       .description(description)
-      .requiredOption('--why <text>', 'kept on the order, for the auditor')
+      .requiredOption('--why <text>', 'the reason, stored with the order')
       .option('--who <name>', 'stored beside the name of the token')
       .addHelpText('after', `\n${examples}`);
 
   word(
     'retry',
-    'Try a stuck undo again at once, or all of a step: their cause is mended.',
+    'Retry a stuck compensation now, or all stuck compensations of a step. Fix the cause first.',
     `Examples:
   npx order-saga ops retry ORD-0190… payment --who ada --why "the payment service is repaired"
   npx order-saga ops retry --all payment --who ada --why "the payment service is repaired"
 
-With --all a refusal does not stop the others; the exit code is that of the last one, 3 or 4.
-After ctrl-c the same command goes on with those that are still stuck.`,
+With --all, a rejected retry does not stop the others. The last rejection sets the exit code, 3 or 4.
+After ctrl-c, run the same command to retry those that are still stuck.`,
   )
     .argument('[order]', 'an order id, ORD-…')
-    .addArgument(new Argument('[step]', 'whose undo').choices(STEPS_WITH_COMPENSATION))
-    .addOption(
-      new Option('--all <step>', 'every stuck undo of this step, of all tenants').choices(
+    .addArgument(
+      new Argument('[step]', 'the step whose compensation is stuck').choices(
         STEPS_WITH_COMPENSATION,
       ),
     )
-    .option('-u, --user <id>', 'with --all: of the orders of this user')
+    .addOption(
+      new Option(
+        '--all <step>',
+        'retry every stuck compensation of this step, for all tenants',
+      ).choices(STEPS_WITH_COMPENSATION),
+    )
+    .option('-u, --user <id>', 'with --all: only orders of this user')
     .action((order: string | undefined, step: StepName | undefined, options: RetryOptions) =>
       run(options, (context) => retry(context, order, step, options)),
     );
 
   word(
     'resolve',
-    'End a stuck undo without another try: a person settles the matter by other means, after this.',
+    'Stop retrying a stuck compensation. You then settle it by other means.',
     `Example:
   npx order-saga ops resolve ORD-0190… payment --who ada --why "to be refunded by bank transfer"`,
   )
     .argument('<order>', 'an order id, ORD-…')
-    .addArgument(new Argument('<step>', 'whose undo').choices(STEPS_WITH_COMPENSATION))
+    .addArgument(
+      new Argument('<step>', 'the step whose compensation is stuck').choices(
+        STEPS_WITH_COMPENSATION,
+      ),
+    )
     .action((order: string, step: StepName, options: OperatorsWord) =>
       run(options, (context) => settle(context, 'resolve', order, step, options)),
     );

@@ -49,8 +49,8 @@ export async function settle(
   else {
     terminal.out(
       action === 'retry'
-        ? `${orderId}: the undo of ${step} is tried again at once.`
-        : `${orderId}: your word is taken. Pay only once the order shows the undo of ${step} as "resolved".`,
+        ? `${orderId}: the ${step} compensation is retried now.`
+        : `${orderId}: the request was accepted. Settle it by other means only after the order shows the ${step} compensation as "resolved".`,
     );
     terminal.note(`Next: npx order-saga watch ${orderId} --operator`);
   }
@@ -76,7 +76,7 @@ async function retryAll(
       if (slugOf(answer.json) === 'undo-not-stuck') continue;
       if (answer.status < 400) {
         retried.push(orderId);
-        if (!terminal.json) terminal.out(`${orderId}: the undo of ${step} is tried again.`);
+        if (!terminal.json) terminal.out(`${orderId}: the ${step} compensation is retried.`);
         continue;
       }
       const failure = refused(api, answer);
@@ -85,7 +85,7 @@ async function retryAll(
       terminal.note(`${orderId}: ${failure.message}`);
     }
   } finally {
-    terminal.note(`${retried.length} tried again, ${failed.length} refused.`);
+    terminal.note(`${retried.length} retried, ${failed.length} rejected.`);
   }
   if (terminal.json) terminal.out(JSON.stringify({ retried, failed }));
   return exitCode;
@@ -123,7 +123,7 @@ async function inTurn(
     const answer = await call();
     if (answer.status !== 429) return answer;
     const seconds = Number(answer.headers.get('retry-after')) || 1;
-    terminal.note(`The API takes no more calls for now: going on in ${seconds} s.`);
+    terminal.note(`The API's rate limit was reached. Resuming in ${seconds} s.`);
     await sleep(seconds * 1_000, undefined, { signal: interrupted }).catch(() => undefined);
   }
 }

@@ -36,7 +36,7 @@ export async function status(
   for (const { name, compensationState } of order.steps) {
     if (compensationState !== 'stuck') continue;
     terminal.note(
-      `Once the service is mended: npx order-saga ops retry ${orderId} ${name} --why "…"`,
+      `Once the cause is fixed: npx order-saga ops retry ${orderId} ${name} --why "…"`,
     );
   }
   return EXIT.done;
@@ -80,7 +80,7 @@ export async function watch(
   }
 
   async function follow(): Promise<void> {
-    terminal.note('Watching until the order has ended; ctrl-c stops the watching only.');
+    terminal.note('Watching until the order has ended. Ctrl-c does not cancel it.');
     await watchOrder(
       { orderId, token: api.token, base: api.base },
       {
@@ -125,7 +125,7 @@ export async function cancel(
   terminal.out(
     hasEnded
       ? `${orderId} is cancelled.`
-      : `${orderId}: the cancel is taken. It ends cancelled, unless its workflow had ended before.`,
+      : `${orderId}: the cancel was accepted. The order will be cancelled, unless its workflow has already ended.`,
   );
   if (!hasEnded)
     terminal.note(`Next: npx order-saga watch ${orderId}${operator ? ' --operator' : ''}`);
@@ -181,7 +181,7 @@ export async function list(context: Context, options: ListOptions): Promise<Exit
   if (page.orders.length === 0) terminal.note('There are no such orders.');
   else for (const line of listLines(terminal, page.orders, operator)) terminal.out(line);
   if (page.nextCursor !== null) {
-    terminal.note(`There are more: the same command with --cursor ${page.nextCursor}`);
+    terminal.note(`For the next page, run the same command with --cursor ${page.nextCursor}`);
   }
   return EXIT.done;
 }

@@ -33,7 +33,7 @@ Examples:
   npx order-saga start
   npx order-saga start worker --env-file production.env
 
-Exit codes: 0 stopped by a signal, 1 could not start, 2 not understood.`,
+Exit codes: 0 stopped by a signal, 1 could not start, 2 usage error.`,
     )
     .action((role: ServedRole | undefined) =>
       become(role === undefined ? 'tools/embedded/start' : ROLE_SCRIPTS[role]),
@@ -48,7 +48,7 @@ Exit codes: 0 stopped by a signal, 1 could not start, 2 not understood.`,
 Migrates each of DATABASE_URL, PAYMENT_DATABASE_URL and INVENTORY_DATABASE_URL that is set, and registers the search
 attributes if TEMPORAL_ADDRESS is set. It is safe to repeat. The whole stack migrates itself when it starts.
 
-Exit codes: 0 done, 1 failed, 2 not understood.`,
+Exit codes: 0 done, 1 failed, 2 usage error.`,
     )
     .action(() => become('tools/migrate/main'));
 

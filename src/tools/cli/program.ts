@@ -16,27 +16,27 @@ import { submit } from './submit.js';
 import type { Submission } from './submit.js';
 
 const SERVERS_HELP = `
-The API is ORDER_SAGA_URL, with the token of a tenant in ORDER_SAGA_TOKEN and that of an operator in
+Set ORDER_SAGA_URL to the API's address, ORDER_SAGA_TOKEN to a tenant token, and for operator commands
 ORDER_SAGA_OPERATOR_TOKEN. Commands use the stack that runs on DATA_DIR (default .data) and its first tokens,
 unless DATABASE_URL or TEMPORAL_ADDRESS is set, or ORDER_SAGA_URL names another API.
-Results go to standard output, all else to standard error. NO_COLOR is respected.`;
+Results go to standard output, everything else to standard error. NO_COLOR is respected.`;
 
 /** The whole command line, with the words that teach it. */
 export function createProgram(run: Run): Command {
   const program = new Command('order-saga')
-    .description('Runs Order Saga, places orders, and proves what was done for them.')
+    .description('Run Order Saga, and place, refund and inspect orders.')
     .usage('<command> [options]')
     .version(VERSION, '--version', 'show the version')
-    .helpOption('-h, --help', 'show this text, or that of a command')
-    .helpCommand('help [command]', 'show the text of a command')
+    .helpOption('-h, --help', 'show help')
+    .helpCommand('help [command]', 'show the help of a command')
     .addHelpText(
       'after',
       `
 Examples:
   npx order-saga start                                     the whole stack, with its data in .data
   npx order-saga submit --user ada --amount 1000           an order of 1000 JPY, under a new key
-  npx order-saga submit --user ada --amount 1000 --key k1  twice: the second time replays the answer
-  npx order-saga explain k1                                what was done under this key, by the books
+  npx order-saga submit --user ada --amount 1000 --key k1  run it again to replay the response
+  npx order-saga explain k1                                the records and ledger entries of this key
   npx order-saga refund ORD-0190… --amount 300             a partial refund
   npx order-saga list --status needs_attention
   npx order-saga doctor
@@ -47,18 +47,19 @@ ${EXIT_CODES_HELP}`,
   addProcessCommands(program, run);
 
   withKey(withJson(program.command('submit')))
-    .description(
-      'Place an order, or ask again for what became of it: the same key is the same order.',
-    )
-    .requiredOption('-u, --user <id>', 'who orders')
+    .description('Place an order. Repeat it with the same key to get the same order’s outcome.')
+    .requiredOption('-u, --user <id>', 'the user who places the order')
     .requiredOption(
       '-a, --amount <n>',
       'in minor units: 1999 is 19.99 EUR, 1000 is 1000 JPY',
       integer(1, LARGEST_AMOUNT),
     )
     .option('-c, --currency <code>', 'ISO 4217; the API’s default is JPY')
-    .option('-i, --item <sku[=n]>', 'what is ordered, and how many; may be repeated', collectItems)
-    .option('-p, --payment-method <token>', 'of the payment provider; the API’s default is pm_ok')
+    .option('-i, --item <sku[=n]>', 'a SKU and its quantity; may be repeated', collectItems)
+    .option(
+      '-p, --payment-method <token>',
+      'a token of the payment provider; the API’s default is pm_ok',
+    )
     .option('--payment-customer <id>', 'the provider’s customer who owns a saved payment method')
     .option('--return-url <url>', 'where the customer goes after approving a pending payment')
     .option('--reference <text>', 'your own order number; it is searchable')
@@ -68,15 +69,15 @@ ${EXIT_CODES_HELP}`,
       `
 Examples:
   npx order-saga submit -u ada -a 1999 -c EUR -i BOOK=2 -i PEN
-  npx order-saga submit -u ada -a 1000 -i SOLD-OUT       charged, refused, refunded: exit code 1
+  npx order-saga submit -u ada -a 1000 -i SOLD-OUT       charged, out of stock, refunded: exit code 1
   npx order-saga submit -u ada -a 1000 -p pm_declined    nothing is charged: exit code 1
   npx order-saga submit -u ada -a 1000 --reference A-17 -m channel=web
   npx order-saga submit -u ada -a 1000 -p pm_requires_action   pending, with a URL to approve it: exit code 6
-  npx order-saga submit -u ada -a 1000 -k k1 --wait 0    and later the same again: what became of k1
+  npx order-saga submit -u ada -a 1000 -k k1 --wait 0    does not wait; repeat it later for the outcome
 
 With ORDER_DEFAULTS=off, as with Stripe, --currency, --item and --payment-method are required.
-Whenever no answer came, send the same command with the same key: nothing is done twice.
-The same key with another order is refused, 409 idempotency-key-reused, exit code 3.
+If no response came, run the same command with the same key. The order is placed only once.
+The same key with a different order is rejected with 409 idempotency-key-reused and exit code 3.
 ${EXIT_CODES_HELP}`,
     )
     .action((options: Submission) => run(options, (context) => submit(context, options)));
@@ -92,9 +93,7 @@ ${EXIT_CODES_HELP}`,
 
   withJson(program.command('watch'))
     .argument('<order>', 'an order id, ORD-…')
-    .description(
-      'Follow an order to its end, over lost connections too. --json writes a document a line.',
-    )
+    .description('Follow an order until it ends. It reconnects if the connection is lost.')
     .addOption(operatorOption())
     .addHelpText('after', EXIT_CODES_HELP)
     .action((order: string, options: ListOptions) =>
@@ -104,7 +103,7 @@ ${EXIT_CODES_HELP}`,
   withJson(program.command('cancel'))
     .argument('<order>', 'an order id, ORD-…')
     .description(
-      'Ask for an order to be undone. Repeating it changes nothing; a confirmed order refuses.',
+      'Cancel an open order and compensate its steps. For a confirmed order, use refund.',
     )
     .addOption(operatorOption())
     .option('--who <name>', 'stored with the order')
@@ -117,20 +116,23 @@ ${EXIT_CODES_HELP}`,
       'List or search orders, newest first. --operator alone lists those that need an operator.',
     )
     .addOption(
-      new Option('-s, --status <status>', 'where they stand').choices([...SAGA_STATUSES, 'all']),
+      new Option('-s, --status <status>', 'only orders with this status').choices([
+        ...SAGA_STATUSES,
+        'all',
+      ]),
     )
-    .option('-u, --user <id>', 'who ordered')
+    .option('-u, --user <id>', 'only orders of this user')
     .option('-q, --search <text>', 'an exact order id, reference, user id or idempotency key')
     .option('--reference <text>', 'your own order number')
     .option('--created-from <time>', 'inclusive: 2026-01-31 (UTC) or 2026-01-31T09:30:00Z')
     .option('--created-to <time>', 'inclusive, in the same form')
     .addOption(
-      new Option('-t, --tenant <name>', 'whose orders; implies --operator').implies({
+      new Option('-t, --tenant <name>', 'only orders of this tenant; implies --operator').implies({
         operator: true,
       }),
     )
-    .option('-l, --limit <n>', 'how many', integer(1, 100), 20)
-    .option('--cursor <cursor>', 'nextCursor of the page before, with the same filters')
+    .option('-l, --limit <n>', 'the page size', integer(1, 100), 20)
+    .option('--cursor <cursor>', 'the previous page’s nextCursor, with the same filters')
     .addOption(operatorOption())
     .addHelpText(
       'after',
@@ -153,6 +155,7 @@ function collectItems(
   items: Submission['item'] = [],
 ): NonNullable<Submission['item']> {
   const [, sku = '', quantity = '1'] = /^(.+?)(?:=([0-9]+))?$/.exec(value) ?? [];
-  if (sku === '' || sku.endsWith('=')) throw new InvalidArgumentError('It is a SKU, or SKU=2.');
+  if (sku === '' || sku.endsWith('='))
+    throw new InvalidArgumentError('It must be a SKU, or SKU=quantity.');
   return [...items, { sku, quantity: integer(1, ORDER_LIMITS.quantity)(quantity) }];
 }

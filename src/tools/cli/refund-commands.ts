@@ -65,7 +65,7 @@ export function addStuckRefundCommands(ops: Command, run: Run): void {
       .description(description)
       .argument('<order>', 'an order id, ORD-…')
       .argument('<refund>', 'a refund id, REF-…')
-      .requiredOption('--why <text>', 'kept on the refund, for the auditor')
+      .requiredOption('--why <text>', 'the reason, stored with the refund')
       .option('--who <name>', 'stored beside the name of the token')
       .addHelpText(
         'after',

@@ -74,7 +74,7 @@ function show(terminal: Terminal, { key, status, json, isReplayed }: KeyedRespon
   }
   out(`  key       ${key}`);
   out(`  workflow  ${String(json['sagaId'])}`);
-  if (isReplayed) out('  replayed  the key was there already: this is the answer of its order');
+  if (isReplayed) out('  replayed  the key was used before, so no second order was placed');
   if ('nextAction' in json) {
     const lines = pendingPaymentLines(orderId, json['nextAction'] as NextAction | null);
     for (const line of indented(lines)) out(line);
@@ -82,7 +82,7 @@ function show(terminal: Terminal, { key, status, json, isReplayed }: KeyedRespon
   if (slug !== '') note(`Details: npx order-saga status ${orderId}`);
   note(
     status === 202
-      ? `It goes on. Next: npx order-saga watch ${orderId}`
-      : `The proof: npx order-saga explain ${orderId}`,
+      ? `The order is still running. Next: npx order-saga watch ${orderId}`
+      : `Its records: npx order-saga explain ${orderId}`,
   );
 }

@@ -6,5 +6,5 @@ It never charges through Stripe: with PAYMENT_PROVIDER=stripe or PAYMENT_URL, it
 
   --keep   leaves the stack running until ctrl-c
 
-Exit codes: 0 every count is right, 1 one is wrong or the stack did not start, 2 not understood, 130 ctrl-c.
+Exit codes: 0 every count is right, 1 one is wrong or the stack did not start, 2 usage error, 130 ctrl-c.
 `;

@@ -61,7 +61,7 @@ async function tell(stage: Stage, { out, paint, note }: Terminal): Promise<numbe
   const { wrong, total } = tally();
   out('');
   for (const line of wrong) out(paint('red', `WRONG: ${line}`));
-  const told = `${countsInWords(total)}, told in ${seconds()} s`;
+  const told = `${countsInWords(total)}, in ${seconds()} s`;
   out(
     wrong.length === 0
       ? paint('green', `Every count is right: ${told}.`)

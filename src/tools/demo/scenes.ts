@@ -24,8 +24,12 @@ const oneOrderAKey: Scene = async ({ title, say, post, expect, books }) => {
   const replayed = again.filter(
     ({ status, headers }) => status === 201 && headers.get('idempotent-replayed') === 'true',
   );
-  expect('ten times the first answer, replayed', replayed.length, 10);
-  expect('all of the one order', [...new Set(again.map(({ json }) => json['orderId']))], [orderId]);
+  expect('all ten replay the first response', replayed.length, 10);
+  expect(
+    'all ten name the same order',
+    [...new Set(again.map(({ json }) => json['orderId']))],
+    [orderId],
+  );
   await books(orderId, CONFIRMED);
 
   title('The same key with another amount');
@@ -40,7 +44,7 @@ const oneOrderAKey: Scene = async ({ title, say, post, expect, books }) => {
 };
 
 const soldOut: Scene = async ({ title, post, expect, books }) => {
-  title('Sold out: the charge is undone');
+  title('Sold out: the charge is refunded');
   const answer = await post(SOLD_OUT, randomUUID());
   expect(`422 ${slugOf(answer.json)}`, [answer.status, slugOf(answer.json)], [422, 'out-of-stock']);
   await books(String(answer.json['orderId']), { charges: 1, refunds: 1 });
@@ -52,12 +56,12 @@ const killedWorker: Scene = async (teller) => {
   await teller.faults('payment', [{ operation: 'charge', fault: 'hold', times: 1 }]);
   const taken = await post(ORDER, randomUUID(), 'respond-async');
   const orderId = String(taken.json['orderId']);
-  await until('the charge is under way', async () => (await calls(orderId)).length > 0);
+  await until('the charge is in flight', async () => (await calls(orderId)).length > 0);
   const pid = await teller.stage.kill('worker');
-  say(`The charge is under way and has no answer. kill -9 ${pid}: the worker is gone.`);
-  expect('the charge takes effect, and nobody hears of it', await teller.release('payment'), 1);
+  say(`The charge is in flight and has no response yet. kill -9 ${pid}: the worker is gone.`);
+  expect('the charge takes effect, and its response is lost', await teller.release('payment'), 1);
   const order = await ended(orderId);
-  expect('another worker ends the order: confirmed', order.status, 'confirmed');
+  expect('another worker finishes the order: confirmed', order.status, 'confirmed');
   const charges = (await calls(orderId)).filter(({ operation }) => operation === 'charge');
   expect(
     `the charge was called ${charges.length} times under one key, with one effect`,
@@ -77,16 +81,16 @@ const lateCharge: Scene = async (teller) => {
   await teller.faults('payment', [{ operation: 'charge', fault: 'hold' }]);
   const taken = await post(ORDER, randomUUID(), 'respond-async');
   const orderId = String(taken.json['orderId']);
-  await until('the charge is under way', async () => (await calls(orderId)).length > 0);
+  await until('the charge is in flight', async () => (await calls(orderId)).length > 0);
   const { status } = await send(`/orders/${orderId}/cancel`);
-  expect('the charge is held on its way; the client cancels: 202', status, 202);
+  expect('the charge is delayed, and the client cancels: 202', status, 202);
   const order = await ended(orderId);
-  expect('the order ends cancelled, its charge barred by a void', order.status, 'cancelled');
+  expect('the order ends cancelled, and a tombstone blocks its charge', order.status, 'cancelled');
   await teller.faults('payment', []);
-  say(`Now the charge arrives: ${await teller.release('payment')} held calls are let go.`);
+  say(`Now the charge arrives: ${await teller.release('payment')} delayed calls are released.`);
   const charges = (await calls(orderId)).filter(({ operation }) => operation === 'charge');
   expect(
-    'each is refused, 409 charge-voided, and has no effect',
+    'each is rejected with 409 charge-voided, and has no effect',
     charges.every(({ status: answered, effect }) => answered === 409 && !effect),
     true,
   );
@@ -96,7 +100,7 @@ const lateCharge: Scene = async (teller) => {
 
 const stuckUndo: Scene = async (teller) => {
   const { title, say, post, send, expect, books, ended } = teller;
-  title('An undo that needs a person');
+  title('A compensation that needs an operator');
   await teller.faults('payment', [
     { operation: 'refund', fault: 'error-before', status: 400, times: 1 },
   ]);
@@ -104,14 +108,14 @@ const stuckUndo: Scene = async (teller) => {
   const orderId = String(taken.json['orderId']);
   await teller.untilStatus(orderId, 'needs_attention');
   say(
-    'Sold out, and the refund is refused for good: the order stays open, with the money in sight.',
+    'The item is sold out and the refund is rejected, so the order stays open in needs_attention.',
   );
   const { status } = await send(`/orders/${orderId}/undo/retry`, {
     step: 'payment',
     who: 'ada',
     why: 'the payment service is repaired',
   });
-  expect('an operator has it tried again: 202', status, 202);
+  expect('an operator retries the refund: 202', status, 202);
   expect('the order ends cancelled', (await ended(orderId)).status, 'cancelled');
   await books(orderId, { charges: 1, refunds: 1 });
 };

@@ -148,7 +148,7 @@ async function bringUpPostgres(
     },
     `postgres://127.0.0.1:${config.postgresPort}`,
   );
-  if (server === undefined) throw new Error('Postgres was started and is not there.');
+  if (server === undefined) throw new Error('Postgres was started, but is not running.');
   return server;
 }
 

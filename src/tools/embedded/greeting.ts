@@ -115,7 +115,7 @@ export function runningAlready(
     `The stack in ${dataDir} runs already (launcher pid ${launcherPid}); nothing was changed.`,
     ...roles,
     `Stop it with ctrl-c in its terminal, or with: kill ${launcherPid}`,
-    'For a second one beside it set DATA_DIR to another folder, and other ports.',
+    'To run a second stack, set another DATA_DIR and other ports.',
   ];
 }
 

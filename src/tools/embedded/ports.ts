@@ -24,7 +24,9 @@ export async function portProblems(wanted: readonly WantedPort[]): Promise<reado
   for (const { variable, host, port } of wanted) {
     const owner = owners.get(port);
     if (owner !== undefined) {
-      problems.push(`Port ${port} is wanted twice: set ${owner} or ${variable} to another port.`);
+      problems.push(
+        `Port ${port} is configured twice: set ${owner} or ${variable} to another port.`,
+      );
       continue;
     }
     owners.set(port, variable);
@@ -32,7 +34,7 @@ export async function portProblems(wanted: readonly WantedPort[]): Promise<reado
     if (reason === undefined) continue;
     problems.push(
       /ENOTFOUND|EADDRNOTAVAIL/.test(reason)
-        ? `HOST is "${host}", which is no address of this machine: set it to one, or leave it out.`
+        ? `HOST is "${host}", which is not an address of this machine. Correct or unset it.`
         : `Port ${port} ${reason}: set ${variable} to a free port.`,
     );
   }

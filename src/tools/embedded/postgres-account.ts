@@ -31,8 +31,8 @@ export async function postgresAccount(): Promise<Account | undefined> {
   const made = await lookUp();
   if (made !== undefined) return made;
   throw new Error(
-    `Postgres does not run as root, and the user "${USER}" could not be made for it. ` +
-      'Make that user, or start as a plain user, or set DATABASE_URL, PAYMENT_DATABASE_URL and ' +
+    `Postgres does not run as root, and the user "${USER}" could not be created. ` +
+      'Create that user, or start as a non-root user, or set DATABASE_URL, PAYMENT_DATABASE_URL and ' +
       'INVENTORY_DATABASE_URL.',
     { cause },
   );

@@ -65,8 +65,8 @@ export async function placeCluster(dataDir: string, say: (line: string) => void)
     !(account !== undefined && (await exists(join(elsewhere, 'data'))));
   if (!reachable && (await exists(join(inside, 'data')))) {
     throw new Error(
-      `The Postgres cluster in ${inside} can't be reached by the account it runs as: let others ` +
-        `enter each folder above it (chmod o+x), as was so when it was made.`,
+      `The Postgres cluster in ${inside} can't be reached by the account it runs as. Let other users ` +
+        `enter each folder above it (chmod o+x).`,
     );
   }
   const folder = reachable ? inside : elsewhere;
@@ -104,8 +104,8 @@ async function stayWithData(dataDir: string, folder: string): Promise<void> {
   const isThere = await exists(join(folder, 'data'));
   if (before !== folder && !isThere && (await exists(join(before, 'data')))) {
     throw new Error(
-      `The Postgres data of ${dataDir} is in ${before}, as that folder was elsewhere then. ` +
-        `Bring it along: cp -a ${before} ${folder}. Or remove ${file} to begin anew.`,
+      `The Postgres data of ${dataDir} is in ${before}, because the data folder has moved. ` +
+        `Copy it: cp -a ${before} ${folder}. Or remove ${file} to start with empty databases.`,
     );
   }
   await writeFile(file, `${folder}\n`);
@@ -139,7 +139,7 @@ async function setAsideOrphan(
   if (!(await exists(data)) || (await exists(passwordFile(dataDir)))) return;
   const aside = `${data}-of-a-removed-folder-${Date.now()}`;
   await rename(data, aside);
-  say(`${dataDir} is new: the Postgres data of the one that was removed is kept in ${aside}`);
+  say(`${dataDir} is new. The Postgres data of the removed data folder is kept in ${aside}`);
 }
 
 async function removeLeftovers(folder: string): Promise<void> {

@@ -170,7 +170,7 @@ async function untilAccepting(
     await sleep(POLL_INTERVAL_MS);
   }
   const lastWords = (await child.output()).trim().split('\n').slice(-5).join('\n');
-  const what = child.running() ? `did not answer within ${START_TIMEOUT_MS / 1_000} s` : 'ended';
+  const what = child.running() ? `did not respond within ${START_TIMEOUT_MS / 1_000} s` : 'ended';
   throw new Error(`Postgres ${what}; see ${child.logFile}\n${lastWords}`);
 }
 

@@ -25,7 +25,7 @@ export async function withProgress<T>(
     say(`${label}: done in ${seconds(started)} s.`);
     return result;
   } catch (error) {
-    say(`${label}: not to be had.`);
+    say(`${label}: failed.`);
     throw error;
   } finally {
     clearInterval(timer);

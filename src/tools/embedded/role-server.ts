@@ -67,7 +67,7 @@ export async function untilAnswering(
   signal: AbortSignal,
 ): Promise<void> {
   const deadline = Date.now() + timeoutMs;
-  let last = 'no answer';
+  let last = 'no response';
   while (child.running() && Date.now() < deadline) {
     signal.throwIfAborted();
     try {
@@ -76,7 +76,7 @@ export async function untilAnswering(
       if (answer.ok) return;
       last = `${answer.status} ${body}`;
     } catch {
-      last = 'no answer';
+      last = 'no response';
     }
     await sleep(POLL_INTERVAL_MS);
   }

@@ -135,8 +135,8 @@ async function prepareDatabase(options: TemporalOptions): Promise<() => Promise<
 async function waysOut(path: string | undefined): Promise<string> {
   if (path === undefined || (await exists(unfinishedMark(path)))) return '';
   return (
-    `\nIf another release of the Temporal CLI has made ${path}: set TEMPORAL_CLI_PATH to that one, ` +
-    `or move ${path}* away: open orders then go on from Postgres. ` +
+    `\nIf another release of the Temporal CLI created ${path}, set TEMPORAL_CLI_PATH to that one, ` +
+    `or move ${path}* away: open orders then resume from Postgres. ` +
     `To allow an older server, write its version into ${versionFile(path)}.`
   );
 }
@@ -154,7 +154,7 @@ async function untilServing(child: Child, options: TemporalOptions): Promise<voi
     await sleep(POLL_INTERVAL_MS);
   }
   const lastWords = (await child.output()).trim().split('\n').slice(-5).join('\n');
-  const what = child.running() ? `did not answer within ${START_TIMEOUT_MS / 1_000} s` : 'ended';
+  const what = child.running() ? `did not respond within ${START_TIMEOUT_MS / 1_000} s` : 'ended';
   throw new Error(
     `The Temporal server ${what}; see ${child.logFile}\n${lastWords}${await waysOut(dbFilename)}`,
   );

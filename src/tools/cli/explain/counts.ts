@@ -32,7 +32,7 @@ export function countsOf({ payment, inventory }: Books): Counts {
   };
 }
 
-/** "1 order, 1 charge, 1 refund, 0 reservations, 0 releases", and what is barred where there is any. */
+/** "1 order, 1 charge, 1 refund, 0 reservations, 0 releases", followed by any blocked keys. */
 export function countsInWords(counts: Counts): string {
   const { holds = 0, chargesBarred, reservationsBarred } = counts;
   return [
@@ -42,8 +42,8 @@ export function countsInWords(counts: Counts): string {
     number(counts.refunds, 'refund'),
     number(counts.reservations, 'reservation'),
     number(counts.releases, 'release'),
-    ...(chargesBarred > 0 && holds === 0 ? [`${number(chargesBarred, 'charge')} barred`] : []),
-    ...(reservationsBarred > 0 ? [`${number(reservationsBarred, 'reservation')} barred`] : []),
+    ...(chargesBarred > 0 && holds === 0 ? [`${number(chargesBarred, 'charge')} blocked`] : []),
+    ...(reservationsBarred > 0 ? [`${number(reservationsBarred, 'reservation')} blocked`] : []),
   ].join(', ');
 }
 

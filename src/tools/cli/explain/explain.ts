@@ -56,7 +56,7 @@ export async function explain(
   if (surroundings.stackFolder !== undefined) {
     terminal.note(`Using the stack on ${surroundings.stackFolder}.`);
   }
-  terminal.note('Reading the claim, the workflow and both ledgers …');
+  terminal.note('Reading the idempotency record, the workflow and both ledgers …');
   const proof = await prove(surroundings, orderOrKey, options);
   const { evidence, contradictions } = proof;
   const isSound = contradictions.length === 0;

@@ -25,7 +25,7 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
   const { order, others, refunds } = evidence;
   const head = (title: string): string => paint('bold', title);
   return [
-    head('Claim'),
+    head('Idempotency record'),
     ...indented(claimLines(evidence)),
     head('Order'),
     ...indented(
@@ -48,10 +48,9 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
 }
 
 function claimLines({ order, claims }: Evidence): readonly string[] {
-  if (claims.length === 0) return ['none: its key is past its life and purged; the order stays'];
+  if (claims.length === 0) return ['none: the key has expired and was purged'];
   return claims.flatMap((claim) => {
-    const expiry =
-      claim.expiresAt === null ? 'never, while the order goes on' : time(claim.expiresAt);
+    const expiry = claim.expiresAt === null ? 'not while the order is open' : time(claim.expiresAt);
     const answer =
       claim.answerStatus === null
         ? 'none yet'
@@ -59,9 +58,9 @@ function claimLines({ order, claims }: Evidence): readonly string[] {
     return table([
       ['key', `sha256 ${claim.keyDigest}`],
       ['request', `sha256 ${claim.requestHash}`],
-      ['of', `tenant ${order.input.tenant}, ${claim.scope}`],
+      ['scope', `tenant ${order.input.tenant}, ${claim.scope}`],
       ['state', claim.status],
-      ['answer', answer],
+      ['response', answer],
       [claim.isExpired ? 'expired' : 'expires', expiry],
     ]);
   });
@@ -75,7 +74,7 @@ function workflowLines({ order, workflow, repair }: Evidence): readonly string[]
 }
 
 function workflowLine(workflowId: string, one: WorkflowEvidence | undefined): string {
-  if (one === undefined) return `${workflowId}  unknown to Temporal: not started yet, or forgotten`;
+  if (one === undefined) return `${workflowId}  unknown to Temporal: not started yet, or deleted`;
   const runs = `${one.runs} ${one.runs === 1 ? 'run' : 'runs'}`;
   return `${workflowId}  ${one.type} ${one.status.toLowerCase()}, ${runs}, ${one.events} events`;
 }
@@ -108,7 +107,7 @@ const callRow = (
 
 const interventionLines = (step: StepRecord | undefined): readonly string[] =>
   (step?.interventions ?? []).map(
-    (one) => `${actorOf(one)} says ${one.action} at ${one.at}: ${one.why}`,
+    (one) => `${one.action} at ${one.at} by ${actorOf(one)}: ${one.why}`,
   );
 
 /** The payment as the service reports it now. */
@@ -161,7 +160,7 @@ function refundLines(
 
 /** Ledger lines as they are shown wherever they are evidence. */
 export function ledgerLines(ledger: readonly LedgerLine[], label = 'ledger'): readonly string[] {
-  if (ledger.length === 0) return [`${label}: no line`];
+  if (ledger.length === 0) return [`${label}: no entries`];
   return table(
     ledger.map((line) => [`${label}:`, line.kind, line.key, sizeOf(line), line.createdAt ?? '-']),
   );
@@ -185,6 +184,7 @@ function callsInWords({ calls }: ServiceEvidence, key: string): string {
     : `${own.length} ${of} (${own.map(statusOf).join(', ')}), ${effects} with effect`;
 }
 
-const statusOf = ({ status }: SeenCall): string => (status === null ? 'no answer' : String(status));
+const statusOf = ({ status }: SeenCall): string =>
+  status === null ? 'no response' : String(status);
 
 const time = (moment: Date): string => moment.toISOString();
