@@ -337,7 +337,7 @@ describe('explain and doctor', () => {
     ]);
 
     assert.deepEqual([ran.exitCode, ran.out], [4, '']);
-    assert.match(ran.err, /There is no proof without payment/);
+    assert.match(ran.err, /Cannot read from payment/);
   });
 
   it('reads the ledger of a payment service of your own, or says what it lacks', async () => {
@@ -365,7 +365,7 @@ describe('explain and doctor', () => {
       assert.equal(own.exitCode, 0, own.out + own.err);
       assert.match(own.out, new RegExp(`charge +${orderId}:pay`));
       assert.equal(poor.exitCode, 4);
-      assert.match(poor.err, /no list of lines with a kind and a key/);
+      assert.match(poor.err, /did not return a list of entries with a kind and a key/);
     } finally {
       service.close();
     }

@@ -51,8 +51,11 @@ describe('a worker whose Postgres takes no writes', () => {
 
   it('has doctor say what is wrong', () => {
     assert.equal(doctor.exitCode, 5, doctor.out);
-    assert.match(doctor.out, /^fail +schema of orders +takes no writes\n +→ .*standby/m);
-    assert.match(doctor.out, /^warn +schedule reconcileOrders .*; the last to end is FAILED\n/m);
+    assert.match(doctor.out, /^fail +schema of orders +is read-only\n +→ .*standby/m);
+    assert.match(
+      doctor.out,
+      /^warn +schedule reconcileOrders .*; the last finished run is FAILED\n/m,
+    );
     assert.match(doctor.out, /^ok +worker /m);
   });
 

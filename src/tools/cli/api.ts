@@ -83,7 +83,7 @@ export async function ask(
       );
     }
     if (!late.aborted && !(error instanceof CallError)) throw error;
-    const why = late.aborted ? 'gives no answer' : 'can not be reached';
+    const why = late.aborted ? 'does not respond' : 'can not be reached';
     throw new CommandFailure(EXIT.unreachable, `The API at ${base} ${why}.`, {
       todo: `Nothing is lost: see "npx order-saga doctor". ${repeatHint ?? 'Then run the command again.'}`,
     });
@@ -122,7 +122,7 @@ export function refused(
       problem: json,
     });
   }
-  const named = typeof title === 'string' ? title : 'The API refused';
+  const named = typeof title === 'string' ? title : 'The API rejected the request';
   const hint =
     status === 401 ? ' The token is in ORDER_SAGA_TOKEN or ORDER_SAGA_OPERATOR_TOKEN.' : '';
   const more = typeof type === 'string' && type.startsWith('/') ? ` More: ${base}${type}` : '';

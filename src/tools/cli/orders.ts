@@ -35,9 +35,7 @@ export async function status(
   }
   for (const { name, compensationState } of order.steps) {
     if (compensationState !== 'stuck') continue;
-    terminal.note(
-      `Once the cause is fixed: npx order-saga ops retry ${orderId} ${name} --why "…"`,
-    );
+    terminal.note(`Once the cause is fixed: npx order-saga ops retry ${orderId} ${name} --why "…"`);
   }
   return EXIT.done;
 }
@@ -55,7 +53,7 @@ export async function watch(
   show(undefined, last);
   if (!isFinal(last.status)) await follow();
   if (!isFinal(last.status))
-    throw new CommandFailure(EXIT.interrupted, 'Ended by ctrl-c; the order goes on.');
+    throw new CommandFailure(EXIT.interrupted, 'Ended by ctrl-c; the order keeps running.');
   return last.status === 'confirmed' ? EXIT.done : EXIT.notThrough;
 
   function show(before: OrderDocument | undefined, after: OrderDocument): void {

@@ -39,13 +39,13 @@ export function httpChecks(surroundings: Surroundings): readonly Promise<Check>[
 
 function readiness(service: Service, { status, body }: ServiceResponse): Found {
   const url = `${service.url}/readyz`;
-  if (status === 200) return ok(`${url} answers 200`);
+  if (status === 200) return ok(`${url} returns 200`);
   const checks = Array.isArray(body?.['checks']) ? (body['checks'] as readonly ReadyCheck[]) : [];
   const unmet = checks.filter((one) => !one.ok).map((one) => `${one.name}: ${one.detail}`);
   const why = unmet.length === 0 ? '' : ` (${withoutSecrets(service, unmet.join('; '))})`;
   return fail(
-    `${url} answers ${status}${why}`,
-    'Mend what it names; the lines below say more of each.',
+    `${url} returns ${status}${why}`,
+    'Fix what it names. The checks below give details.',
   );
 }
 
@@ -64,13 +64,13 @@ function obstacle(service: Service, name: string, response: ServiceResponse): Fo
   if (status === 401 || status === 403) {
     const credentials = login === undefined ? `${name}_TOKEN` : `the credentials in ${name}_URL`;
     return fail(
-      `${url} answers ${status} to ${credentials}`,
+      `${url} returns ${status} to ${credentials}`,
       `Set ${credentials} as the service has it, at the workers too. If that is right, check its firewall.`,
     );
   }
   if (status < 300 || status >= 400) return undefined;
   return fail(
-    `${url} answers ${summaryOf(response)}`,
+    `${url} returns ${summaryOf(response)}`,
     `The worker does not follow it. Set ${name}_URL to the service's final address.`,
   );
 }
@@ -79,14 +79,14 @@ async function token(surroundings: Surroundings): Promise<Found> {
   try {
     const { name, token: secret } = credentialOf(surroundings, 'tenant');
     const { status } = await get({ url: surroundings.api, token: secret }, '/orders?limit=1');
-    if (status === 200) return ok(`taken by the API${name === '' ? '' : `, tenant ${name}`}`);
+    if (status === 200) return ok(`accepted by the API${name === '' ? '' : `, tenant ${name}`}`);
     if (status === 401) {
       return fail(
         'not known to the API',
         'Make one with "npx order-saga clients add", and set ORDER_SAGA_TOKEN.',
       );
     }
-    return warn(`could not be tried: ${status}`, 'See "API".');
+    return warn(`could not be checked: ${status}`, 'See "API".');
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
     return warn('none is set', error.todo ?? '');
@@ -96,7 +96,8 @@ async function token(surroundings: Surroundings): Promise<Found> {
 async function skew(api: Service): Promise<Found> {
   const sentAt = Date.now();
   const { dateMs } = await get(api, '/healthz');
-  if (Number.isNaN(dateMs)) return warn('its answers have no Date', 'A proxy may take it away.');
+  if (Number.isNaN(dateMs))
+    return warn('its responses have no Date header', 'A proxy may be removing it.');
   // A date is cut to its second: half a second is what it lacks on average.
   return skewFound('the API', skewOf(dateMs + 500, sentAt, Date.now()), MAX_SKEW_MS);
 }
@@ -116,7 +117,7 @@ export function skewFound(whose: string, skewMs: number, maxMs: number): Found {
     return ok(`within ${(maxMs / 1_000).toFixed(0)} s of this machine`);
   return warn(
     `${seconds} s ${skewMs > 0 ? 'ahead of' : 'behind'} this machine`,
-    `Set the clocks (NTP) of this machine and of ${whose}: logs and times will not fit together.`,
+    `Synchronize the clocks of this machine and of ${whose} (NTP), or their timestamps will not match.`,
   );
 }
 

@@ -25,8 +25,8 @@ export async function doctor({ env: given, terminal }: Context): Promise<ExitCod
   const { config, env, stackFolder } = surroundings;
   terminal.note(
     stackFolder === undefined
-      ? 'Looking at the servers that the environment names …'
-      : `Looking at the stack on ${stackFolder} …`,
+      ? 'Checking the servers that the environment names …'
+      : `Checking the stack on ${stackFolder} …`,
   );
   const { client, namespace, close } = connectTemporal(temporalConfig(env));
   try {
@@ -48,7 +48,7 @@ function addressCheck(surroundings: Surroundings): readonly Check[] {
   const unnamed = [...(hasApi ? [] : ['ORDER_SAGA_URL']), ...unnamedServers(surroundings)];
   if (unnamed.length === 0) return [];
   const found = warn(
-    `not set, so this machine is looked at: ${unnamed.join(', ')}`,
+    `not set, so this machine is checked: ${unnamed.join(', ')}`,
     'Set them, and TASK_QUEUE and IDEMPOTENCY_TTL_SECONDS as the worker has them.',
   );
   return [{ name: 'addresses', ...found }];

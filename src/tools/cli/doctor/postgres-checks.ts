@@ -15,7 +15,7 @@ const ANSWER_LIMIT_MS = 5_000;
 /** 1 s: what is less misleads nobody who reads a log. */
 const MAX_SKEW_MS = 1_000;
 
-const NO_DATABASE = warn('DATABASE_URL is not set: not looked at', 'Set DATABASE_URL.');
+const NO_DATABASE = warn('DATABASE_URL is not set: not checked', 'Set DATABASE_URL.');
 
 /** The databases that the environment names: there, migrated, and by which clock. */
 export function postgresChecks(config: Config): readonly Promise<Check>[] {
@@ -29,8 +29,10 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
     url === undefined && name !== 'orders'
       ? []
       : [
-          check(`schema of ${name}`, 'See that Postgres runs and the URL is right.', () =>
-            schema(name, url),
+          check(
+            `schema of ${name}`,
+            'Check that Postgres is running and that the URL is correct.',
+            () => schema(name, url),
           ),
         ],
   );
@@ -85,20 +87,17 @@ function schema(name: DatabaseName, url: string | undefined): Promise<Found> {
     );
     if (rows[0]?.isReadOnly === true) {
       return fail(
-        'takes no writes',
-        'See whether the URL leads to a standby, and default_transaction_read_only.',
+        'is read-only',
+        'Check whether the URL points to a standby, or default_transaction_read_only is on.',
       );
     }
     if (has === newest) return ok(`at version ${has}, the newest`);
     if (has < newest) {
-      return fail(
-        `at version ${has} of ${newest}`,
-        'Bring it to the newest: npx order-saga migrate.',
-      );
+      return fail(`at version ${has} of ${newest}`, 'Migrate it: npx order-saga migrate.');
     }
     return warn(
       `at version ${has}, this release knows ${newest}`,
-      'A newer release runs: use its command line.',
+      'A newer release migrated this database. Use that release’s CLI.',
     );
   });
 }

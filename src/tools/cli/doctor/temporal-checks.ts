@@ -13,7 +13,7 @@ import type { Check, Found } from './check.js';
 const ANSWER_LIMIT_MS = 5_000;
 
 const UNREACHABLE =
-  'See that Temporal runs, and TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE and its credentials.';
+  'Check that Temporal is running, and check TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE and the credentials.';
 
 /** Temporal: the namespace and how long it remembers, what we search by, who works, and what runs by itself. */
 export function temporalChecks(
@@ -31,7 +31,7 @@ export function temporalChecks(
         client.workflowService.describeNamespace({ namespace }),
       );
       const seconds = Number(kept?.workflowExecutionRetentionTtl?.seconds ?? 0);
-      const compared = `namespace ${namespace} remembers for ${seconds} s, a key lives ${idempotencyTtlSeconds} s by IDEMPOTENCY_TTL_SECONDS`;
+      const compared = `namespace ${namespace} retains workflows for ${seconds} s; IDEMPOTENCY_TTL_SECONDS is ${idempotencyTtlSeconds}`;
       if (seconds >= idempotencyTtlSeconds) return ok(compared);
       return warn(
         compared,
@@ -52,17 +52,17 @@ export function temporalChecks(
       if (recent.length > 0)
         return fail(
           noneIsCurrent(taskQueue),
-          'Make theirs the current one: temporal worker deployment set-current-version.',
+          'Make their build the current one: temporal worker deployment set-current-version.',
         );
       // Temporal lists who polled within five minutes, by its own clock: ours alone must not call them dead.
       if (pollers.length > 0)
         return warn(
           `the last to poll ${taskQueue} did so more than ${POLLER_AGE_MS / 1_000} s ago by this machine's clock`,
-          'Start one, npx order-saga start worker, unless a clock below differs and the API above is ready.',
+          'Run "npx order-saga start worker". If the API is ready and a clock check warns, fix the clock instead.',
         );
       return fail(
         `none polled ${taskQueue} within ${POLLER_AGE_MS / 1_000} s`,
-        'Start one, npx order-saga start worker, or set TASK_QUEUE as it has it. Orders are taken and wait meanwhile.',
+        'Run "npx order-saga start worker", or set TASK_QUEUE to the worker’s. Until then, orders are accepted and wait.',
       );
     }),
     ...['reconcileOrders', 'purgeClaims'].map((type) =>
@@ -83,16 +83,13 @@ async function schedule(client: Client, type: string, taskQueue: string): Promis
       );
     }
     const last = info.recentActions.at(-1)?.takenAt.toISOString() ?? 'not yet';
-    const runs = `runs each ${everyMs / 1_000} s, last ${last}`;
+    const runs = `runs every ${everyMs / 1_000} s, last ${last}`;
     const end = await lastEnd(client, info.recentActions);
     if (end === undefined || end === 'COMPLETED') return ok(runs);
-    return warn(`${runs}; the last to end is ${end}`, 'The Temporal Web UI says why.');
+    return warn(`${runs}; the last finished run is ${end}`, 'The Temporal Web UI says why.');
   } catch (error) {
     if (!(error instanceof ScheduleNotFoundError)) throw error;
-    return fail(
-      `${scheduleId} is missing`,
-      'A worker makes it within 20 s of its start: start one.',
-    );
+    return fail(`${scheduleId} is missing`, 'Start a worker. It creates the schedule within 20 s.');
   }
 }
 

@@ -149,7 +149,9 @@ export async function readService(service: Service, orderId: string): Promise<Se
   ]);
   if (ledger === undefined) throw new Error(`${service.url} shows no ledger.`);
   if (!isLedger(ledger)) {
-    throw new Error(`${service.url}/ledger is no list of lines with a kind and a key.`);
+    throw new Error(
+      `${service.url}/ledger did not return a list of entries with a kind and a key.`,
+    );
   }
   return {
     ledger,
@@ -169,5 +171,5 @@ export async function read(service: Service, path: string): Promise<unknown> {
   const response = await callService(service, { method: 'GET', path }, signal);
   if (response.status === 404) return undefined;
   if (response.status < 300) return response.json ?? null;
-  throw new Error(`${service.url}${path} answered ${summaryOf(response)}.`);
+  throw new Error(`${service.url}${path} returned ${summaryOf(response)}.`);
 }

@@ -155,7 +155,7 @@ export async function prove(
     if (name !== '') return name;
     const client = await createClientStore(pool).find(digestOfToken(token));
     if (client?.kind === 'tenant') return client.name;
-    throw new CommandFailure(EXIT.usage, 'The token does not say whose key that is.', {
+    throw new CommandFailure(EXIT.usage, 'The token’s tenant is not known.', {
       todo: 'Add --tenant <name>.',
     });
   }
@@ -187,7 +187,7 @@ async function reach<T>(name: string, asking: Promise<T>): Promise<T> {
     if (error instanceof CommandFailure) throw error;
     const reason = reasonOf(error);
     if (name === 'Postgres' && !isDatabaseUnavailable(error) && !isNotMigrated(error)) throw error;
-    throw new CommandFailure(EXIT.unreachable, `There is no proof without ${name}: ${reason}`, {
+    throw new CommandFailure(EXIT.unreachable, `Cannot read from ${name}: ${reason}`, {
       todo: 'See what is wrong with "npx order-saga doctor".',
     });
   }
