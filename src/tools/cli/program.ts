@@ -156,6 +156,6 @@ function collectItems(
 ): NonNullable<Submission['item']> {
   const [, sku = '', quantity = '1'] = /^(.+?)(?:=([0-9]+))?$/.exec(value) ?? [];
   if (sku === '' || sku.endsWith('='))
-    throw new InvalidArgumentError('It must be a SKU, or SKU=quantity.');
+    throw new InvalidArgumentError('It must be a SKU with an optional quantity, as in SKU=2.');
   return [...items, { sku, quantity: integer(1, ORDER_LIMITS.quantity)(quantity) }];
 }
