@@ -84,13 +84,13 @@ describe('explain and doctor', () => {
       );
       assert.match(
         said.out,
-        action === 'retry' ? /tried again at once/ : /Pay only once .*resolved/,
+        action === 'retry' ? /compensation is retried now/ : /only after .*resolved/,
       );
       await ended(stack, orderId);
 
       await agrees(orderId, { ...NONE, charges: 1, refunds: action === 'retry' ? 1 : 0 });
       const { out } = await run('explain', orderId);
-      assert.match(out, new RegExp(`ada \\(token ops\\) says ${action} at .*: by bank transfer\n`));
+      assert.match(out, new RegExp(`${action} at .* by ada \\(token ops\\): by bank transfer\n`));
     });
   }
 
@@ -139,7 +139,7 @@ describe('explain and doctor', () => {
       assert.match(ran.out, /\n1 order, 1 charge, 0 refunds, 1 reservation, 0 releases\n$/);
     }
     assert.doesNotMatch(claimed.out, /purged/);
-    assert.match(purged.out, /past its life and purged/);
+    assert.match(purged.out, /has expired and was purged/);
   });
 
   it('tells the keys of tenants apart', async () => {
@@ -337,7 +337,7 @@ describe('explain and doctor', () => {
     ]);
 
     assert.deepEqual([ran.exitCode, ran.out], [4, '']);
-    assert.match(ran.err, /There is no proof without payment/);
+    assert.match(ran.err, /Cannot read from payment/);
   });
 
   it('reads the ledger of a payment service of your own, or says what it lacks', async () => {
@@ -365,7 +365,7 @@ describe('explain and doctor', () => {
       assert.equal(own.exitCode, 0, own.out + own.err);
       assert.match(own.out, new RegExp(`charge +${orderId}:pay`));
       assert.equal(poor.exitCode, 4);
-      assert.match(poor.err, /no list of lines with a kind and a key/);
+      assert.match(poor.err, /did not return a list of entries with a kind and a key/);
     } finally {
       service.close();
     }
