@@ -1,29 +1,31 @@
-# `docker compose up --wait`: every role against Postgres and a Temporal server on Postgres. As it is, it is for trying
-# things out on one machine: all ports are bound to it, and the tokens and passwords are known to all the world.
-# To run it for others set, in the environment or in `.env` beside this file: API_KEYS, OPERATOR_KEYS, PAYMENT_TOKEN,
-# INVENTORY_TOKEN, POSTGRES_PASSWORD and ORDERS_, PAYMENT_, INVENTORY_ and TEMPORAL_DB_PASSWORD. The passwords become
-# part of URLs, so keep to letters and digits; changed ones hold from the next `up` on.
-# For Stripe set PAYMENT_PROVIDER=stripe, STRIPE_SECRET_KEY and PAYMENT_TOKEN (docs/payments.md).
-# Should Temporal ever get more than one machine, set NUM_HISTORY_SHARDS=512 in deploy/temporal/server.env before the
-# first `up`: it can never be changed.
-# Behind a proxy on this machine, for TLS, set TRUST_PROXY=172.16.83.1 too: whoever comes through a published port has
-# that address, and all would share one rate limit.
-# Temporal's images read `deploy/temporal` as users of their own. Where the umask keeps others out, such as 027 or 077,
-# run `chmod -R go+rX deploy/temporal` first.
+# `docker compose up --wait` runs every process with Postgres and a Temporal server. See docs/deployment.md.
+# The defaults are for a trial on one machine: all ports are bound to loopback, and the tokens and passwords are public.
+#
+# For production, set these in the environment or in `.env` beside this file:
+# - API_KEYS and OPERATOR_KEYS. If they are unset, the demo tokens work. Set them empty if all clients are in Postgres.
+# - PAYMENT_TOKEN and INVENTORY_TOKEN.
+# - POSTGRES_PASSWORD, and ORDERS_, PAYMENT_, INVENTORY_ and TEMPORAL_DB_PASSWORD. They become part of URLs, so use
+#   only letters and digits. A change applies at the next `up`.
+# - For Stripe, PAYMENT_PROVIDER=stripe and STRIPE_SECRET_KEY (docs/downstream.md).
+# - Behind a proxy on this machine, TRUST_PROXY=172.16.83.1. Every caller of a published port has that address.
+#
+# A container gets only the variables that this file names.
+# If Temporal may outgrow one machine, set NUM_HISTORY_SHARDS=512 in deploy/temporal/server.env before the first `up`.
+# With a umask such as 027 or 077, run `chmod -R go+rX deploy/temporal` first, so that Temporal's images can read it.
 name: order-saga
 
 x-keeps-running: &keeps-running
   restart: unless-stopped
-  # Nobody rotates the default log, which fills the disk.
+  # The default log driver never rotates, and fills the disk.
   logging: &logging
     driver: local
     options: { max-size: 10m, max-file: '3' }
 
 x-role: &role
   <<: *keeps-running
-  # Built for `migrate`, which all others wait for: built for each, the builds race for the name.
+  # Only `migrate` builds it, and the others wait for that. Parallel builds would race for the name.
   image: order-saga:0.1.0
-  # Reaps and passes signals on, also to a process that is still starting and has no handler yet.
+  # Reaps children and forwards signals, even to a process that has no handler yet.
   init: true
   read_only: true
   tmpfs: [/tmp]
@@ -33,7 +35,7 @@ x-role: &role
 x-service-env: &service-env
   LOG_LEVEL: ${LOG_LEVEL:-info}
   METRICS_TOKEN: ${METRICS_TOKEN:-}
-  # A collector's address; empty: no traces.
+  # The collector's address. If it is empty, tracing is off.
   OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
   OTEL_TRACES_SAMPLER: ${OTEL_TRACES_SAMPLER:-}
   OTEL_TRACES_SAMPLER_ARG: ${OTEL_TRACES_SAMPLER_ARG:-}
@@ -82,14 +84,14 @@ x-health: &health
   timeout: 5s
   retries: 6
   start_period: 60s
-  # Looked at each second while it starts, as others wait for it.
+  # Checks every second during the start, because other services wait for it.
   start_interval: 1s
 
 services:
   postgres:
     <<: *keeps-running
     image: postgres:18.6-trixie
-    # API, worker and services take some 80 with their pools, Temporal up to 120.
+    # The API, the worker and the services use about 80 connections, and Temporal up to 120.
     command: [postgres, -c, max_connections=300]
     environment:
       POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-postgres-local-only}
@@ -98,16 +100,16 @@ services:
       - postgres-data:/var/lib/postgresql
     healthcheck:
       <<: *health
-      # Over TCP: while the image sets it up it listens on a socket only, and must not pass for ready.
+      # Uses TCP, because during its setup Postgres listens only on a socket and is not ready.
       test: [CMD, pg_isready, --quiet, --host=127.0.0.1, --username=postgres]
-    # A fast shutdown writes a checkpoint; cut short it must recover at the next start.
+    # A fast shutdown writes a checkpoint. If it is interrupted, the next start needs crash recovery.
     stop_grace_period: 60s
 
-  # Not by the image's own /docker-entrypoint-initdb.d: that is run once, and what was cut short then stays undone.
+  # The image's /docker-entrypoint-initdb.d runs only once, so it would never finish an interrupted setup.
   databases:
     image: postgres:18.6-trixie
     entrypoint: [sh, /create-databases.sh]
-    # Postgres asks nobody for a password who calls from its own address, so a new one can be set.
+    # Postgres needs no password from its own address, so this script can set a new one.
     network_mode: service:postgres
     environment:
       PGHOST: 127.0.0.1
@@ -147,7 +149,7 @@ services:
       temporal-schema: { condition: service_completed_successfully }
     healthcheck:
       <<: *health
-      # The image has no client; whether it serves is what temporal-namespace waits for.
+      # The image has no client. temporal-namespace waits until the server really responds.
       test: [CMD, nc, -z, 127.0.0.1, '7233']
     stop_grace_period: 30s
 
@@ -157,8 +159,8 @@ services:
     environment:
       TEMPORAL_ADDRESS: temporal:7233
       TEMPORAL_NAMESPACE: ${TEMPORAL_NAMESPACE:-default}
-      # Not below IDEMPOTENCY_TTL_SECONDS: three days against one, so that an answer outlives a weekend's repair. Read at
-      # the first `up` only; later: temporal operator namespace update --namespace default --retention 240h
+      # At least IDEMPOTENCY_TTL_SECONDS. Three days let a restore after a weekend rebuild lost rows. Only the first `up`
+      # reads it. To change it later: temporal operator namespace update --namespace default --retention 240h
       TEMPORAL_RETENTION: ${TEMPORAL_RETENTION:-72h}
     volumes:
       - ./deploy/temporal/create-namespace.sh:/create-namespace.sh:ro
@@ -183,7 +185,7 @@ services:
   migrate:
     <<: *role
     build: .
-    # At each `up`: one that is there already is taken as it is else, though the sources are newer.
+    # Builds at each `up`. Otherwise Compose reuses an image that is older than the sources.
     pull_policy: build
     restart: 'no'
     command: [node, dist/postgres/run-migrations.js]
@@ -199,7 +201,7 @@ services:
     command: [node, dist/api/server.js]
     environment:
       <<: *order-env
-      # Set to nothing where all clients are in Postgres.
+      # Set them empty if all clients are in Postgres.
       API_KEYS: ${API_KEYS-demo:demo-token}
       OPERATOR_KEYS: ${OPERATOR_KEYS-ops:ops-token}
       RATE_LIMIT_PER_MINUTE: ${RATE_LIMIT_PER_MINUTE:-600}
@@ -220,14 +222,14 @@ services:
     depends_on: &order-servers
       migrate: { condition: service_completed_successfully }
       temporal-namespace: { condition: service_completed_successfully }
-      # `up --wait` takes a service that has ended for a failure, unless another waits for its end.
+      # `up --wait` treats an exited service as a failure, unless another service depends on its exit.
       stock: { condition: service_completed_successfully }
-      # So that it also stops after the worker, which still needs it, as inventory does by the line above.
+      # Makes payment stop after the worker, which still needs it. `stock` does the same for inventory.
       payment: { condition: service_healthy }
     healthcheck:
       <<: *health
       test: [CMD, node, deploy/app/ready.js, 'http://127.0.0.1:3000/readyz']
-    # Above the 15 s after which it gives up by itself.
+    # Longer than the API's own shutdown timeout of 15 s.
     stop_grace_period: 20s
 
   worker:
@@ -237,7 +239,7 @@ services:
       <<: *order-env
       # For Prometheus, inside this network.
       WORKER_PORT: 3100
-      # Both or neither: which build it tells Temporal that it is.
+      # Set both for worker versioning.
       TEMPORAL_DEPLOYMENT_NAME: ${TEMPORAL_DEPLOYMENT_NAME:-}
       TEMPORAL_WORKER_BUILD_ID: ${TEMPORAL_WORKER_BUILD_ID:-}
       INVENTORY_URL: ${INVENTORY_URL:-http://inventory:3002}
@@ -246,11 +248,11 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, node, deploy/app/worker-polls.js]
-      # Starts a Node and loads a client: less often, and with more patience.
+      # This check starts Node and a Temporal client, so it runs less often and gets more time.
       interval: 30s
       timeout: 15s
       start_interval: 5s
-    # Above STEP_TIMEOUT_MS and 17.5 s, after which it gives up by itself: a step under way ends, and is not cut.
+    # Keep it above STEP_TIMEOUT_MS + 17.5 s, the worker's own shutdown timeout, so that in-flight steps can finish.
     stop_grace_period: ${WORKER_STOP_GRACE:-40s}
 
   payment:
@@ -286,7 +288,7 @@ services:
       test: [CMD, node, deploy/app/ready.js, 'http://127.0.0.1:3002/readyz']
     stop_grace_period: 20s
 
-  # Something to sell: without stock every order is out of it. Leaves what is there alone.
+  # Stocks the demo SKUs. It does not change a SKU that exists.
   stock:
     <<: *role
     restart: 'no'
@@ -301,8 +303,8 @@ networks:
   default:
     ipam:
       config:
-        # Fixed, for TRUST_PROXY to name, and outside of what Docker gives out by itself. Each copy that runs beside
-        # another needs a NETWORK_PREFIX of its own.
+        # Fixed so that TRUST_PROXY can name it, and outside the ranges that Docker assigns. A second copy on this
+        # machine needs its own NETWORK_PREFIX.
         - subnet: ${NETWORK_PREFIX:-172.16.83}.0/24
           gateway: ${NETWORK_PREFIX:-172.16.83}.1
 

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus: name this file under `rule_files`. What each one means and what to do is in docs/operations.md.
+# Alert rules for Prometheus: list this file under `rule_files`. docs/operations.md says what to do about each alert.
 groups:
   - name: order-saga
     rules:
@@ -7,7 +7,7 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: '{{ $value }} orders need a person: an undo does not get through, and money or goods are held.'
+          summary: '{{ $value }} orders need an operator: a compensation is stuck, and money or stock is held.'
           runbook: docs/operations.md#orderneedsperson
 
       - alert: RefundNeedsOperator
@@ -26,16 +26,16 @@ groups:
           runbook: docs/operations.md#paymentneedsoperator
 
       - alert: UndoFails
-        # A minute of failures is a restart; five are not.
+        # A restart can cause a minute of failures, but not five.
         expr: sum by (step) (rate(order_saga_step_duration_seconds_count{direction="undo",result!="done"}[5m])) > 0
         for: 5m
         labels: { severity: warn }
         annotations:
-          summary: 'Undos of {{ $labels.step }} fail. After ATTENTION_AFTER_SECONDS their orders need a person.'
+          summary: 'Compensations of {{ $labels.step }} are failing. After ATTENTION_AFTER_SECONDS their orders need an operator.'
           runbook: docs/operations.md#undofails
 
       - alert: OrdersDoNotEnd
-        # Two steps of STEP_DEADLINE_MS each, then ATTENTION_AFTER_SECONDS of an undo: raise these together.
+        # 600 s is twice STEP_DEADLINE_MS, and 1800 s also covers ATTENTION_AFTER_SECONDS. Raise them with those variables.
         expr: >-
           max by (status) (order_saga_oldest_open_order_seconds{status="processing"}) > 600
           or max by (status) (order_saga_oldest_open_order_seconds{status="compensating"}) > 1800
@@ -46,8 +46,8 @@ groups:
           runbook: docs/operations.md#ordersdonotend
 
       - alert: ServiceFails
-        # Attempts, as orders are counted only once they are undone, for which they need the same service. To hold for
-        # longer than STEP_DEADLINE_MS and its window, lest the one order of a quiet hour wakes somebody.
+        # Counts attempts, because a failed order is counted only after its compensation, which needs the same service.
+        # Keep `for` above STEP_DEADLINE_MS plus the window, so that a single order in a quiet hour pages nobody.
         expr: >-
           sum by (step)
           (rate(order_saga_step_duration_seconds_count{direction="forward",step!~"refund|restock",result=~"unknown|rejected"}[2m])) > 0
@@ -56,7 +56,7 @@ groups:
         for: 8m
         labels: { severity: page }
         annotations:
-          summary: 'No order gets past {{ $labels.step }}: nothing is sold.'
+          summary: 'No order gets past the {{ $labels.step }} step.'
           runbook: docs/operations.md#servicefails
 
       - alert: ServiceUnavailable
@@ -65,45 +65,43 @@ groups:
           (increase(order_saga_orders_ended_total{reason=~"payment-unavailable|inventory-unavailable|capture-unavailable"}[10m])) > 0
         labels: { severity: warn }
         annotations:
-          summary: 'Orders were given up and undone: {{ $labels.reason }}.'
+          summary: 'Orders failed and were compensated: {{ $labels.reason }}.'
           runbook: docs/operations.md#serviceunavailable
 
       - alert: ApiFails
-        # 502 is the outcome of an order, for ServiceUnavailable; one of a hundred others is more than a restart.
+        # 502 is an order's outcome, which ServiceUnavailable covers. A restart stays below 1%.
         expr: >-
           sum(rate(order_saga_http_request_duration_seconds_count{route=~"/orders.*",status=~"5..",status!="502"}[5m]))
           / sum(rate(order_saga_http_request_duration_seconds_count{route=~"/orders.*"}[5m])) > 0.01
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the requests for orders are answered with an error of ours.'
+          summary: '{{ $value | humanizePercentage }} of order requests fail with a server error.'
           runbook: docs/operations.md#apifails
 
       - alert: Overloaded
-        # More than the processes can do, or more than RATE_LIMIT_PER_MINUTE lets one caller send.
+        # The processes are at capacity, or a caller exceeds RATE_LIMIT_PER_MINUTE.
         expr: sum by (slug) (rate(order_saga_problems_total{slug=~"overloaded|rate-limited"}[5m])) > 0
         for: 5m
         labels: { severity: warn }
         annotations:
-          summary: 'Clients are refused and told to come back: {{ $labels.slug }}.'
+          summary: 'The API is turning requests away: {{ $labels.slug }}.'
           runbook: docs/operations.md#overloaded
 
       - alert: NoWorker
-        # The reconciler's rounds: other people's workers poll too, and one of ours may poll where no orders are. Rounds
-        # that fail count as well, for ReconcilerFails. Keep the window above two RECONCILE_INTERVAL_SECONDS: an alert on
-        # healthy workers otherwise.
+        # Counts reconciler runs, including failed ones, because pollers may belong to other applications.
+        # Keep the window above twice RECONCILE_INTERVAL_SECONDS, or the alert fires for healthy workers.
         expr: >-
           absent(temporal_activity_execution_latency_seconds_count{workflow_type="reconcileOrders"})
           or sum(increase(temporal_activity_execution_latency_seconds_count{workflow_type="reconcileOrders"}[5m])) == 0
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: 'No worker gets on: orders are taken, and none goes on.'
+          summary: 'No worker is running: orders are accepted, but make no progress.'
           runbook: docs/operations.md#noworker
 
       - alert: WorkersBehind
-        # 5 s is the time that a workflow task may take: above it, tasks are lost and done again. Other people's queues may
-        # be in here too: ours are those on which the reconciler runs.
+        # 5 s is the workflow task timeout. The last line leaves out the task queues of other applications.
         expr: >-
           histogram_quantile(0.99, sum by (le, task_queue)
           (rate(temporal_workflow_task_schedule_to_start_latency_seconds_bucket[5m]))) > 5
@@ -119,24 +117,24 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: 'No API tells of open orders: none is up, or none reaches Postgres.'
+          summary: 'No API reports open orders: none is up, or none reaches Postgres.'
           runbook: docs/operations.md#openordersunknown
 
       - alert: ReconcilerFails
-        # Single orders, or whole rounds. Here, too, the window must be above two RECONCILE_INTERVAL_SECONDS: failures
-        # would seem to pass otherwise.
+        # Counts failures of single orders and of whole runs. Keep the window above twice RECONCILE_INTERVAL_SECONDS,
+        # or the alert never fires.
         expr: >-
           sum(increase(order_saga_healed_orders_total{what="failed"}[5m])) > 0
           or sum(increase(temporal_workflow_failed_total{workflow_type="reconcileOrders"}[5m])) > 0
         for: 15m
         labels: { severity: warn }
         annotations:
-          summary: 'Orders that were cut short can not be driven on.'
+          summary: 'The reconciler cannot recover interrupted orders.'
           runbook: docs/operations.md#reconcilerfails
 
       - alert: RetentionTooShort
         expr: max(order_saga_key_ttl_seconds - order_saga_history_retention_seconds) > 0
         labels: { severity: warn }
         annotations:
-          summary: 'Temporal forgets a workflow before its key expires.'
+          summary: 'The retention of the namespace is shorter than IDEMPOTENCY_TTL_SECONDS.'
           runbook: docs/operations.md#retentiontooshort

@@ -1,6 +1,6 @@
-/** Health check of a role that serves HTTP: `node deploy/app/ready.js URL` succeeds when the URL answers 2xx. */
+/** Health check of a process that serves HTTP: `node deploy/app/ready.js URL` succeeds when the URL returns 2xx. */
 
-/** 4 s, more than the 2 s that the role's own checks may take. */
+/** 4 s, more than the 2 s that the process's own checks may take. */
 const TIMEOUT_MS = 4_000;
 
 const [url = ''] = process.argv.slice(2);

@@ -1,6 +1,6 @@
 /**
- * Gives SKUs their first stock, `node deploy/app/seed-stock.js SKU=COUNT …`, over HTTP like anybody. A SKU that has
- * stock already is left alone, so it may run at each start.
+ * Sets the initial stock of SKUs: `node deploy/app/seed-stock.js SKU=COUNT …`. It skips a SKU that exists, so it can
+ * run at each start.
  */
 const { INVENTORY_URL = '', INVENTORY_TOKEN = '' } = process.env;
 const headers = {

@@ -1,9 +1,9 @@
 /**
- * Health check of the worker: succeeds when Temporal has been polled by a worker of this host within five minutes, by
- * Temporal's own clock. Ours may be wrong, and must not have a healthy worker killed.
+ * Health check of the worker. It succeeds if a worker on this host has polled Temporal within five minutes. It relies on
+ * Temporal's clock, so a wrong local clock cannot get a healthy worker killed.
  *
- * Asks what counts, whether orders are taken. Its own `/readyz` says only that it runs, also when it has lost its
- * connection. A container's host name is its own, so it does not pass for another one.
+ * The worker's `/readyz` stays 200 after it loses its connection. Each container has its own host name, so one worker
+ * cannot pass for another.
  */
 import { hostname } from 'node:os';
 import { configOfProcess, processEnvironment } from '../../dist/platform/config.js';
@@ -25,7 +25,7 @@ try {
       taskQueueType: WORKFLOW_TASKS,
     }),
   );
-  // Those of the last five minutes. The SDK's default identity is pid@host.
+  // Temporal lists the pollers of the last five minutes. The SDK's default identity is pid@host.
   if (!pollers.some(({ identity }) => identity.endsWith(`@${hostname()}`))) {
     throw new Error(`no worker of ${hostname()} has polled ${taskQueue} of late`);
   }

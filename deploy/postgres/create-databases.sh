@@ -1,6 +1,6 @@
 #!/bin/sh
-# Makes the five databases and their four owners, each of which can reach its own only, and sets all passwords, that of
-# the superuser who runs it too. Needs PGHOST and, where it is asked for, PGPASSWORD. Safe to run again.
+# Creates the five databases and their four owners, and sets every password, including the superuser's. Each owner can
+# connect only to its own databases. Needs PGHOST, and PGPASSWORD if the server asks for one. Safe to run again.
 set -eu
 
 superuser=${POSTGRES_USER:-postgres}
@@ -38,5 +38,5 @@ for database in orders payment inventory temporal; do
   create_database "$database" "$database"
 done
 create_database temporal_visibility temporal
-# Last: from here on it may be asked for.
+# This comes last, because the server may require the new password afterwards.
 create_role "$superuser" "$POSTGRES_PASSWORD"

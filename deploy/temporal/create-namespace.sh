@@ -1,15 +1,15 @@
 #!/bin/sh
-# Makes the namespace TEMPORAL_NAMESPACE on TEMPORAL_ADDRESS with what orders need, and ends when it can be used. Leaves
-# a namespace that exists as it is: the worker warns when its retention is too short. Safe to run again.
+# Creates TEMPORAL_NAMESPACE on TEMPORAL_ADDRESS with the search attributes, and waits until it is usable. It keeps the
+# retention of an existing namespace, and the worker warns if that is too short. Safe to run again.
 set -eu
 
 : "${TEMPORAL_ADDRESS:?}" "${TEMPORAL_NAMESPACE:?}" "${TEMPORAL_RETENTION:?}"
-# A server that starts takes some seconds, one that caches namespaces up to a minute more.
+# A server takes some seconds to start, and its namespace cache can take another minute.
 PATIENCE_SECONDS=120
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 
-# Repeats a command each second until it succeeds; in the end says what it said.
+# Repeats a command each second until it succeeds. Prints its last output on a timeout.
 until_works() {
   seconds=0
   until "$@" >"$log" 2>&1; do
@@ -22,7 +22,7 @@ until_works() {
   done
 }
 
-# Looks again before each try: one whose answer was lost may have made it.
+# Checks before each attempt, because an attempt whose response was lost may have created it.
 describe_or_create() {
   temporal operator namespace describe --namespace "$TEMPORAL_NAMESPACE" ||
     temporal operator namespace create --namespace "$TEMPORAL_NAMESPACE" \
@@ -31,10 +31,10 @@ describe_or_create() {
 
 until_works temporal operator cluster health
 until_works describe_or_create
-# Succeeds too where they exist. A namespace is known everywhere only some seconds after it was made.
+# Also succeeds if they exist. A new namespace takes some seconds to reach every service.
 until_works temporal operator search-attribute create --namespace "$TEMPORAL_NAMESPACE" \
   --name OrderId --type Keyword --name OrderStatus --type Keyword
-# Before the server takes them in a query it refuses orders that carry them.
+# Until the server accepts the attributes in a query, it rejects workflows that carry them.
 until_works temporal workflow count --namespace "$TEMPORAL_NAMESPACE" \
   --query 'OrderId = "none" and OrderStatus = "none"'
 echo "namespace $TEMPORAL_NAMESPACE is ready"

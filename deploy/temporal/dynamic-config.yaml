@@ -1,15 +1,15 @@
-# The queues of a history shard are polled 20 times a second by default, which holds an order up at each of its steps.
+# The queues of a history shard are polled 20 times a second by default, which delays every step of an order.
 # The same tuning as the embedded server's.
 history.transferProcessorMaxPollRPS:
   - value: 2000
 history.timerProcessorMaxPollRPS:
   - value: 2000
-# A queue goes through all tasks since its last checkpoint whenever it reads new ones: each 2 s, not each 30.
+# Each read of a queue scans all tasks since its last checkpoint, so checkpoint every 2 s instead of every 30 s.
 history.transferProcessorUpdateAckInterval:
   - value: 2s
 history.timerProcessorUpdateAckInterval:
   - value: 2s
-# The lists are written up to a second late: an order that has ended by then is written there once, not twice.
+# Visibility lags by up to a second, so an order that ends by then is written once instead of twice.
 history.visibilityProcessorMaxPollRPS:
   - value: 1
 history.visibilityTaskBatchSize:

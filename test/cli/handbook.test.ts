@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import type { RefundDocument } from '../../src/orders/documents.js';
 import { heal } from '../support/heal.js';
 import { blocksOf, openShell } from '../support/shell.js';
 import type { Shell } from '../support/shell.js';
@@ -11,18 +12,10 @@ import { until } from '../support/until.js';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** What `npx order-saga` comes to, without two seconds of npm each time; the test of the README runs the real one. */
 const NPX = 'npx() { shift; node bin/order-saga.js "$@"; }\n';
-const WALK = sectionOf('operations.md', 'A stuck undo');
-const [
-  MAKE = '',
-  FIND = '',
-  EXPLAIN = '',
-  RETRY = '',
-  RETRY_ALL = '',
-  SEE_IT_END = '',
-  RESOLVE = '',
-] = WALK;
+const COMPENSATION = sectionOf('operations.md', 'A stuck compensation');
+const REFUND = sectionOf('operations.md', 'A stuck refund');
 
-describe('the handbook, pasted into a shell,', function () {
+describe('the manual, pasted into a shell,', function () {
   this.timeout(120_000);
   let stack: RunningStack;
   let shell: Shell;
@@ -37,44 +30,88 @@ describe('the handbook, pasted into a shell,', function () {
   });
   afterEach(() => heal(stack));
 
-  it('finds, retries and resolves a stuck undo', async () => {
-    assert.equal(WALK.length, 7);
-    const stuck = await makeStuck(MAKE);
-    // Newer, and stuck too: a word that is meant for the first must not settle this one.
-    const another = await makeStuck(MAKE.replace('stuck-by-the-book', 'settled-by-hand'));
+  describe('for a stuck compensation,', () => {
+    const [make = '', find = '', retry = '', retryAll = '', resolve = ''] = COMPENSATION;
 
-    assert.ok((await paste(FIND)).includes(stuck));
-    assert.match(
-      await paste(EXPLAIN),
-      /^ {2}Refund +stuck +ORD-\S+ +1 call \(400\), 0 with effect$/m,
-    );
-    await paste(RETRY);
-    assert.equal(shell.orderId, stuck);
-    assert.match(
-      await paste(SEE_IT_END),
-      /^1 order, 1 charge, 1 refund, 0 reservations, 0 releases$/m,
-    );
+    it('finds and retries one, and leaves another alone', async () => {
+      assert.equal(COMPENSATION.length, 5);
+      const other = await makeStuck();
+      const orderId = await makeStuck();
 
-    await paste(RESOLVE);
-    assert.equal(shell.orderId, another);
-    await untilStatus(another, 'cancelled');
-    const { json } = await stack.get(`/orders/${another}`);
-    assert.equal(json['reason'], 'resolved-by-operator');
-    assert.deepEqual(await stack.payment.kinds(another), ['charge']);
-  });
+      const found = await paste(find);
+      await paste(retry);
 
-  it('retries all stuck undos of a step', async () => {
-    const stuck = [
-      await makeStuck(MAKE.replace('stuck-by-the-book', 'one-of-many')),
-      await makeStuck(MAKE.replace('stuck-by-the-book', 'another-of-many')),
-    ];
-
-    const said = await paste(RETRY_ALL);
-
-    for (const orderId of stuck) {
-      assert.ok(said.includes(orderId));
+      assert.ok(found.includes(other));
+      assert.match(found, /\/refunds returned 400/);
       await untilStatus(orderId, 'cancelled');
       assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
+      assert.deepEqual(await stack.payment.kinds(other), ['charge']);
+      shell.orderId = other;
+      await paste(retry);
+      await untilStatus(other, 'cancelled');
+    });
+
+    it('retries all of a step', async () => {
+      const stuck = [await makeStuck(), await makeStuck()];
+
+      await paste(retryAll);
+
+      for (const orderId of stuck) {
+        await untilStatus(orderId, 'cancelled');
+        assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
+      }
+    });
+
+    it('resolves one without moving money', async () => {
+      const orderId = await makeStuck();
+
+      await paste(resolve);
+
+      await untilStatus(orderId, 'cancelled');
+      const { json } = await stack.get(`/orders/${orderId}`);
+      assert.equal(json['reason'], 'resolved-by-operator');
+      assert.match(await paste(find), /\bresolved(?!-)/);
+      assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
+    });
+
+    async function makeStuck(): Promise<string> {
+      await paste(make);
+      await untilStatus(shell.orderId, 'needs_attention');
+      return shell.orderId;
+    }
+  });
+
+  describe('for a stuck refund,', () => {
+    const [make = '', find = '', retry = '', resolve = '', check = ''] = REFUND;
+
+    for (const [action, block, state, ledger] of [
+      ['retries', retry, 'done', ['charge', 'refund']],
+      ['resolves', resolve, 'resolved', ['charge']],
+    ] as const) {
+      it(`finds and ${action} one`, async () => {
+        assert.equal(REFUND.length, 5);
+        // The shell carries only ORDER_ID from one block to the next.
+        const variable = /REFUND_ID=\S+/.exec(
+          await paste(`${make}echo "REFUND_ID=$REFUND_ID"`),
+        )?.[0];
+        await until(async () => (await refund())?.needsAttention === true);
+
+        const found = await paste(find);
+        await paste(`${variable ?? ''}\n${block}`);
+        await until(async () => (await refund())?.status === 'succeeded');
+
+        const { refunds } = JSON.parse(await paste(check)) as { refunds: RefundDocument[] };
+        assert.deepEqual(
+          refunds.map(({ refundId, steps }) => [found.includes(refundId), steps[0]?.state]),
+          [[true, state]],
+        );
+        assert.deepEqual(await stack.payment.kinds(shell.orderId), ledger);
+      });
+    }
+
+    async function refund(): Promise<RefundDocument | undefined> {
+      const { json } = await stack.get(`/orders/${shell.orderId}/refunds`);
+      return (json['refunds'] as RefundDocument[])[0];
     }
   });
 
@@ -88,12 +125,6 @@ describe('the handbook, pasted into a shell,', function () {
       assert.ok(report.includes(`${line}\n`), line);
     }
   });
-
-  async function makeStuck(block: string): Promise<string> {
-    const orderId = /ORD-[0-9a-f]{32}/.exec(await paste(block))?.[0] ?? '';
-    await untilStatus(orderId, 'needs_attention');
-    return orderId;
-  }
 
   const paste = (block: string): Promise<string> => shell.paste(NPX + block, { cwd: ROOT });
 

@@ -8,7 +8,6 @@ import { heal } from '../support/heal.js';
 import { startStack } from '../support/stack.js';
 import type { WireAnswer } from '../support/stack.js';
 import { until } from '../support/until.js';
-import { savedViews } from './saved-views.js';
 
 type Clip = NonNullable<PageScreenshotOptions['clip']>;
 
@@ -26,29 +25,14 @@ const stack = await startStack({ ATTENTION_AFTER_SECONDS: '60' });
 const browser = await startBrowser();
 try {
   const page = await browser.newPage({ viewport: VIEWPORT });
-  await placeOrders();
-  await takeConfirmed(page);
+  await stack.post(SOLD_OUT); // a cold worker would stretch the first timeline
   await takeSoldOut(page);
   await takeRetrying(page);
   await takeStuck(page);
-  await takeSavedView(page);
   await takeDesk(page);
 } finally {
   await browser.close();
   await stack.stop();
-}
-
-async function placeOrders(): Promise<void> {
-  await stack.post(ORDER);
-  await stack.post({ ...ORDER, paymentMethod: 'pm_declined' });
-  await stack.post(SOLD_OUT);
-}
-
-async function takeConfirmed(page: Page): Promise<void> {
-  const answer = await stack.post(ORDER);
-  await page.goto(await linkOf(orderIdOf(answer)));
-  await page.getByText('confirmed').first().waitFor();
-  await picture(page, 'temporal-confirmed', { ...BESIDE_MENU, height: 860 });
 }
 
 async function takeSoldOut(page: Page): Promise<void> {
@@ -77,19 +61,6 @@ async function takeStuck(page: Page): Promise<void> {
   await page.goto(await linkOf(orderIdOf(answer)));
   await page.getByText('Needs an operator').first().waitFor();
   await picture(page, 'temporal-stuck', { ...BESIDE_MENU, height: 940 });
-  await page.getByText('User Metadata').click();
-  // The Markdown of a workflow is shown in a frame of its own.
-  await page.locator('iframe').last().contentFrame().getByText('needs_attention').waitFor();
-  await picture(page, 'temporal-money', { ...BESIDE_MENU, height: 680 });
-}
-
-async function takeSavedView(page: Page): Promise<void> {
-  const query = savedViews().get('orders that need a person') ?? '';
-  const list = new URL(`/namespaces/default/workflows`, uiUrl());
-  list.searchParams.set('query', query);
-  await page.goto(list.href);
-  await page.getByText('placeOrder').first().waitFor();
-  await picture(page, 'temporal-saved-view', { ...BESIDE_MENU, height: 280 });
 }
 
 async function takeDesk(page: Page): Promise<void> {
@@ -114,10 +85,6 @@ function orderIdOf({ json }: WireAnswer): string {
 async function linkOf(orderId: string): Promise<string> {
   const { json } = await stack.get(`/orders/${orderId}`);
   return String(json['temporalUi']);
-}
-
-function uiUrl(): string {
-  return `http://127.0.0.1:${stack.env['TEMPORAL_UI_PORT'] ?? ''}`;
 }
 
 async function picture(page: Page, name: string, clip: Clip): Promise<void> {

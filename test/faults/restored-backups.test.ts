@@ -173,7 +173,7 @@ describe('faults: a backup is restored', () => {
     return (await rig.temporal.workflow.count(query)).count;
   }
 
-  /** As docs/operations.md says: stopped, copied, started. */
+  /** As docs/deployment.md says: stopped, copied, started. */
   async function backup(server: Server, name: string, signal: NodeJS.Signals): Promise<void> {
     await server.end(signal);
     await copy(server.data(), `${rig.folder}/backup-${name}`);

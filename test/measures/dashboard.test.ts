@@ -170,9 +170,9 @@ describe('dashboard and alerts', () => {
     }
   });
 
-  it('every alert has a section of the handbook', async () => {
-    const handbook = await read('docs/operations.md');
-    const chapter = /\n## When an alert fires\n(.*?)\n## /s.exec(handbook)?.[1] ?? '';
+  it('every alert has a section of the runbook', async () => {
+    const runbook = await read('docs/operations.md');
+    const chapter = /\n## When an alert fires\n(.*?)\n## /s.exec(runbook)?.[1] ?? '';
     const sections = chapter.split('\n### ').slice(1);
 
     assert.deepEqual(

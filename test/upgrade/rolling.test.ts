@@ -12,7 +12,7 @@ import { RELEASE, releasedBuild } from './released-build.js';
 import { SCENARIOS, SETTINGS } from './scenarios.js';
 import { assertEndsCorrectly, inputVersionOf, stageOrders } from './staged-orders.js';
 
-// One upgrade, in the order of docs/operations.md. Each test is a phase and builds on the one before.
+// One upgrade, in the order of docs/deployment.md. Each test is a phase and builds on the one before.
 describe(`a rolling upgrade from ${RELEASE}`, function () {
   this.timeout(300_000);
   let old: Rig;
