@@ -12,7 +12,6 @@ import { createOrderChanges } from '../../src/store/order-changes.js';
 import { createOrderEvidence } from '../../src/store/order-evidence.js';
 import { createOrderLists } from '../../src/store/order-lists.js';
 import { createOrderNotes } from '../../src/store/order-notes.js';
-import { ORDERS_TABLE } from '../../src/store/order-rows.js';
 import { createOrderReader } from '../../src/store/orders.js';
 import { createRefundStore } from '../../src/store/refunds.js';
 import { anInput, anOrder, orderStore, workflowIdOf } from '../support/orders.js';
