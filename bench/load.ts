@@ -1,5 +1,6 @@
 import { Agent, request } from 'node:http';
 import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /** One request of a scenario, and the status that it must be answered with. */
 export interface Shot {
@@ -26,6 +27,8 @@ export interface Driven {
   readonly answers: readonly Answer[];
   /** What each of them answers. */
   readonly shots: readonly Shot[];
+  /** How many requests got a 202 before their final response. */
+  readonly accepted: number;
 }
 
 export interface LoadOptions {
@@ -48,41 +51,85 @@ const SOLD_OUT = JSON.stringify({
 export const anOrder = (): Shot => ({ key: randomUUID(), body: ORDER, status: 201 });
 export const aFailingOrder = (): Shot => ({ key: randomUUID(), body: SOLD_OUT, status: 422 });
 
+/** Decides when the clients start and stop. */
+export interface Pace {
+  /** The clients start one by one over this time. */
+  readonly staggerMs?: number;
+  /** Asked before each request. */
+  readonly goesOn: () => boolean;
+  readonly onResponse?: (client: number, milliseconds: number) => void;
+}
+
+/** Keeps requests in flight for a fixed time or number. Ramp-up and drain are part of the result. */
+export function drive(target: Target, options: LoadOptions): Promise<Driven> {
+  let left = options.maxRequests ?? Infinity;
+  let until: number | undefined;
+  return runClients(target, options, {
+    goesOn: () => {
+      until ??= performance.now() + options.seconds * 1_000;
+      left -= 1;
+      return left >= 0 && performance.now() < until;
+    },
+  });
+}
+
 /**
- * Keeps so many requests under way, each client sending its next one when it has the answer to the one before.
+ * Runs clients that each send their next request when they have the final response to the last one.
  *
- * @throws Error at the first answer that is not the expected one: what loses promises is not measured.
+ * @throws Error at the first response with an unexpected status.
  */
-export async function drive(target: Target, options: LoadOptions): Promise<Driven> {
-  const agent = new Agent({ keepAlive: true, maxSockets: options.inFlight });
+export async function runClients(
+  target: Target,
+  { inFlight, next, signal }: Pick<LoadOptions, 'inFlight' | 'next' | 'signal'>,
+  { staggerMs = 0, goesOn, onResponse }: Pace,
+): Promise<Driven> {
+  const agent = new Agent({ keepAlive: true, maxSockets: inFlight });
   const milliseconds: number[] = [];
   const answers: Answer[] = [];
   const shots: Shot[] = [];
-  let left = options.maxRequests ?? Infinity;
-  await openConnections(target, agent, options.inFlight);
-  const begun = performance.now();
-  const until = begun + options.seconds * 1_000;
-  const client = async (): Promise<void> => {
-    while (left > 0 && performance.now() < until) {
-      options.signal.throwIfAborted();
-      left -= 1;
-      const shot = options.next();
+  let accepted = 0;
+  let isOver = false;
+  const end = (): void => {
+    isOver = true;
+    agent.destroy();
+  };
+  const client = async (index: number): Promise<void> => {
+    if (staggerMs > 0) await sleep((staggerMs * index) / inFlight);
+    while (!isOver && goesOn()) {
+      const shot = next();
       const sentAt = performance.now();
-      const answer = await post(target, agent, shot);
-      milliseconds.push(performance.now() - sentAt);
-      if (answer.status !== shot.status) {
-        throw new Error(`answered ${answer.status} instead of ${shot.status}: ${answer.body}`);
+      let answer = await post(target, agent, shot);
+      if (answer.status === 202 && shot.status !== 202) {
+        // The order is still running: it counts when it ends, with its whole time.
+        const { replayed } = answer;
+        accepted += 1;
+        while (answer.status === 202) answer = { ...(await post(target, agent, shot)), replayed };
       }
+      const elapsed = performance.now() - sentAt;
+      if (answer.status !== shot.status) {
+        throw new Error(`returned ${answer.status} instead of ${shot.status}: ${answer.body}`);
+      }
+      milliseconds.push(elapsed);
       answers.push(answer);
       shots.push(shot);
+      onResponse?.(index, elapsed);
     }
   };
+  signal.throwIfAborted();
+  signal.addEventListener('abort', end);
   try {
-    await Promise.all(Array.from({ length: options.inFlight }, client));
+    await openConnections(target, agent, inFlight);
+    const begun = performance.now();
+    await Promise.all(Array.from({ length: inFlight }, (_, index) => client(index)));
+    signal.throwIfAborted();
+    return { seconds: (performance.now() - begun) / 1_000, milliseconds, answers, shots, accepted };
+  } catch (error) {
+    signal.throwIfAborted();
+    throw error;
   } finally {
-    agent.destroy();
+    signal.removeEventListener('abort', end);
+    end();
   }
-  return { seconds: (performance.now() - begun) / 1_000, milliseconds, answers, shots };
 }
 
 /** Before it counts: a busy Node accepts some new ones a second, and clients would wait for that, not for orders. */

@@ -2,80 +2,123 @@
  * `npm run bench:pair -- <folder>`: this checkout against another, both running, in short turns. A machine's speed
  * changes by more within a minute than most changes bring; from one turn to the next it hardly does.
  */
-import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { Command } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import { atLeast } from '../test/support/number-option.js';
-import { anOrder, drive, percentile, speedOf, WARM_UP } from './load.js';
-import { median } from './results.js';
+import { drive, percentile, WARM_UP } from './load.js';
+import { wholeNumbers } from './options.js';
+import { measurePhase, nameOf, SCENARIOS, settle } from './phase.js';
+import type { Measure, Phase } from './phase.js';
+import { median } from './median.js';
 import { say, signal } from './session.js';
-import { startOurs } from './systems/ours.js';
+import { builtCheckout, startOurs } from './systems/ours.js';
 import { ROOT, withSystem } from './systems/system.js';
-import type { System } from './systems/system.js';
-import { usageOf } from './usage.js';
 
-const IN_FLIGHT = [1, 8];
+type Settings = Readonly<Record<string, string>>;
+type Turn = (phase: Phase) => Promise<Measure>;
 
-/** Two rounds of Temporal's lists, which are written each second. */
-const TURN_SECONDS = 2;
-
-/** Until the last of them is written: that is this turn's CPU, and must not slow the next. */
-const REST_MS = 1_200;
-
-const program = new Command('npm run bench:pair --')
-  .description('Divides what this checkout takes by what another does, turn by turn.')
-  .argument('<folder>', 'another checkout, installed and built')
-  .option('--turns <number>', 'of each, with 1 and with 8 in flight', atLeast(1), 12)
-  .parse();
-const { turns } = program.opts<{ readonly turns: number }>();
-const folder = resolve(program.args[0] ?? '');
-if (!existsSync(join(folder, 'dist/workflow-bundle.js'))) {
-  program.error(`${folder} has no build. Run there: npm ci && npm run build`);
+interface Options {
+  readonly turns: number;
+  readonly seconds: number;
+  readonly warmUp: number;
+  readonly scenario: Phase['scenario'];
+  readonly delay: readonly number[];
+  readonly inFlight: readonly number[];
+  readonly here?: Settings;
+  readonly there?: Settings;
 }
 
-await withCheckout(ROOT, (here) =>
-  withCheckout(folder, async (there) => {
-    for (const inFlight of IN_FLIGHT) await compare(here, there, inFlight);
+const FIGURES: Readonly<Record<string, (measure: Measure) => number | undefined>> = {
+  p50Ms: ({ p50Ms }) => p50Ms,
+  p99Ms: ({ p99Ms }) => p99Ms,
+  perSecond: ({ perSecond }) => perSecond,
+  cpuMs: ({ cpuMs }) => cpuMs,
+  '  API and worker': ({ cpuMsByPart }) => cpuMsByPart?.app,
+  '  Temporal': ({ cpuMsByPart }) => cpuMsByPart?.temporal,
+  '  Postgres': ({ cpuMsByPart }) => cpuMsByPart?.postgres,
+  calls: ({ calls }) => calls,
+  actions: ({ actions }) => actions,
+  writtenKb: ({ writtenKb }) => writtenKb,
+  memoryMb: ({ memoryMb }) => memoryMb,
+};
+
+const program = new Command('npm run bench:pair --')
+  .description('Divides the figures of this checkout by those of another, turn by turn.')
+  .argument('<folder>', 'another checkout, installed and built, or . for this one', builtCheckout)
+  .option('--turns <number>', 'turns of each side per case', atLeast(1), 12)
+  .option('--seconds <number>', 'steady state per turn', atLeast(1), 2)
+  .option('--warm-up <seconds>', 'longest warm-up of each side', atLeast(1), 10)
+  .addOption(new Option('--scenario <name>', 'what to send').choices(SCENARIOS).default('order'))
+  .option('--delay <list>', 'payment delays in ms, such as 0,1500', wholeNumbers(0), [0])
+  .option('--in-flight <list>', 'requests in flight', wholeNumbers(1), [1, 8])
+  .option('--here <NAME=value>', 'a variable for this checkout; repeatable', addSetting)
+  .option('--there <NAME=value>', 'a variable for the other one; repeatable', addSetting)
+  .parse();
+const options = program.opts<Options>();
+const [folder] = program.processedArgs as [string];
+
+await withCheckout(ROOT, options.here, (here) =>
+  withCheckout(folder, options.there, async (there) => {
+    for (const delayMs of options.delay) {
+      for (const inFlight of options.inFlight) {
+        await compare(here, there, { scenario: options.scenario, delayMs, inFlight });
+      }
+    }
   }),
 );
 
-function withCheckout(checkout: string, use: (system: System) => Promise<void>): Promise<void> {
+function addSetting(text: string, earlier: Settings | undefined): Settings {
+  const [, name, value] = /^(\w+)=(.*)$/.exec(text) ?? [];
+  if (name === undefined || value === undefined)
+    throw new InvalidArgumentError('It takes NAME=value.');
+  return { ...earlier, [name]: value };
+}
+
+function withCheckout(
+  checkout: string,
+  settings: Settings | undefined,
+  use: (turn: Turn) => Promise<void>,
+): Promise<void> {
   say(`starting and warming up ${checkout} …`);
   return withSystem(
-    (ground) => startOurs(ground, {}, checkout),
+    (ground) => startOurs(ground, settings, checkout),
     { say, signal },
     async (system) => {
-      await drive(system, { ...WARM_UP, signal });
-      await sleep(REST_MS);
-      await use(system);
+      const finished = await drive(system, { ...WARM_UP, seconds: options.warmUp, signal });
+      await settle(system);
+      const phaseOptions = { seconds: options.seconds, finished, signal };
+      await use(async (phase) => (await measurePhase(system, phase, phaseOptions)).measure);
     },
   );
 }
 
-async function compare(here: System, there: System, inFlight: number): Promise<void> {
-  say(`${inFlight} in flight, ${turns} turns each: here ÷ there, and the middle half of the turns`);
-  const pairs = [];
-  for (let n = 0; n < turns; n += 1) {
+async function compare(here: Turn, there: Turn, phase: Phase): Promise<void> {
+  say(
+    `${nameOf(phase)}, ${options.turns} turns each: here ÷ there, and the middle half of the turns`,
+  );
+  const pairs: { readonly here: Measure; readonly there: Measure }[] = [];
+  for (let n = 0; n < options.turns; n += 1) {
     // Neither is always the first.
     pairs.push(
       n % 2 === 0
-        ? { here: await turn(here, inFlight), there: await turn(there, inFlight) }
-        : { there: await turn(there, inFlight), here: await turn(here, inFlight) },
+        ? { here: await here(phase), there: await there(phase) }
+        : { there: await there(phase), here: await here(phase) },
     );
   }
-  for (const name of ['p50Ms', 'p99Ms', 'perSecond', 'cpuMs'] as const) {
-    const ratios = pairs.map((pair) => pair.here[name] / pair.there[name]);
+  for (const [name, read] of Object.entries(FIGURES)) {
+    const ours = pairs.map((pair) => read(pair.here) ?? NaN);
+    const theirs = pairs.map((pair) => read(pair.there) ?? NaN);
+    const ratios = ours.map((value, n) => value / (theirs[n] ?? NaN));
     const half = [0.25, 0.75].map((part) => percentile(ratios, part).toFixed(2)).join('–');
-    const own = median(pairs.map((pair) => pair.here[name])).toFixed(1);
-    say(`  ${name} × ${median(ratios).toFixed(2)} (${half}); here ${own}`);
+    const ratio = ratios.every(Number.isFinite)
+      ? ` × ${median(ratios).toFixed(2)} (${half});`
+      : ':';
+    say(`  ${name}${ratio} here ${median(ours).toFixed(2)}, there ${median(theirs).toFixed(2)}`);
   }
-}
-
-async function turn(system: System, inFlight: number) {
-  const before = await usageOf(system.pids);
-  const driven = await drive(system, { inFlight, seconds: TURN_SECONDS, next: anOrder, signal });
-  await sleep(REST_MS);
-  const cpuMs = ((await usageOf(system.pids)).cpuMs - before.cpuMs) / driven.answers.length;
-  return { ...speedOf(driven), cpuMs };
+  for (const side of ['here', 'there'] as const) {
+    const actions = Object.entries(pairs.at(-1)?.[side].actionsByType ?? {});
+    const list = actions.map(([type, count]) => `${type} ${count.toFixed(2)}`).join(', ');
+    say(`  actions ${side}, last turn: ${list || 'none'}`);
+    const accepted = pairs.reduce((sum, pair) => sum + pair[side].accepted, 0);
+    if (accepted > 0) say(`  ${accepted} requests ${side} got a 202 first`);
+  }
 }

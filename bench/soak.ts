@@ -7,7 +7,7 @@ import { atLeast } from '../test/support/number-option.js';
 import { Ledgers } from './ledgers.js';
 import { aFailingOrder, anOrder, drive, inWords, ratios, speedOf, WARM_UP } from './load.js';
 import type { Shot, Speed } from './load.js';
-import { median } from './results.js';
+import { median } from './median.js';
 import { say, signal } from './session.js';
 import { startOurs } from './systems/ours.js';
 import { withSystem } from './systems/system.js';

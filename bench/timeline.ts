@@ -6,7 +6,7 @@ import { Agent } from 'node:http';
 import { Client, Connection } from '@temporalio/client';
 import pg from 'pg';
 import { anOrder, drive, post, WARM_UP } from './load.js';
-import { median } from './results.js';
+import { median } from './median.js';
 import { say, signal } from './session.js';
 import { startOurs } from './systems/ours.js';
 import type { Ours } from './systems/ours.js';

@@ -1,6 +1,11 @@
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { InvalidArgumentError } from 'commander';
 import { freeStackPorts } from '../../src/tools/embedded/ports.js';
 import { readStack } from '../../src/tools/embedded/stack-file.js';
+import type { RoleName } from '../../src/tools/embedded/stack-file.js';
+import { metricsUrlIn } from '../actions.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
 import type { Ground, System } from './system.js';
 
@@ -9,6 +14,7 @@ const LAUNCHER_NODE = ['--max-semi-space-size=2', '--optimize-for-size'];
 
 /** Ours, with the database that its claims and orders are in, and its Temporal server. */
 export interface Ours extends System {
+  readonly workerPids: readonly number[];
   readonly ordersUrl: string;
   readonly temporalAddress: string;
   /** What a further process of ours needs to join. */
@@ -25,29 +31,40 @@ export function startOurs(
   settings: Readonly<Record<string, string>> = {},
   checkout = ROOT,
 ): Promise<Ours> {
-  return launch(ground, settings, [], checkout);
+  return launch(ground, settings, undefined, checkout);
+}
+
+/** For an option or argument that names another checkout. @returns its absolute path. */
+export function builtCheckout(folder: string): string {
+  const path = resolve(folder);
+  if (existsSync(join(path, 'dist/workflow-bundle.js'))) return path;
+  throw new InvalidArgumentError(`${path} has no build. Run there: npm ci && npm run build`);
 }
 
 /** Ours on the deployment's Temporal server, whose store is Postgres, and with the same Postgres for our own tables. */
-export async function startOursOnPostgres(ground: Ground): Promise<System> {
+export async function startOursOnPostgres(
+  ground: Ground,
+  settings: Readonly<Record<string, string>>,
+): Promise<System> {
   const { startServers } = await import('../../test/cluster/servers.js');
   const { createNamespace } = await import('../../test/cluster/namespace.js');
   const servers = await startServers(ground.say);
   ground.onStop(servers.stop);
   const env = {
+    ...settings,
     TEMPORAL_ADDRESS: servers.temporalAddress,
     TEMPORAL_NAMESPACE: await createNamespace(servers.temporalAddress),
     DATABASE_URL: servers.databaseUrl('orders'),
     PAYMENT_DATABASE_URL: servers.databaseUrl('payment'),
     INVENTORY_DATABASE_URL: servers.databaseUrl('inventory'),
   };
-  return launch(ground, env, [servers.temporalPid, servers.postgresPid]);
+  return launch(ground, env, { temporal: servers.temporalPid, postgres: servers.postgresPid });
 }
 
 async function launch(
   ground: Ground,
   settings: Readonly<Record<string, string>>,
-  servers: readonly number[],
+  servers: { readonly temporal: number; readonly postgres: number } | undefined,
   checkout = ROOT,
 ): Promise<Ours> {
   const ports = await freeStackPorts();
@@ -67,10 +84,24 @@ async function launch(
   });
   const stack = await readStack(dataDir);
   if (stack === undefined) throw new Error(`There is no stack in ${dataDir}.`);
+  const pidsOf = (...roles: RoleName[]): number[] =>
+    roles.flatMap((role) => stack.roles[role]?.pid ?? []);
+  const parts = {
+    temporal: servers === undefined ? pidsOf('temporal') : [servers.temporal],
+    postgres: servers === undefined ? pidsOf('postgres') : [servers.postgres],
+    app: pidsOf('api', 'worker'),
+  };
   return {
     url: url('PORT'),
     token: TOKEN,
-    pids: [launcher.pid, ...Object.values(stack.roles).map(({ pid }) => pid), ...servers],
+    pids: [launcher.pid, ...Object.values(parts).flat(), ...pidsOf('payment', 'inventory')],
+    parts,
+    workerPids: pidsOf(stack.roles.worker === undefined ? 'api' : 'worker'),
+    services: { paymentUrl: url('PAYMENT_PORT'), inventoryUrl: url('INVENTORY_PORT') },
+    temporalMetricsUrl:
+      servers === undefined
+        ? metricsUrlIn(await readFile(join(dataDir, 'logs/temporal.log'), 'utf8'))
+        : undefined,
     paymentUrl: stack.env['PAYMENT_DATABASE_URL'] ?? '',
     inventoryUrl: stack.env['INVENTORY_DATABASE_URL'] ?? '',
     ordersUrl: stack.env['DATABASE_URL'] ?? '',

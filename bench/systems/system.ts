@@ -7,11 +7,13 @@ import { processEnvironment } from '../../src/platform/config.js';
 import { startChild } from '../../src/tools/embedded/child.js';
 import type { Child } from '../../src/tools/embedded/child.js';
 import { cacheFolder, findTemporalCli } from '../../src/tools/embedded/temporal-cli.js';
+import type { Services } from '../services.js';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-export const SYSTEM_NAMES = ['ours', 'ours-postgres', 'samples', 'dbos', 'restate'] as const;
-export type SystemName = (typeof SYSTEM_NAMES)[number];
+/** `app` is the API and the worker. */
+export const PARTS = ['temporal', 'postgres', 'app'] as const;
+export type Part = (typeof PARTS)[number];
 
 /** A system that runs and takes orders. */
 export interface System {
@@ -19,6 +21,12 @@ export interface System {
   readonly token: string;
   /** Of everything it was started as; their children are found. */
   readonly pids: readonly number[];
+  /** The processes whose CPU is also reported separately. */
+  readonly parts?: Readonly<Record<Part, readonly number[]>>;
+  /** The HTTP addresses of its services. */
+  readonly services: Services;
+  /** Where its Temporal server, if it has one, serves metrics. */
+  readonly temporalMetricsUrl?: string | undefined;
   /** The ledgers of its services. */
   readonly paymentUrl: string;
   readonly inventoryUrl: string;
@@ -54,7 +62,9 @@ export async function withSystem<S, T>(
     await chmod(folder, 0o711);
     return await use(await start({ ...options, folder, onStop: (stop) => void stops.push(stop) }));
   } finally {
-    for (const stop of stops.reverse()) await stop();
+    for (const stop of stops.reverse()) {
+      await stop().catch((error: unknown) => options.say(`could not stop: ${String(error)}`));
+    }
     await rm(folder, { recursive: true, force: true });
   }
 }

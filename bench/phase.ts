@@ -1,0 +1,161 @@
+import { tmpdir } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { actionsPer, readActions } from './actions.js';
+import type { Actions } from './actions.js';
+import { anOrder, inWords, runClients } from './load.js';
+import type { Driven, Shot, Speed } from './load.js';
+import { callsSince, setDelay } from './services.js';
+import { SteadyWindow } from './steady-window.js';
+import { PARTS } from './systems/system.js';
+import type { Part, System } from './systems/system.js';
+import { usageOf, writtenBytes } from './usage.js';
+
+export const SCENARIOS = ['order', 'replay'] as const;
+
+export interface Phase {
+  readonly scenario: (typeof SCENARIOS)[number];
+  /** Of the payment service. */
+  readonly delayMs: number;
+  readonly inFlight: number;
+}
+
+/** The speed is that of the steady state. The costs are per request, over the whole phase. */
+export interface Measure extends Speed {
+  readonly requests: number;
+  /** The requests of the steady state. */
+  readonly samples: number;
+  /** The requests that got a 202 before their final response. */
+  readonly accepted: number;
+  readonly calls: number;
+  readonly actions?: number;
+  readonly actionsByType?: Actions;
+  readonly cpuMs: number;
+  readonly cpuMsByPart?: Readonly<Record<Part, number>>;
+  /** Left out if the kernel does not count the disk. */
+  readonly writtenKb?: number;
+  /** Of all processes together, after the load. */
+  readonly memoryMb: number;
+}
+
+export interface PhaseOptions {
+  /** Of the steady state, at least. */
+  readonly seconds: number;
+  /** Finished orders, which a replay phase repeats. */
+  readonly finished: Driven;
+  readonly signal: AbortSignal;
+}
+
+/** A system is idle when it uses less than a fifth of a core. */
+const IDLE_CORES = 0.2;
+const SETTLE_STEP_MS = 400;
+/** Temporal writes its visibility records and publishes its metrics once per second. */
+const MIN_SETTLE_MS = 1_200;
+const MAX_SETTLE_MS = 15_000;
+
+/** @throws Error if a response is wrong. */
+export async function measurePhase(
+  system: System,
+  { scenario, delayMs, inFlight }: Phase,
+  { seconds, finished, signal }: PhaseOptions,
+): Promise<{ readonly measure: Measure; readonly driven: Driven }> {
+  const { services, temporalMetricsUrl: metricsUrl } = system;
+  await setDelay(services, delayMs);
+  const actionsBefore = metricsUrl === undefined ? {} : await readActions(metricsUrl);
+  const before = await snapshot(system);
+  const window = new SteadyWindow(inFlight, seconds);
+  const next = scenario === 'order' ? anOrder : inTurn(finished.shots);
+  const driven = await runClients(
+    system,
+    { inFlight, next, signal },
+    {
+      staggerMs: delayMs,
+      goesOn: () => !window.isClosed,
+      onResponse: (client, milliseconds) => window.record(client, milliseconds, performance.now()),
+    },
+  );
+  await settle(system);
+  const after = await snapshot(system);
+  if (scenario === 'replay') checkReplays(driven, finished);
+  const requests = driven.answers.length;
+  const actionsByType =
+    metricsUrl === undefined
+      ? undefined
+      : actionsPer(requests, actionsBefore, await readActions(metricsUrl));
+  const partCpuMs = (part: Part): number => (after.parts[part] - before.parts[part]) / requests;
+  const measure = {
+    ...window.speed(),
+    requests,
+    samples: window.samples,
+    accepted: driven.accepted,
+    calls: (await callsSince(services, before.at)) / requests,
+    ...(actionsByType && {
+      actions: Object.values(actionsByType).reduce((sum, count) => sum + count, 0),
+      actionsByType,
+    }),
+    cpuMs: (after.cpuMs - before.cpuMs) / requests,
+    ...(system.parts && {
+      cpuMsByPart: {
+        temporal: partCpuMs('temporal'),
+        postgres: partCpuMs('postgres'),
+        app: partCpuMs('app'),
+      },
+    }),
+    ...(after.written !== undefined && {
+      writtenKb: (after.written - (before.written ?? 0)) / 1_024 / requests,
+    }),
+    memoryMb: after.memoryMb,
+  };
+  return { measure, driven };
+}
+
+export const nameOf = ({ scenario, delayMs, inFlight }: Phase): string =>
+  `${scenario === 'replay' ? 'replays' : `${delayMs} ms`}, ${inFlight} in flight`;
+
+export function summaryOf(measure: Measure): string {
+  const { calls, actions, cpuMs, writtenKb, memoryMb, accepted } = measure;
+  return [
+    inWords(measure),
+    `${calls.toFixed(2)} calls`,
+    ...(actions === undefined ? [] : [`${actions.toFixed(2)} actions`]),
+    `${cpuMs.toFixed(1)} ms CPU`,
+    ...(writtenKb === undefined ? [] : [`${writtenKb.toFixed(0)} kB`]),
+    `${memoryMb.toFixed(0)} MB`,
+    ...(accepted === 0 ? [] : [`${accepted} × 202`]),
+  ].join(', ');
+}
+
+/** Work that follows the responses belongs to their cost, and must not slow the next phase. */
+export async function settle({ pids }: System): Promise<void> {
+  let { cpuMs } = await usageOf(pids);
+  for (let waitedMs = SETTLE_STEP_MS; waitedMs < MAX_SETTLE_MS; waitedMs += SETTLE_STEP_MS) {
+    await sleep(SETTLE_STEP_MS);
+    const earlier = cpuMs;
+    ({ cpuMs } = await usageOf(pids));
+    if (waitedMs >= MIN_SETTLE_MS && cpuMs - earlier < IDLE_CORES * SETTLE_STEP_MS) return;
+  }
+}
+
+async function snapshot(system: System) {
+  const parts = { temporal: 0, postgres: 0, app: 0 };
+  if (system.parts !== undefined) {
+    for (const part of PARTS) parts[part] = (await usageOf(system.parts[part])).cpuMs;
+  }
+  const usage = await usageOf(system.pids);
+  return { ...usage, parts, written: await writtenBytes(tmpdir()), at: new Date() };
+}
+
+/** Clients that all repeat one key would wait for each other at its row. */
+function inTurn(shots: readonly Shot[]): () => Shot {
+  let turn = 0;
+  return () => shots[(turn += 1) % shots.length] ?? anOrder();
+}
+
+function checkReplays({ answers, shots }: Driven, finished: Driven): void {
+  const first = new Map(
+    finished.shots.map(({ key }, index) => [key, finished.answers[index]?.body]),
+  );
+  answers.forEach(({ body, replayed }, index) => {
+    if (body !== first.get(shots[index]?.key ?? '')) throw new Error('a replay has another body');
+    if (!replayed) throw new Error('a replay is not marked as one');
+  });
+}
