@@ -7,6 +7,8 @@ export interface Shot {
   readonly key: string;
   readonly body: string;
   readonly status: number;
+  /** How long ours may wait for the outcome before it returns 202. Default: 60. */
+  readonly waitSeconds?: number;
 }
 
 export interface Target {
@@ -48,8 +50,20 @@ const SOLD_OUT = JSON.stringify({
   items: [{ sku: 'SOLD-OUT', quantity: 1 }],
 });
 
+const PENDING = JSON.stringify({
+  userId: 'bench',
+  amount: 1000,
+  paymentMethod: 'pm_requires_action',
+});
+
 export const anOrder = (): Shot => ({ key: randomUUID(), body: ORDER, status: 201 });
 export const aFailingOrder = (): Shot => ({ key: randomUUID(), body: SOLD_OUT, status: 422 });
+export const aPendingOrder = (): Shot => ({
+  key: randomUUID(),
+  body: PENDING,
+  status: 202,
+  waitSeconds: 0,
+});
 
 /** Decides when the clients start and stop. */
 export interface Pace {
@@ -99,7 +113,7 @@ export async function runClients(
       const shot = next();
       const sentAt = performance.now();
       let answer = await post(target, agent, shot);
-      if (answer.status === 202 && shot.status !== 202) {
+      if (answer.status === 202) {
         // The order is still running: it counts when it ends, with its whole time.
         const { replayed } = answer;
         accepted += 1;
@@ -159,7 +173,7 @@ export function post({ url, token }: Target, agent: Agent, shot: Shot): Promise<
           'content-length': Buffer.byteLength(shot.body),
           'idempotency-key': shot.key,
           // Ours answers 202 after ten seconds otherwise; the peers wait as long as it takes.
-          prefer: 'wait=60',
+          prefer: `wait=${shot.waitSeconds ?? 60}`,
         },
       },
       (response) => {

@@ -97,7 +97,8 @@ export async function measurePhase(
       cpuMsByPart: {
         temporal: partCpuMs('temporal'),
         postgres: partCpuMs('postgres'),
-        app: partCpuMs('app'),
+        api: partCpuMs('api'),
+        worker: partCpuMs('worker'),
       },
     }),
     ...(after.written !== undefined && {
@@ -136,7 +137,7 @@ export async function settle({ pids }: System): Promise<void> {
 }
 
 async function snapshot(system: System) {
-  const parts = { temporal: 0, postgres: 0, app: 0 };
+  const parts = { temporal: 0, postgres: 0, api: 0, worker: 0 };
   if (system.parts !== undefined) {
     for (const part of PARTS) parts[part] = (await usageOf(system.parts[part])).cpuMs;
   }

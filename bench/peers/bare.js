@@ -1,9 +1,65 @@
-/** A route that does nothing: what HTTP alone costs with this server and this client. */
+/**
+ * A bare workflow on our tuned server: an eager start, one regular or local activity per step, and a client that waits
+ * for the result. It has no idempotency record, stored response, compensation, search attribute or request check.
+ */
+import { fileURLToPath } from 'node:url';
+import { Client } from '@temporalio/client';
+import {
+  bundleWorkflowCode,
+  DefaultLogger,
+  NativeConnection,
+  Runtime,
+  Worker,
+} from '@temporalio/worker';
 import Fastify from 'fastify';
+import { mintOrderId } from '../../dist/domain/order-id.js';
+import { settings } from './entry.js';
+import { createSteps } from './steps.js';
 
-const { port } = JSON.parse(process.argv[2]);
+/** More than is ever in flight, so that no order waits for a slot. */
+const SLOTS = 500;
+
+const ORDER = { currency: 'JPY', items: [{ sku: 'DEFAULT', quantity: 1 }], paymentMethod: 'pm_ok' };
+
+const config = settings();
+const logger = new DefaultLogger('WARN');
+Runtime.install({ logger });
+const steps = createSteps(config);
+const connection = await NativeConnection.connect({
+  address: config.temporalAddress,
+  grpcCompression: { codec: 'none' },
+});
+const worker = await Worker.create({
+  connection,
+  taskQueue: 'orders',
+  workflowBundle: await bundleWorkflowCode({
+    workflowsPath: fileURLToPath(new URL('./bare-workflows.js', import.meta.url)),
+    preloadModules: ['@temporalio/workflow'],
+    logger,
+  }),
+  activities: { charge: steps.charge, reserve: steps.reserve },
+  maxCachedWorkflows: SLOTS,
+  maxConcurrentWorkflowTaskExecutions: SLOTS,
+  maxConcurrentActivityTaskExecutions: SLOTS,
+  maxConcurrentLocalActivityExecutions: SLOTS,
+  // As our worker has them.
+  maxConcurrentWorkflowTaskPolls: 10,
+  maxConcurrentActivityTaskPolls: 10,
+  nonStickyToStickyPollRatio: 0.4,
+});
+const client = new Client({ connection });
+
 const app = Fastify();
-app.post('/orders', (_request, reply) => reply.code(201).send({ status: 'confirmed' }));
+app.post('/orders', async ({ body }, reply) => {
+  const orderId = mintOrderId();
+  await client.workflow.execute(config.mode, {
+    taskQueue: 'orders',
+    workflowId: orderId,
+    requestEagerStart: true,
+    args: [{ ...ORDER, orderId, amount: body.amount }],
+  });
+  return reply.code(201).send({ orderId });
+});
 app.get('/readyz', () => ({ status: 'ready' }));
-await app.listen({ host: '127.0.0.1', port });
-process.once('SIGTERM', () => void app.close().then(() => process.exit(0)));
+await Promise.all([worker.run(), app.listen({ host: '127.0.0.1', port: config.port })]);
+process.exit(0);

@@ -14,7 +14,6 @@ const LAUNCHER_NODE = ['--max-semi-space-size=2', '--optimize-for-size'];
 
 /** Ours, with the database that its claims and orders are in, and its Temporal server. */
 export interface Ours extends System {
-  readonly workerPids: readonly number[];
   readonly ordersUrl: string;
   readonly temporalAddress: string;
   /** What a further process of ours needs to join. */
@@ -89,14 +88,14 @@ async function launch(
   const parts = {
     temporal: servers === undefined ? pidsOf('temporal') : [servers.temporal],
     postgres: servers === undefined ? pidsOf('postgres') : [servers.postgres],
-    app: pidsOf('api', 'worker'),
+    api: pidsOf('api'),
+    worker: stack.roles.worker?.pid === stack.roles.api?.pid ? [] : pidsOf('worker'),
   };
   return {
     url: url('PORT'),
     token: TOKEN,
     pids: [launcher.pid, ...Object.values(parts).flat(), ...pidsOf('payment', 'inventory')],
     parts,
-    workerPids: pidsOf(stack.roles.worker === undefined ? 'api' : 'worker'),
     services: { paymentUrl: url('PAYMENT_PORT'), inventoryUrl: url('INVENTORY_PORT') },
     temporalMetricsUrl:
       servers === undefined

@@ -7,6 +7,8 @@ import type { Child } from '../../src/tools/embedded/child.js';
 import { createDatabases, startPostgres } from '../../src/tools/embedded/postgres.js';
 import { seedInventory } from '../../src/tools/embedded/seed.js';
 import { startTemporal } from '../../src/tools/embedded/temporal.js';
+import { metricsUrlIn } from '../actions.js';
+import type { Services } from '../services.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
 import type { Ground, System } from './system.js';
 
@@ -23,7 +25,7 @@ interface Base {
     readonly dbos: string;
   };
   /** Where the services are, for the peer's command line. */
-  readonly services: { readonly paymentUrl: string; readonly inventoryUrl: string };
+  readonly services: Services;
 }
 
 /** Temporal as in its samples: see `peers/samples.js`. */
@@ -47,11 +49,12 @@ export async function startSamples(ground: Ground): Promise<System> {
   await untilServing(server, temporalAddress, ground);
   const settings = { ...base.services, temporalAddress };
   const worker = await startPeer(ground, 'samples-worker', settings);
-  return startEntry(ground, 'samples', settings, base, [server.pid, worker.pid]);
+  const system = await startEntry(ground, 'samples', settings, base, [server.pid, worker.pid]);
+  return { ...system, temporalMetricsUrl: metricsUrlIn(await server.output()) };
 }
 
-/** The least that Temporal takes, on the server of `npm start`: see `peers/floor.js`. */
-export async function startFloor(ground: Ground): Promise<System> {
+/** A bare workflow on the server of `npm start`: see `peers/bare.js`. */
+export async function startBare(ground: Ground, mode: 'regular' | 'local'): Promise<System> {
   const base = await startBase(ground);
   const server = await startTemporal({
     cliPath: (await temporalCli(ground.say)).path,
@@ -63,8 +66,9 @@ export async function startFloor(ground: Ground): Promise<System> {
     signal: ground.signal,
   });
   ground.onStop(server.stop);
-  const settings = { ...base.services, temporalAddress: server.address };
-  return startEntry(ground, 'floor', settings, base, [server.child.pid]);
+  const settings = { ...base.services, temporalAddress: server.address, mode };
+  const system = await startEntry(ground, 'bare', settings, base, [server.child.pid]);
+  return { ...system, temporalMetricsUrl: metricsUrlIn(await server.child.output()) };
 }
 
 /** DBOS: see `peers/dbos.js`. Its store is Postgres, the same server as the services'. */
@@ -185,6 +189,7 @@ async function startEntry(
     url,
     token: TOKEN,
     pids: [...base.pids, ...pids, entry.pid],
+    services: base.services,
     paymentUrl: base.databases.payment,
     inventoryUrl: base.databases.inventory,
   };

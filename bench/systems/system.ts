@@ -11,8 +11,8 @@ import type { Services } from '../services.js';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** `app` is the API and the worker. */
-export const PARTS = ['temporal', 'postgres', 'app'] as const;
+/** If the API and the worker are one process, it counts as `api`. */
+export const PARTS = ['temporal', 'postgres', 'api', 'worker'] as const;
 export type Part = (typeof PARTS)[number];
 
 /** A system that runs and takes orders. */

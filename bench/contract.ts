@@ -1,0 +1,32 @@
+import { Agent } from 'node:http';
+import type { Ledgers } from './ledgers.js';
+import { aFailingOrder, anOrder, post } from './load.js';
+import type { Target } from './load.js';
+
+/** Checks the guarantees that every compared system must give. @throws Error that names the broken one. */
+export async function checkContract(
+  target: Target,
+  ledgers: Ledgers,
+  signal: AbortSignal,
+): Promise<void> {
+  const agent = new Agent({ keepAlive: true });
+  const end = (): void => agent.destroy();
+  signal.addEventListener('abort', end);
+  try {
+    const shot = anOrder();
+    const first = await post(target, agent, shot);
+    if (first.status !== 201) throw new Error(`the first order: ${JSON.stringify(first)}`);
+    const again = await post(target, agent, shot);
+    if (again.status !== 201 || again.body !== first.body || !again.replayed) {
+      throw new Error(`the same again: ${JSON.stringify(again)}`);
+    }
+    const reused = await post(target, agent, { ...shot, body: shot.body.replace('1000', '2000') });
+    if (reused.status !== 409) throw new Error(`another body: ${JSON.stringify(reused)}`);
+    const soldOut = await post(target, agent, aFailingOrder());
+    if (soldOut.status !== 422) throw new Error(`sold out: ${JSON.stringify(soldOut)}`);
+    ledgers.expect({ answers: [first, soldOut] });
+  } finally {
+    signal.removeEventListener('abort', end);
+    end();
+  }
+}

@@ -1,0 +1,76 @@
+import { figure } from '../results.js';
+import type { Row } from '../results.js';
+import { SIZING } from '../systems/catalog.js';
+import type { SystemName } from '../systems/catalog.js';
+import { PARTS } from '../systems/system.js';
+import type { Part } from '../systems/system.js';
+import { number, paragraph, table } from './markdown.js';
+
+const RATES = [10, 100, 1_000];
+
+/** The default limit of a Temporal Cloud namespace. */
+const CLOUD_ACTIONS_PER_SECOND = 500;
+
+const PART_NAMES: Readonly<Record<Part, string>> = {
+  temporal: 'Temporal server',
+  postgres: 'Postgres',
+  api: 'API',
+  worker: 'Worker',
+};
+
+interface OrderCost {
+  readonly cpuMs: (part: Part) => number;
+  readonly writtenKb: number;
+  readonly actions: number;
+}
+
+export function sizingSection(rows: readonly Row[]): string {
+  const regular = costOf(rows, 'ours-postgres', 'ours');
+  const local = costOf(rows, 'ours-postgres-local', 'ours-local');
+  const both = (read: (cost: OrderCost) => number): string =>
+    `${number(read(regular))}/${number(read(local))}`;
+  const line = (name: string, perOrder: (cost: OrderCost) => number): string[] => [
+    name,
+    ...RATES.map((rate) => both((cost) => perOrder(cost) * rate)),
+  ];
+  return [
+    table(
+      ['Calculated, regular/local', ...RATES.map((rate) => `${number(rate)} orders/s`)],
+      [
+        ...PARTS.map((part) =>
+          line(`${PART_NAMES[part]} cores`, ({ cpuMs }) => cpuMs(part) / 1_000),
+        ),
+        line('Disk MB/s', ({ writtenKb }) => writtenKb / 1_024),
+        line('Actions/s', ({ actions }) => actions),
+      ],
+    ),
+    paragraph(...bottleneck(regular), ...cloudLimit(regular, local)),
+  ].join('\n\n');
+}
+
+/** @param onDevServer gives the actions: they depend on the workflow, and the deployed server publishes no metrics. */
+function costOf(rows: readonly Row[], onPostgres: SystemName, onDevServer: SystemName): OrderCost {
+  return {
+    cpuMs: (part) => figure(rows, onPostgres, SIZING, (row) => row.cpuMsByPart?.[part]),
+    writtenKb: figure(rows, onPostgres, SIZING, (row) => row.writtenKb),
+    actions: figure(rows, onDevServer, SIZING, (row) => row.actions),
+  };
+}
+
+function bottleneck({ cpuMs }: OrderCost): string[] {
+  const [busiest] = PARTS.toSorted((one, other) => cpuMs(other) - cpuMs(one));
+  if (busiest === undefined || Number.isNaN(cpuMs(busiest))) return [];
+  return [
+    `The first bottleneck is ${PART_NAMES[busiest]} CPU:`,
+    `in regular mode, one core serves ${Math.floor(1_000 / cpuMs(busiest))} orders/s.`,
+  ];
+}
+
+function cloudLimit(regular: OrderCost, local: OrderCost): string[] {
+  if (Number.isNaN(regular.actions + local.actions)) return [];
+  const rate = ({ actions }: OrderCost): number => Math.floor(CLOUD_ACTIONS_PER_SECOND / actions);
+  return [
+    `Temporal Cloud's default limit of ${CLOUD_ACTIONS_PER_SECOND} actions/s allows ${rate(regular)} orders/s,`,
+    `or ${rate(local)} in local mode.`,
+  ];
+}

@@ -1,0 +1,97 @@
+import { nameOf } from '../phase.js';
+import type { Phase } from '../phase.js';
+import { figure, perRound } from '../results.js';
+import type { Failure, Results, Row } from '../results.js';
+import { DELAYS_MS, FEW, MANY, orders } from '../systems/catalog.js';
+import type { SystemName } from '../systems/catalog.js';
+import { number, paragraph, table } from './markdown.js';
+
+/** The rows of the tables, and their names. */
+const SHOWN: readonly (readonly [SystemName, string])[] = [
+  ['ours', '**regular**'],
+  ['ours-local', '**local**'],
+  ['baseline', 'baseline'],
+  ['bare', 'bare regular'],
+  ['bare-local', 'bare local'],
+  ['samples', 'samples'],
+  ['dbos', 'DBOS'],
+  ['restate', 'Restate'],
+];
+
+const COSTS = orders(1_500, MANY);
+const MAX_MESSAGE_LENGTH = 160;
+
+export function resultsSection({ meta, failures, rows }: Results): string {
+  const { machine, versions } = meta;
+  const accepted = rows.reduce((sum, row) => sum + row.accepted, 0);
+  return [
+    paragraph(
+      `Commit ${meta.commit} was measured on ${machine.cores} cores (${machine.cpu}), with Node ${versions.node},`,
+      `Temporal SDK ${versions.temporalSdk}, DBOS ${versions.dbos} and Restate ${versions.restateServer}.`,
+      ...(meta.rounds > 1 ? [`Figures are medians of ${meta.rounds} rounds.`] : []),
+      ...(meta.isComplete ? [] : ['**The run did not finish.**']),
+      ...(accepted > 0
+        ? [`The first response to ${number(accepted)} of the orders was a 202.`]
+        : []),
+    ),
+    ...(failures.length > 0 ? [failures.map(failureItem).join('\n')] : []),
+    'Latency is p50/p99 in ms, by payment delay and orders in flight:',
+    latencyTable(rows),
+    paragraph(
+      `Throughput is in orders/s with ${MANY} in flight.`,
+      `Downstream calls, Temporal actions, CPU and disk writes are per order at ${number(COSTS.delayMs)} ms. Memory is the peak:`,
+    ),
+    costTable(rows),
+  ].join('\n\n');
+}
+
+/** The most that a system held after any phase of orders. */
+export function peakMemoryMb(rows: readonly Row[], system: SystemName): number {
+  const own = rows.filter((row) => row.system === system && row.scenario === 'order');
+  return perRound(own, (round) => Math.max(...round.map(({ memoryMb }) => memoryMb)));
+}
+
+function failureItem({ system, round, phases, message }: Failure): string {
+  const reason = (message.split('\n')[0] ?? '').slice(0, MAX_MESSAGE_LENGTH).replaceAll('`', "'");
+  return `- **Failed:** ${system}, round ${round} (${phases.map(nameOf).join('; ')}): \`${reason}\``;
+}
+
+function latencyTable(rows: readonly Row[]): string {
+  const phases = [FEW, MANY].flatMap((inFlight) =>
+    DELAYS_MS.map((delayMs) => orders(delayMs, inFlight)),
+  );
+  const cell = (system: SystemName, phase: Phase): string => {
+    const [p50, p99] = (['p50Ms', 'p99Ms'] as const).map((name) =>
+      number(Math.round(figure(rows, system, phase, (row) => row[name]))),
+    );
+    return p50 === '–' ? p50 : `${p50}/${p99}`;
+  };
+  return table(
+    ['System', ...phases.map(({ delayMs, inFlight }) => `${number(delayMs)} ms, ${inFlight}`)],
+    SHOWN.map(([system, name]) => [name, ...phases.map((phase) => cell(system, phase))]),
+  );
+}
+
+function costTable(rows: readonly Row[]): string {
+  const cells = (system: SystemName): number[] => [
+    ...DELAYS_MS.map((delayMs) =>
+      figure(rows, system, orders(delayMs, MANY), (row) => row.perSecond),
+    ),
+    ...(['calls', 'actions', 'cpuMs', 'writtenKb'] as const).map((name) =>
+      figure(rows, system, COSTS, (row) => row[name]),
+    ),
+    peakMemoryMb(rows, system),
+  ];
+  return table(
+    [
+      'System',
+      ...DELAYS_MS.map((delayMs) => `${number(delayMs)} ms`),
+      'Calls',
+      'Actions',
+      'CPU ms',
+      'Disk kB',
+      'Memory MB',
+    ],
+    SHOWN.map(([system, name]) => [name, ...cells(system).map(number)]),
+  );
+}
