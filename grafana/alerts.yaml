@@ -121,7 +121,7 @@ groups:
           runbook: docs/operations.md#openordersunknown
 
       - alert: ReconcilerFails
-        # Counts failures of single orders and of whole runs. Keep the window above twice RECONCILE_INTERVAL_SECONDS,
+        # Counts failures of single orders and of whole runs. Keep the window above the interval of the Schedule,
         # or the alert never fires.
         expr: >-
           sum(increase(order_saga_healed_orders_total{what="failed"}[5m])) > 0

@@ -23,7 +23,10 @@ const FIRST_TASK_HISTORY_LENGTH = 3;
 export interface StepCall {
   readonly activity: string;
   readonly input: { readonly key: string; readonly sagaStep: StepContext };
-  readonly options: ActivityOptions & { readonly startToCloseTimeout: number };
+  readonly options: ActivityOptions & {
+    readonly summary: string;
+    readonly startToCloseTimeout: number;
+  };
 }
 
 /** @param fallBack retries the call as a regular activity, within what is left of the deadline. */
