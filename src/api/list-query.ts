@@ -46,15 +46,15 @@ export const ListQuery = Type.Object(
         description: 'The status of the orders.',
       }),
     ),
-    userId: text(ORDER_LIMITS.userIdLength, 'Who ordered.'),
-    reference: text(ORDER_LIMITS.referenceLength, 'The shop’s own order number.'),
+    userId: text(ORDER_LIMITS.userIdLength, 'Your ID of the customer.'),
+    reference: text(ORDER_LIMITS.referenceLength, 'Your own order number.'),
     createdFrom: moment('The earliest createdAt, inclusive.'),
     createdTo: moment('The latest createdAt, inclusive.'),
     tenant: text(TENANT_LENGTH, 'Narrows an operator’s list to one tenant.'),
     cursor: Type.Optional(
       Type.String({
         pattern: `^$|${CURSOR_PATTERN}`,
-        description: 'nextCursor of the page before, with the same filters.',
+        description: 'The nextCursor of the previous page. Use the same filters.',
       }),
     ),
     limit: Type.Optional(

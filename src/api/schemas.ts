@@ -32,9 +32,13 @@ export const DEFAULT_PAYMENT_METHOD = 'pm_ok';
 export const placeOrderBody = (maxAmount: number) =>
   Type.Object(
     {
-      userId: text(ORDER_LIMITS.userIdLength, 'Who orders. Never sent to the workflow engine.', {
-        examples: ['user-1'],
-      }),
+      userId: text(
+        ORDER_LIMITS.userIdLength,
+        'Your ID of the customer. It is never sent to Temporal.',
+        {
+          examples: ['user-1'],
+        },
+      ),
       amount: Type.Integer({
         minimum: 1,
         // Without it, generated clients use 32 bits.
@@ -55,7 +59,7 @@ export const placeOrderBody = (maxAmount: number) =>
         Type.Array(
           Type.Object(
             {
-              sku: text(ORDER_LIMITS.skuLength, 'What is ordered; each SKU once.'),
+              sku: text(ORDER_LIMITS.skuLength, 'The product. Each SKU may appear once.'),
               quantity: Type.Integer({ minimum: 1, maximum: ORDER_LIMITS.quantity }),
             },
             closed,
@@ -64,9 +68,13 @@ export const placeOrderBody = (maxAmount: number) =>
         ),
       ),
       paymentMethod: optional(
-        text(ORDER_LIMITS.paymentMethodLength, 'A token of the payment provider.', {
-          default: DEFAULT_PAYMENT_METHOD,
-        }),
+        text(
+          ORDER_LIMITS.paymentMethodLength,
+          'The provider’s token for the payment method, such as a Stripe PaymentMethod ID.',
+          {
+            default: DEFAULT_PAYMENT_METHOD,
+          },
+        ),
       ),
       paymentCustomer: optional(
         text(
@@ -123,7 +131,9 @@ export const NoQuery = Type.Object({}, closed);
 export const EventsQuery = Type.Object(
   {
     lastEventId: Type.Optional(
-      Type.String({ description: 'The same as the header `Last-Event-ID`, which goes first.' }),
+      Type.String({
+        description: 'An alternative to the `Last-Event-ID` header. The header takes precedence.',
+      }),
     ),
   },
   closed,
@@ -133,9 +143,13 @@ export const EventsQuery = Type.Object(
 export const OrderParams = Type.Object({ orderId: Type.String() });
 
 export const Who = optional(
-  text(ORDER_LIMITS.whoLength, 'Who asks. It is stored beside the name of the token.', {
-    examples: ['ada'],
-  }),
+  text(
+    ORDER_LIMITS.whoLength,
+    'The person who makes the request. It is stored beside the name of the token.',
+    {
+      examples: ['ada'],
+    },
+  ),
 );
 
 /** The body of a cancel, which may be left out. */
@@ -149,8 +163,8 @@ export const CancelBody = Type.Unsafe<null | undefined | { readonly who?: string
 export const OperatorBody = Type.Object(
   {
     who: Who,
-    why: text(ORDER_LIMITS.whyLength, 'Kept for the auditor.', {
-      examples: ['the payment service is repaired'],
+    why: text(ORDER_LIMITS.whyLength, 'The reason for the action. It is stored for audits.', {
+      examples: ['the payment service is fixed'],
     }),
   },
   closed,

@@ -4,9 +4,10 @@ import type { OpenAPIV3_1 } from 'openapi-types';
 import type { HttpApp } from '../../platform/http/app.js';
 import { VERSION } from '../../platform/version.js';
 import type { AddressOf } from '../public-url.js';
-import { ANSWER_SCHEMAS, LOCATION_PATTERN, REFUND_LOCATION_PATTERN } from './components.js';
+import { RESPONSE_SCHEMAS } from './components.js';
+import { LOCATION_PATTERN, REFUND_LOCATION_PATTERN } from './headers.js';
+import type { Operation } from './operation.js';
 import { OPERATIONS } from './operations.js';
-import type { Operation } from './operations.js';
 import { problemExamples } from './problem-documents.js';
 
 const DOCUMENT: Partial<OpenAPIV3_1.Document> = {
@@ -14,40 +15,49 @@ const DOCUMENT: Partial<OpenAPIV3_1.Document> = {
   info: {
     title: 'Order Saga',
     version: VERSION,
-    summary: 'An order taken over HTTP happens exactly once in effect.',
+    summary:
+      'An order API that is safe to retry: each idempotency key charges and reserves at most once.',
     description: [
-      'Every error is a problem document (RFC 9457): its `type` names it, `GET /problems/{slug}` explains it.',
-      'An address takes the methods shown here, and HEAD where it takes GET and its answer is no stream: another one is `405 method-not-allowed` with `Allow`.',
-      'Of `/orders`, an address that is not shown here is `404 not-found`, and a parameter that is not shown here is refused.',
+      'Every error is a problem document (RFC 9457). Its `type` identifies the problem, and `GET /problems/{slug}` explains it.',
+      'A path accepts the methods shown here. Every GET route except the event stream also accepts HEAD. Any other method returns `405 method-not-allowed` with an `Allow` header.',
+      'Under `/orders`, an unknown path returns `404 not-found`, and an unknown parameter is rejected.',
     ].join('\n\n'),
     license: { name: 'MIT', identifier: 'MIT' },
   },
   servers: [{ url: '/' }],
   tags: [
-    { name: 'orders', description: 'For clients.' },
-    { name: 'operators', description: 'For people who settle what a service refuses to undo.' },
+    { name: 'orders', description: 'Place, read, cancel and refund orders.' },
+    { name: 'operators', description: 'Retry or resolve stuck compensations and refunds.' },
     { name: 'webhooks', description: 'Signed events about orders and refunds.' },
-    { name: 'server', description: 'Without a token.' },
+    {
+      name: 'server',
+      description: 'Probes, metrics and documentation. These need no tenant token.',
+    },
   ],
   components: {
     securitySchemes: {
       bearer: {
         type: 'http',
         scheme: 'bearer',
-        description: 'A client’s token: it names the tenant.',
+        description: 'A tenant’s token, from `API_KEYS` or `order-saga clients add`.',
       },
-      operator: { type: 'http', scheme: 'bearer', description: 'A token of `OPERATOR_KEYS`.' },
+      operator: {
+        type: 'http',
+        scheme: 'bearer',
+        description:
+          'An operator’s token, from `OPERATOR_KEYS` or `order-saga clients add --operator`.',
+      },
     },
     examples: problemExamples(),
-    schemas: ANSWER_SCHEMAS as Record<string, OpenAPIV3_1.SchemaObject>,
+    schemas: RESPONSE_SCHEMAS as Record<string, OpenAPIV3_1.SchemaObject>,
   },
 };
 
 /**
  * Adds to routes their document at `/openapi.json` and a page of it at `/docs`, which needs no other server.
  *
- * Parameters and bodies are read off the schemas by which Fastify checks requests. Of answers Fastify is
- * told nothing: it would write them by their schemas, and drop what a schema does not have.
+ * Parameters and bodies come from the routes' request schemas. The routes have no response schemas, because
+ * Fastify would serialize by them, drop unknown fields, and so change the bytes of a replay.
  */
 export function documented(
   addRoutes: (app: HttpApp) => void,

@@ -6,7 +6,7 @@ import type { ProblemType } from '../../platform/http/problem.js';
 import { cancelled } from '../../saga/common/index.js';
 import { ALL_PROBLEMS } from '../problems.js';
 import { EXAMPLE_ORDER_ID, EXAMPLE_REFUND_ID, EXAMPLE_SAGA_ID } from './components.js';
-import type { Header } from './components.js';
+import type { Header } from './headers.js';
 
 const EXAMPLE_CHECK = { name: 'postgres', ok: false, detail: 'not reachable' };
 const EXAMPLE_REQUEST_ID = '0b8f6d1e-3c57-4f0a-9d24-7e5a1c2b3d4f';

@@ -1,18 +1,15 @@
 import type { OpenAPIV3_1 } from 'openapi-types';
 import { ALL_PROBLEMS } from '../problems.js';
-import {
-  EXAMPLE_ORDER_ID,
-  EXAMPLE_SAGA_ID,
-  HEADERS,
-  REFUND_LOCATION_PATTERN,
-} from './components.js';
-import type { AnswerName, Header, HeaderName } from './components.js';
+import { EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID } from './components.js';
+import type { SchemaName } from './components.js';
+import { HEADERS, REFUND_LOCATION_PATTERN } from './headers.js';
+import type { Header, HeaderName } from './headers.js';
 import { headersOfProblem, isOutcome } from './problem-documents.js';
 
 type Response = OpenAPIV3_1.ResponseObject;
 export type Responses = Readonly<Record<string, Response>>;
 
-/** What can be done next with an order that an answer names. */
+/** Links to the operations on the order that a response names. */
 const linksTo = (
   operationIds: readonly string[],
   orderId: string,
@@ -27,36 +24,36 @@ const NEXT = ['watchOrder', 'cancelOrder', 'retryUndo', 'resolveUndo'];
 export const LINKS_OF_ORDER = linksTo(NEXT, '$response.body#/orderId');
 export const LINKS_OF_LIST = linksTo(['readOrder', ...NEXT], '$response.body#/orders/0/orderId');
 
-/** An answer in JSON. */
-export function answer(
+/** A JSON response. */
+export function jsonResponse(
   description: string,
-  schema: AnswerName,
+  schema: SchemaName,
   headers: readonly Header[] = [],
   links?: Record<string, OpenAPIV3_1.LinkObject>,
 ): Response {
   const media = { schema: { $ref: `#/components/schemas/${schema}` } };
-  const answered = response(description, headers, { 'application/json': media });
-  return links === undefined ? answered : { ...answered, links };
+  const described = response(description, headers, { 'application/json': media });
+  return links === undefined ? described : { ...described, links };
 }
 
-/** An answer of server-sent events. Without a schema: by that of an event, generated clients read the whole stream. */
-export function eventAnswer(description: string, headers: readonly Header[] = []): Response {
+/** Server-sent events. With a schema, generated clients would parse the whole stream as one event. */
+export function eventResponse(description: string, headers: readonly Header[] = []): Response {
   return response(description, headers, { 'text/event-stream': {} });
 }
 
-/** An answer of plain text. */
-export function textAnswer(description: string, headers: readonly Header[] = []): Response {
+/** A plain-text response. */
+export function textResponse(description: string, headers: readonly Header[] = []): Response {
   return response(description, headers, { 'text/plain': { schema: { type: 'string' } } });
 }
 
-/** An answer without a body. */
-export const emptyAnswer = (description: string, headers: readonly Header[] = []): Response =>
+/** A response without a body. */
+export const emptyResponse = (description: string, headers: readonly Header[] = []): Response =>
   response(description, headers);
 
-/** An answer that names an order, from where a client goes on to read or cancel it. */
-export function orderAnswer(
+/** A response that names an order, with links to read, watch and cancel it. */
+export function orderResponse(
   description: string,
-  schema: AnswerName,
+  schema: SchemaName,
   status: string,
   headers: readonly Header[],
 ): Response {
@@ -64,11 +61,11 @@ export function orderAnswer(
     schema: { $ref: `#/components/schemas/${schema}` },
     example: { orderId: EXAMPLE_ORDER_ID, sagaId: EXAMPLE_SAGA_ID, status },
   };
-  const answered = response(description, headers, { 'application/json': media });
-  return { ...answered, links: ORDER_LINKS };
+  const described = response(description, headers, { 'application/json': media });
+  return { ...described, links: ORDER_LINKS };
 }
 
-/** The answers that are problems: one a status, with each of its problems as an example. */
+/** One response per status, with each of its problems as an example. */
 export function problems(slugs: readonly string[]): Responses {
   const byStatus = new Map<number, string[]>();
   for (const slug of slugs) {
@@ -84,7 +81,7 @@ export function problems(slugs: readonly string[]): Responses {
 /** The same responses, with a `Location` that names a refund. */
 export function atRefund(responses: Responses): Responses {
   const located = {
-    description: 'The refund.',
+    description: 'The URL of the refund.',
     schema: { type: 'string', pattern: REFUND_LOCATION_PATTERN },
   };
   return Object.fromEntries(
@@ -106,14 +103,16 @@ function problemResponse(slugs: readonly string[]): Response {
       slugs.map((slug) => [slug, { $ref: `#/components/examples/${slug}` }]),
     ),
   };
-  const description = slugs.map((slug) => ALL_PROBLEMS.get(slug)?.title).join('. Or: ');
-  const answered = response(description, headersOfAll(slugs), {
+  const description = slugs
+    .map((slug) => `- \`${slug}\`: ${ALL_PROBLEMS.get(slug)?.title ?? ''}.`)
+    .join('\n');
+  const described = response(description, headersOfAll(slugs), {
     'application/problem+json': media,
   });
-  return slugs.every(isOutcome) ? { ...answered, links: ORDER_LINKS } : answered;
+  return slugs.every(isOutcome) ? { ...described, links: ORDER_LINKS } : described;
 }
 
-/** A header that only some problems of a status have may be missing from an answer of that status. */
+/** A header that only some problems of a status have may be missing from a response of that status. */
 function headersOfAll(slugs: readonly string[]): readonly Header[] {
   const ofEach = slugs.map((slug) => headersOfProblem(slug));
   return [...new Set(ofEach.flat())].map((name) =>

@@ -2,11 +2,9 @@ import { Type } from 'typebox';
 import type { TSchema } from 'typebox';
 import { DELIVERY_STATUSES } from '../../webhooks/deliveries.js';
 import { EVENT_TYPES } from '../../webhooks/endpoints.js';
+import { orNull, ref } from './schema-parts.js';
 
 const time = Type.String({ format: 'date-time' });
-const orNull = (schema: TSchema): TSchema => Type.Union([schema, Type.Null()]);
-const listOf = (name: string): TSchema =>
-  Type.Array(Type.Unsafe({ $ref: `#/components/schemas/${name}` }));
 
 const eventType = Type.String({
   description: 'Later releases may add types.',
@@ -31,7 +29,7 @@ export const WEBHOOK_SCHEMAS = {
     ...endpoint,
     secret: Type.String({ description: 'The signing secret. No later response shows it.' }),
   }),
-  WebhookEndpointList: Type.Object({ endpoints: listOf('WebhookEndpoint') }),
+  WebhookEndpointList: Type.Object({ endpoints: Type.Array(ref('WebhookEndpoint')) }),
   WebhookDelivery: Type.Object({
     id: Type.String(),
     eventId: Type.String({ description: 'Sent as the header `webhook-id`.' }),
@@ -46,9 +44,11 @@ export const WEBHOOK_SCHEMAS = {
     createdAt: time,
     lastAttemptAt: orNull(time),
   }),
-  WebhookDeliveryList: Type.Object({ deliveries: listOf('WebhookDelivery') }),
+  WebhookDeliveryList: Type.Object({ deliveries: Type.Array(ref('WebhookDelivery')) }),
   WebhookDeliveryPage: Type.Object({
-    deliveries: listOf('WebhookDelivery'),
-    nextCursor: orNull(Type.String({ description: 'For the next page; null on the last one.' })),
+    deliveries: Type.Array(ref('WebhookDelivery')),
+    nextCursor: orNull(
+      Type.String({ description: 'The cursor of the next page, or null on the last page.' }),
+    ),
   }),
 } as const satisfies Record<string, TSchema>;
