@@ -45,7 +45,7 @@ const FLAWS: readonly (readonly [string, string, Flaw, RegExp])[] = [
     }),
     /no nextAction/,
   ],
-  ['pending-void', 'leaves a cancelled payment open', cancelsNothing, /answered 202/],
+  ['pending-void', 'leaves a cancelled payment open', cancelsNothing, /returned 202/],
   [
     'authorize',
     'charges instead of holding',
@@ -70,7 +70,7 @@ const FLAWS: readonly (readonly [string, string, Flaw, RegExp])[] = [
     }),
     /charge 1000, charge 1000/,
   ],
-  ['capture-void', 'captures a cancelled hold', cancelsNothing, /answered 201/],
+  ['capture-void', 'captures a cancelled hold', cancelsNothing, /returned 201/],
   [
     'no-hold',
     'reports a capture of nothing',
@@ -99,7 +99,7 @@ const FLAWS: readonly (readonly [string, string, Flaw, RegExp])[] = [
     'refund-early',
     'forgets a failed refund',
     (good) => ({ refund: (_key, request) => good.refund(randomUUID(), request) }),
-    /expected refund-failed, but it answered 201/,
+    /expected refund-failed, but it returned 201/,
   ],
   [
     'refund-rest',
@@ -200,7 +200,7 @@ describe('conformance of capabilities', () => {
 
       assert.throws(() => parse('payment', '--capabilities', 'refund'), /not "refund"/);
       assert.throws(() => parse('inventory', '--good-method', 'a'), /applies only to payment/);
-      assert.throws(() => parse('step'), /--url is needed/);
+      assert.throws(() => parse('step'), /--url is required/);
       assert.throws(
         () => capabilitiesToCheck(tiny, parseConfig({ PAYMENT_CAPABILITIES: 'refunds' })),
         /amount of at least 20/,

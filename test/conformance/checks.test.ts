@@ -109,10 +109,10 @@ describe('conformance', () => {
     };
 
     assert.deepEqual(await seen(undefined, { ...AWARDS, ledgerPath: undefined }, 'race'), [
-      [true, 'not seen: the effects: there is no ledger to look at'],
+      [true, 'not checked: the effects, because the service has no ledger'],
     ]);
     assert.deepEqual(await seen('has no amounts in its ledger', AWARDS, 'undo'), [
-      [true, 'not seen: the amounts: a line of the ledger has no points'],
+      [true, 'not checked: the amounts, because a ledger entry has no points'],
     ]);
     assert.deepEqual(await seen(undefined, AWARDS, 'refusal'), [
       [null, 'not tried: it needs a --refused-body'],
@@ -145,7 +145,7 @@ describe('conformance', () => {
     );
     assert.match(
       hasty?.[0]?.seen ?? '',
-      /^CHECK-\S+: it answered 503 .*; not undone: it answered 503 /,
+      /^CHECK-\S+: it returned 503 .*; not compensated: it returned 503 /,
     );
   });
 
@@ -164,11 +164,14 @@ describe('conformance', () => {
     args.push('--step-body', '{"points":10}', '--other-body', '{"points":20}');
     args.push('--undo-path', '/revocations', '--key-member', 'awardKey', '--ledger', '/ledger');
 
-    assert.throws(() => parseCommand(args), new UsageError('--undone is needed.'));
+    assert.throws(() => parseCommand(args), new UsageError('--undone is required.'));
     for (const url of ['nowhere', 'localhost:3001']) {
       assert.throws(() => parseCommand(['payment', '--url', url]), UsageError);
     }
-    assert.throws(() => parseCommand([]), new UsageError('Say one of payment, inventory, step.'));
+    assert.throws(
+      () => parseCommand([]),
+      new UsageError('Name the service to check: payment, inventory or step.'),
+    );
     const command = parseCommand([...args, '--undone', 'revoked']);
     assert.deepEqual(command.name === 'check' && command.contract, AWARDS);
     assert.ok(HELP.includes('--key-member'));

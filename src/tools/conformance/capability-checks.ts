@@ -33,7 +33,7 @@ function pendingChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
       for (const response of [await calls.chargePending(order), await calls.chargePending(order)]) {
         assertFields(response, 202, { chargeKey: order.key, status: 'pending' });
         const isClean = !/nextAction|client_?secret/i.test(JSON.stringify(response.json));
-        assert.ok(isClean, 'the 202 holds the action, which must not reach a workflow history');
+        assert.ok(isClean, 'the 202 contains the action, which must not reach a workflow history');
       }
       const { state, nextAction } = await calls.read(order);
       const { type, url, clientSecret } = Object(nextAction) as Body;
@@ -70,7 +70,7 @@ function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
       assert.equal(state, 'authorized', `its state is ${String(state)}`);
       return calls.requireEntries(order, [held]);
     }),
-    raceCheck('capture', 'captures a hold once, under whatever key', async (order) => {
+    raceCheck('capture', 'captures a hold once, under any key', async (order) => {
       await authorize(order);
       for (const response of await atOnce((index) => calls.capture(order, index % 2))) {
         assertFields(response, 201, { chargeKey: order.key, amount });
@@ -122,7 +122,7 @@ function refundChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
   const assertRefunded = (response: ServiceResponse): void =>
     assertFields(response, 201, { amount: part, status: 'succeeded' });
   return [
-    raceCheck('refund', 'refunds a part once per key', async (order) => {
+    raceCheck('refund', 'makes a partial refund once per key', async (order) => {
       await charge(order);
       (await atOnce(() => calls.refund(order, part))).forEach(assertRefunded);
       assertReused(await calls.refund(order, part + 1));
@@ -183,7 +183,7 @@ function paymentCalls(service: ServiceUnderCheck, contract: Contract) {
     /** @param expected such as `charge 1000`, in any order. A `void` moves nothing, and is ignored. */
     async requireEntries({ orderId }: OrderOfCheck, expected: readonly string[]) {
       const entries = await service.effects(orderId);
-      if (entries === undefined) return 'the effects: there is no ledger to look at';
+      if (entries === undefined) return 'the effects, because the service has no ledger';
       const found = entries
         .map((entry) => Object(entry) as Body)
         .filter(({ kind }) => kind !== 'void')

@@ -36,7 +36,7 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
   const requests: readonly Body[] = [{}, { ...forward.otherBody, ...forward.otherCurrency }];
   const stepCheck = checksOn(service, requests.length);
   return [
-    stepCheck('step', 'does the step and names its key', async ({ orderId, key }, round) => {
+    stepCheck('step', 'performs the step and returns its key', async ({ orderId, key }, round) => {
       const instead = requests[round];
       const answer = await service.forward(key, orderId, instead);
       // Who sells in one currency may refuse the other.
@@ -52,12 +52,12 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
       }
       return demandEffects(orderId, 1, asked);
     }),
-    check('key-required', 'refuses a call without a key', async ({ orderId }) => {
+    check('key-required', 'rejects a call without a key', async ({ orderId }) => {
       const answer = await service.forwardWithoutKey(orderId);
       assert.equal(answer.status, 400, said(answer));
       assert.ok(answer.body?.['type'], `no problem document: ${said(answer)}`);
     }),
-    check('repeat', 'answers a repeated call like the first', async ({ orderId, key }) => {
+    check('repeat', 'returns the same response to a repeated call', async ({ orderId, key }) => {
       const first = await service.forward(key, orderId);
       const second = await service.forward(key, orderId);
       const seen = `first ${said(first)}, then ${said(second)}`;
@@ -68,31 +68,35 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
       }
       return demandEffects(orderId, 1);
     }),
-    raceCheck('race', `has one effect of ${AT_ONCE} calls at once`, async ({ orderId, key }) => {
+    raceCheck('race', `applies ${AT_ONCE} concurrent calls once`, async ({ orderId, key }) => {
       const answers = await Promise.all(
         Array.from({ length: AT_ONCE }, () => service.forward(key, orderId)),
       );
       for (const answer of answers) assert.ok(answer.isApplied, said(answer));
       return demandEffects(orderId, 1);
     }),
-    givenUpCheck('given-up', 'knows a call whose caller hung up', async (of, round) => {
-      const limitMs = HANG_UP_AFTER_MS[round];
-      await service.forward(of.key, of.orderId, {}, limitMs).catch(() => undefined);
-      const answer = await service.forward(of.key, of.orderId);
-      assert.ok(answer.isApplied, said(answer));
-      await demandEffects(of.orderId, 1);
-      await service.undo(of.undoKey, of.orderId, of.key, limitMs).catch(() => undefined);
-      const undone = service.undo(of.undoKey, of.orderId, of.key);
-      await demandOutcome(undone, undo.undone, undo.alreadyUndone);
-      return demandEffects(of.orderId, 2);
-    }),
-    check('other-body', 'refuses another body under a used key', async ({ orderId, key }) => {
+    givenUpCheck(
+      'given-up',
+      'applies a call once if its caller disconnects and retries',
+      async (of, round) => {
+        const limitMs = HANG_UP_AFTER_MS[round];
+        await service.forward(of.key, of.orderId, {}, limitMs).catch(() => undefined);
+        const answer = await service.forward(of.key, of.orderId);
+        assert.ok(answer.isApplied, said(answer));
+        await demandEffects(of.orderId, 1);
+        await service.undo(of.undoKey, of.orderId, of.key, limitMs).catch(() => undefined);
+        const undone = service.undo(of.undoKey, of.orderId, of.key);
+        await demandOutcome(undone, undo.undone, undo.alreadyUndone);
+        return demandEffects(of.orderId, 2);
+      },
+    ),
+    check('other-body', 'rejects another body under a used key', async ({ orderId, key }) => {
       await service.forward(key, orderId);
       const answer = await service.forward(key, orderId, forward.otherBody);
       assertReused(answer);
       return demandEffects(orderId, 1);
     }),
-    refusalCheck('refusal', 'remembers its refusal', async ({ orderId, key, undoKey }, round) => {
+    refusalCheck('refusal', 'remembers a rejection', async ({ orderId, key, undoKey }, round) => {
       const instead = forward.refusedBodies[round];
       for (const attempt of ['first', 'repeated']) {
         const answer = await service.forward(key, orderId, instead);
@@ -106,7 +110,7 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
       await demandOutcome(service.undo(undoKey, orderId, key), 'voided');
       return demandEffects(orderId, 0);
     }),
-    check('undo', 'undoes once, whatever key asks again', async ({ orderId, key, undoKey }) => {
+    check('undo', 'compensates once, under any key', async ({ orderId, key, undoKey }) => {
       await service.forward(key, orderId);
       await demandOutcome(service.undo(undoKey, orderId, key), undo.undone);
       // To repeat the first answer under its key is as good.
@@ -114,7 +118,7 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
       await demandOutcome(service.undo(`${undoKey}:2`, orderId, key), undo.alreadyUndone);
       return demandEffects(orderId, 2);
     }),
-    raceCheck('undo-race', `undoes once when asked ${AT_ONCE} times at once`, async (of) => {
+    raceCheck('undo-race', `applies ${AT_ONCE} concurrent compensations once`, async (of) => {
       await service.forward(of.key, of.orderId);
       const answers = await Promise.all(
         Array.from({ length: AT_ONCE }, () => service.undo(of.undoKey, of.orderId, of.key)),
@@ -129,20 +133,20 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
       );
       return demandEffects(of.orderId, 2);
     }),
-    check('after-undo', 'bars a step that was undone', async ({ orderId, key, undoKey }) => {
+    check('after-undo', 'blocks a step that was compensated', async ({ orderId, key, undoKey }) => {
       await service.forward(key, orderId);
       await service.undo(undoKey, orderId, key);
       await demandVoided(service.forward(key, orderId));
       return demandEffects(orderId, 2);
     }),
-    check('tombstone', 'bars a step that comes after its undo', async (of) => {
+    check('tombstone', 'blocks a step that arrives after its compensation', async (of) => {
       await demandOutcome(service.undo(of.undoKey, of.orderId, of.key), 'voided');
       await demandVoided(service.forward(of.key, of.orderId));
       await demandOutcome(service.undo(of.undoKey, of.orderId, of.key), 'voided');
     }),
     overtakingCheck(
       'overtaking',
-      'leaves nothing when step and undo race',
+      'leaves no effect when a step and its compensation race',
       async ({ orderId, key, undoKey }, round) => {
         const [step, undone] = await Promise.all([
           service.forward(key, orderId),
@@ -151,7 +155,7 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
         // A step that came first has its 201, and was undone all the same: a void would have left it.
         if (!step.isApplied) assertVoided(step);
         const isVoid = !step.isApplied && outcomeOf(undone) === 'voided';
-        const seen = `step: ${said(step)}; undo: ${said(undone)}`;
+        const seen = `step: ${said(step)}; compensation: ${said(undone)}`;
         assert.equal(outcomeOf(undone), isVoid ? 'voided' : undo.undone, seen);
         await demandVoided(service.forward(key, orderId));
         return isVoid ? demandVoidOnly(orderId) : demandEffects(orderId, 2);
@@ -177,11 +181,11 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
     asked: Body = forward.body,
   ): Promise<string | undefined> {
     const effects = await service.effects(orderId);
-    if (effects === undefined) return 'the effects: there is no ledger to look at';
+    if (effects === undefined) return 'the effects, because the service has no ledger';
     const { length } = effects;
-    assert.equal(length, expected, `${length} lines in the ledger instead of ${expected}`);
+    assert.equal(length, expected, `the ledger has ${length} entries instead of ${expected}`);
     const [missing] = effects.flatMap((line) => assertAsked(line, asked));
-    return missing && `the amounts: a line of the ledger has no ${missing}`;
+    return missing && `the amounts, because a ledger entry has no ${missing}`;
   }
 
   /** Some ledgers have a line for an undo that found nothing, others none: one that nobody raced with tells. */
@@ -189,7 +193,11 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
     const alone = newOrder();
     await service.undo(alone.undoKey, alone.orderId, alone.key);
     const [left, expected] = [await service.effects(orderId), await service.effects(alone.orderId)];
-    assert.equal(left?.length, expected?.length, `a void left ${JSON.stringify(left)}`);
+    assert.equal(
+      left?.length,
+      expected?.length,
+      `a voided step left the ledger entries ${JSON.stringify(left)}`,
+    );
   }
 }
 

@@ -13,39 +13,38 @@ import type { Contract } from './contract.js';
 
 export const HELP = `Usage: order-saga conformance <payment|inventory|step> [--url <address>] [options]
 
-Checks a service, clause by clause, against what a saga rests on; docs/downstream.md explains each clause and
-what to do where a service can't keep one. It really calls the service, on orders named CHECK-…, and undoes
-each in the end: use a sandbox, or amounts that do not hurt.
+Checks a service against each clause of the contract in docs/downstream.md. The check makes real calls for
+orders named CHECK-…, and compensates each order afterwards. Run it against a sandbox.
 
-  payment          POST /charges and /refunds, as the payment service that comes with the product has them.
-    --capabilities     what to check besides: none, or a list of pending, capture, refunds.
-                       If left out: none with --url, and otherwise PAYMENT_CAPABILITIES.
-    --good-method      a payment method that is charged       pm_ok if left out
-    --declined-method  one that is declined                   pm_declined if left out
-    --pending-method   one that waits for the customer        pm_requires_action if left out
-  inventory        POST /reservations and /releases.
-  step             A step of your own; all of these say what it is called. With payment and inventory each replaces
-                   what they have: your tokens, your SKUs.
-    --step-path      where the step is posted to            /awards
-    --step-body      its body, without orderId              '{"points":10}'
-    --other-body     what another good request has instead  '{"points":20}'
-    --undo-path      where the undo is posted to            /revocations
-    --key-member     what names the step's key              awardKey
-    --undone         the first undo's outcome; later ones answer already-<undone>      revoked
-    --refused-body   what a request has instead that it says no to; none if left out
-    --ledger         an address that lists ?orderId=, a line an effect; none if left out, or ''
+  payment          Checks POST /charges and POST /refunds.
+    --capabilities     Also check these: none, or a list of pending, capture and refunds.
+                       Default: none with --url, and otherwise PAYMENT_CAPABILITIES.
+    --good-method      A payment method that is charged. Default: pm_ok.
+    --declined-method  A payment method that is declined. Default: pm_declined.
+    --pending-method   A payment method that waits for the customer. Default: pm_requires_action.
+  inventory        Checks POST /reservations and POST /releases.
+  step             Checks the service of your own step, which these options describe. With payment or
+                   inventory, they replace the defaults, for example to use your own SKUs.
+    --step-path        The path of the step, such as /awards.
+    --step-body        Its body without orderId, such as '{"points":10}'.
+    --other-body       The fields that differ in a second valid request, such as '{"points":20}'.
+    --undo-path        The path of the compensation, such as /revocations.
+    --key-member       The field that holds the step key, such as awardKey.
+    --undone           The outcome of the first compensation, such as revoked. Later ones return already-revoked.
+    --refused-body     Optional. The fields that differ in a request that the service rejects.
+    --ledger           Optional. A path that lists one entry per effect for ?orderId=. Pass '' for no ledger.
 
 Options:
-  --url            Where the service is. A user:password@ in it is sent as Basic authentication.
-                   If left out: PAYMENT_URL or INVENTORY_URL, as the worker reads them.
-  --patience       Seconds for which it may put off each outcome with a 503, as for a webhook: 2 if left out.
-  --json           Writes one JSON value.
-  --help           Shows this text.
+  --url            The service's URL. A user:password@ in it is sent as Basic authentication.
+                   Default: PAYMENT_URL or INVENTORY_URL.
+  --patience       How many seconds to retry a call that returns 503 because its outcome comes later. Default: 2.
+  --json           Print the results as JSON.
+  --help           Show this text.
 
-PAYMENT_TOKEN is sent to a payment service as its bearer token where it is set, INVENTORY_TOKEN to an inventory
-service; a step of your own is called without one. OUTBOUND_PROXY applies as it does to the worker.
+The check sends PAYMENT_TOKEN to a payment service and INVENTORY_TOKEN to an inventory service, as a bearer token.
+It sends no token to your own step. OUTBOUND_PROXY applies as it does to the worker.
 
-Exit codes: 0 every clause that was tried is kept, 1 one is not, 2 not understood or not reached.
+Exit codes: 0 no clause is broken, 1 a clause is broken, 2 a usage error or an unreachable service.
 `;
 
 export type Command =
@@ -97,7 +96,7 @@ export function parseCommand(args: readonly string[]): Command {
   const [service, ...more] = positionals;
   if (values.help === true || service === 'help') return { name: 'help' };
   if ((service !== 'payment' && service !== 'inventory' && service !== 'step') || more.length > 0) {
-    throw new UsageError('Say one of payment, inventory, step.');
+    throw new UsageError('Name the service to check: payment, inventory or step.');
   }
   const misplaced = PAYMENT_FLAGS.find((name) => service !== 'payment' && name in values);
   if (misplaced !== undefined) throw new UsageError(`--${misplaced} applies only to payment.`);
@@ -176,7 +175,7 @@ function contractOf(values: Values, own: Contract | undefined): Contract {
   };
   const otherBody = bodyOf(values, 'other-body', own?.forward.otherBody);
   if (isDeepStrictEqual({ ...body, ...otherBody }, body)) {
-    throw new UsageError('--other-body must change something of --step-body.');
+    throw new UsageError('--other-body must change something in --step-body.');
   }
   return {
     forward: {
@@ -219,7 +218,7 @@ function parsed(args: readonly string[]): { values: Values; positionals: string[
 
 function given(values: Values, name: keyof typeof TEXTS, own?: string): string {
   const value = values[name] ?? own;
-  if (value === undefined || value === '') throw new UsageError(`--${name} is needed.`);
+  if (value === undefined || value === '') throw new UsageError(`--${name} is required.`);
   return value;
 }
 
@@ -235,5 +234,5 @@ function bodyOf(values: Values, name: keyof typeof TEXTS, own?: Body): Body {
   } catch {
     // Said below.
   }
-  throw new UsageError(`--${name} is no JSON object: ${text}`);
+  throw new UsageError(`--${name} must be a JSON object: ${text}`);
 }

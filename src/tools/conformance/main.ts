@@ -37,7 +37,7 @@ async function run(command: Command): Promise<number> {
   const capabilities = capabilitiesToCheck(command, config);
   const reason = await whyUnreachable(service);
   if (reason !== undefined) {
-    process.stderr.write(`${service.url} can not be reached: ${reason}. Nothing was checked.\n`);
+    process.stderr.write(`${service.url} is unreachable: ${reason}. Nothing was checked.\n`);
     return 2;
   }
   const caller = callerOf(service, contract, patienceMs);

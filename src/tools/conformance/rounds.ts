@@ -44,7 +44,7 @@ export function checksOn(service: ServiceUnderCheck, rounds = 1) {
           (error: unknown) => broken.push(messageOf(error)),
         );
         await undoLast(order).catch((error: unknown) =>
-          broken.push(`not undone: ${messageOf(error)}`),
+          broken.push(`not compensated: ${messageOf(error)}`),
         );
         if (broken.length > 0) throw new Error(`${order.orderId}: ${broken.join('; ')}`);
       }
@@ -64,4 +64,4 @@ export function newOrder(): OrderOfCheck {
 }
 
 export const said = ({ status, excerpt }: ServiceResponse): string =>
-  `it answered ${status} ${excerpt()}`;
+  `it returned ${status} ${excerpt()}`;

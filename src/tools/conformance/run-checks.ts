@@ -29,7 +29,7 @@ async function resultOf({ rounds, run }: Check): Promise<Pick<Finding, 'isKept' 
   if (rounds === 0) return { isKept: null, seen: 'not tried: it needs a --refused-body' };
   try {
     const notSeen = await run();
-    return { isKept: true, ...(notSeen !== undefined && { seen: `not seen: ${notSeen}` }) };
+    return { isKept: true, ...(notSeen !== undefined && { seen: `not checked: ${notSeen}` }) };
   } catch (error) {
     return { isKept: false, seen: messageOf(error) };
   }

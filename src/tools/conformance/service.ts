@@ -62,7 +62,9 @@ export function callerOf(service: Service, contract: Contract, patienceMs: numbe
       const path = `${ledgerPath}?orderId=${encodeURIComponent(orderId)}`;
       const response = await untilDefinite({ method: 'GET', path });
       if (Array.isArray(response.json)) return response.json as readonly unknown[];
-      throw new Error(`${ledgerPath} is no list: it answered ${summaryOf(response)}`);
+      throw new Error(
+        `${ledgerPath} must return a JSON array, but it returned ${summaryOf(response)}`,
+      );
     },
   };
 

@@ -27,7 +27,7 @@ async function requireStatus(sandbox: Sandbox, payment: TestPayment, expected: s
 const CHARGE_CHECKS: readonly Check[] = [
   {
     name: 'charge',
-    claim: 'a payment is paid by its confirm, and only once',
+    claim: 'confirming a payment charges it, and only once',
     async run(sandbox) {
       const payment = await sandbox.create();
       await requireStatus(sandbox, payment, 'created');
@@ -42,7 +42,7 @@ const CHARGE_CHECKS: readonly Check[] = [
     async run(sandbox) {
       const key = randomUUID();
       const [first, second] = [await sandbox.create({}, key), await sandbox.create({}, key)];
-      assert.equal(second.id, first.id, `it made ${first.id} and ${second.id}`);
+      assert.equal(second.id, first.id, `Stripe created ${first.id} and ${second.id}`);
       return undefined;
     },
   },
@@ -69,7 +69,7 @@ const CHARGE_CHECKS: readonly Check[] = [
   },
   {
     name: 'cancel-race',
-    claim: 'of a confirm and a cancel at once, at most one succeeds',
+    claim: 'if a confirm and a cancel race, at most one succeeds',
     async run(sandbox) {
       let cancelled = 0;
       for (const delayMs of CANCEL_AFTER_MS) {
@@ -87,7 +87,7 @@ const CHARGE_CHECKS: readonly Check[] = [
   },
   {
     name: '3d-secure',
-    claim: 'a payment that needs 3-D Secure has an action, and can be cancelled',
+    claim: 'a payment that needs 3-D Secure has a next action, and can be cancelled',
     async run(sandbox) {
       for (const [type, fields] of Object.entries({ client_secret: {}, redirect: RETURN_URL })) {
         const payment = await sandbox.create({ ...THREE_D_SECURE, ...fields });
@@ -122,7 +122,7 @@ const CHARGE_CHECKS: readonly Check[] = [
         (await sandbox.provider.list(since)).payments.some((payment) => payment.id === id),
       );
       assert.ok(waitedMs !== undefined, `the list does not have ${id}`);
-      return `it was there after ${waitedMs} ms`;
+      return `it appeared after ${waitedMs} ms`;
     },
   },
 ];

@@ -16,15 +16,19 @@ export function currencyChecks(stripe: Stripe, log: Log): readonly Check[] {
       return `the Dashboard must show ${formatMoney(amount, currency)} for ${id}`;
     }),
   );
-  const unknown = check('UGX', 'the service rejects it, as its unit is unclear', async () => {
-    try {
-      const { id } = await stripe.paymentIntents.create({ amount: 2_000_000, currency: 'ugx' });
-      await stripe.paymentIntents.cancel(id);
-      return `the Dashboard shows ${id} as 20,000 UGX with two decimals, or as 2,000,000 with none`;
-    } catch (error) {
-      throw translate(error, log);
-    }
-  });
+  const unknown = check(
+    'UGX',
+    'the service declines UGX, because its unit at Stripe is unclear',
+    async () => {
+      try {
+        const { id } = await stripe.paymentIntents.create({ amount: 2_000_000, currency: 'ugx' });
+        await stripe.paymentIntents.cancel(id);
+        return `the Dashboard shows ${id} as 20,000 UGX with two decimals, or as 2,000,000 with none`;
+      } catch (error) {
+        throw translate(error, log);
+      }
+    },
+  );
   return [...converted, unknown];
 }
 
@@ -35,7 +39,7 @@ const check = (currency: string, claim: string, run: Check['run']): Check => ({
   needsLook: true,
   run: (sandbox) =>
     run(sandbox).catch((error: unknown) => {
-      if (error instanceof Rejected) return `your account rejects it: ${error.code}`;
+      if (error instanceof Rejected) return `your account rejects this currency: ${error.code}`;
       throw error;
     }),
 });
