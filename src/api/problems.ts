@@ -13,9 +13,9 @@ export const UNTIL_UPGRADE =
 export const API_PROBLEMS = problemTypes({
   'card-data-refused': {
     status: 400,
-    title: 'The request holds what looks like a card number',
+    title: 'The request contains what looks like a card number',
     detail:
-      'Never send card numbers: have the payment provider make a token, and send that as paymentMethod. An id of 14 to 19 digits can look like one by chance: give it a prefix, such as "id-".',
+      'Never send card numbers. Send the payment provider\'s token as paymentMethod. If an id of 14 to 19 digits matches by chance, give it a prefix, such as "id-".',
   },
   'idempotency-key-taken': {
     status: 409,
@@ -25,21 +25,20 @@ export const API_PROBLEMS = problemTypes({
   },
   'request-in-progress': {
     status: 409,
-    title: 'The request with this key is still being worked on',
+    title: 'The request with this key is still in progress',
     detail:
-      'Repeat the request with the same key after the time in Retry-After, with "Prefer: wait=60" to wait for its answer, or read the address in Location.',
+      'Repeat the request with the same key after the time in Retry-After. Add "Prefer: wait=60" to wait for the outcome, or read the URL in Location.',
   },
   'order-not-cancellable': {
     status: 409,
-    title: 'The order cannot be cancelled any more',
+    title: 'The order can no longer be cancelled',
     detail:
       'The order is confirmed. To return its money, refund it with POST /orders/{orderId}/refunds.',
   },
   'undo-not-stuck': {
     status: 409,
-    title: 'This undo does not need a person',
-    detail:
-      'Read the order: only an undo whose compensationState is "stuck" can be retried or resolved.',
+    title: 'This compensation does not need an operator',
+    detail: 'Only a compensation whose compensationState is "stuck" can be retried or resolved.',
   },
   'order-not-refundable': {
     status: 409,
@@ -49,7 +48,7 @@ export const API_PROBLEMS = problemTypes({
   },
   'refund-exceeds-charge': {
     status: 422,
-    title: 'The refund is more than remains of the charge',
+    title: 'The refund exceeds what remains of the charge',
     detail: 'Pending refunds count too. The field refundable says how much remains.',
   },
   'refunds-not-supported': {
@@ -76,14 +75,14 @@ export const API_PROBLEMS = problemTypes({
   },
   'rate-limited': {
     status: 429,
-    title: 'There were too many requests',
+    title: 'The rate limit is exceeded',
     detail: 'Repeat the request with the same key after the time in Retry-After.',
   },
   'engine-unavailable': {
     status: 503,
-    title: 'The workflow engine cannot be reached',
+    title: 'Temporal is unavailable',
     detail:
-      'The order or refund is stored and may yet start. Repeat the request with the same key after the time in Retry-After to get its answer.',
+      'The order or refund is stored and may still start. Repeat the request with the same key after the time in Retry-After to get its outcome.',
   },
 });
 

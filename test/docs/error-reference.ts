@@ -1,61 +1,64 @@
+/** Generates the lists of errors in the manual from the problem catalogues. `npm run docs:errors` runs it. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { format, resolveConfig } from 'prettier';
-import { API_PROBLEMS } from '../../src/api/problems.js';
+import { headersOfProblem, isOutcome } from '../../src/api/openapi/problem-documents.js';
+import { ALL_PROBLEMS } from '../../src/api/problems.js';
 import { REFUND_FAILED } from '../../src/orders/refund-responses.js';
-import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
-import { PROTOCOL_PROBLEMS } from '../../src/platform/http/protocol-problems.js';
+import type { ProblemType } from '../../src/platform/http/problem.js';
 import { INVENTORY_PROBLEMS } from '../../src/services/inventory/problems.js';
 import { PAYMENT_PROBLEMS } from '../../src/services/payment/problems.js';
 import { SERVICE_PROBLEMS } from '../../src/services/problems.js';
 
-export const ERROR_REFERENCE = fileURLToPath(new URL('../../docs/errors.md', import.meta.url));
+/** The problems of each list, by the name of its marker in the page. */
+type Lists = Readonly<Record<string, readonly ProblemType[]>>;
 
-interface Documented {
-  readonly slug: string;
-  readonly status: number;
-  readonly title: string;
-  readonly detail: string;
+function adviceFor({ slug, status }: ProblemType): 'outcomes' | 'retry' | 'rejected' {
+  if (isOutcome(slug) || slug === REFUND_FAILED.slug) return 'outcomes';
+  const mayPass = status === 408 || status >= 500 || headersOfProblem(slug).includes('Retry-After');
+  return mayPass ? 'retry' : 'rejected';
 }
 
-/** By the marker that each table stands behind in the document. */
-const TABLES: Readonly<Record<string, readonly Documented[]>> = {
-  // Two reasons share a problem.
-  outcomes: [...new Map(Object.values(OUTCOME_PROBLEMS).map((one) => [one.slug, one])).values()],
-  api: [...Object.values<Documented>(API_PROBLEMS), REFUND_FAILED],
-  protocol: Object.values<Documented>(PROTOCOL_PROBLEMS),
-  payment: Object.values<Documented>(PAYMENT_PROBLEMS),
-  inventory: Object.values<Documented>(INVENTORY_PROBLEMS),
-  services: Object.values<Documented>(SERVICE_PROBLEMS),
-};
+const apiProblems = (advice: ReturnType<typeof adviceFor>): ProblemType[] =>
+  [...ALL_PROBLEMS.values()].filter((problem) => adviceFor(problem) === advice);
 
-/** The document with each of its tables made anew from the problems of the sources. */
-export async function errorReference(): Promise<string> {
-  let text = readFileSync(ERROR_REFERENCE, 'utf8');
-  for (const [name, problems] of Object.entries(TABLES)) {
-    const [begin, end] = [`<!-- ${name} -->`, `<!-- /${name} -->`];
-    const [before, inside, after] = [
-      text.split(begin)[0],
-      text.split(begin)[1]?.split(end)[0],
-      text.split(end)[1],
-    ];
-    if (inside === undefined || after === undefined) throw new Error(`No place for ${name}.`);
-    text = `${before}${begin}\n\n${tableOf(problems)}\n\n${end}${after}`;
+const LISTS = {
+  'api.md': {
+    outcomes: apiProblems('outcomes'),
+    retry: apiProblems('retry'),
+    rejected: apiProblems('rejected'),
+  },
+  'downstream.md': {
+    services: Object.values({ ...PAYMENT_PROBLEMS, ...INVENTORY_PROBLEMS, ...SERVICE_PROBLEMS }),
+  },
+} satisfies Record<string, Lists>;
+
+type Page = keyof typeof LISTS;
+export const PAGES = Object.keys(LISTS) as readonly Page[];
+
+const urlOf = (page: Page): URL => new URL(`../../docs/${page}`, import.meta.url);
+export const readPage = (page: Page): string => readFileSync(urlOf(page), 'utf8');
+
+/** The page with its lists generated again. */
+export function generatePage(page: Page): string {
+  let text = readPage(page);
+  for (const [name, problems] of Object.entries<readonly ProblemType[]>(LISTS[page])) {
+    const marked = new RegExp(`<!-- ${name} -->.*<!-- /${name} -->`, 's');
+    if (!marked.test(text)) throw new Error(`${page} has no markers for the list "${name}".`);
+    text = text.replace(
+      marked,
+      () => `<!-- ${name} -->\n\n${listOf(problems)}\n\n<!-- /${name} -->`,
+    );
   }
-  const options = await resolveConfig(ERROR_REFERENCE);
-  return format(text, { ...options, parser: 'markdown' });
+  return text;
 }
 
-function tableOf(problems: readonly Documented[]): string {
-  const rows = [...problems]
-    .sort((one, other) => one.status - other.status || one.slug.localeCompare(other.slug))
-    .map(({ slug, status, title, detail }) => `| \`${slug}\` | ${status} | ${title} | ${detail} |`);
-  return ['| problem | status | what it says | what to do |', '| - | - | - | - |', ...rows].join(
-    '\n',
-  );
+function listOf(problems: readonly ProblemType[]): string {
+  return problems
+    .toSorted((one, other) => one.status - other.status || one.slug.localeCompare(other.slug))
+    .map(({ slug, status, title }) => `- \`${status} ${slug}\`: ${title}.`)
+    .join('\n');
 }
 
-// As a program it writes the document.
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  writeFileSync(ERROR_REFERENCE, await errorReference());
+  for (const page of PAGES) writeFileSync(urlOf(page), generatePage(page));
 }

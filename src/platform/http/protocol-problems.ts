@@ -32,32 +32,32 @@ export const PROTOCOL_PROBLEMS = problemTypes({
     status: 400,
     title: 'The Idempotency-Key header is missing',
     detail:
-      'Send an Idempotency-Key header that is new for each intent and the same for each retry, such as a UUID.',
+      'Send an Idempotency-Key header with a unique value, such as a UUID. Use the same value for each retry.',
   },
   'idempotency-key-invalid': {
     status: 400,
-    title: 'The Idempotency-Key header is not acceptable',
+    title: 'The Idempotency-Key header is invalid',
     detail:
-      'Send the header once, with 1 to 255 visible ASCII characters; double quotes only round the whole key.',
+      'Send the header once, with 1 to 255 visible ASCII characters. Double quotes may only enclose the whole key.',
   },
   unauthorized: {
     status: 401,
-    title: 'A valid bearer token is needed',
-    detail: 'Send "Authorization: Bearer <token>" with a token of yours.',
+    title: 'A valid bearer token is required',
+    detail: 'Send "Authorization: Bearer <token>" with your token.',
   },
   forbidden: {
     status: 403,
-    title: 'This token may not do that',
-    detail: 'Use a token that has the right for this operation.',
+    title: 'The token does not permit this operation',
+    detail: 'Use a token that has permission for this operation.',
   },
   'not-found': {
     status: 404,
-    title: 'There is nothing at this address',
-    detail: 'Check the path and the id; what belongs to someone else is not shown either.',
+    title: 'The resource was not found',
+    detail: 'Check the path and the id. Resources of other tenants also return 404.',
   },
   'method-not-allowed': {
     status: 405,
-    title: 'This address does not take this method',
+    title: 'The path does not accept this method',
     detail: 'Use one of the methods in the Allow header.',
   },
   'request-timeout': {
@@ -69,7 +69,7 @@ export const PROTOCOL_PROBLEMS = problemTypes({
     status: 409,
     title: 'The key was used for another request',
     detail:
-      'This Idempotency-Key belongs to a request with other parameters, which is untouched. For a new intent use a new key.',
+      'This Idempotency-Key belongs to a request with other parameters. That request is not affected. For a new intent use a new key.',
   },
   'body-too-large': {
     status: 413,
@@ -78,7 +78,7 @@ export const PROTOCOL_PROBLEMS = problemTypes({
   },
   'unsupported-media-type': {
     status: 415,
-    title: 'The body is not in a supported form',
+    title: 'The media type or encoding is not supported',
     detail: 'Send "Content-Type: application/json" in UTF-8, without a Content-Encoding.',
   },
   'header-too-large': {
@@ -88,23 +88,23 @@ export const PROTOCOL_PROBLEMS = problemTypes({
   },
   'internal-error': {
     status: 500,
-    title: 'The server met an error of its own',
+    title: 'The server had an internal error',
     detail: 'The request can be repeated with the same key. If it persists, report the request id.',
   },
   overloaded: {
     status: 503,
-    title: 'The server has too much to do',
+    title: 'The server is overloaded',
     detail: 'Repeat the request with the same key after the time in Retry-After.',
   },
   'not-ready': {
     status: 503,
     title: 'This server is not ready',
-    detail: 'Look at what is missing, and ask again after the time in Retry-After.',
+    detail: 'Fix the failed check, and try again after the time in Retry-After.',
   },
   'store-unavailable': {
     status: 503,
-    title: 'The database cannot be reached',
+    title: 'The database is unavailable',
     detail:
-      'What was asked may have been taken all the same. Repeat the request with the same key after the time in Retry-After.',
+      'The request may still have taken effect. Repeat it with the same key after the time in Retry-After.',
   },
 });

@@ -4,12 +4,12 @@ export const INVENTORY_PROBLEMS = problemTypes({
   'out-of-stock': {
     status: 422,
     title: 'There is not enough stock',
-    detail: 'Nothing was reserved, and this key will always get this answer. Order less, or later.',
+    detail: 'Nothing was reserved, and a repeat under this key gets the same response.',
   },
   'reservation-voided': {
     status: 409,
-    title: 'The reservation was undone',
+    title: 'The reservation was compensated',
     detail:
-      'This key was released or voided and can never reserve again. For a new one use a new key.',
+      'This key was released or voided and can never reserve again. Use a new key for a new reservation.',
   },
 });

@@ -7,13 +7,13 @@ export const PAYMENT_PROBLEMS = problemTypes({
   'payment-declined': {
     status: 402,
     title: 'The payment was declined',
-    detail: 'Nothing was charged, and this key will always get this answer. Use another method.',
+    detail: 'Nothing was charged, and a repeat under this key gets the same response.',
   },
   'charge-voided': {
     status: 409,
-    title: 'The charge was undone',
+    title: 'The charge was compensated',
     detail:
-      'This key was refunded or voided and can never charge again. For a new charge use a new key.',
+      'This key was refunded or voided and can never charge again. Use a new key for a new charge.',
   },
   'refund-failed': {
     status: 422,
