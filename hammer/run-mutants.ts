@@ -10,7 +10,7 @@ import type { Mutant } from './mutants.js';
 
 /**
  * `npm run mutants`: plants each bug of the list into a copy of the product, lets the hammer judge it, and writes the
- * table of docs/faults.md. A bug that is not caught means that the hammer is too weak.
+ * results to hammer/mutants.md. A bug that is not caught means that the hammer is too weak.
  *
  * Exit codes: 0 all were caught; 1 one was not; 2 one could not be planted or built.
  */
@@ -30,9 +30,11 @@ const values = new Command('npm run mutants --')
 const SEEDS = [values.seed, `${values.seed}-again`];
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
-const TABLE = join(ROOT, 'docs/faults.md');
-const BEGIN = '<!-- mutants: written by npm run mutants -->';
-const END = '<!-- end of mutants -->';
+const RESULTS = join(ROOT, 'hammer/mutants.md');
+const HEADING = `# Mutants
+
+\`npm run mutants\` writes this file. [mutants.ts](mutants.ts) defines the bugs, and [violation.ts](violation.ts) the
+invariants that catch them.`;
 
 /** What a build takes; the modules are only linked. */
 const COPIED = [
@@ -136,17 +138,16 @@ function judge(
 }
 
 async function writeTable(all: Readonly<Record<string, Verdict>>): Promise<void> {
-  const text = await readFile(TABLE, 'utf8');
-  const [before, rest = ''] = text.split(BEGIN);
-  const after = rest.split(END)[1] ?? '';
   const rows = MUTANTS.map(({ name, mistake }) => {
     const verdict = all[name];
     const caught = verdict?.isCaught === true ? `caught: ${verdict.by}` : 'not caught';
     return `| ${name} | ${mistake} | ${verdict === undefined ? 'not tried yet' : caught} |`;
   });
-  const table = ['| mutant | the mistake | hammer |', '| --- | --- | --- |', ...rows].join('\n');
-  await writeFile(TABLE, `${before ?? ''}${BEGIN}\n\n${table}\n\n${END}${after}`);
-  await promisify(execFile)('npx', ['prettier', '--write', TABLE], { cwd: ROOT });
+  const table = ['| Mutant | False assumption | Result |', '| --- | --- | --- |', ...rows].join(
+    '\n',
+  );
+  await writeFile(RESULTS, `${HEADING}\n\n${table}\n`);
+  await promisify(execFile)('npx', ['prettier', '--write', RESULTS], { cwd: ROOT });
 }
 
 function byNumber(a: string, b: string): number {

@@ -1,8 +1,27 @@
 import type { Facts } from './facts.js';
 
-/** The invariants, as docs/faults.md numbers them; `API` is what the contract says of answers beyond them. */
+/** What the checker verifies. Reports and mutants.md use these names. */
 export type Invariant =
-  `I${1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15 | 16 | 17 | 18 | 19}` | 'API';
+  | 'I1' // A key has one order, one workflow and at most one charge.
+  | 'I2' // An order's charges minus its compensations equal zero or its amount.
+  | 'I3' // Responses agree with the money, and a final state never changes.
+  | 'I4' // A compensating refund names a charge of its order, and equals it.
+  | 'I5' // Each step and compensation takes effect once, under a key of its own order.
+  | 'I6' // Available stock equals the stock minus the reservations, and is never negative.
+  | 'I7' // A cancelled order holds no goods, and a confirmed one holds its own.
+  | 'I8' // Every ledger entry belongs to an order that a client knows.
+  | 'I9' // Goods are released before money is refunded, unless the release needs an operator.
+  | 'I10' // After the faults, every order, refund and workflow ends by itself, and every key has a response.
+  | 'I11' // All final responses for a key have the same bytes, and only one request body owns the key.
+  | 'I12' // An order that got a 2xx exists as it was requested.
+  | 'I13' // No tenant sees another tenant's order.
+  | 'I14' // A rejected request leaves nothing behind.
+  | 'I15' // Every workflow history replays.
+  | 'I16' // No hold, payable payment or pending refund remains at the provider.
+  | 'I17' // Refunds never exceed the charge, and one that fits is accepted.
+  | 'I18' // A key has one refund. If it succeeded, it moved its money and stock once. If it failed, it moved none.
+  | 'I19' // Every final state reaches the webhook receiver, signed, under one event ID and with one body.
+  | 'API'; // Every response keeps the contract: no 500, and no 503 without `Retry-After`.
 
 export interface Violation {
   readonly invariant: Invariant;

@@ -13,7 +13,7 @@ import {
 import { orderId, place, refund, release, remove, reserve, SOLD_OUT } from './clean-run.js';
 import type { Run } from './clean-run.js';
 
-/** Each violation that faults.md plants, who must catch it, and how it is planted. */
+/** Each planted violation, with the invariants that must catch it. */
 const PLANTED: Readonly<Record<string, readonly [readonly Invariant[], (run: Run) => void]>> = {
   'a double charge': [
     ['I1', 'I2', 'I3'],
