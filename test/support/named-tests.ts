@@ -1,22 +1,22 @@
-/** A test that a document names as the proof of what it says. */
+import { readFileSync } from 'node:fs';
+
+/** A test that test/guarantees.md names as the proof of a guarantee. */
 export interface NamedTest {
   readonly file: string;
-  /** Of a test, or of a suite whose every test is meant. */
+  /** The title of a test, or of a suite whose tests must all pass. */
   readonly title: string;
 }
 
-/** The documents whose promises rest on tests. */
-export const DOCUMENTS = [
-  'README.md',
-  'docs/faq.md',
-  'docs/faults.md',
-  'docs/operations.md',
-  'docs/temporal-ui.md',
-] as const;
-
-/** Every `` `test/file.test.ts` › title `` of a text; it ends with its line, its cell, `<br>` or a semicolon. */
-export function namedTests(text: string): readonly NamedTest[] {
-  return [...text.matchAll(/`(test\/[^`]+)` › (.+?)(?= *(?:\||<br>|;$|$))/gm)].map(
-    ([, file = '', title = '']) => ({ file, title }),
-  );
+/** @throws Error if a list entry is not of the form `` `test/file.test.ts` › title ``. */
+export function namedTests(): readonly NamedTest[] {
+  return readFileSync(new URL('../guarantees.md', import.meta.url), 'utf8')
+    .split('\n')
+    .filter((line) => line.startsWith('- '))
+    .map((line) => {
+      const [, file, title] = /^- `(test\/[^`]+)` › (.+)$/.exec(line) ?? [];
+      if (file === undefined || title === undefined) {
+        throw new Error(`This entry of test/guarantees.md names no test: ${line}`);
+      }
+      return { file, title };
+    });
 }
