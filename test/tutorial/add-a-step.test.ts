@@ -22,19 +22,19 @@ import { until } from '../support/until.js';
 import { workerOptions } from '../support/workflow-worker.js';
 import { createWorld, operationsOf } from '../support/world.js';
 import type { World } from '../support/world.js';
-import { openPage, openTerminal, stop } from './reader.js';
+import { openTerminal, openTutorial, stop } from './reader.js';
 
-// One reader's hour: each test goes on where the one before it stopped.
-describe('add-a-step.md, pasted into an empty folder,', function () {
+// Each test goes on where the one before it stopped.
+describe('the last section of tutorial.md, pasted into a clone,', function () {
   this.timeout(240_000);
   this.bail(true);
   const running: ChildProcess[] = [];
   let env: Record<string, string>;
   let folder: string;
   let directory: string;
-  let stack: ChildProcess;
   let shell: Shell;
-  const { take, left } = openPage('docs/add-a-step.md');
+  let soldOut: string;
+  const { take, left } = openTutorial('added step');
 
   before(async () => {
     const { DATA_DIR, ...base } = await stackEnvironment();
@@ -43,81 +43,70 @@ describe('add-a-step.md, pasted into an empty folder,', function () {
     const pointsPort = String(await freePort());
     folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-tutorial-')));
     chmodSync(folder, 0o711);
-    env = {
-      ...base,
-      HOME: folder,
-      ORDER_SAGA: join(folder, 'origin'),
-      POINTS_PORT: pointsPort,
-    };
-    directory = folder;
+    env = { ...base, HOME: folder, POINTS_PORT: pointsPort };
+    directory = join(folder, 'order-saga');
     shell = openShell(env, env);
-    await commitCheckout(env['ORDER_SAGA'] ?? '');
+    // In place of the tutorial's first section, which tutorial.test.ts runs.
+    await commitCheckout(directory);
+    await symlink(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
   });
   after(async () => {
     await Promise.all(running.map(stop));
-    await removeFolders({ DATA_DIR: join(folder, 'order-saga', '.data') });
+    await removeFolders({ DATA_DIR: join(directory, '.data') });
     await rm(folder, { recursive: true, force: true });
   });
 
-  it('clones and starts the stack', async () => {
-    await paste(/git clone/);
-    const install = take(/^cd order-saga\nnpm ci\n$/);
-    directory = join(folder, 'order-saga');
-    // In place of "npm ci", whose packages these are.
-    assert.ok(install.includes('npm ci'));
-    await symlink(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
-
-    stack = await begin(/^npm start\n$/, 'Order Saga runs.');
-  });
-
-  it('places an order', async () => {
-    assert.match(await paste(/tutorial-1/), /"status":"confirmed"/);
-  });
-
-  it('survives a worker that is killed after the money has moved', async () => {
-    await paste(/kill -9/);
-    const [ledger = '', calls = ''] = documentsOf(await paste(/"confirmed"/));
-
-    assert.deepEqual(valuesOf(ledger, 'kind'), ['charge']);
-    const keys = valuesOf(calls, 'key');
-    assert.ok(keys.length >= 2);
-    assert.deepEqual([...new Set(keys)], [`${shell.orderId}:pay`]);
-    await stop(stack);
-  });
-
-  it('has a service that keeps every clause, and one that breaks a clause without its void', async () => {
-    await paste(/points\.mjs <</);
-    await begin(/^node points\.mjs\n$/, 'Points are served.');
+  it('has a service that keeps the contract, and breaks it without its tombstone', async () => {
+    await begin(/service\.ts/, 'Listening on');
     const check = take(/npm run conformance/);
 
     assert.match(await run(check), / kept, 0 broken/);
-    const file = join(directory, 'points.mjs');
+    const file = join(directory, 'examples/loyalty-points/service.ts');
     const lines = (await readFile(file, 'utf8')).split('\n');
     const flawed = lines.filter((line) => !line.includes("write({ kind: 'void'"));
     assert.equal(flawed.length, lines.length - 1);
-    await writeFile(join(directory, 'flawed.mjs'), flawed.join('\n'));
+    await writeFile(join(directory, 'flawed.ts'), flawed.join('\n'));
     const port = String(await freePort());
-    const broken = start('node flawed.mjs', { POINTS_PORT: port, POINTS_LEDGER: 'flawed.jsonl' });
-    await broken.says('Points are served.');
-    const report = await run(
-      `${moved(check.trim(), env).replace(env['POINTS_PORT'] ?? '', port)} || true`,
-    );
+    const broken = start('npx tsx flawed.ts', { POINTS_PORT: port, POINTS_LEDGER: 'flawed.jsonl' });
+    await broken.says('Listening on');
+    const report = await run(`${moved(check.trim(), { POINTS_PORT: port })} || true`);
     assert.match(report, /^BROKEN tombstone /m);
     await stop(broken.child);
   });
 
-  it('takes the third step, and replays the histories of earlier orders', async () => {
-    for (const block of [/activities\/points\.ts/, /order-saga\.ts/, /place-order\.ts/])
-      await paste(block);
-    assert.match(await paste(/replay\.test\.ts/), /[0-9]+ passing/);
+  it('applies the patch, and still replays the histories of earlier orders', async () => {
+    await paste(/git apply/);
+
+    assert.match(await run('npx mocha test/workflows/replay.test.ts'), /[0-9]+ passing/);
   });
 
-  it('makes the third step once', async () => {
-    stack = await begin(/^POINTS_URL=\S+ npm start\n$/, 'Order Saga runs.');
-    const [ledger = '', order = ''] = documentsOf(await paste(/tutorial-3/));
+  it('compensates the new step once, like the charge', async () => {
+    await begin(/^POINTS_URL=\S+ npm start\n$/, 'Order Saga runs.');
+    soldOut = take(/SOLD-OUT/);
+    await run(soldOut);
+    const points = await run(soldOut);
+
+    assert.deepEqual(valuesOf(points, 'kind'), ['award', 'revoke']);
+    assert.deepEqual(valuesOf(points, 'compensationKey'), [
+      undefined,
+      `${shell.orderId}:comp:points`,
+    ]);
+    const payment = await run('curl -s "http://127.0.0.1:3001/ledger?orderId=$ORDER_ID"');
+    assert.deepEqual(valuesOf(payment, 'kind'), ['charge', 'refund']);
+    const { steps } = await readOrder();
+    assert.deepEqual(
+      steps.map(({ compensationState }) => compensationState),
+      ['done', 'done', 'none'],
+    );
+  });
+
+  it('runs the new step once for an order that is confirmed', async () => {
+    const ledger = await run(
+      soldOut.replace('points-1', 'points-2').replace('SOLD-OUT', 'DEFAULT'),
+    );
 
     assert.deepEqual(valuesOf(ledger, 'kind'), ['award']);
-    const { status, steps } = JSON.parse(order) as Order;
+    const { status, steps } = await readOrder();
     assert.equal(status, 'confirmed');
     assert.deepEqual(
       steps.map(({ name, key, state }) => [name, key, state]),
@@ -126,22 +115,6 @@ describe('add-a-step.md, pasted into an empty folder,', function () {
         ['points', `${shell.orderId}:points`, 'done'],
         ['inventory', `${shell.orderId}:inv`, 'done'],
       ],
-    );
-  });
-
-  it('undoes the third step once, as it does the charge', async () => {
-    const [answer = '', points = '', payment = ''] = documentsOf(await paste(/tutorial-4/));
-
-    assert.match(answer, /\/problems\/out-of-stock/);
-    assert.deepEqual(valuesOf(points, 'kind'), ['award', 'revoke']);
-    assert.deepEqual(valuesOf(points, 'undoKey'), [undefined, `${shell.orderId}:comp:points`]);
-    assert.deepEqual(valuesOf(payment, 'kind'), ['charge', 'refund']);
-    const url = `http://127.0.0.1:3000/orders/${shell.orderId}`;
-    const shown = await run(`curl -s ${url} -H 'Authorization: Bearer demo-token'`);
-    const { steps } = JSON.parse(shown) as Order;
-    assert.deepEqual(
-      steps.map(({ compensationState }) => compensationState),
-      ['done', 'done', 'none'],
     );
   });
 
@@ -226,11 +199,13 @@ describe('add-a-step.md, pasted into an empty folder,', function () {
 
   const run = (block: string): Promise<string> => shell.paste(block, { cwd: directory });
 
-  async function begin(expected: RegExp, says: string): Promise<ChildProcess> {
-    const begun = start(moved(take(expected), env));
-    await begun.says(says);
-    return begun.child;
+  async function readOrder(): Promise<Order> {
+    const url = `http://127.0.0.1:3000/orders/${shell.orderId}`;
+    return JSON.parse(await run(`curl -s ${url} -H 'Authorization: Bearer demo-token'`)) as Order;
   }
+
+  const begin = (expected: RegExp, says: string): Promise<void> =>
+    start(moved(take(expected), env)).says(says);
 
   function start(command: string, more: Record<string, string> = {}) {
     const terminal = openTerminal(command, directory, { ...env, ...more });
@@ -247,24 +222,6 @@ interface Order {
     readonly state: string;
     readonly compensationState: string;
   }[];
-}
-
-/** The JSON documents of several calls, one after the other with nothing between. */
-function documentsOf(output: string): readonly string[] {
-  const documents: string[] = [];
-  let depth = 0;
-  let begin = 0;
-  // Strings are matched whole, so that a bracket in one does not count.
-  for (const { 0: token, index } of output.matchAll(/"(?:[^"\\]|\\.)*"|[[\]{}]/g)) {
-    if (token === '[' || token === '{') {
-      if (depth === 0) begin = index;
-      depth += 1;
-    } else if (token === ']' || token === '}') {
-      depth -= 1;
-      if (depth === 0) documents.push(output.slice(begin, index + 1));
-    }
-  }
-  return documents;
 }
 
 const valuesOf = (json: string, member: string): readonly unknown[] =>

@@ -11,9 +11,14 @@ import { until } from '../support/until.js';
 /** The first `npm start` of a clone builds it. */
 const START_MS = 200_000;
 
-/** The shell blocks of a page, in their order. */
-export function openPage(path: string) {
-  const blocks = [...blocksOf(readFileSync(join(ROOT, path), 'utf8'))];
+const LAST_SECTION = '\n## Add a step to the order saga\n';
+
+/** The shell blocks of one part of the tutorial, in their order. The two parts together are the whole page. */
+export function openTutorial(part: 'new saga' | 'added step') {
+  const page = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');
+  const at = page.indexOf(LAST_SECTION);
+  assert.notEqual(at, -1);
+  const blocks = [...blocksOf(part === 'new saga' ? page.slice(0, at) : page.slice(at))];
   return {
     /** The next block, which must be the one that is meant. */
     take: (expected: RegExp): string => {

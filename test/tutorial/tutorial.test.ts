@@ -7,13 +7,13 @@ import { removeFolders, stackEnvironment } from '../support/launched-stack.js';
 import { commitCheckout, createProject, USER_PATH } from '../support/packages.js';
 import type { Project } from '../support/packages.js';
 import { openShell } from '../support/shell.js';
-import { openPage, openTerminal, stop } from './reader.js';
+import { openTerminal, openTutorial, stop } from './reader.js';
 
 // Each test goes on where the one before it stopped.
 describe('tutorial.md, pasted into an empty folder,', function () {
   this.timeout(400_000);
   this.bail(true);
-  const { take, left } = openPage('docs/tutorial.md');
+  const { take, left } = openTutorial('new saga');
   const running: ChildProcess[] = [];
   let project: Project;
   let cwd: string;

@@ -1,0 +1,97 @@
+/**
+ * The points service of docs/tutorial.md#add-a-step-to-the-order-saga. It awards points once per key, and revokes them
+ * once. Its ledger is a file, so run only one process. A real service needs a database with a primary key.
+ */
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { IncomingMessage } from 'node:http';
+import { json } from 'node:stream/consumers';
+
+interface Entry {
+  readonly kind: 'award' | 'revoke' | 'void';
+  readonly awardKey: string;
+  readonly orderId: string;
+  readonly points?: number;
+  readonly compensationKey?: string;
+}
+
+interface Award {
+  readonly orderId: string;
+  readonly points: number;
+}
+
+interface Revocation {
+  readonly orderId: string;
+  readonly awardKey: string;
+}
+
+type Reply = readonly [status: number, body: object];
+
+const { POINTS_LEDGER = 'points.jsonl', POINTS_PORT = '3003' } = process.env;
+
+const entries = (existsSync(POINTS_LEDGER) ? readFileSync(POINTS_LEDGER, 'utf8') : '')
+  .split('\n')
+  .filter(Boolean)
+  .map((line) => JSON.parse(line) as Entry);
+
+const find = (kind: Entry['kind'], awardKey: string): Entry | undefined =>
+  entries.find((entry) => entry.kind === kind && entry.awardKey === awardKey);
+
+const problem = (status: number, slug: string): Reply => [
+  status,
+  { type: `/problems/${slug}`, status },
+];
+
+function write(entry: Entry): void {
+  // The entry must be on disk before the response, or a crash would lose the key.
+  appendFileSync(POINTS_LEDGER, `${JSON.stringify(entry)}\n`, { flush: true });
+  entries.push(entry);
+}
+
+function award(awardKey: string, { orderId, points }: Award): Reply {
+  if (find('void', awardKey) ?? find('revoke', awardKey)) return problem(409, 'award-voided');
+  const earlier = find('award', awardKey);
+  if (earlier && (earlier.orderId !== orderId || earlier.points !== points)) {
+    return problem(409, 'idempotency-key-reused');
+  }
+  if (!earlier) write({ kind: 'award', awardKey, orderId, points });
+  return [201, { awardKey, orderId, points }];
+}
+
+function revoke(compensationKey: string, { orderId, awardKey }: Revocation): Reply {
+  if (find('revoke', awardKey)) return [200, { outcome: 'already-revoked' }];
+  const awarded = find('award', awardKey);
+  if (awarded) {
+    write({ ...awarded, kind: 'revoke', compensationKey });
+    return [200, { outcome: 'revoked' }];
+  }
+  // The award has not arrived. This tombstone blocks it if it comes later.
+  if (!find('void', awardKey)) write({ kind: 'void', awardKey, compensationKey, orderId });
+  return [200, { outcome: 'voided' }];
+}
+
+async function route(request: IncomingMessage): Promise<Reply> {
+  const { pathname, searchParams } = new URL(request.url ?? '/', 'http://points');
+  if (request.method === 'GET' && pathname === '/ledger') {
+    return [200, entries.filter(({ orderId }) => orderId === searchParams.get('orderId'))];
+  }
+  if (request.method !== 'POST' || !['/awards', '/revocations'].includes(pathname)) {
+    return problem(404, 'not-found');
+  }
+  const key = request.headers['idempotency-key'];
+  if (typeof key !== 'string' || key === '') return problem(400, 'idempotency-key-missing');
+  const body = await json(request).catch(() => undefined);
+  if (typeof body !== 'object' || body === null) return problem(400, 'malformed-json');
+  return pathname === '/awards' ? award(key, body as Award) : revoke(key, body as Revocation);
+}
+
+createServer((request, response) => {
+  void route(request)
+    .catch(() => problem(500, 'internal-error'))
+    .then(([status, body]) => {
+      response.writeHead(status, { 'content-type': 'application/json' });
+      response.end(JSON.stringify(body));
+    });
+}).listen(Number(POINTS_PORT), '127.0.0.1', () => {
+  process.stdout.write(`Listening on http://127.0.0.1:${POINTS_PORT}\n`);
+});
