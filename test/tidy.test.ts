@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ALL_PROBLEMS } from '../src/api/problems.js';
-import { DOCUMENTS, namedTests } from './support/named-tests.js';
+import { namedTests } from './support/named-tests.js';
 import packageJson from '../package.json' with { type: 'json' };
 
 /** Read by `@temporalio/envconfig`, not by us. */
@@ -83,9 +83,9 @@ describe('the house is tidy:', () => {
   });
 });
 
-describe('the README agrees with the repository:', () => {
-  it('every test that a document names is there', () => {
-    const named = DOCUMENTS.flatMap((document) => namedTests(read(document)));
+describe('the manual agrees with the repository:', () => {
+  it('every test of a guarantee exists', () => {
+    const named = namedTests();
     const missing = named.filter(
       ({ file, title }) => !existsSync(join(root, file)) || !hasTest(read(file), title),
     );
@@ -95,7 +95,7 @@ describe('the README agrees with the repository:', () => {
   });
 
   it('every metric has a row', () => {
-    const rows = namesIn(read('docs/observability.md'), /^\| `(order_saga_[a-z_]+)`/gm);
+    const rows = namesIn(read('docs/operations.md'), /^\| `(order_saga_[a-z_]+)`/gm);
     const metrics = within('src/')
       .filter((file) => /metrics|alerts/.test(file))
       .flatMap((file) => namesIn(read(file), /'(order_saga_[a-z_]+)'/g));
@@ -104,7 +104,7 @@ describe('the README agrees with the repository:', () => {
     assert.deepEqual(rows, metrics.sort());
   });
 
-  it('every problem type that it names exists', () => {
+  it('every problem type that the README names exists', () => {
     const named = namesIn(readme, /`[45]\d\d ([a-z-]+)`/g);
 
     assert.ok(named.length > 0);
@@ -115,7 +115,11 @@ describe('the README agrees with the repository:', () => {
   });
 
   it('every script that it names is there', () => {
-    const scripts = namesIn(readme + read('docs/testing.md'), /npm run ([a-z][a-z:-]*)/g);
+    const pages = files.filter((file) => /^docs\/.*\.md$/.test(file));
+    const scripts = namesIn(
+      readme + pages.map(read).join(),
+      /npm run ([a-z][a-z:-]*[a-z])(?![a-z:<-])/g,
+    );
 
     assert.ok(scripts.length > 5);
     assert.deepEqual(
@@ -124,22 +128,15 @@ describe('the README agrees with the repository:', () => {
     );
   });
 
-  it('every folder of its table is there, and every folder of the sources is in it', () => {
-    const rows = readme.split('## Where everything lives')[1]?.split('\n## ')[0] ?? '';
-    const named = namesIn(rows, /`((?:src|test|migrations)[a-z/-]*)`/g);
+  it('the source layout lists exactly the folders of src', () => {
+    const rows = read('docs/architecture.md').split('## Source layout')[1]?.split('\n## ')[0] ?? '';
+    const named = namesIn(rows, /^\| `(src\/[a-z-]+)`/gm);
     const sources = readdirSync(join(root, 'src'), { withFileTypes: true })
       .filter((entry) => entry.isDirectory())
       .map(({ name }) => `src/${name}`);
 
     assert.ok(sources.length > 5);
-    assert.deepEqual(
-      named.filter((path) => !existsSync(join(root, path))),
-      [],
-    );
-    assert.deepEqual(
-      sources.filter((path) => !named.includes(path)),
-      [],
-    );
+    assert.deepEqual(named, sources.sort());
   });
 });
 

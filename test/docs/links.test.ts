@@ -10,7 +10,21 @@ const MAX_PICTURE_BYTES = 160_000;
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 const DOCUMENTS = namesIn('docs', '.md');
-const PAGES = ['README.md', ...DOCUMENTS];
+const PAGES = ['README.md', 'CHANGELOG.md', ...DOCUMENTS];
+
+/** The library's tarball contains these two pages and no others. */
+const SHIPPED = ['docs/library.md', 'docs/tutorial.md'];
+
+/** Files and folders whose messages and comments send the reader to the manual. */
+const PRODUCT = [
+  'src',
+  'bin',
+  'grafana',
+  'deploy',
+  'examples',
+  '.env.example',
+  'docker-compose.yml',
+];
 
 interface Link {
   readonly from: string;
@@ -31,11 +45,37 @@ describe('the documents:', () => {
   });
 
   it('every link to a heading finds it', () => {
-    const toHeadings = links.filter(({ heading }) => heading !== undefined);
+    const toHeadings = links.filter(
+      ({ file, heading }) => heading !== undefined && existsSync(join(root, file)),
+    );
 
     assert.ok(toHeadings.length > 5);
     assert.deepEqual(
       toHeadings.filter(({ file, heading = '' }) => !headingsOf(file).includes(heading)),
+      [],
+    );
+  });
+
+  it('every page and heading that the product mentions exists', () => {
+    const mentions = [...PRODUCT, ...SHIPPED].flatMap(filesAt).flatMap(mentionsOf);
+
+    assert.ok(mentions.filter(({ heading }) => heading !== undefined).length > 10);
+    assert.deepEqual(
+      mentions.filter(
+        ({ file, heading }) =>
+          !existsSync(join(root, file)) ||
+          (heading !== undefined && !headingsOf(file).includes(heading)),
+      ),
+      [],
+    );
+  });
+
+  it("the pages in the library's tarball link only to each other", () => {
+    const shipped = SHIPPED.flatMap(linksOf);
+
+    assert.ok(shipped.length > 0);
+    assert.deepEqual(
+      shipped.filter(({ file }) => !SHIPPED.includes(file)),
       [],
     );
   });
@@ -45,7 +85,7 @@ describe('the documents:', () => {
     const shown = links.map(({ file }) => file);
     const pictures = namesIn('docs/pictures', '.png');
 
-    assert.ok(DOCUMENTS.length > 10 && pictures.length >= 4);
+    assert.ok(DOCUMENTS.length >= 10 && pictures.length > 0);
     assert.deepEqual(
       DOCUMENTS.filter((file) => !fromReadme.includes(file)),
       [],
@@ -86,11 +126,13 @@ function namesIn(folder: string, end: string): readonly string[] {
     .map((name) => `${folder}/${name}`);
 }
 
+function proseOf(file: string): string {
+  return read(file).replaceAll(/^```[\s\S]*?^```$/gm, '');
+}
+
 /** The links of a page to what is in the repository, whatever is written as code left out. */
 function linksOf(from: string): readonly Link[] {
-  const text = read(from)
-    .replaceAll(/^```[\s\S]*?^```$/gm, '')
-    .replaceAll(/`[^`\n]*`/g, '');
+  const text = proseOf(from).replaceAll(/`[^`\n]*`/g, '');
   return [...text.matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].map(
     ([, path = '', heading]) => ({
       from,
@@ -100,9 +142,24 @@ function linksOf(from: string): readonly Link[] {
   );
 }
 
-/** As GitHub names the headings of a page. */
+/** The file itself, or all files below a folder. An example may have been installed and built in place. */
+function filesAt(path: string): readonly string[] {
+  if (!statSync(join(root, path)).isDirectory()) return [path];
+  return readdirSync(join(root, path))
+    .filter((name) => name !== 'node_modules' && name !== 'dist')
+    .flatMap((name) => filesAt(`${path}/${name}`));
+}
+
+/** Every path into `docs/` that a file mentions, with its anchor. */
+function mentionsOf(from: string): readonly Link[] {
+  return [...read(from).matchAll(/\b(docs\/[\w/-]+\.(?:md|png|svg))(?:#([\w-]+))?/g)].map(
+    ([, file = '', heading]) => ({ from, file, heading }),
+  );
+}
+
+/** As GitHub names the headings of a page. A comment in a code block is not a heading. */
 function headingsOf(file: string): readonly string[] {
-  return [...read(file).matchAll(/^#{1,6} (.+)$/gm)].map(([, title = '']) =>
+  return [...proseOf(file).matchAll(/^#{1,6} (.+)$/gm)].map(([, title = '']) =>
     title
       .toLowerCase()
       .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')

@@ -1,4 +1,7 @@
-/** The HTTP client for downstream services. The worker and all tools use it, so a gateway treats them alike. */
+/**
+ * The HTTP client for downstream services. The worker and all tools use it, so a gateway treats them alike.
+ * It avoids `fetch`, which on Node 20.20 throws an uncatchable error if a response with many encodings is cut off.
+ */
 import { addAbortListener } from 'node:events';
 import { EnvHttpProxyAgent, getGlobalDispatcher, request } from 'undici';
 import type { Dispatcher } from 'undici';

@@ -1,3 +1,7 @@
+/**
+ * HTTP and ledger spans are our own. `@fastify/otel` makes a span per hook, the `pg` instrumentation needs a module
+ * loader, and both would record text that clients sent.
+ */
 import {
   context,
   diag,
