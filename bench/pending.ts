@@ -1,4 +1,7 @@
-/** `npm run bench:pending`: whether a worker's memory grows with the number of orders that wait for a payment. */
+/**
+ * `npm run bench:pending`: whether a worker's memory grows with the number of orders that wait for a payment. Their
+ * polls compete with the new orders, so each thousand takes longer than the last. The first takes 2 minutes on 2 cores.
+ */
 import { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';

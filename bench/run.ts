@@ -155,7 +155,10 @@ async function measureAll(
 }
 
 async function compareWithStored(rows: readonly Row[]): Promise<void> {
-  if (!existsSync(RESULTS)) return say('There are no stored results to compare with.');
+  if (!existsSync(RESULTS)) {
+    say('There are no stored results to compare with.');
+    return;
+  }
   const stored = await readResults(RESULTS);
   const { machine, commit, at } = stored.meta;
   say(`against the stored run of ${commit}, ${at}, on ${machine.cores} × ${machine.cpu}:`);

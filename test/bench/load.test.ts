@@ -55,7 +55,9 @@ describe("the benchmark's clients:", () => {
 
   it('give up a hanging request when they are aborted', async () => {
     const stopping = new AbortController();
-    const hang = (): undefined => void stopping.abort(new Error('too slow'));
+    const hang = (): undefined => {
+      stopping.abort(new Error('too slow'));
+    };
 
     await assert.rejects(placeOne(hang, stopping.signal), /too slow/);
   });
