@@ -1,6 +1,9 @@
 import type { StepRecord } from '../saga/common/index.js';
 import { decimalsOf } from './currencies.js';
 
+/** A formatter is slow to make, and holds memory that the garbage collector does not count. */
+const formats = new Map<string, Intl.NumberFormat>();
+
 /** 4500 USD is "$45.00". @param locale `[]` is the reader's own. */
 export function formatMoney(
   amountMinor: number,
@@ -11,7 +14,12 @@ export function formatMoney(
   const fraction = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
   // As text, because a division would round the largest amounts.
   const amount = `${amountMinor}e-${decimals}` as Intl.StringNumericLiteral;
-  return new Intl.NumberFormat(locale, { style: 'currency', currency, ...fraction }).format(amount);
+  const name = `${currency} ${String(locale)}`;
+  const format =
+    formats.get(name) ??
+    new Intl.NumberFormat(locale, { style: 'currency', currency, ...fraction });
+  formats.set(name, format);
+  return format.format(amount);
 }
 
 /** Says where an order's money is. @param amount formatted, with its currency. */

@@ -44,7 +44,7 @@ export function createOperatorActions<Input>(
   return {
     /** @returns undefined for an unknown id, and for another tenant's. */
     async read(tenant: string, id: string): Promise<SagaView<Input> | undefined> {
-      const row = await find(tenant, id);
+      const row = await store.read(tenant, id);
       return row && viewOf(row);
     },
 
@@ -57,8 +57,9 @@ export function createOperatorActions<Input>(
       if (definition.isForwardOnly) {
         throw new TypeError(`${definition.workflow} is forward-only, and cannot be cancelled.`);
       }
+      // An id may come from a URL, and Postgres rejects text with a NUL.
       if (!id.includes('\0')) await store.requestCancel(tenant, id);
-      const row = await find(tenant, id);
+      const row = await store.read(tenant, id);
       if (row === undefined) return undefined;
       await recover(row).catch((error: unknown) => {
         if (!isEngineUnavailable(error)) throw error;
@@ -102,7 +103,7 @@ export function createOperatorActions<Input>(
       if (!Object.hasOwn(OPERATOR_SIGNALS, action)) {
         throw new TypeError(`The action must be "retry" or "resolve", not "${action}".`);
       }
-      const row = await find(tenant, id);
+      const row = await store.read(tenant, id);
       if (row === undefined) return false;
       const workflowIds = await stuckWorkflows(row, command.step);
       if (workflowIds.length === 0) return false;
@@ -123,14 +124,9 @@ export function createOperatorActions<Input>(
     },
   };
 
-  /** An id may come from a URL, and Postgres rejects text with a NUL. */
-  async function find(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
-    return id.includes('\0') ? undefined : store.read(tenant, id);
-  }
-
   /** @returns undefined unless a step waits for an outside event. */
   async function waitingRow(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
-    const row = await find(tenant, id);
+    const row = await store.read(tenant, id);
     return row?.decision === null && row.steps?.some(isWaiting) ? row : undefined;
   }
 

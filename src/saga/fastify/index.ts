@@ -10,7 +10,6 @@ import { defaultError } from './problems.js';
 import type { StartProblem } from './problems.js';
 import { feedsOf, keepWorkflows } from './upkeep.js';
 import { createWaiting } from './waiting.js';
-import type { InTurn } from './waiting.js';
 
 export type { StartProblem };
 
@@ -123,7 +122,7 @@ export const idempotentStart = fastifyPlugin(
       });
       const wait = watchForWait(saga, { ...request, id }, given);
       // A repeated request has missed the notice that the wait has begun.
-      const isWaiting = runId === undefined && (await wait.shouldEnd((read) => read()));
+      const isWaiting = runId === undefined && (await wait.shouldEnd());
       const sources = { feed, records, shouldEnd: wait.shouldEnd };
       const stored = await untilStored(sources, request, runId, isWaiting ? 0 : seconds, this.raw);
       if (workflow !== undefined) waiting.abort();
@@ -180,11 +179,11 @@ function watchForWait<Input>(
   let fields: object | undefined;
   return {
     fields: () => fields,
-    shouldEnd: async (inTurn: InTurn): Promise<boolean> => {
+    shouldEnd: async (): Promise<boolean> => {
       if (!('wake' in saga && Object.values(saga.definition.steps).some(({ wait }) => wait)))
         return false;
       // If Postgres is down, the request goes on waiting.
-      const row = await inTurn(() => saga.waitingRow(tenant, id)).catch(() => undefined);
+      const row = await saga.waitingRow(tenant, id).catch(() => undefined);
       if (row !== undefined) fields = options.whileWaiting ? await options.whileWaiting(row) : {};
       return fields !== undefined;
     },

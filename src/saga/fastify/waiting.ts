@@ -1,5 +1,4 @@
 import type { ServerResponse } from 'node:http';
-import pLimit from 'p-limit';
 import type { KeyedRequest, OutcomeFeed, Records, StoredResponse } from '../postgres/index.js';
 
 /** The feed misses notices after a lost connection or a failover, so each request also polls its record. */
@@ -8,19 +7,14 @@ const POLL_INTERVAL_MS = 1_000;
 /** Behind a pooler, polling is all there is. It waits a tenth of the time so far, and at least this long. */
 const MIN_POLL_INTERVAL_MS = 50;
 
-/** Polling must not crowd out the writes that it waits for. */
-const MAX_POLLS = 10;
-
 /** About 100 MB. Further requests get 202 at once. */
 const MAX_WAITS = 5_000;
-
-export type InTurn = <T>(read: () => Promise<T>) => Promise<T>;
 
 interface Sources {
   readonly feed: OutcomeFeed;
   readonly records: Pick<Records, 'find'>;
-  /** Asked with each poll. It must make its reads of Postgres through `inTurn`. */
-  readonly shouldEnd?: (inTurn: InTurn) => Promise<boolean>;
+  /** Asked with each poll. */
+  readonly shouldEnd?: () => Promise<boolean>;
 }
 
 /**
@@ -29,7 +23,6 @@ interface Sources {
  * `shouldEnd` says so.
  */
 export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
-  const polls = pLimit(MAX_POLLS);
   const waits = new Set<() => void>();
   draining?.addEventListener('abort', () => {
     for (const end of waits) end();
@@ -59,23 +52,29 @@ export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
       const poll = async (): Promise<void> => {
         polling += 1;
         // If Postgres is down, the wait goes on until its timeout.
-        const record = await polls(() =>
-          waits.has(end) ? records.find(request) : undefined,
-        ).catch(() => undefined);
+        const record = await records.find(request).catch(() => undefined);
         if (record?.kind === 'completed') settle(record.response);
-        else if (record && (await shouldEnd?.(polls).catch(() => false))) end();
+        else if (record && (await shouldEnd?.().catch(() => false))) end();
         polling -= 1;
       };
       const timeout = setTimeout(end, seconds * 1_000);
       const begunMs = performance.now();
       const schedulePoll = (): NodeJS.Timeout => {
-        const brisk = Math.max(MIN_POLL_INTERVAL_MS, (performance.now() - begunMs) / 10);
+        const nowMs = performance.now();
+        const brisk = Math.min(
+          Math.max(MIN_POLL_INTERVAL_MS, (nowMs - begunMs) / 10),
+          POLL_INTERVAL_MS,
+        );
+        const [delayMs, gridMs] = feed.isDeaf
+          ? [brisk, MIN_POLL_INTERVAL_MS]
+          : [POLL_INTERVAL_MS, POLL_INTERVAL_MS / 2];
         return setTimeout(
           () => {
             pollTimer = schedulePoll();
             if (polling === 0) void poll();
           },
-          Math.min(feed.isDeaf ? brisk : Infinity, POLL_INTERVAL_MS),
+          // Polls that fall on the same moment share a statement, so they do not crowd out the writes.
+          Math.round((nowMs + delayMs) / gridMs) * gridMs - nowMs,
         );
       };
       let pollTimer = schedulePoll();

@@ -1,6 +1,7 @@
 import type pg from 'pg';
 import type { RecordRef } from '../common/index.js';
 import { Overloaded } from '../runtime/index.js';
+import { batchedRead } from './batched-read.js';
 import { borrow } from './borrow.js';
 import { prepared } from './prepared.js';
 
@@ -43,7 +44,7 @@ export type RecordState =
   | { readonly kind: 'completed'; readonly resourceId: string; readonly response: StoredResponse }
   | { readonly kind: 'other-body'; readonly finished: boolean };
 
-/** A round is lost only if a purge deletes the winner's row between two statements. */
+/** The loser of an insert reads the winner's record in its second round, unless a purge has deleted it. */
 const MAX_ROUNDS = 5;
 
 export type Records = ReturnType<typeof createRecords>;
@@ -51,6 +52,11 @@ export type Records = ReturnType<typeof createRecords>;
 /** The idempotency records, in `table`: one row per key, and the first insert wins. */
 export function createRecords(pool: pg.Pool, table: string) {
   const statements = statementsOn(table);
+  const read: (request: KeyedRequest) => Promise<RecordRow | undefined> = batchedRead(
+    pool,
+    ['tenant', 'scope', 'keyDigest'],
+    statements.read,
+  );
   return {
     /**
      * Inserts the record together with its resource's row, or returns the state of the record that came first.
@@ -64,12 +70,12 @@ export function createRecords(pool: pg.Pool, table: string) {
       isFree: (resourceId: string) => Promise<boolean>,
     ): Promise<RecordState> {
       for (let round = 1; round <= MAX_ROUNDS; round += 1) {
-        if (await insert(request, resourceId, rows)) return { kind: 'new', resourceId };
         const row = await read(request);
-        if (row !== undefined && !(row.expired && (await isFree(row.resource_id)))) {
-          return toState(row, request);
+        if (row !== undefined) {
+          if (!(row.expired && (await isFree(row.resource_id)))) return toState(row, request);
+          await pool.query(statements.deleteExpired, keyOf(request));
         }
-        await pool.query(statements.deleteExpired, keyOf(request));
+        if (await insert(request, resourceId, rows)) return { kind: 'new', resourceId };
       }
       throw new Overloaded('requests with this key');
     },
@@ -142,10 +148,6 @@ export function createRecords(pool: pg.Pool, table: string) {
     }
     return (await db.query(prepared(`${sql} select from claim`, values))).rowCount === 1;
   }
-
-  async function read(request: KeyedRequest): Promise<RecordRow | undefined> {
-    return (await pool.query<RecordRow>(prepared(statements.read, keyOf(request)))).rows[0];
-  }
 }
 
 type Queryable = Pick<pg.ClientBase, 'query'>;
@@ -185,7 +187,7 @@ const statementsOn = (table: string) => ({
   read: `
     select request_hash, resource_id, answer_status, answer_headers, answer_body,
       coalesce(expires_at <= now(), false) as expired
-    from ${table} where tenant = $1 and scope = $2 and key_digest = $3`,
+    from ${table} where tenant = k.tenant and scope = k.scope and key_digest = k.keyDigest`,
 
   deleteExpired: `
     delete from ${table} where tenant = $1 and scope = $2 and key_digest = $3 and expires_at <= now()`,

@@ -53,7 +53,7 @@ export function statementsFor(table: SagaTable<unknown>, field: PersistentField)
       delete from ${name} where tenant = $${first} and workflow_id = $${first + 1}
         and ${id} <> $${first + 2} and decision is null and exists (select from claim)`,
 
-    read: `select ${withRecord} from ${name} o ${joinRecord} where o.tenant = $1 and o.${id} = $2 and ${only}`,
+    read: `select ${withRecord} from ${name} o ${joinRecord} where o.tenant = k.tenant and o.${id} = k.id and ${only}`,
 
     needingAttention: `
       select ${withRecord} from ${name} o ${joinRecord}

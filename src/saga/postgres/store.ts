@@ -11,6 +11,7 @@ import type {
   StepNotes,
   StepRecord,
 } from '../common/index.js';
+import { batchedRead } from './batched-read.js';
 import { createLeases } from './leases.js';
 import { explainMissingTable, NotMigrated } from './migrate.js';
 import { announceOutcome, announceProgress } from './outcome-feed.js';
@@ -74,6 +75,7 @@ export function sagaStore<Input>(
   const sql = statementsFor(table, field);
   const onNotifyError = (error: unknown): void => listener.onNotifyError?.(error);
   const { records, leases } = supportOf(table);
+  const readRow = batchedRead<'tenant' | 'id', JoinedRow>(pool, ['tenant', 'id'], sql.read);
   const valuesOf = (saga: SagaInstance<Input>, extra?: Columns): unknown[] => {
     const columns = { ...table.toColumns(saga.input), ...extra, plan: saga.plan };
     return [saga.tenant, saga.id, saga.workflowId, JSON.stringify(columns)];
@@ -110,8 +112,8 @@ export function sagaStore<Input>(
 
     /** @returns undefined also for another tenant's saga. */
     async read(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
-      const { rows } = await pool.query<JoinedRow>(prepared(sql.read, [tenant, id]));
-      return rows[0] && toOpenSaga(table, rows[0]);
+      const row = await readRow({ tenant, id });
+      return row && toOpenSaga(table, row);
     },
 
     /** The sagas with a stuck call, oldest first. */

@@ -8,7 +8,14 @@ import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const SUBPATHS = ['workflow', 'fastify', 'worker', 'postgres', 'participant', 'testing'];
-const DEPENDENCIES = ['@types/pg', 'canonicalize', 'fastify-plugin', 'p-limit', 'postgrator'];
+const DEPENDENCIES = [
+  '@types/pg',
+  'canonicalize',
+  'dataloader',
+  'fastify-plugin',
+  'p-limit',
+  'postgrator',
+];
 const TEMPORAL = ['activity', 'client', 'common', 'testing', 'worker', 'workflow'];
 
 interface Manifest {
@@ -57,7 +64,8 @@ try {
   cpSync(join(ROOT, 'migrations/saga'), join(staging, 'migrations/saga'), { recursive: true });
   cpSync(join(ROOT, 'LICENSE'), join(staging, 'LICENSE'));
   cpSync(join(ROOT, 'docs/library.md'), join(staging, 'README.md'));
-  cpSync(join(ROOT, 'docs/tutorial.md'), join(staging, 'tutorial.md'));
+  const tutorial = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');
+  writeFileSync(join(staging, 'tutorial.md'), tutorial.replaceAll('](library.md', '](README.md'));
   // On Windows npm is a batch file, which only a shell can run.
   const options = { cwd: staging, encoding: 'utf8', shell: process.platform === 'win32' } as const;
   const name = execFileSync('npm', ['pack', '--silent'], options).trim();

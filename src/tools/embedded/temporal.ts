@@ -47,6 +47,7 @@ const TUNING = [
   'history.hostLevelCacheMaxSize=10000',
   'system.forceSearchAttributesCacheRefreshOnRead=false',
   'system.enableEagerWorkflowStart=true',
+  'system.enableActivityEagerExecution=true',
 ];
 
 /** Memory for speed: at Go's default of 100 the collector takes a fifth of the server's time. */
