@@ -10,6 +10,7 @@ describe('the environment', () => {
       IDEMPOTENCY_TTL_SECONDS: '7d',
       WAIT_SECONDS: '61',
       FAULTS: 'maybe',
+      STEP_EXECUTION: 'batched',
       DATABASE_URL: 'mysql://u:secret@db/orders',
       API_KEYS: 'acme:good,secret',
     };
@@ -27,6 +28,17 @@ describe('the environment', () => {
         return true;
       },
     );
+  });
+
+  it('limits activities on Temporal Cloud only, unless it is told otherwise', () => {
+    const limitAt = (TEMPORAL_ADDRESS: string, MAX_ACTIVITIES_PER_SECOND = '') =>
+      parseConfig({ TEMPORAL_ADDRESS, MAX_ACTIVITIES_PER_SECOND }).maxActivitiesPerSecond;
+
+    assert.equal(limitAt('shop.a1b2c.tmprl.cloud:7233'), 150);
+    assert.equal(limitAt('us-east-1.aws.api.temporal.io:7233'), 150);
+    assert.equal(limitAt('shop.a1b2c.tmprl.cloud:7233', '0'), undefined);
+    assert.equal(limitAt('temporal:7233'), undefined);
+    assert.equal(limitAt('temporal:7233', '40'), 40);
   });
 
   it('may have the service links of Kubernetes, which are no ports of ours', () => {

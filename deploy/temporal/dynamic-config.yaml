@@ -17,3 +17,6 @@ history.visibilityTaskBatchSize:
 # Lets a start hand its first task to a worker in the same process. Changes nothing for the others.
 system.enableEagerWorkflowStart:
   - value: true
+# Lets a worker run the activity that it has just scheduled, without a trip through the task queue.
+system.enableActivityEagerExecution:
+  - value: true

@@ -17,6 +17,8 @@ const ISSUERS: Readonly<Record<number, RegExp>> = {
 const MIN_LENGTH = 14;
 const MAX_LENGTH = 128;
 
+const STARTS_WITH_DIGITS = new RegExp(`^(?: ?\\d){${MIN_LENGTH}}`);
+
 const SEPARATORS = /[\s\p{Pd}\p{Cf}\u2212._/|,;]+/gu;
 
 /** Two numbers that punctuation joins, such as 5512345678907_001. No card is written in such long groups. */
@@ -59,6 +61,7 @@ export function isCardNumber(text: string): boolean {
   if (COMPOSITE_ID.test(text)) return false;
   // NFKC turns full-width digits into plain ones.
   const plain = text.normalize('NFKC').replaceAll(SEPARATORS, ' ').trim();
+  if (!STARTS_WITH_DIGITS.test(plain)) return false;
   return Object.entries(ISSUERS).some(([length, issuer]) => {
     const [number = ''] = new RegExp(`^(?: ?\\d){${length}}`).exec(plain) ?? [];
     const digits = number.replaceAll(' ', '');

@@ -1,4 +1,4 @@
-import helmet from '@fastify/helmet';
+import helmet from 'helmet';
 import type { HttpApp } from '../platform/http/app.js';
 
 /**
@@ -21,11 +21,13 @@ const CONTENT_SECURITY_POLICY = {
 
 /** Adds the headers that keep browsers from being turned against our pages to every answer. */
 export function protectPages(app: HttpApp): void {
-  void app.register(helmet, {
+  // Not @fastify/helmet, which parses these options again for each request.
+  const protect = helmet({
     // Not "upgrade-insecure-requests", which is among its defaults: `npm start` serves plain HTTP.
     contentSecurityPolicy: { useDefaults: false, directives: CONTENT_SECURITY_POLICY },
     // A matter of who ends TLS, which is not us; said here it would also hold for their other services.
     strictTransportSecurity: false,
     frameguard: { action: 'deny' },
   });
+  app.addHook('onRequest', (request, reply, done) => protect(request.raw, reply.raw, () => done()));
 }

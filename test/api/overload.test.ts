@@ -115,13 +115,13 @@ describe('requests that wait for their orders', () => {
     assert.equal((await waited)?.status, 201);
   });
 
-  it('look at their rows a few at a time, and all get there', async () => {
+  it('look at their rows in one turn, so that the reads share a statement', async () => {
     const { state, wakes, waiting } = world(1_000);
 
     const all = Array.from({ length: 500 }, () => waiting(intent, 'run', 60, response()));
     for (const wake of wakes) wake({ workflowId: 'w' });
     await new Promise((resolve) => setImmediate(resolve));
-    assert.equal(state.looks, 10);
+    assert.equal(state.looks, 500);
     state.end();
 
     const answers = await Promise.all(all);

@@ -34,7 +34,7 @@ const POLL_INTERVAL_MS = 50;
  * A queue goes through all tasks since its last checkpoint whenever it reads new ones, so an order costs the more the
  * more there were: each 2 s, not each 30.
  *
- * Of orders that have ended it keeps 10,000 in memory, and not 128,000 for an hour: nobody asks for most of them.
+ * It keeps 2,000 workflows in memory instead of 128,000. Eager starts and activities skip the task queue.
  */
 const TUNING = [
   'history.transferProcessorMaxPollRPS=2000',
@@ -44,14 +44,14 @@ const TUNING = [
   'history.visibilityProcessorMaxPollRPS=1',
   'history.visibilityTaskBatchSize=1000',
   'history.visibilityProcessorSchedulerWorkerCount=1',
-  'history.hostLevelCacheMaxSize=10000',
+  'history.hostLevelCacheMaxSize=2000',
   'system.forceSearchAttributesCacheRefreshOnRead=false',
   'system.enableEagerWorkflowStart=true',
   'system.enableActivityEagerExecution=true',
 ];
 
 /** Memory for speed: at Go's default of 100 the collector takes a fifth of the server's time. */
-const SERVER_ENVIRONMENT = { GOGC: '400' };
+const SERVER_ENVIRONMENT = { GOGC: '200' };
 
 const SEARCH_ATTRIBUTES = [ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE];
 

@@ -187,7 +187,7 @@ async function reach<T>(name: string, asking: Promise<T>): Promise<T> {
     if (error instanceof CommandFailure) throw error;
     const reason = reasonOf(error);
     if (name === 'Postgres' && !isDatabaseUnavailable(error) && !isNotMigrated(error)) throw error;
-    throw new CommandFailure(EXIT.unreachable, `Cannot read from ${name}: ${reason}`, {
+    throw new CommandFailure(EXIT.unreachable, `Cannot read ${name}: ${reason}`, {
       todo: 'See what is wrong with "npx order-saga doctor".',
     });
   }
