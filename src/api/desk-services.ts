@@ -105,5 +105,5 @@ async function call(
   );
   if (status === 400) throw new Problem(PROTOCOL_PROBLEMS['validation-failed']);
   if (status < 300 && json !== undefined) return json;
-  throw unavailable('overloaded', `${service.url}${path} answered ${status}`);
+  throw unavailable('overloaded', `${service.url}${path} returned ${status}`);
 }

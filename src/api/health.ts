@@ -55,7 +55,7 @@ export function addHealthRoutes(app: HttpApp, dependencies: HealthDependencies):
 class NotMet extends Error {}
 
 async function check(name: string, look: () => Promise<string>): Promise<Check> {
-  const late = (): Error => new NotMet(`no answer within ${CHECK_TIMEOUT_MS} ms`);
+  const late = (): Error => new NotMet(`no response within ${CHECK_TIMEOUT_MS} ms`);
   try {
     return { name, ok: true, detail: await within(CHECK_TIMEOUT_MS, look(), late) };
   } catch (error) {

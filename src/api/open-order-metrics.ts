@@ -33,7 +33,7 @@ export function createOpenOrderMetrics(
   });
   const amount = new Gauge({
     name: 'order_saga_attention_amount_minor_units',
-    help: 'Money of the orders that need a person, in minor units of its currency.',
+    help: 'Money of the orders that need an operator, in minor units of its currency.',
     labelNames: ['currency'],
     registers,
   });

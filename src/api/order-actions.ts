@@ -19,7 +19,7 @@ const NOT_SIGNALLED =
   'The operator action did not reach the workflow. Repeat it after the time in Retry-After.';
 
 const WHOSE_KEY =
-  'The key of this order was used before, and may still belong to the earlier order. Repeat the request that placed the order, with the same key, after the time in Retry-After: its answer names the order that there is.';
+  'The key of this order was used before, and may still belong to the earlier order. Repeat the request that placed the order, with the same key, after the time in Retry-After: its response names the right order.';
 
 export interface OrderActionDependencies {
   readonly authentication: Authentication;

@@ -10,21 +10,21 @@ export const requestLabel = (kind: RequestKind): string =>
 
 export const claims = new Counter({
   name: 'order_saga_claims_total',
-  help: 'Requests with a key by what they met: nothing, an answer, a running order, one to be driven on, another body.',
+  help: 'Requests with an idempotency key, by what they found under that key.',
   labelNames: ['kind'],
   registers: [registry],
 });
 
 export const ordersEnded = new Counter({
   name: 'order_saga_orders_ended_total',
-  help: 'Orders that ended, each counted once, by the process that saved the answer.',
+  help: 'Orders that ended, each counted once, by the process that stored the response.',
   labelNames: ['outcome', 'reason'],
   registers: [registry],
 });
 
 export const orderSeconds = new Histogram({
   name: 'order_saga_order_duration_seconds',
-  help: 'Orders from their claim to their saved answer.',
+  help: 'Time from the idempotency record to the stored response.',
   labelNames: ['outcome'],
   // Up to the day that an order may wait for a person.
   buckets: [...DURATION_BUCKETS_SECONDS, 300, 1_800, 14_400, 86_400],
@@ -33,7 +33,7 @@ export const orderSeconds = new Histogram({
 
 export const attentionOrders = new Counter({
   name: 'order_saga_attention_orders_total',
-  help: 'Orders one of whose undos came to need a person, each time that it did.',
+  help: 'Orders that came to need an operator, counted each time.',
   registers: [registry],
 });
 

@@ -35,13 +35,17 @@ const CASES: readonly (readonly [string, Evidence, RegExp])[] = [
   ],
   ['a cancelled order that keeps the money', withPayment(undone, [CHARGE]), /charge has no refund/],
   ['a refund of nothing', withPayment(undone, [REFUND]), /refund without a charge/],
-  ['a charge that is lost', withPayment(undone, []), /charge is said to be done and is not there/],
+  ['a charge that is lost', withPayment(undone, []), /charge is recorded as done, but is not in/],
   [
     'a reservation that was refused',
     { ...undone, inventory: { ledger: [RESERVE], calls: [] } },
-    /reservation is said to be refused and is there/,
+    /reservation is recorded as rejected, but is in/,
   ],
-  ['a charge under a barred key', withPayment(undone, [BARRED, CHARGE, REFUND]), /that was barred/],
+  [
+    'a charge under a barred key',
+    withPayment(undone, [BARRED, CHARGE, REFUND]),
+    /that was blocked/,
+  ],
   ['another amount', withPayment(kept, [{ ...CHARGE, amount: 1 }]), /not of what the order is of/],
   ['another currency', withPayment(kept, [{ ...CHARGE, currency: 'EUR' }]), /not of what/],
   [
@@ -60,22 +64,22 @@ const CASES: readonly (readonly [string, Evidence, RegExp])[] = [
     { ...undone, payment: { ledger: [], calls: [call] } },
     /took effect at .* and has no line/,
   ],
-  ['two claims', { ...kept, claims: [claim, claim] }, /2 claims name/],
+  ['two claims', { ...kept, claims: [claim, claim] }, /2 idempotency records name/],
   [
     'a claim that goes on',
     { ...kept, claims: [{ ...claim, status: 'processing' }] },
-    /claim is processing, and the order is confirmed/,
+    /record is processing, and the order is confirmed/,
   ],
   [
     'a claim of another workflow',
     { ...kept, claims: [{ ...claim, workflowId: 'order-x' }] },
     /names the workflow order-x/,
   ],
-  ['another answer', { ...kept, claims: [{ ...claim, answerBody: '{}' }] }, /saved answer, 201/],
+  ['another answer', { ...kept, claims: [{ ...claim, answerBody: '{}' }] }, /stored response, 201/],
   [
     'a second order of the key in one life',
     { ...kept, others: [{ ...kept.order, id: anOrder().orderId, status: 'processing' }] },
-    /second order in the same life/,
+    /second order before it expired/,
   ],
   [
     'a workflow of another order',

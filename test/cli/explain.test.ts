@@ -201,7 +201,7 @@ describe('explain and doctor', () => {
     const mended = await run('explain', orderId);
 
     assert.deepEqual([text.exitCode, asJson.exitCode, mended.exitCode], [5, 5, 0]);
-    assert.match(text.out, /CONTRADICTION: the saved answer, 402, is not that of .*, 201\.\n/);
+    assert.match(text.out, /CONTRADICTION: the stored response, 402, is not that of .*, 201\.\n/);
     assert.match(text.out, /\n1 order, 1 charge, .*: 1 contradictions\n$/);
     const { isSound, contradictions } = jsonOf(asJson) as unknown as Explained;
     assert.deepEqual([isSound, contradictions.length], [false, 1]);

@@ -100,11 +100,8 @@ describe('the manual, pasted into a shell,', function () {
         await paste(`${variable ?? ''}\n${block}`);
         await until(async () => (await refund())?.status === 'succeeded');
 
-        const { refunds } = JSON.parse(await paste(check)) as { refunds: RefundDocument[] };
-        assert.deepEqual(
-          refunds.map(({ refundId, steps }) => [found.includes(refundId), steps[0]?.state]),
-          [[true, state]],
-        );
+        assert.ok(found.includes((await refund())!.refundId));
+        assert.match(await paste(check), new RegExp(`^ +refund: ${state}$`, 'm'));
         assert.deepEqual(await stack.payment.kinds(shell.orderId), ledger);
       });
     }

@@ -144,7 +144,7 @@ const FAULTS: readonly (readonly [string, Evidence, RegExp])[] = [
   ['a hold of another amount', captured({ ...HOLD, amount: 1 }, CHARGE), /not of what the order/],
   ['a hold with automatic capture', withPayment(kept, [HOLD, CHARGE]), /not use manual capture/],
   ['a hold that stays', soldOut(HOLD), /hold was not voided/],
-  ['a hold that is lost', soldOut(), /hold is said to be placed/],
+  ['a hold that is lost', soldOut(), /hold is recorded as placed/],
   [
     'a capture without an entry',
     called(soldOut(HOLD, BARRED), 'capture', `${orderId}:cap`),

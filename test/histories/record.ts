@@ -36,13 +36,13 @@ function withoutMachine(name: string, value: unknown): unknown {
   return name === 'identity' ? 'worker' : value;
 }
 
-async function record({ workflow, cancelAt, operator, poison, isManual, ...scenario }: Recording) {
+async function record({ workflow, cancelAt, operator, poison, isManual, stepExecution, ...scenario }: Recording) {
   const input = anInput(anOrder(isManual && { capture: 'manual' }), { waitDeadlineSeconds: 30 });
   const refundId = input.id.replace('ORD', 'REF');
   const refund = { refundId, orderId: input.id, amountMinor: 1_000, currency: 'JPY', restock: true };
 const type = workflow ?? 'placeOrder';
 const { workflowId, args } = {
-placeOrder: { workflowId: input.workflowId, args: [input] },
+placeOrder: { workflowId: input.workflowId, args: [{ ...input, stepExecution }] },
 repairOrder: { workflowId: repairWorkflowId(input.id), args: [{ ...input, isFirstStart: false }] },
 refundOrder: {
   workflowId: input.workflowId,

@@ -8,6 +8,7 @@ export interface Recording extends Scenario {
 /** The workflow type, if it is not `placeOrder`. */
 readonly workflow?: 'repairOrder' | 'refundOrder' | 'reconcileOrders' | 'purgeClaims';
   readonly isManual?: true;
+  readonly stepExecution?: 'local';
   /** Cancels the order at the first call of this operation. */
   readonly cancelAt?: Operation;
   /** Plays the operator. */
@@ -83,11 +84,18 @@ const PAYMENTS = {
   },
 } satisfies Record<string, Recording>;
 
+const LOCAL = Object.fromEntries(
+  (['confirmed', 'confirmed-after-retries', 'out-of-stock', 'cancelled-at-payment', 'confirmed-after-a-wait'] as const).map(
+    (name) => [`local-${name}`, { ...{ ...ORDERS, ...PAYMENTS }[name], stepExecution: 'local' as const }],
+  ),
+);
+
 const REPAIR = { ...DONE, workflow: 'repairOrder' } as const;
 
 /** Each way that a workflow can end, by the name of its history. */
 export const RECORDINGS: Readonly<Record<string, Recording>> = {
   ...ORDERS,
+  ...LOCAL,
   ...PAYMENTS,
   repair: REPAIR,
   'repair-of-confirmed': { ...REPAIR, decided: 'keep' },

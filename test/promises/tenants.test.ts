@@ -64,7 +64,10 @@ describe('promise: tenants', () => {
 
     assert.deepEqual([unknown, misused], [1, 2]);
     assert.match(what, /^There is no tenant/);
-    assert.match(usage, /^Say one of add, list, rotate, revoke\.\n\nUsage: order-saga clients/);
+    assert.match(
+      usage,
+      /^The command must be one of add, list, rotate, revoke\.\n\nUsage: order-saga clients/,
+    );
   });
 
   it('another tenant’s order is an unknown order, byte for byte, at every address', async () => {

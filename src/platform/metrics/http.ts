@@ -4,7 +4,7 @@ import { DURATION_BUCKETS_SECONDS, registry } from './registry.js';
 
 const requestSeconds = new Histogram({
   name: 'order_saga_http_request_duration_seconds',
-  help: 'Requests by route, from their head to the end of the answer; a stream of events lasts as long as it is read.',
+  help: 'Request duration by route. An event stream lasts as long as it is read.',
   labelNames: ['method', 'route', 'status'],
   buckets: DURATION_BUCKETS_SECONDS,
   registers: [registry],
@@ -12,7 +12,7 @@ const requestSeconds = new Histogram({
 
 const problems = new Counter({
   name: 'order_saga_problems_total',
-  help: 'Requests answered with a problem that is no outcome of an order, by its slug.',
+  help: 'Error responses other than order outcomes, by slug.',
   labelNames: ['slug', 'status'],
   registers: [registry],
 });
@@ -25,7 +25,7 @@ problems.inc({ slug: 'rate-limited', status: 429 }, 0);
 
 export const replays = new Counter({
   name: 'order_saga_replays_total',
-  help: 'Final answers given to another request than the one that started the order.',
+  help: 'Final responses sent to a request other than the one that started the order.',
   registers: [registry],
 });
 

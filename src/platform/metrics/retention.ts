@@ -3,7 +3,7 @@ import { registry } from './registry.js';
 
 export const keyTtl = new Gauge({
   name: 'order_saga_key_ttl_seconds',
-  help: 'How long a finished key replays its answer, as the worker was told at its start.',
+  help: 'How long a finished key replays its response: the IDEMPOTENCY_TTL_SECONDS of this worker.',
   registers: [registry],
 });
 

@@ -69,7 +69,7 @@ export const slugOf = ({ type }: Answer['json']): string =>
 /** "Title. What to do next." */
 export function problemText({ status, json }: Answer): string {
   const { title, detail } = json;
-  if (typeof title !== 'string') return `The API answered ${status}.`;
+  if (typeof title !== 'string') return `The API returned ${status}.`;
   return typeof detail === 'string' ? `${title}. ${detail}` : title;
 }
 

@@ -65,7 +65,7 @@ export function changes(
     const isChanged = step.compensationState !== (earlier(step)?.compensationState ?? 'none');
     return [
       ...said.map((one) => ({
-        text: `${actorOf(one)} says ${one.action} of the ${undo}: ${one.why}`,
+        text: `${actorOf(one)} asked to ${one.action} the ${undo}: ${one.why}`,
         at: one.at,
       })),
       ...(isChanged

@@ -83,7 +83,7 @@ async function open(
   });
   const isRefused = [401, 403, 404].includes(response.status);
   if (isRefused) throw new CallError(response.status, 'There is no such order for this token.');
-  if (!response.ok) throw new Error(`answered ${response.status}`);
+  if (!response.ok) throw new Error(`returned ${response.status}`);
   return response;
 }
 

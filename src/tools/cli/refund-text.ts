@@ -38,7 +38,8 @@ function detailsOf({ reason, failureCode, who, operator, steps }: RefundDocument
     actor && `requested by ${actorOf({ who: actor, operator: operator ?? actor })}`,
     failureCode && `failure code: ${failureCode}`,
     ...steps.flatMap(({ name, state, lastError, interventions = [] }) => [
-      name === 'restock' && `restock: ${state}`,
+      // An operator pays by other means only if the service has not paid.
+      (name === 'restock' || interventions.length > 0) && `${name}: ${state}`,
       lastError && `last error of ${name}: ${lastError}`,
       ...interventions.map((one) => `${one.action} at ${one.at} by ${actorOf(one)}: ${one.why}`),
     ]),

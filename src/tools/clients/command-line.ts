@@ -4,14 +4,14 @@ import type { Client } from '../../store/clients.js';
 
 export const HELP = `Usage: order-saga clients <command> [options]
 
-Keeps the clients of the API in Postgres: their names and the SHA-256 of their tokens. A token is shown
-once, on standard output, when it is made. A running API takes every change within two seconds.
+Manages the API's tenants and operators in Postgres, which stores only the SHA-256 of each token. A new token
+is printed once, on standard output. A running API sees each change within two seconds.
 
-  add <name>       Makes a client and shows its token.
-  list             Shows the clients and their tokens, by id; --all also those that are no longer good.
-  rotate <name>    Makes another token and shows it. The tokens the client had end at once,
-                   or after --overlap=<seconds>: long enough to bring the new one to the client.
-  revoke <name>    Ends all tokens of a client at once; with --token=<id> only that one.
+  add <name>       Creates a client and prints its token.
+  list             Lists the clients and their token ids. --all includes revoked and expired tokens.
+  rotate <name>    Creates a new token and prints it. The old tokens expire at once,
+                   or after --overlap=<seconds>.
+  revoke <name>    Revokes all tokens of a client, or with --token=<id> only that one.
 
 Options:
   --operator       The client is an operator; without it, a tenant.
@@ -21,7 +21,7 @@ Options:
 A name is 1 to 64 of A-Z a-z 0-9 . _ -
 The database is DATABASE_URL, or else the one of the stack that runs on DATA_DIR (default .data).
 
-Exit codes: 0 done, 1 not done (see the message), 2 not understood.
+Exit codes: 0 success, 1 failure, 2 usage error.
 `;
 
 /** A command line, understood. */
@@ -57,7 +57,7 @@ export function parseCommand(args: readonly string[]): Command {
   if (values.help === true || command === 'help') return { name: 'help', json };
   const options = command === undefined ? undefined : OPTIONS[command];
   if (command === undefined || options === undefined) {
-    throw new UsageError(`Say one of ${Object.keys(OPTIONS).join(', ')}.`);
+    throw new UsageError(`The command must be one of ${Object.keys(OPTIONS).join(', ')}.`);
   }
   const foreign = Object.keys(values).find((key) => key !== 'json' && !options.includes(key));
   if (foreign !== undefined) throw new UsageError(`"${command}" takes no --${foreign}.`);

@@ -144,7 +144,7 @@ export function createTeller(stage: Stage, { out, paint }: Terminal) {
         ...(token !== undefined && { authorization: `Bearer ${token}` }),
       },
     });
-    if (!response.ok) throw new Error(`${url}${path} answered ${response.status}.`);
+    if (!response.ok) throw new Error(`${url}${path} returned ${response.status}.`);
     return response.json();
   }
 

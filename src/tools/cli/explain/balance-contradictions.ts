@@ -47,9 +47,9 @@ function ofCancelled(evidence: Evidence, name: BookedStep): readonly string[] {
   const isThere = entriesOf(evidence[name], kind).length > 0;
   const found: string[] = [];
   if (maker?.state === 'done' && !isThere)
-    found.push(`the ${done} is said to be done and is not there`);
+    found.push(`the ${done} is recorded as done, but is not in the ledger`);
   if (maker?.state === 'refused' && isThere)
-    found.push(`the ${done} is said to be refused and is there`);
+    found.push(`the ${done} is recorded as rejected, but is in the ledger`);
   if (isThere && entriesOf(evidence[name], undone).length === 0 && !isResolved(evidence, name)) {
     found.push(`the order is cancelled and its ${done} has no ${undone}`);
   }
@@ -61,7 +61,7 @@ function ofReturnedPayment(evidence: Evidence): readonly string[] {
   const has = (kind: 'authorize' | 'charge' | 'void'): boolean =>
     entriesOf(payment, kind).length > 0;
   if (order.input.capture && stepOf(evidence, 'payment')?.state === 'done' && !has('authorize')) {
-    return ['the hold is said to be placed and is not there'];
+    return ['the hold is recorded as placed, but is not in the ledger'];
   }
   if (isResolved(evidence, 'payment')) return [];
   const found: string[] = [];

@@ -32,25 +32,27 @@ function outcomeOf({ status, reason }: OrderRow): SagaOutcome | undefined {
 
 function claimContradictions({ order, others, claims }: Evidence): readonly string[] {
   const found: string[] = [];
-  if (claims.length > 1) found.push(`${claims.length} claims name this one order`);
+  if (claims.length > 1) found.push(`${claims.length} idempotency records name this order`);
   const overlapping = others.filter((other) => livedTogether(order, other));
   for (const other of overlapping) {
-    found.push(`the key has a second order in the same life, ${other.id}`);
+    found.push(`the key made a second order before it expired, ${other.id}`);
   }
   const outcome = outcomeOf(order);
   for (const claim of claims) {
     if (claim.workflowId !== order.workflowId) {
-      found.push(`the claim names the workflow ${claim.workflowId}, the order ${order.workflowId}`);
+      found.push(
+        `the idempotency record names the workflow ${claim.workflowId}, the order ${order.workflowId}`,
+      );
     }
     if ((claim.status === 'completed') !== (outcome !== undefined)) {
-      found.push(`the claim is ${claim.status}, and the order is ${order.status}`);
+      found.push(`the idempotency record is ${claim.status}, and the order is ${order.status}`);
       continue;
     }
     if (outcome === undefined) continue;
     const answer = responseOf(outcome, order.id, order.workflowId);
     if (claim.answerStatus !== answer.status || claim.answerBody !== answer.body) {
       found.push(
-        `the saved answer, ${claim.answerStatus ?? 'none'}, is not that of the order’s end, ${answer.status}`,
+        `the stored response, ${claim.answerStatus ?? 'none'}, is not that of the order’s outcome, ${answer.status}`,
       );
     }
   }
@@ -75,7 +77,7 @@ function workflowContradictions(evidence: Evidence): readonly string[] {
     found.push(`the workflow was started for ${String(workflow.memo['resourceId'])}`);
   }
   if (isOfThisOrder && claim !== undefined && workflow.memo['requestHash'] !== claim.requestHash) {
-    found.push('the workflow was started for another request than the claim has');
+    found.push('the workflow was started for a request other than that of the idempotency record');
   }
   const own = isOfThisOrder ? [workflow] : [];
   for (const one of [...own, ...(repair === undefined ? [] : [repair])]) {
@@ -94,7 +96,7 @@ function closeContradictions(
 ): readonly string[] {
   const { workflowId, status, result } = workflow;
   if (status === 'FAILED')
-    return [`the workflow ${workflowId} has failed: a bug, a person must look`];
+    return [`the workflow ${workflowId} has failed: this is a bug, and needs an operator`];
   if (status !== 'COMPLETED') return [];
   const { status: end } = (result ?? {}) as Partial<SagaOutcome>;
   // A repair of a kept order changes nothing and says so by its own result.

@@ -180,14 +180,15 @@ export async function prove(
 }
 
 /** A server that can't be asked is named, as there is no proof without it. */
-async function reach<T>(name: string, asking: Promise<T>): Promise<T> {
+async function reach<T>(source: string, asking: Promise<T>): Promise<T> {
   try {
     return await asking;
   } catch (error) {
     if (error instanceof CommandFailure) throw error;
     const reason = reasonOf(error);
-    if (name === 'Postgres' && !isDatabaseUnavailable(error) && !isNotMigrated(error)) throw error;
-    throw new CommandFailure(EXIT.unreachable, `Cannot read ${name}: ${reason}`, {
+    if (source === 'Postgres' && !isDatabaseUnavailable(error) && !isNotMigrated(error))
+      throw error;
+    throw new CommandFailure(EXIT.unreachable, `Cannot read from ${source}: ${reason}`, {
       todo: 'See what is wrong with "npx order-saga doctor".',
     });
   }

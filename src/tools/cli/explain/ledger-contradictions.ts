@@ -66,7 +66,7 @@ function countContradictions(evidence: Evidence, name: BookedStep): readonly str
   if (count(undo) > 0 && count(forward) === 0)
     found.push(`there is a ${undo} without a ${forward}`);
   if (count('void') > 0 && count(forward) > 0) {
-    found.push(`there is a ${forward} under a key that was barred`);
+    found.push(`there is a ${forward} under a key that was blocked`);
   }
   return found;
 }
