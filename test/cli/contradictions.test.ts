@@ -89,7 +89,7 @@ const CASES: readonly (readonly [string, Evidence, RegExp])[] = [
   [
     'a workflow of another request',
     withWorkflow(kept, { memo: { resourceId: orderId, requestHash: 'x' } }),
-    /another request/,
+    /a request other than/,
   ],
   ['a workflow that ended otherwise', withWorkflow(kept, { result: SOLD_OUT }), /ended cancelled/],
   ['a workflow that has failed', withWorkflow(kept, { status: 'FAILED' }), /has failed/],

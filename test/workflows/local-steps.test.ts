@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { ApplicationFailure, defaultPayloadConverter } from '@temporalio/common';
 import { Worker } from '@temporalio/worker';
 import { anInput } from '../support/orders.js';
 import { DONE, endOf, eventsOf, SOLD_OUT, startOrderRuns } from '../support/order-runs.js';
@@ -62,6 +64,44 @@ describe('local steps', () => {
 
     assert.equal(ends, 'payment-declined');
     assert.equal(operationsOf(seen), 'charge decide release refund save');
+  });
+
+  it('compensate the whole plan after a rejection if a workflow task was lost', async () => {
+    const input = aLocalInput();
+    const seen = await runs.world.prepare(input, { ...DONE, payment: 'refused' });
+
+    // The response carries the first task, and nobody runs it.
+    const { eagerWorkflowTask } = await runs.client.workflowService.startWorkflowExecution({
+      ...{ namespace: 'default', workflowId: input.workflowId, requestId: randomUUID() },
+      workflowType: { name: 'placeOrder' },
+      taskQueue: { name: runs.taskQueue },
+      input: { payloads: [defaultPayloadConverter.toPayload(input)] },
+      workflowTaskTimeout: { nanos: 999_000_000 },
+      requestEagerExecution: true,
+    });
+
+    assert.ok(eagerWorkflowTask);
+    assert.equal(await endOf(runs.handleOf(input.workflowId)), 'payment-declined');
+    assert.equal(operationsOf(seen), 'charge decide release refund save');
+  });
+
+  it('wait as long as the service asks before the regular activity', async () => {
+    const onCall = ({ operation, nth }: Call) =>
+      operation === 'charge' && nth === 1
+        ? Promise.reject(ApplicationFailure.create({ message: 'busy', nextRetryDelay: '3s' }))
+        : Promise.resolve();
+
+    const { ends, handle } = await run({ ...DONE, onCall });
+
+    const timers = (await eventsOf(handle)).flatMap((one) => one.timerStartedEventAttributes ?? []);
+    assert.equal(ends, 'confirmed');
+    assert.deepEqual(
+      timers.map(
+        ({ startToFireTimeout: after }) =>
+          Number(after?.seconds) * 1_000 + (after?.nanos ?? 0) / 1e6,
+      ),
+      [500, 2_500],
+    );
   });
 
   it('leave both effects or none, whatever the services do', async () => {

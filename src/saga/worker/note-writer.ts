@@ -37,7 +37,7 @@ export function createNoteWriter(store: Pick<SagaStore, 'writeNotes'>): NoteWrit
 
   function writeIn(delayMs: number): void {
     if (isClosed || timer !== undefined || unwritten.size === 0) return;
-    timer = setTimeout(() => (writing = write()), delayMs).unref();
+    timer = setTimeout(() => void (writing = write()), delayMs).unref();
   }
 
   async function write(): Promise<void> {

@@ -13,7 +13,6 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import type { ActivityOptions } from '@temporalio/workflow';
-import { msToNumber } from '@temporalio/common';
 import { allowedDelayMs, FIRST_BACKOFF_MS, maxBackoffMs } from '../common/index.js';
 import type { StepContext } from '../common/index.js';
 
@@ -54,9 +53,15 @@ export async function runLocally(
     if (!(error instanceof TemporalFailure)) throw error;
     const failure = [error, error.cause].find((one) => one instanceof ApplicationFailure);
     if (failure?.nonRetryable) throw error;
-    await backOff(msToNumber(failure?.nextRetryDelay ?? 0), endMs - Date.now(), deadlineMs);
+    await backOff(requestedDelayMs(failure), endMs - Date.now(), deadlineMs);
     return fallBack(endMs - Date.now());
   }
+}
+
+/** The SDK drops `nextRetryDelay` when it decodes a failure, so this reads the raw one. */
+function requestedDelayMs(error: ApplicationFailure | undefined): number {
+  const delay = error?.failure?.applicationFailureInfo?.nextRetryDelay;
+  return Number(delay?.seconds ?? 0) * 1_000 + (delay?.nanos ?? 0) / 1e6;
 }
 
 /** The first timer is shielded. It ends the workflow task, after which a run and its replay agree about a cancel. */
