@@ -40,9 +40,9 @@ const TUNING = {
   maxCachedWorkflows: 500,
   // A hanging service holds each slot for the whole step timeout.
   maxConcurrentActivityTaskExecutions: 300,
-  // A local step holds one of each while it runs, and its order must stay cached.
-  maxConcurrentWorkflowTaskExecutions: 300,
-  maxConcurrentLocalActivityExecutions: 300,
+  // A local step holds one of each while it runs. With more, a saturated worker would let its tasks time out.
+  maxConcurrentWorkflowTaskExecutions: 200,
+  maxConcurrentLocalActivityExecutions: 200,
   // Each poll fetches one task per round trip, and Temporal may be far away.
   maxConcurrentWorkflowTaskPolls: 10,
   maxConcurrentActivityTaskPolls: 10,

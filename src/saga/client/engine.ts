@@ -85,12 +85,12 @@ export async function startOnce(
     try {
       const { firstExecutionRunId: runId } = await callEngine(starter, () =>
         starter.workflow.start(workflowType, {
+          workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
           ...options,
           workflowId,
           memo: { ...memo },
           workflowIdReusePolicy: 'REJECT_DUPLICATE',
           workflowIdConflictPolicy: 'FAIL',
-          workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
           requestEagerStart: eagerClient !== undefined,
         }),
       );

@@ -3,6 +3,9 @@ import type { RecordRef, SagaDefinition, SagaInstance, SagaStart } from '../comm
 import type { WorkflowStart } from './engine.js';
 import type { SagaOptions } from './options.js';
 
+/** Local steps run inside one workflow task. If it times out on a busy worker, its calls are all made again. */
+const LOCAL_TASK_TIMEOUT = '15s';
+
 /** How to start a saga's workflow, or its repair. */
 export function workflowOptions<Input>(
   definition: SagaDefinition<Input>,
@@ -12,18 +15,21 @@ export function workflowOptions<Input>(
   { isRepair = false, isFirstStart = false, isCancelled = false },
 ): WorkflowStart {
   const { taskQueue, limits, legacy, stepExecution } = options;
+  const isLocal =
+    stepExecution === 'local' && plan !== null && !isRepair && !definition.isForwardOnly;
   const record = { tenant, scope, keyDigest, requestHash };
   const start: SagaStart<Input> = {
     inputVersion: 2,
     ...{ tenant, id, workflowId, input, plan: plan ?? [] },
     ...{ record, limits, isFirstStart, isCancelled },
-    ...(stepExecution === 'local' && !definition.isForwardOnly && { stepExecution }),
+    ...(isLocal && { stepExecution }),
   };
   const names = definition.searchAttributes;
   const attributes = names && { [names.id]: id, [names.status]: 'processing' };
   return {
     workflowType: isRepair ? definition.repair : definition.workflow,
     taskQueue,
+    ...(isLocal && { workflowTaskTimeout: LOCAL_TASK_TIMEOUT }),
     args: [plan === null ? legacy?.encode(start, isRepair) : start],
     memo: { ...record, resourceId: id },
     typedSearchAttributes: Object.entries(attributes ?? {}).map(([name, value]) => ({
