@@ -6,6 +6,5 @@ alter table order_refunds add column step_notes jsonb, drop column last_errors;
 -- Lets one worker at a time run the reconciler.
 create table leases (
   name       text primary key,
-  holder     text not null,
   expires_at timestamptz not null
 );

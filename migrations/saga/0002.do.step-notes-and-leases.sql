@@ -4,6 +4,5 @@ alter table saga_instances add column step_notes jsonb;
 -- Lets one worker at a time run the reconciler.
 create table saga_leases (
   name       text primary key,
-  holder     text not null,
   expires_at timestamptz not null
 );

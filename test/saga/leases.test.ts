@@ -23,19 +23,15 @@ describe('a lease', () => {
       interval,
     ]);
 
-  it('goes to one of many who ask at once, who alone can renew it', async () => {
+  it('goes to one of many who ask at once, and then to nobody', async () => {
     const name = randomUUID();
-    const holders = Array.from({ length: 8 }, (_, index) => `worker-${index}`);
     const takeAll = async () => {
-      const taken = await Promise.all(holders.map((holder) => leases.take(name, holder, 600)));
+      const taken = await Promise.all(Array.from({ length: 8 }, () => leases.take(name, 600)));
       assert.ok(taken.every(({ leftMs }) => leftMs > 0 && leftMs <= 600_000));
-      return holders.filter((_, index) => taken[index]?.isHeld);
+      return taken.filter(({ isTaken }) => isTaken).length;
     };
 
-    const first = await takeAll();
-
-    assert.equal(first.length, 1);
-    assert.deepEqual(await takeAll(), first);
+    assert.deepEqual([await takeAll(), await takeAll()], [1, 0]);
   });
 
   for (const [when, interval] of [
@@ -44,38 +40,60 @@ describe('a lease', () => {
   ] as const) {
     it(`is free if ${when}`, async () => {
       const name = randomUUID();
-      await leases.take(name, 'a', 600);
+      await leases.take(name, 600);
       await expireIn(name, interval);
 
-      assert.equal((await leases.take(name, 'b', 600)).isHeld, true);
-      assert.equal((await leases.take(name, 'a', 600)).isHeld, false);
+      assert.equal((await leases.take(name, 600)).isTaken, true);
+      assert.equal((await leases.take(name, 600)).isTaken, false);
     });
   }
 
-  it('lets another worker run the rounds when one stops, also after a round that failed', async () => {
-    const name = randomUUID();
-    const rounds: string[] = [];
-    const errors: unknown[] = [];
-    const start = (worker: string) => {
+  describe('for rounds', () => {
+    const fine = () => Promise.resolve();
+    const down = () => Promise.reject(new Error('down'));
+
+    function start(name: string, round: () => Promise<unknown>, checkReady = fine) {
       const stop = new AbortController();
-      const round = () =>
-        rounds.push(worker) === 1 ? Promise.reject(new Error('down')) : Promise.resolve();
+      const errors: unknown[] = [];
       const onError = (error: unknown) => errors.push(error);
       const ended = keepLeasedRounds(
-        { leases, name, everySeconds: 0.05, round, onError },
+        { leases, name, everySeconds: 0.05, checkReady, round, onError },
         stop.signal,
       );
-      return () => (stop.abort(), ended);
-    };
-    const stopFirst = start('first');
-    await until(() => rounds.length >= 2);
-    const stopSecond = start('second');
+      return { errors, stop: () => (stop.abort(), ended) };
+    }
 
-    await stopFirst();
-    const before = rounds.length;
-    await until(() => rounds.length >= before + 2).finally(stopSecond);
+    it('is taken again after a round that failed', async () => {
+      const worker = start(randomUUID(), down);
 
-    assert.deepEqual(new Set(rounds.slice(before)), new Set(['second']));
-    assert.deepEqual(errors, [new Error('down')]);
+      await until(() => worker.errors.length >= 2).finally(worker.stop);
+
+      assert.deepEqual(worker.errors[0], new Error('down'));
+    });
+
+    it('goes to another worker while a round hangs', async () => {
+      const name = randomUUID();
+      let release: (() => void) | undefined;
+      let rounds = 0;
+      const hanging = start(name, () => new Promise<void>((resolve) => (release = resolve)));
+      await until(() => release !== undefined);
+      const other = start(name, () => Promise.resolve((rounds += 1)));
+
+      await until(() => rounds >= 2).finally(() => {
+        release?.();
+        return Promise.all([hanging.stop(), other.stop()]);
+      });
+
+      assert.deepEqual(other.errors, []);
+    });
+
+    it('is left alone by a worker that is not ready', async () => {
+      const name = randomUUID();
+      const cutOff = start(name, fine, down);
+
+      await until(() => cutOff.errors.length >= 2).finally(cutOff.stop);
+
+      assert.equal((await leases.take(name, 600)).isTaken, true);
+    });
   });
 });

@@ -1,7 +1,7 @@
 import type pg from 'pg';
 
 export interface Lease {
-  readonly isHeld: boolean;
+  readonly isTaken: boolean;
   /** Until it expires, whoever holds it. */
   readonly leftMs: number;
 }
@@ -13,26 +13,26 @@ export function createLeases(pool: pg.Pool, leases: string) {
   // An expiry that is too far away was written while the clock was ahead.
   const take = `
     with taken as (
-      insert into ${leases} as l (name, holder, expires_at) values ($1, $2, now() + make_interval(secs => $3))
-      on conflict (name) do update set holder = excluded.holder, expires_at = excluded.expires_at
-      where l.holder = $2 or l.expires_at not between now() and clock_timestamp() + make_interval(secs => $3)
+      insert into ${leases} as l (name, expires_at) values ($1, now() + make_interval(secs => $2))
+      on conflict (name) do update set expires_at = excluded.expires_at
+      where l.expires_at not between now() and clock_timestamp() + make_interval(secs => $2)
       returning 1
     )
-    select exists (select from taken) as is_held,
+    select exists (select from taken) as is_taken,
       (select extract(epoch from expires_at - now())::float8 from ${leases} where name = $1) as left_seconds`;
   return {
-    /** Takes a lease that has expired, or renews the holder's own. */
-    async take(name: string, holder: string, seconds: number): Promise<Lease> {
-      const [row] = (await pool.query<LeaseRow>(take, [name, holder, seconds])).rows;
-      const isHeld = row?.is_held === true;
+    /** Takes a lease that has expired. Nobody renews or releases one. */
+    async take(name: string, seconds: number): Promise<Lease> {
+      const [row] = (await pool.query<LeaseRow>(take, [name, seconds])).rows;
+      const isTaken = row?.is_taken === true;
       // If another worker has just taken it, this statement still reads the old expiry.
-      const seen = isHeld ? 0 : (row?.left_seconds ?? 0);
-      return { isHeld, leftMs: (seen > 0 ? Math.min(seen, seconds) : seconds) * 1_000 };
+      const seen = isTaken ? 0 : (row?.left_seconds ?? 0);
+      return { isTaken, leftMs: (seen > 0 ? Math.min(seen, seconds) : seconds) * 1_000 };
     },
   };
 }
 
 interface LeaseRow {
-  readonly is_held: boolean;
+  readonly is_taken: boolean;
   readonly left_seconds: number | null;
 }

@@ -1,6 +1,6 @@
 /** The Temporal worker plugin that runs sagas. */
 import type { WorkerPlugin } from '@temporalio/worker';
-import { reconcileOnce } from '../client/index.js';
+import { reconcileOnce, withinTimeLimit } from '../client/index.js';
 import type { BoundSaga, MaintenanceOptions } from '../client/index.js';
 import { keepLeasedRounds } from './leased-rounds.js';
 import { createMaintenance } from './maintenance-activities.js';
@@ -26,6 +26,8 @@ export { execution } from './store-activities.js';
 
 /** The SDK's own throttle would hold a heartbeat back, and with it the news of a cancel. */
 const MAX_HEARTBEAT_DELAY_MS = 1_000;
+
+const PING_TIMEOUT_MS = 5_000;
 
 const HOURLY = { everySeconds: { reconcileSagas: 3_600, purgeRecords: 3_600 } };
 
@@ -117,6 +119,10 @@ function keepReconciling(options: SagaPluginOptions, signal: AbortSignal): Promi
       leases: store.leases,
       name: `reconcile/${client.options.namespace}/${taskQueue}`,
       everySeconds: reconcileSeconds,
+      checkReady: () =>
+        withinTimeLimit(client.connection, PING_TIMEOUT_MS, () =>
+          client.workflowService.getSystemInfo({}),
+        ),
       round: () =>
         client.withAbortSignal(signal, () => reconcileOnce(sagas, { ...options, checkIn })),
       onError: (error) => log.warn('a round of the reconciler failed', { error }),

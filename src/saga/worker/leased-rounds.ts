@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Leases } from '../postgres/index.js';
 
@@ -12,16 +11,18 @@ export interface LeasedRounds {
   readonly leases: Leases;
   readonly name: string;
   readonly everySeconds: number;
+  /** Throws if this process could not finish a round, so that it leaves the lease to the others. */
+  readonly checkReady: () => Promise<unknown>;
   readonly round: () => Promise<unknown>;
   readonly onError: (error: unknown) => void;
 }
 
 /**
  * Runs a round at each interval in one of the processes that call this, until the signal aborts. The others wake when
- * the lease expires, so a dead holder delays nothing. The lease only saves work: rounds must be safe to overlap.
+ * the lease expires, so a dead or slow holder delays nothing. The lease only saves work: rounds must be safe to overlap.
  */
 export async function keepLeasedRounds(
-  { leases, name, everySeconds, round, onError }: LeasedRounds,
+  { leases, name, everySeconds, checkReady, round, onError }: LeasedRounds,
   signal: AbortSignal,
 ): Promise<void> {
   const everyMs = everySeconds * 1_000;
@@ -36,14 +37,10 @@ export async function keepLeasedRounds(
 
   /** @returns when the lease expires. */
   async function takeTurn(): Promise<number> {
-    const holder = randomUUID();
-    const take = () => leases.take(name, holder, everySeconds);
-    const { isHeld, leftMs } = await take();
+    await checkReady();
+    const { isTaken, leftMs } = await leases.take(name, everySeconds);
     const dueMs = performance.now() + leftMs;
-    if (!isHeld) return dueMs;
-    const renew = (): void => void take().catch(() => undefined);
-    const renewal = setInterval(renew, Math.min(everyMs / 2, MAX_TIMER_MS));
-    await round().finally(() => clearInterval(renewal));
+    if (isTaken) await round();
     return dueMs;
   }
 }
