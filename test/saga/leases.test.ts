@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { getEventListeners, once } from 'node:events';
 import { createLeases } from '../../src/saga/postgres/leases.js';
 import type { Leases } from '../../src/saga/postgres/leases.js';
 import { keepLeasedRounds } from '../../src/saga/worker/leased-rounds.js';
+import type { LeasedRounds } from '../../src/saga/worker/leased-rounds.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { until } from '../support/until.js';
@@ -52,7 +54,7 @@ describe('a lease', () => {
     const fine = () => Promise.resolve();
     const down = () => Promise.reject(new Error('down'));
 
-    function start(name: string, round: () => Promise<unknown>, checkReady = fine) {
+    function start(name: string, round: LeasedRounds['round'], checkReady = fine) {
       const stop = new AbortController();
       const errors: unknown[] = [];
       const onError = (error: unknown) => errors.push(error);
@@ -60,7 +62,7 @@ describe('a lease', () => {
         { leases, name, everySeconds: 0.05, checkReady, round, onError },
         stop.signal,
       );
-      return { errors, stop: () => (stop.abort(), ended) };
+      return { errors, signal: stop.signal, stop: () => (stop.abort(), ended) };
     }
 
     it('is taken again after a round that failed', async () => {
@@ -85,6 +87,30 @@ describe('a lease', () => {
       });
 
       assert.deepEqual(other.errors, []);
+    });
+
+    it('drops the abort listeners that a round leaves behind', async () => {
+      const inherited: number[][] = [];
+      const worker = start(randomUUID(), (signal) => {
+        inherited.push(
+          [signal, worker.signal].map((one) => getEventListeners(one, 'abort').length),
+        );
+        signal.addEventListener('abort', () => undefined);
+        return fine();
+      });
+
+      await until(() => inherited.length >= 3).finally(worker.stop);
+
+      assert.deepEqual(inherited.at(-1), inherited[0]);
+    });
+
+    it('aborts the running round at a stop', async () => {
+      let running: AbortSignal | undefined;
+      const worker = start(randomUUID(), (signal) => once((running = signal), 'abort'));
+
+      await until(() => running !== undefined).finally(worker.stop);
+
+      assert.equal(running?.aborted, true);
     });
 
     it('is left alone by a worker that is not ready', async () => {

@@ -123,8 +123,8 @@ function keepReconciling(options: SagaPluginOptions, signal: AbortSignal): Promi
         withinTimeLimit(client.connection, PING_TIMEOUT_MS, () =>
           client.workflowService.getSystemInfo({}),
         ),
-      round: () =>
-        client.withAbortSignal(signal, () => reconcileOnce(sagas, { ...options, checkIn })),
+      round: (roundSignal) =>
+        client.withAbortSignal(roundSignal, () => reconcileOnce(sagas, { ...options, checkIn })),
       onError: (error) => log.warn('a round of the reconciler failed', { error }),
     },
     signal,

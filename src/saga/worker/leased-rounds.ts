@@ -13,7 +13,8 @@ export interface LeasedRounds {
   readonly everySeconds: number;
   /** Throws if this process could not finish a round, so that it leaves the lease to the others. */
   readonly checkReady: () => Promise<unknown>;
-  readonly round: () => Promise<unknown>;
+  /** @param signal aborts when the rounds are stopped. */
+  readonly round: (signal: AbortSignal) => Promise<unknown>;
   readonly onError: (error: unknown) => void;
 }
 
@@ -40,7 +41,19 @@ export async function keepLeasedRounds(
     await checkReady();
     const { isTaken, leftMs } = await leases.take(name, everySeconds);
     const dueMs = performance.now() + leftMs;
-    if (isTaken) await round();
+    if (isTaken && !signal.aborted) await runRound();
     return dueMs;
+  }
+
+  /** Each round has its own signal: Temporal's client keeps every call and its response for as long as the signal lives. */
+  async function runRound(): Promise<void> {
+    const own = new AbortController();
+    const abort = (): void => own.abort(signal.reason);
+    signal.addEventListener('abort', abort);
+    try {
+      await round(own.signal);
+    } finally {
+      signal.removeEventListener('abort', abort);
+    }
   }
 }
