@@ -104,6 +104,22 @@ describe('a lease', () => {
       assert.deepEqual(inherited.at(-1), inherited[0]);
     });
 
+    it('lets a round make many calls without a warning about its listeners', async () => {
+      const warnings: Error[] = [];
+      const collect = (warning: Error) => warnings.push(warning);
+      let rounds = 0;
+      process.on('warning', collect);
+      const worker = start(randomUUID(), (signal) => {
+        for (let call = 0; call < 50; call += 1) signal.addEventListener('abort', () => undefined);
+        return Promise.resolve((rounds += 1));
+      });
+
+      await until(() => rounds >= 2).finally(worker.stop);
+      process.off('warning', collect);
+
+      assert.deepEqual(warnings, []);
+    });
+
     it('aborts the running round at a stop', async () => {
       let running: AbortSignal | undefined;
       const worker = start(randomUUID(), (signal) => once((running = signal), 'abort'));

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Leases } from '../postgres/index.js';
 
@@ -48,6 +49,7 @@ export async function keepLeasedRounds(
   /** Each round has its own signal: Temporal's client keeps every call and its response for as long as the signal lives. */
   async function runRound(): Promise<void> {
     const own = new AbortController();
+    setMaxListeners(0, own.signal);
     const abort = (): void => own.abort(signal.reason);
     signal.addEventListener('abort', abort);
     try {
