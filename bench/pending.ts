@@ -1,6 +1,6 @@
 /**
  * `npm run bench:pending`: whether a worker's memory grows with the number of orders that wait for a payment. Their
- * polls compete with the new orders, so each thousand takes longer than the last. The first takes 2 minutes on 2 cores.
+ * polls compete with the new orders, so each thousand takes longer than the last. 10,000 take 30 minutes on 2 cores.
  */
 import { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';

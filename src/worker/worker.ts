@@ -21,6 +21,7 @@ import { installRuntime } from '../platform/temporal/runtime.js';
 import { keepRegistering } from '../platform/temporal/search-attributes.js';
 import { currentTracing } from '../platform/tracing/tracing.js';
 import { REPORT_MARGIN_MS, ROW_CHECK_MS } from '../saga/common/index.js';
+import type { StepExecution } from '../saga/common/index.js';
 import { sagaPlugin } from '../saga/worker/index.js';
 import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
@@ -35,13 +36,17 @@ const POOL_SIZE = 10;
 /** The Schedule also proves that workers take tasks. The alert NoWorker expects a run in every five minutes. */
 const BACKSTOP_SECONDS = 240;
 
+/**
+ * A saturated worker must finish all tasks that it holds within their timeout, or it only repeats them. A task that
+ * replays its workflow takes about 30 ms. A local step holds its task during the call, and has a longer timeout.
+ */
+const WORKFLOW_TASK_SLOTS = { regular: 40, local: 200 } satisfies Record<StepExecution, number>;
+
 const TUNING = {
   // About 300 kB each. An open order that is not cached is replayed for each of its tasks.
   maxCachedWorkflows: 500,
   // A hanging service holds each slot for the whole step timeout.
   maxConcurrentActivityTaskExecutions: 300,
-  // A local step holds one of each while it runs. With more, a saturated worker would let its tasks time out.
-  maxConcurrentWorkflowTaskExecutions: 200,
   maxConcurrentLocalActivityExecutions: 200,
   // Each poll fetches one task per round trip, and Temporal may be far away.
   maxConcurrentWorkflowTaskPolls: 10,
@@ -169,6 +174,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
       plugins: [sagas],
       ...versioning(config),
       ...TUNING,
+      maxConcurrentWorkflowTaskExecutions: WORKFLOW_TASK_SLOTS[config.stepExecution],
       ...(maxActivitiesPerSecond && { maxTaskQueueActivitiesPerSecond: maxActivitiesPerSecond }),
       ...WATCHDOG,
       shutdownGraceTime: graceMs,
