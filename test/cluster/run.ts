@@ -19,6 +19,9 @@ const COMPOSE_LOADER = {
 /** All that the README promises: whatever holds on one machine's dev server must hold on a cluster. */
 const TESTS = ['test/cluster/**/*.test.ts', 'test/promises/**/*.test.ts'];
 
+/** It needs the dev server's Web UI, and kills Temporal, which no launcher would start again here. */
+const IGNORED = 'test/promises/managed-servers.test.ts';
+
 const started = Date.now();
 const say = (line: string): void => {
   const seconds = ((Date.now() - started) / 1_000).toFixed(0);
@@ -84,7 +87,8 @@ async function migrate({ databaseUrl }: Servers): Promise<void> {
 }
 
 async function mocha({ temporalAddress, temporalPid }: Servers): Promise<number> {
-  const child = spawn(process.execPath, ['node_modules/mocha/bin/mocha.js', ...TESTS], {
+  const args = ['node_modules/mocha/bin/mocha.js', '--ignore', IGNORED, ...TESTS];
+  const child = spawn(process.execPath, args, {
     env: {
       ...process.env,
       CLUSTER_TEMPORAL_ADDRESS: temporalAddress,
