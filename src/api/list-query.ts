@@ -27,12 +27,12 @@ const text = (maxLength: number, description: string) =>
 const moment = (description: string) =>
   Type.Optional(
     Type.String({
-      pattern: `^${DATE}(${TIME})?$`,
+      pattern: `^$|^${DATE}(${TIME})?$`,
       description: `${description} Use an ISO 8601 date in UTC, such as 2026-01-31, or a date and time with an offset, such as 2026-01-31T09:30:00Z.`,
     }),
   );
 
-/** Numbers come as text. `cleanRequests` removes an empty `status`, `cursor` or `limit`. */
+/** Numbers come as text. `cleanRequests` removes an empty `status`, `cursor`, `limit` or date. */
 export const ListQuery = Type.Object(
   {
     q: text(

@@ -11,6 +11,9 @@ def before_call(context, case, kwargs):
     if isinstance(body, dict) and isinstance(body.get("items"), list):
         # No SKU twice: a schema compares whole items, not one member of them.
         body = {**body, "items": list({item["sku"]: item for item in body["items"]}.values())}
+    if isinstance(body, dict) and body.get("restock") is True:
+        # Only a refund of the whole remainder may restock.
+        body = {name: member for name, member in body.items() if name != "amount"}
     if body != case.body or repr(body) != repr(case.body):
         case.body = body
 

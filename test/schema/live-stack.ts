@@ -88,7 +88,7 @@ describe('Schemathesis on a live stack, with all checks', () => {
       'select order_id as id from orders',
     );
     const { rows: claims } = await stack.ordersPool.query<{ n: number }>(
-      'select count(*)::int as n from claims',
+      'select (count(*) - (select count(*) from order_refunds))::int as n from claims',
     );
     const orders = new Set(rows.map(({ id }) => id));
 
@@ -138,7 +138,10 @@ async function placeStuckOrders(stack: RunningStack): Promise<void> {
 }
 
 const kindOf = (operation: string): string =>
-  operation.replace(/^(\w+ \/(?:orders|problems)\/)[^/]*/, '$1…');
+  operation.replaceAll(
+    /(\/(?:orders|problems|refunds|webhook-endpoints|deliveries)\/)[^/]*/g,
+    '$1…',
+  );
 
 function summaryOf(interactions: readonly Interaction[]): string {
   const byStatus = new Map<number, number>();
