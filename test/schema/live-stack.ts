@@ -64,17 +64,29 @@ describe('Schemathesis on a live stack, with all checks', () => {
     );
 
     assert.deepEqual([...entered].sort(), [
+      'DELETE /webhook-endpoints/…',
       'GET /healthz',
       'GET /metrics',
       'GET /orders',
       'GET /orders/…',
+      'GET /orders/…/deliveries',
       'GET /orders/…/events',
+      'GET /orders/…/refunds',
+      'GET /orders/…/refunds/…',
       'GET /problems/…',
       'GET /readyz',
+      'GET /refunds/…',
+      'GET /webhook-endpoints',
+      'GET /webhook-endpoints/…/deliveries',
       'POST /orders',
       'POST /orders/…/cancel',
+      'POST /orders/…/refunds',
+      'POST /orders/…/refunds/…/resolve',
+      'POST /orders/…/refunds/…/retry',
       'POST /orders/…/undo/resolve',
       'POST /orders/…/undo/retry',
+      'POST /webhook-endpoints/…/deliveries/…/resend',
+      'POST /webhook-endpoints/…/rotate-secret',
     ]);
   });
 
