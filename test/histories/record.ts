@@ -1,6 +1,10 @@
 import { mkdir, writeFile } from 'node:fs/promises';
+import { activityInfo } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
 import { historyToJSON } from '@temporalio/common/proto-utils';
 import { repairWorkflowId } from '../../src/saga/common/index.js';
+import { MAX_RETRY_DELAY_MS } from '../../src/workflows/deliver-webhook.js';
+import type { WebhookActivities } from '../../src/workflows/deliver-webhook.js';
 import packageJson from '../../package.json' with { type: 'json' };
 import { mochaGlobalTeardown } from '../support/global.js';
 import { startOrderRuns } from '../support/order-runs.js';
@@ -16,7 +20,16 @@ import type { Recording } from './recordings.js';
  */
 const folder = new URL(`./${process.argv[2] ?? packageJson.version}/`, import.meta.url);
 await mkdir(folder); // fails where it has its histories already
-const workflows = await startOrderRuns();
+let receiver: Recording['receiver'] = [];
+const webhooks: WebhookActivities = {
+  sendWebhook: () => {
+    const result = receiver?.[activityInfo().attempt - 1] ?? receiver?.at(-1) ?? 'succeeded';
+    if (result !== 'down') return Promise.resolve(result);
+    throw ApplicationFailure.create({ message: 'down', nextRetryDelay: MAX_RETRY_DELAY_MS });
+  },
+  giveUpWebhook: () => Promise.resolve(),
+};
+const workflows = await startOrderRuns(undefined, webhooks);
 const { world, taskQueue } = workflows;
 try {
   for (const [name, recording] of Object.entries(RECORDINGS)) {
@@ -36,26 +49,49 @@ function withoutMachine(name: string, value: unknown): unknown {
   return name === 'identity' ? 'worker' : value;
 }
 
-async function record({ workflow, cancelAt, operator, poison, isManual, stepExecution, ...scenario }: Recording) {
+async function record({
+  workflow,
+  cancelAt,
+  operator,
+  poison,
+  isManual,
+  stepExecution,
+  ...scenario
+}: Recording) {
   const input = anInput(anOrder(isManual && { capture: 'manual' }), { waitDeadlineSeconds: 30 });
   const refundId = input.id.replace('ORD', 'REF');
-  const refund = { refundId, orderId: input.id, amountMinor: 1_000, currency: 'JPY', restock: true };
-const type = workflow ?? 'placeOrder';
-const { workflowId, args } = {
-placeOrder: { workflowId: input.workflowId, args: [{ ...input, stepExecution }] },
-repairOrder: { workflowId: repairWorkflowId(input.id), args: [{ ...input, isFirstStart: false }] },
-refundOrder: {
-  workflowId: input.workflowId,
-  args: [{ ...input, id: refundId, input: refund, plan: ['refund', 'restock'] }],
-},
-reconcileOrders: { workflowId: type, args: [] },
-purgeClaims: { workflowId: type, args: [] },
-}[type];
+  const refund = {
+    refundId,
+    orderId: input.id,
+    amountMinor: 1_000,
+    currency: 'JPY',
+    restock: true,
+  };
+  const type = workflow ?? 'placeOrder';
+  const { workflowId, args } = {
+    placeOrder: { workflowId: input.workflowId, args: [{ ...input, stepExecution }] },
+    repairOrder: {
+      workflowId: repairWorkflowId(input.id),
+      args: [{ ...input, isFirstStart: false }],
+    },
+    refundOrder: {
+      workflowId: input.workflowId,
+      args: [{ ...input, id: refundId, input: refund, plan: ['refund', 'restock'] }],
+    },
+    reconcileOrders: { workflowId: type, args: [] },
+    purgeClaims: { workflowId: type, args: [] },
+    deliverWebhook: {
+      workflowId: `webhook-${input.id}`,
+      args: [{ deliveryId: 'del_1', endpointId: 'we_1', round: 1 }],
+    },
+  }[type];
   const handle = workflows.handleOf(workflowId);
+  receiver = scenario.receiver;
   let healed = false;
   let cancelled = false;
   await world.prepare(input, {
-    undoFails: ({ operation }) => (poison && !healed && operation === 'refund' ? 'never' : undefined),
+    undoFails: ({ operation }) =>
+      poison && !healed && operation === 'refund' ? 'never' : undefined,
     ...scenario,
     onCall: async ({ operation }) => {
       if (operation !== cancelAt || cancelled) return;

@@ -1,12 +1,15 @@
 import type { SagaProgress } from '../../src/saga/common/index.js';
-import { DONE, SOLD_OUT, untilStuck } from '../support/order-runs.js';
+import { DONE, eventsOf, SOLD_OUT, untilStuck } from '../support/order-runs.js';
 import type { OrderHandle } from '../support/order-runs.js';
 import { until } from '../support/until.js';
 import type { Call, Operation, Scenario } from '../support/world.js';
 
 export interface Recording extends Scenario {
-/** The workflow type, if it is not `placeOrder`. */
-readonly workflow?: 'repairOrder' | 'refundOrder' | 'reconcileOrders' | 'purgeClaims';
+  /** The workflow type, if it is not `placeOrder`. */
+  readonly workflow?:
+    'repairOrder' | 'refundOrder' | 'reconcileOrders' | 'purgeClaims' | 'deliverWebhook';
+  /** What the receiver of a webhook does with each attempt. The last entry repeats. */
+  readonly receiver?: readonly ('succeeded' | 'obsolete' | 'down')[];
   readonly isManual?: true;
   readonly stepExecution?: 'local';
   /** Cancels the order at the first call of this operation. */
@@ -78,16 +81,98 @@ const PAYMENTS = {
     ...REFUND,
     instead: atFirst(1, 'never'),
     operator: async (handle) => {
-      await until(async () => (await handle.query<SagaProgress>('sagaProgress')).status === 'needs_attention');
+      await until(
+        async () => (await handle.query<SagaProgress>('sagaProgress')).status === 'needs_attention',
+      );
       await handle.signal('resolveUndo', { ...COMMAND, step: 'refund' });
     },
   },
 } satisfies Record<string, Recording>;
 
+const stuckStepOf = (handle: OrderHandle, query: string, step: string) =>
+  until(async () => {
+    const { steps } = await handle.query<SagaProgress>(query);
+    return steps.some(
+      (one) => one.name === step && [one.state, one.compensationState].includes('stuck'),
+    );
+  });
+
+/** Operator actions that meet each other, or a call that is still being retried. */
+const OPERATORS = {
+  'resolved-while-retrying': {
+    ...SOLD_OUT,
+    undoFails: () => 'pass',
+    operator: async (handle) => {
+      await untilStuck(handle);
+      await handle.signal('retryUndo', COMMAND);
+      await handle.signal('resolveUndo', COMMAND);
+    },
+  },
+  'resolved-after-a-rejected-retry': {
+    ...SOLD_OUT,
+    poison: true,
+    operator: async (handle) => {
+      await untilStuck(handle);
+      await handle.signal('retryUndo', COMMAND);
+      await until(
+        async () =>
+          (await eventsOf(handle)).filter((event) => event.activityTaskFailedEventAttributes)
+            .length === 3,
+      );
+      await handle.signal('resolveUndo', COMMAND);
+    },
+  },
+  'both-compensations-stuck': {
+    ...DONE,
+    inventory: 'unknown-happened',
+    undoFails: ({ operation, nth }: Call) =>
+      operation === 'refund' || nth === 1 ? 'never' : undefined,
+    operator: async (handle) => {
+      await stuckStepOf(handle, 'orderProgress', 'payment');
+      await handle.signal('retryUndo', { ...COMMAND, step: 'inventory' });
+      await handle.signal('resolveUndo', COMMAND);
+    },
+  },
+  'refund-retried-and-restock-resolved': {
+    ...REFUND,
+    instead: atFirst(1, 'never'),
+    undoFails: () => 'never',
+    operator: async (handle) => {
+      await stuckStepOf(handle, 'sagaProgress', 'refund');
+      await handle.signal('retryUndo', { ...COMMAND, step: 'refund' });
+      await stuckStepOf(handle, 'sagaProgress', 'restock');
+      await handle.signal('resolveUndo', { ...COMMAND, step: 'restock' });
+    },
+  },
+} satisfies Record<string, Recording>;
+
+const WEBHOOK = { ...DONE, workflow: 'deliverWebhook' } as const;
+
+const WEBHOOKS = {
+  'webhook-delivered': { ...WEBHOOK, receiver: ['succeeded'] },
+  'webhook-delivered-after-retries': { ...WEBHOOK, receiver: ['down', 'down', 'succeeded'] },
+  'webhook-obsolete': { ...WEBHOOK, receiver: ['down', 'obsolete'] },
+  'webhook-given-up': { ...WEBHOOK, receiver: ['down'] },
+  'webhook-cancelled': {
+    ...WEBHOOK,
+    receiver: ['down'],
+    operator: (handle) => handle.cancel().then(() => undefined),
+  },
+} satisfies Record<string, Recording>;
+
 const LOCAL = Object.fromEntries(
-  (['confirmed', 'confirmed-after-retries', 'out-of-stock', 'cancelled-at-payment', 'confirmed-after-a-wait'] as const).map(
-    (name) => [`local-${name}`, { ...{ ...ORDERS, ...PAYMENTS }[name], stepExecution: 'local' as const }],
-  ),
+  (
+    [
+      'confirmed',
+      'confirmed-after-retries',
+      'out-of-stock',
+      'cancelled-at-payment',
+      'confirmed-after-a-wait',
+    ] as const
+  ).map((name) => [
+    `local-${name}`,
+    { ...{ ...ORDERS, ...PAYMENTS }[name], stepExecution: 'local' as const },
+  ]),
 );
 
 const REPAIR = { ...DONE, workflow: 'repairOrder' } as const;
@@ -97,6 +182,8 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
   ...ORDERS,
   ...LOCAL,
   ...PAYMENTS,
+  ...OPERATORS,
+  ...WEBHOOKS,
   repair: REPAIR,
   'repair-of-confirmed': { ...REPAIR, decided: 'keep' },
   'repair-of-compensating': { ...REPAIR, decided: 'out-of-stock' },

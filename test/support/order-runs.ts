@@ -16,10 +16,14 @@ export const DONE = { payment: 'done', inventory: 'done' } as const;
 export const SOLD_OUT = { payment: 'done', inventory: 'refused' } as const;
 
 /** A world, and a worker that runs its orders with time skipping. */
-export async function startOrderRuns(dataConverter?: DataConverter) {
+export async function startOrderRuns(dataConverter?: DataConverter, otherActivities: object = {}) {
   const world = await createWorld();
   const taskQueue = randomUUID();
-  const { client, orders, stop } = await startWorkflowWorker(taskQueue, world, dataConverter);
+  const { client, orders, stop } = await startWorkflowWorker(
+    taskQueue,
+    { ...world, activities: { ...world.activities, ...otherActivities } },
+    dataConverter,
+  );
   // Without a run ID, because a reset continues in another run.
   const handleOf = (workflowId: string): OrderHandle => client.workflow.getHandle(workflowId);
 
