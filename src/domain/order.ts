@@ -24,6 +24,8 @@ export interface Order {
   readonly returnUrl?: string;
   /** Set if the payment is only authorized at first, and captured once the items are reserved. */
   readonly capture?: 'manual';
+  /** Selects the texts of the final response, so that every worker stores the same bytes. Set from level 3. */
+  readonly responseVersion?: 2;
 }
 
 /** Search attributes, both of type Keyword. */

@@ -2,12 +2,13 @@ import type { Order, OrderItem } from '../domain/order.js';
 import { amountColumns, amountOf } from '../platform/amount-columns.js';
 import { columnsOf, toSagaRow } from '../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../saga/postgres/index.js';
+import { SUPPORT_TABLES } from './support-tables.js';
 
 /** The table `orders`. It has the whole request, because the workflow may have to start again. */
 export const ORDERS_TABLE: SagaTable<Order> = {
   name: 'orders',
   id: 'order_id',
-  support: { records: 'claims', comparisons: 'compared_workflows', leases: 'leases' },
+  support: SUPPORT_TABLES,
   columns: [
     ...['user_id', 'reference', 'metadata', 'amount_minor', 'amount_minor_64', 'currency', 'items'],
     ...['payment_method', 'payment_customer', 'return_url'],

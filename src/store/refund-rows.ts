@@ -2,11 +2,12 @@ import type { Refund } from '../domain/refund.js';
 import { columnsOf, toSagaRow } from '../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../saga/postgres/index.js';
 import type { Actor } from './order-rows.js';
+import { SUPPORT_TABLES } from './support-tables.js';
 
 export const REFUNDS_TABLE: SagaTable<Refund> = {
   name: 'order_refunds',
   id: 'refund_id',
-  support: { records: 'claims', comparisons: 'compared_workflows', leases: 'leases' },
+  support: SUPPORT_TABLES,
   columns: ['order_id', 'amount_minor', 'currency', 'restock', 'request'],
   toColumns: ({ orderId, amountMinor, currency, restock }) => ({
     order_id: orderId,

@@ -1,7 +1,7 @@
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import type { Order } from '../../domain/order.js';
-import { workflowVersion } from '../../platform/postgres/workflow-version.js';
+import { levelCheck, LEVELS } from '../../platform/postgres/upgrade-level.js';
 import type { LegacyWorkflows } from '../../saga/client/index.js';
 import { STEP_NAMES } from '../../workflows/order-saga.js';
 
@@ -13,14 +13,13 @@ export function version1Workflows(
   pool: pg.Pool,
   logger: FastifyBaseLogger,
 ): LegacyWorkflows<Order> {
-  // The setting only ever rises, so it is read until it has.
-  let isUpgraded = false;
+  const hasVersion2 = levelCheck(pool, LEVELS.workflowVersion2);
   // The API rejects an order that needs the capture step.
   const added = STEP_NAMES.filter((name) => ![...VERSION_1_PLAN, 'capture'].includes(name));
   return {
     plan: VERSION_1_PLAN,
     isRequired: async () => {
-      isUpgraded ||= (await workflowVersion(pool)) > 1;
+      const isUpgraded = await hasVersion2();
       if (!isUpgraded && added.length > 0) {
         logger.error({ steps: added }, 'new orders skip steps until you run "order-saga upgrade"');
       }

@@ -4,7 +4,7 @@ import { applyMigrations, migratorOf } from '../../saga/postgres/index.js';
 import type { Migrations } from '../../saga/postgres/index.js';
 import { DatabaseClient } from './client.js';
 import { CONNECT_TIMEOUT_MS } from './pool.js';
-import { upgradeWorkflowVersion } from './workflow-version.js';
+import { raiseLevel } from './upgrade-level.js';
 
 export const DATABASES = ['orders', 'payment', 'inventory'] as const;
 export type DatabaseName = (typeof DATABASES)[number];
@@ -36,7 +36,7 @@ export async function migrate(
       client,
       () => migrationsOf(database, client),
       // No older process can be using a new database.
-      database === 'orders' ? () => upgradeWorkflowVersion(client) : undefined,
+      database === 'orders' ? () => raiseLevel(client) : undefined,
     );
   } finally {
     await client.end();

@@ -46,6 +46,8 @@ export interface StepRecord {
   readonly compensationStartedAt?: string;
   readonly compensationEndedAt?: string;
   readonly compensationLastError?: string;
+  /** Set on a resolved call that may have taken effect all the same. Check the service before settling it by hand. */
+  readonly outcomeUnknown?: true;
   /** The fields that the step's definition lists in `details`, as its activities reported them. */
   readonly details?: Readonly<Record<string, unknown>>;
 }

@@ -1,9 +1,6 @@
 import { required } from '../../platform/config.js';
 import { createPool, isNotMigrated } from '../../platform/postgres/pool.js';
-import {
-  upgradeWorkflowVersion,
-  WORKFLOW_VERSION,
-} from '../../platform/postgres/workflow-version.js';
+import { raiseLevel, NEWEST_LEVEL } from '../../platform/postgres/upgrade-level.js';
 import { reasonOf } from '../../saga/common/index.js';
 import type { Context } from './api.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
@@ -20,10 +17,10 @@ export async function upgrade({ env, terminal }: Context): Promise<ExitCode> {
     onIdleError: () => undefined,
   });
   try {
-    const isChanged = await upgradeWorkflowVersion(pool);
-    const text = `New orders ${isChanged ? 'now' : 'already'} start on workflow version ${WORKFLOW_VERSION}.`;
+    const isChanged = await raiseLevel(pool);
+    const text = `New orders ${isChanged ? 'now' : 'already'} start on workflow version ${NEWEST_LEVEL}.`;
     terminal.out(
-      terminal.json ? JSON.stringify({ workflowVersion: WORKFLOW_VERSION, isChanged }) : text,
+      terminal.json ? JSON.stringify({ workflowVersion: NEWEST_LEVEL, isChanged }) : text,
     );
     return EXIT.done;
   } catch (error) {

@@ -1,6 +1,6 @@
 import type pg from 'pg';
 import { createPool } from '../../platform/postgres/pool.js';
-import { upgradeWorkflowVersion } from '../../platform/postgres/workflow-version.js';
+import { raiseLevel } from '../../platform/postgres/upgrade-level.js';
 import { seedStock } from '../../services/inventory/stock.js';
 
 /** What a newcomer's orders find: plenty, one piece to race for, and none. */
@@ -12,7 +12,7 @@ export const seedInventory = (url: string): Promise<void> =>
 
 /** The launcher owns every process, so no older worker is left to wait for. */
 export const useNewestWorkflows = (url: string): Promise<void> =>
-  withPool(url, upgradeWorkflowVersion);
+  withPool(url, raiseLevel);
 
 async function withPool(
   connectionString: string,

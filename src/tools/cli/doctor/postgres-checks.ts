@@ -4,7 +4,7 @@ import { DatabaseClient } from '../../../platform/postgres/client.js';
 import { schemaVersions } from '../../../platform/postgres/migrate.js';
 import type { DatabaseName } from '../../../platform/postgres/migrate.js';
 import { createPool } from '../../../platform/postgres/pool.js';
-import { WORKFLOW_VERSION, workflowVersion } from '../../../platform/postgres/workflow-version.js';
+import { NEWEST_LEVEL, levelOf } from '../../../platform/postgres/upgrade-level.js';
 import { createRefundStore } from '../../../store/refunds.js';
 import { skewFound, skewOf } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
@@ -46,9 +46,9 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
   );
   const version = check('workflow version', 'See "schema of orders".', () =>
     withClient(config.databaseUrl, async (client) => {
-      const current = await workflowVersion(client);
+      const current = await levelOf(client);
       const detail = `new orders start on version ${current}`;
-      if (current >= WORKFLOW_VERSION) return ok(detail);
+      if (current >= NEWEST_LEVEL) return ok(detail);
       return warn(detail, 'Once every API and worker runs this release: npx order-saga upgrade.');
     }),
   );
