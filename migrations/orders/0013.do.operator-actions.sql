@@ -1,7 +1,7 @@
 -- Selects the texts of the order's final response. Null means those of the first release.
 alter table orders add column response_version integer;
 
--- These three are the library's saga_actions, saga_calls and saga_histories, for orders and refunds.
+-- These two are the library's saga_actions and saga_calls, for orders and refunds.
 -- migrations/saga/0003.do.operator-actions.sql explains the columns.
 create table operator_actions (
   action_id    bigint generated always as identity primary key,
@@ -29,9 +29,4 @@ create table persistent_calls (
   result      jsonb,
   last_error  text,
   primary key (saga_id, step, saga, tenant)
-);
-
-create table compared_histories (
-  run_id  text primary key,
-  events  integer not null
 );

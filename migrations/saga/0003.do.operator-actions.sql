@@ -25,7 +25,7 @@ create table saga_calls (
   tenant      text not null,
   saga_id     text not null,
   step        text not null,
-  -- The attempts that have not stored a result, as {"token": expiry}.
+  -- The attempts that have not stored a result, as {"token": [from, until]} in seconds since 1970.
   leases      jsonb not null default '{}',
   -- Whether attempts get no lease any more, because an operator has resolved the call.
   is_blocked  boolean not null default false,
@@ -36,10 +36,4 @@ create table saga_calls (
   -- Null until an attempt has failed.
   last_error  text,
   primary key (saga_id, step, saga, tenant)
-);
-
--- How much of a run's history has been compared with the tables. A restored backup rewinds it.
-create table saga_histories (
-  run_id  text primary key,
-  events  integer not null
 );

@@ -15,9 +15,6 @@ import type { ReadOrder } from './read-order.js';
 import { refuseCardData } from './refuse-card-data.js';
 import { CancelBody, NoQuery, OrderParams, UndoBody } from './schemas.js';
 
-const NOT_SIGNALLED =
-  'The operator action did not reach the workflow. Repeat it after the time in Retry-After.';
-
 const WHOSE_KEY =
   'The key of this order was used before, and may still belong to the earlier order. Repeat the request that placed the order, with the same key, after the time in Retry-After: its response names the right order.';
 
@@ -61,9 +58,7 @@ export function addOrderActionRoutes(app: HttpApp, dependencies: OrderActionDepe
         const row = await readOrder(request, orderId);
         const operator = authentication.operatorOf(request) ?? '';
         const { step, why, who = operator } = request.body;
-        const isStuck = await orders
-          .signalOperator(row, action, { step, who, operator, why })
-          .catch(signalFailure(orderId));
+        const isStuck = await orders.signalOperator(row, action, { step, who, operator, why });
         if (!isStuck) throw new Problem(API_PROBLEMS['undo-not-stuck'], { members: { orderId } });
         return reply.code(202).send(stateOf(row));
       },
@@ -84,7 +79,7 @@ async function cancel(
   await orders.recover(order).catch(async (err: unknown) => {
     if (!isEngineUnavailable(err)) throw err;
     // If a key has had several orders, only Temporal knows which one is real.
-    if (await store.sharesKey(order)) throw engineUnavailable(orderId, WHOSE_KEY, err);
+    if (await store.sharesKey(order)) throw unknownOrder(orderId, err);
     reply.log.warn({ err, orderId }, 'a cancel is stored and will be sent later');
   });
   const row = await store.read(tenant, orderId);
@@ -98,16 +93,9 @@ async function cancel(
     .send(stateOf(row));
 }
 
-/** Rethrows the failure of an operator's signal, as a 503 if Temporal is down. */
-export const signalFailure =
-  (orderId: string) =>
-  (cause: unknown): never => {
-    throw isEngineUnavailable(cause) ? engineUnavailable(orderId, NOT_SIGNALLED, cause) : cause;
-  };
-
-const engineUnavailable = (orderId: string, detail: string, cause: unknown): Problem =>
+const unknownOrder = (orderId: string, cause: unknown): Problem =>
   new Problem(API_PROBLEMS['engine-unavailable'], {
-    detail,
+    detail: WHOSE_KEY,
     members: { orderId },
     headers: { location: `/orders/${orderId}`, 'retry-after': String(RETRY_AFTER_SECONDS) },
     cause,

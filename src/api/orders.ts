@@ -61,7 +61,8 @@ export function addOrderRoutes(app: HttpApp, dependencies: OrderRouteDependencie
       // A client that got an error for an accepted order would place it again under a new key.
       if (detail !== undefined && !(await request.isRepeat(orders))) throw invalid(detail);
       const tenant = authentication.tenantOf(request);
-      return reply.startOnce(orders, (id) => orderOf(body, id, tenant, rules), {
+      const texts = (await orders.options.isUpgraded?.()) && ({ responseVersion: 2 } as const);
+      return reply.startOnce(orders, (id) => ({ ...orderOf(body, id, tenant, rules), ...texts }), {
         columns: { user_id: body.userId, reference: body.reference, metadata: body.metadata },
         whileWaiting: (order) => payments.actionOf(order),
       });

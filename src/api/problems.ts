@@ -38,7 +38,8 @@ export const API_PROBLEMS = problemTypes({
   'undo-not-stuck': {
     status: 409,
     title: 'This compensation does not need an operator',
-    detail: 'Only a compensation whose compensationState is "stuck" can be retried or resolved.',
+    detail:
+      'Only a compensation whose compensationState is "stuck" can be retried or resolved, and only until an operator has resolved it.',
   },
   'order-not-refundable': {
     status: 409,
@@ -59,7 +60,8 @@ export const API_PROBLEMS = problemTypes({
   'refund-not-stuck': {
     status: 409,
     title: 'This refund does not need an operator',
-    detail: 'Only a refund whose needsAttention is true can be retried or resolved.',
+    detail:
+      'Only a step whose state is "stuck" can be retried or resolved, and only until an operator has resolved it. To resolve the next step with the same "why", name it in "step".',
   },
   'signature-invalid': {
     status: 400,

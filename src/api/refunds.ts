@@ -16,8 +16,8 @@ import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import { digestOf } from '../saga/client/index.js';
 import type { RefundRow } from '../store/refund-rows.js';
 import type { RefundStore } from '../store/refunds.js';
+import { refundSaga } from '../workflows/refund-saga.js';
 import type { Authentication } from './auth.js';
-import { signalFailure } from './order-actions.js';
 import { requireKey } from './orders.js';
 import { API_PROBLEMS } from './problems.js';
 import type { ReadOrder } from './read-order.js';
@@ -44,6 +44,21 @@ const RefundBody = Type.Object(
       }),
     ),
     who: Who,
+  },
+  closed,
+);
+
+const RefundActionBody = Type.Object(
+  {
+    step: optional(
+      Type.Unsafe<string>({
+        type: 'string',
+        enum: Object.keys(refundSaga.steps),
+        description:
+          'Default: the stuck step. A repeat of an earlier resolve, with the same token and `why`, never acts on another step.',
+      }),
+    ),
+    ...OperatorBody.properties,
   },
   closed,
 );
@@ -109,18 +124,15 @@ export function addRefundRoutes(app: HttpApp, dependencies: RefundRouteDependenc
     app.post(
       `/orders/:orderId/refunds/:refundId/${action}`,
       {
-        schema: { params: RefundParams, querystring: NoQuery, body: OperatorBody },
+        schema: { params: RefundParams, querystring: NoQuery, body: RefundActionBody },
         onRequest: requireOperator,
         preValidation: refuseCardData(),
       },
       async (request, reply) => {
         const row = await readRefund(request, request.params);
         const operator = operatorOf(request) ?? '';
-        const { why, who = operator } = request.body;
-        const step = row.steps?.find(({ state }) => state === 'stuck')?.name ?? 'refund';
-        const isStuck = await refunds
-          .signalOperator(row, action, { step, who, operator, why })
-          .catch(signalFailure(row.input.orderId));
+        const { step, why, who = operator } = request.body;
+        const isStuck = await refunds.signalOperator(row, action, { step, who, operator, why });
         if (!isStuck) throw new Problem(API_PROBLEMS['refund-not-stuck']);
         return reply.code(202).send(documentOfRefund(documents, row));
       },

@@ -22,6 +22,12 @@ export function formatMoney(
   return format.format(amount);
 }
 
+/** Whether the payment is a hold that no capture can have turned into a charge. */
+export const isOnlyHeld = (steps: readonly StepRecord[]): boolean =>
+  steps.some(
+    ({ name, state }) => name === 'capture' && (state === 'pending' || state === 'refused'),
+  );
+
 /** Says where an order's money is. @param amount formatted, with its currency. */
 export function moneyAtStake(amount: string, steps: readonly StepRecord[]): string {
   const payment = steps.find(({ name }) => name === 'payment');
@@ -29,21 +35,21 @@ export function moneyAtStake(amount: string, steps: readonly StepRecord[]): stri
   switch (payment?.compensationState) {
     case 'done':
       if (payment.details?.['outcome'] === 'voided') return 'nothing was charged';
-      return payment.state === 'done'
+      return payment.details?.['outcome'] !== undefined || (payment.state === 'done' && !capture)
         ? `${amount} refunded`
         : `nothing is held; a charge of ${amount} was refunded or blocked`;
     case 'resolved':
-      return `an operator has settled ${amount}`;
+      return `an operator has settled ${amount}${payment.outcomeUnknown ? ', and a call may have done so too' : ''}`;
     case 'stuck':
-      return `**${amount} may be held, and its refund needs an operator**`;
+      return `**${amount} may be held, and its ${isOnlyHeld(steps) ? 'release' : 'refund'} needs an operator**`;
     case 'pending':
     case 'running':
-      return `${amount} may be held and is being refunded`;
+      return `${amount} may be held and is being ${isOnlyHeld(steps) ? 'released' : 'refunded'}`;
     default:
   }
   if (payment?.state === 'done') {
     return `${amount} ${capture === undefined || capture.state === 'done' ? 'charged' : 'authorized'}`;
   }
   const isOpen = payment?.state === 'running' || payment?.state === 'unknown';
-  return isOpen ? `${amount} may be charged` : 'nothing is held';
+  return isOpen ? `${amount} may be ${capture ? 'authorized' : 'charged'}` : 'nothing is held';
 }

@@ -6,6 +6,7 @@ import { mintOrderId } from '../domain/order-id.js';
 import type { Order } from '../domain/order.js';
 import { limitsOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
+import { levelCheck, LEVELS } from '../platform/postgres/upgrade-level.js';
 import { addFacts, inSpan, ORDER_ID_FACT } from '../platform/tracing/tracing.js';
 import { bindSaga } from '../saga/client/index.js';
 import type { BoundSaga } from '../saga/client/index.js';
@@ -36,9 +37,10 @@ export function bindOrders(
     stepExecution: config.stepExecution,
     workflowIdPrefix: 'order-',
     mintId: mintOrderId,
-    response: (outcome, { id, workflowId }) => responseOf(outcome, id, workflowId),
+    response: (outcome, { id, workflowId, input }) => responseOf(outcome, id, workflowId, input),
     pending: ({ id, workflowId }) => pendingResponse(id, workflowId),
     describe,
+    isUpgraded: levelCheck(pool, LEVELS.storedActions),
     legacy: version1Workflows(pool, logger),
     aroundRecord: (write) => inSpan('claim the key', {}, write),
     onRequest: (kind, orderId) => {

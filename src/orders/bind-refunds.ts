@@ -2,9 +2,11 @@ import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import { formatMoney } from '../domain/money.js';
+import { ORDER_ID_ATTRIBUTE } from '../domain/order.js';
 import type { Refund } from '../domain/refund.js';
 import { limitsOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
+import { levelCheck, LEVELS } from '../platform/postgres/upgrade-level.js';
 import { bindSaga, digestOf } from '../saga/client/index.js';
 import type { BoundSaga } from '../saga/client/index.js';
 import type { RecordRef } from '../saga/common/index.js';
@@ -41,6 +43,8 @@ export function bindRefunds(
     limits: { ...limitsOf(config), recordTtlSeconds: RECORD_TTL_SECONDS },
     workflowIdPrefix: 'refund-',
     deriveId: refundIdOf,
+    isUpgraded: levelCheck(pool, LEVELS.storedActions),
+    searchAttributes: ({ orderId }) => ({ [ORDER_ID_ATTRIBUTE]: orderId }),
     response: (outcome, { input }) => refundResponseOf(outcome, input),
     pending: ({ input }) => pendingRefundResponse(input),
     describe: ({ refundId, orderId, amountMinor, currency }) => ({

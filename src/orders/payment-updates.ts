@@ -2,7 +2,7 @@ import type { FastifyBaseLogger } from 'fastify';
 import type { NextAction } from '../domain/payment.js';
 import type { Service } from '../platform/config.js';
 import { readCharge } from '../platform/downstream/charges.js';
-import { stepKeys } from '../saga/common/index.js';
+import { isSettled, stepKeys } from '../saga/common/index.js';
 import type { SagaRef } from '../saga/common/index.js';
 import type { OrderRow } from '../store/order-rows.js';
 import type { RefundStore } from '../store/refunds.js';
@@ -63,7 +63,7 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
     },
   };
 
-  /** @returns false if a failed refund is still open: its workflow may be about to store an earlier success. */
+  /** @returns false if a failed refund has no result yet: its workflow may be about to store an earlier success. */
   async function refreshRefunds(
     { tenant, id: orderId }: OrderRow,
     failed: ReadonlyMap<unknown, string | undefined>,
@@ -73,7 +73,9 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
       const { key } = stepKeys(refundSaga, refund.id, 'refund');
       if (refund.decision === null) await wake(refunds, refund);
       if (!failed.has(key)) continue;
-      isDone &&= refund.decision !== null;
+      isDone &&=
+        refund.steps?.some((step) => step.key === key && isSettled(step, 'state')) === true ||
+        refund.decision !== null;
       if (await refundStore.markFailedLater(tenant, refund.id, failed.get(key))) {
         refundsEnded.inc({ outcome: 'failed-later' });
         logger.error(refund.input, 'a refund has failed after it had succeeded');

@@ -1,4 +1,5 @@
 import { mintedAtMs } from '../domain/order-id.js';
+import type { Order } from '../domain/order.js';
 import { expiredReason, stepOf, unavailableReason } from '../saga/common/index.js';
 import type { SagaOutcome } from '../saga/common/index.js';
 import type { StoredResponse } from '../saga/postgres/index.js';
@@ -70,6 +71,13 @@ const PROBLEMS = {
   },
 } satisfies Readonly<Record<string, OutcomeProblem>>;
 
+/** From response version 2. With manual capture, the items are reserved before any money is taken. */
+const OUT_OF_STOCK_WITH_HOLD: OutcomeProblem = {
+  ...PROBLEMS['out-of-stock'],
+  detail:
+    'The items could not be reserved. The hold on the payment was released, and nothing was charged. To order something else, use a new key.',
+};
+
 const COMPENSATED = 'Everything done for the order was compensated. To try again, use a new key.';
 
 /** A step whose reasons have no text above gets these. */
@@ -115,11 +123,12 @@ export function pendingResponse(orderId: string, workflowId: string) {
   };
 }
 
-/** The final response. A change of its bytes needs a new `answerVersion`: any release may end an open order. */
+/** The final response. A change of its bytes needs a new `responseVersion`: any release may end an open order. */
 export function responseOf(
   outcome: SagaOutcome,
   orderId: string,
   workflowId: string,
+  { capture, responseVersion }: Pick<Order, 'capture' | 'responseVersion'> = {},
 ): StoredResponse {
   const location = `/orders/${orderId}`;
   if (outcome.status === 'confirmed') {
@@ -129,7 +138,9 @@ export function responseOf(
       body: JSON.stringify({ orderId, sagaId: workflowId, status: 'confirmed' }),
     };
   }
-  const known = OUTCOME_PROBLEMS[outcome.reason];
+  const wasHeld =
+    outcome.reason === 'out-of-stock' && capture === 'manual' && responseVersion === 2;
+  const known = wasHeld ? OUT_OF_STOCK_WITH_HOLD : OUTCOME_PROBLEMS[outcome.reason];
   if (known === undefined) throw new TypeError(`This build has no reason "${outcome.reason}".`);
   const { slug, status, title, detail, final } = known;
   const problem = { type: `/problems/${slug}`, title, status, detail };

@@ -11,15 +11,24 @@ export const ORDERS_TABLE: SagaTable<Order> = {
   support: SUPPORT_TABLES,
   columns: [
     ...['user_id', 'reference', 'metadata', 'amount_minor', 'amount_minor_64', 'currency', 'items'],
-    ...['payment_method', 'payment_customer', 'return_url'],
+    ...['payment_method', 'payment_customer', 'return_url', 'response_version'],
   ],
-  toColumns: ({ amountMinor, currency, items, paymentMethod, paymentCustomer, returnUrl }) => ({
+  toColumns: ({
+    amountMinor,
+    currency,
+    items,
+    paymentMethod,
+    paymentCustomer,
+    returnUrl,
+    responseVersion,
+  }) => ({
     ...amountColumns(amountMinor),
     currency,
     items,
     payment_method: paymentMethod,
     payment_customer: paymentCustomer,
     return_url: returnUrl,
+    response_version: responseVersion,
   }),
   fromRow: (row) => ({
     orderId: row['order_id'] as string,
@@ -31,6 +40,7 @@ export const ORDERS_TABLE: SagaTable<Order> = {
     ...(row['payment_customer'] !== null && { paymentCustomer: row['payment_customer'] as string }),
     ...(row['return_url'] !== null && { returnUrl: row['return_url'] as string }),
     ...((row['plan'] as string[] | null)?.includes('capture') && { capture: 'manual' }),
+    ...(row['response_version'] === 2 && { responseVersion: 2 }),
   }),
 };
 

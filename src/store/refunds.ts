@@ -59,8 +59,7 @@ const NEEDING_ATTENTION = `
 
 const COUNT_NEEDING_ATTENTION = `select count(*)::int as refunds from order_refunds where ${NEEDS_ATTENTION}`;
 
-/** An operator who resolved the refund has returned the money by other means, so it stays succeeded. */
+/** Only a refund that the service has made. An operator who resolved one has returned the money by other means. */
 const MARK_FAILED_LATER = `
   update order_refunds set failed_later_at = now(), failed_later_code = $3, updated_at = now()
-  where tenant = $1 and refund_id = $2 and status = 'confirmed' and failed_later_at is null
-    and not steps @> '[{"name": "refund", "state": "resolved"}]'`;
+  where tenant = $1 and refund_id = $2 and failed_later_at is null and steps @> '[{"name": "refund", "state": "done"}]'`;

@@ -5,5 +5,4 @@ export const SUPPORT_TABLES = {
   leases: 'leases',
   actions: 'operator_actions',
   calls: 'persistent_calls',
-  histories: 'compared_histories',
 };

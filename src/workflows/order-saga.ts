@@ -1,11 +1,17 @@
 import type { Activities } from '../activities/index.js';
 import { FAILURES } from '../domain/failures.js';
-import { formatMoney, moneyAtStake } from '../domain/money.js';
+import { formatMoney, isOnlyHeld, moneyAtStake } from '../domain/money.js';
 import { itemsInWords, ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../domain/order.js';
 import type { Order } from '../domain/order.js';
 import { defineSaga, stepKeys } from '../saga/common/index.js';
+import type { StepLabels, StepRecord } from '../saga/common/index.js';
 
 const amountOf = ({ amountMinor, currency }: Order): string => formatMoney(amountMinor, currency);
+
+const labelsOfHold = (steps: readonly StepRecord[]): StepLabels => ({
+  run: 'Authorize',
+  compensate: isOnlyHeld(steps) ? 'Release hold' : 'Release hold or refund',
+});
 
 /** The steps of an order, each with its compensation. `placeOrder` runs them in this order. */
 export const orderSaga = defineSaga<Order, Activities>()({
@@ -21,7 +27,8 @@ export const orderSaga = defineSaga<Order, Activities>()({
       wait: { pollSeconds: 60 },
       details: ['paymentId', 'declineCode', 'outcome'],
       labels: { run: 'Charge', compensate: 'Refund' },
-      subject: (order) => `${amountOf(order)}${order.capture ? ' (hold)' : ''}`,
+      labelsFor: ({ capture }, steps) => (capture === 'manual' ? labelsOfHold(steps) : undefined),
+      subject: amountOf,
     },
     inventory: {
       key: 'inv',

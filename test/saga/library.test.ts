@@ -152,7 +152,7 @@ describe('the library with its defaults', () => {
     it('migrates once, however many ask', async () => {
       const applied = await Promise.all([1, 2, 3].map(() => migrate(database.pool)));
 
-      assert.deepEqual(applied.flat().sort(), [1, 2]);
+      assert.deepEqual(applied.flat().sort(), [1, 2, 3]);
     });
   });
 

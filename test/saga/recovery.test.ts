@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { WorkflowNotFoundError } from '@temporalio/client';
+import { TypedSearchAttributes } from '@temporalio/common';
 import { bindSaga } from '../../src/saga/client/index.js';
 import type { SagaOptions } from '../../src/saga/client/index.js';
 import { repairWorkflowId } from '../../src/saga/common/index.js';
@@ -12,7 +13,7 @@ describe('an order that is being undone, and no worker gets on with its workflow
     assert.deepEqual(await healed({ orderAttempt: 3 }), ['running']);
     assert.deepEqual(await healed({ orderAttempt: 4 }), [
       'terminate the order',
-      'hear the order',
+      'store what the histories say',
       'start the repair',
       'repairing',
     ]);
@@ -40,7 +41,7 @@ describe('an order that is being undone, and no worker gets on with its workflow
     assert.deepEqual(await healed({ repairAttempt: 10 }), ['running']);
     assert.deepEqual(await healed({ repairAttempt: 11 }), [
       'terminate the repair',
-      'hear the repair',
+      'store what the histories say',
       'start the repair',
       'repairing',
     ]);
@@ -79,23 +80,30 @@ async function healed({
           return Promise.reject(new WorkflowNotFoundError('none', workflowId, undefined));
         const status = { name: attempt === undefined ? 'TERMINATED' : 'RUNNING' };
         const memo = memoOf(saga);
-        return Promise.resolve({ status, memo, raw: { pendingWorkflowTask: { attempt } } });
+        const raw = { pendingWorkflowTask: { attempt } };
+        return Promise.resolve({
+          status,
+          memo,
+          raw,
+          typedSearchAttributes: new TypedSearchAttributes(),
+        });
       },
       terminate: () => Promise.resolve(acts.push(`terminate ${name}`)),
-      fetchHistory: () => {
-        acts.push(`hear ${name}`);
-        return Promise.resolve({ events: [] });
-      },
     };
   };
   const events = [{}, { [`workflowTask${firstTask}EventAttributes`]: { failure } }, { ...earlier }];
   const client = {
     options: { namespace: 'default' },
     workflowService: {
+      getWorkflowExecutionHistory: () => Promise.resolve({}),
       getWorkflowExecutionHistoryReverse: () => Promise.resolve({ history: { events } }),
     },
     connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },
-    workflow: { getHandle, start: () => Promise.resolve(acts.push('start the repair')) },
+    workflow: {
+      getHandle,
+      list: () => [],
+      start: () => Promise.resolve(acts.push('start the repair')),
+    },
   };
   const row = {
     ...saga,
@@ -104,7 +112,10 @@ async function healed({
     decision: 'undo',
     cancelRequestedAt: null,
   };
-  const store = { read: () => Promise.resolve(row), recordStuck: () => Promise.resolve([]) };
+  const store = {
+    read: () => Promise.resolve(row),
+    recordFacts: () => Promise.resolve(acts.push('store what the histories say')),
+  };
   const options = { client, store, taskQueue: 'orders', limits: LIMITS };
   const orders = bindSaga<unknown>(orderSaga, options as unknown as SagaOptions<unknown>);
   const said = await orders.recover(row as unknown as OpenSaga);

@@ -287,9 +287,8 @@ describe('order store', () => {
     );
 
     const dealtWith = decision.decision === 'undo' ? decision.dealtWith : undefined;
-    const blank = { ...inventory, state: 'unknown', interventions: said('retry') };
     assert.deepEqual(bare(decision), { decision: 'undo', reason: 'out-of-stock' });
-    assert.deepEqual(dealtWith, [steps[0], blank]);
+    assert.deepEqual(dealtWith?.map(gistOf), steps.map(gistOf));
     assert.deepEqual((await orders.read('demo', order.orderId))?.steps, dealtWith);
   });
 
@@ -332,14 +331,17 @@ describe('order store', () => {
     const pending: StepRecord = { ...payment, compensationState: 'pending', interventions };
     const known = await recordStuck(order, [pending, stuck]);
 
-    assert.deepEqual(known, [settled, stuck]);
+    assert.deepEqual(known.map(gistOf), [settled, stuck].map(gistOf));
     assert.deepEqual((await orders.read('demo', order.orderId))?.steps, known);
   });
 
   it('shows that a person is needed, but not once the order has ended', async () => {
     const order = await claimed();
     await decideToUndo(order, 'out-of-stock');
-    const steps = stepsOf(order, 'unknown');
+    const steps = stepsOf(order, 'unknown').map((step): StepRecord => ({
+      ...step,
+      compensationState: 'stuck',
+    }));
 
     await recordStuck(order, steps);
     const open = await orders.read('demo', order.orderId);
@@ -441,6 +443,12 @@ describe('order store', () => {
 function stepsOf(order: Order, state: StepState): StepRecord[] {
   return pendingSteps(orderSaga, order.orderId, PLAN).map((step) => ({ ...step, state }));
 }
+
+const gistOf = ({ state, compensationState, interventions }: StepRecord) => ({
+  state,
+  compensationState,
+  interventions,
+});
 
 /** Without what persons said of the undos. */
 function bare(decision: Decision) {

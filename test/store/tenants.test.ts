@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import type { Order } from '../../src/domain/order.js';
-import { CONFIRMED } from '../../src/saga/common/index.js';
+import { cancelled, CONFIRMED } from '../../src/saga/common/index.js';
 import type { KeyedRequest, RowWrites } from '../../src/saga/postgres/index.js';
 import { createRecords } from '../../src/saga/postgres/records.js';
 import { createOrderChanges } from '../../src/store/order-changes.js';
@@ -72,6 +72,14 @@ const NOTHING: {
     recordStuck: async ({ sagas }, { wanted, workflowId }) => {
       assert.deepEqual(await sagas.recordStuck(anInput(wanted), [], workflowId), []);
     },
+    recordFacts: async ({ sagas }, { wanted }) => {
+      assert.deepEqual((await sagas.recordFacts(anInput(wanted), { isAborting: true })).steps, []);
+    },
+    stuckCalls: async ({ sagas }, { wanted }) => {
+      const request = { action: 'resolve', who: 'eve', why: 'mine' } as const;
+      const options = { leased: 'all', isVerified: true } as const;
+      assert.equal(await sagas.stuckCalls.addAction(anInput(wanted), request, options), false);
+    },
     recordProgress: ({ sagas }, { wanted, workflowId }) =>
       sagas.recordProgress(anInput(wanted), [], workflowId),
     writeNotes: async ({ sagas }, { owned: { orderId: id } }) => {
@@ -79,8 +87,13 @@ const NOTHING: {
     },
     rewriteInput: ({ sagas }, { wanted }) =>
       sagas.rewriteInput(anInput({ ...wanted, amountMinor: 1 })),
-    saveOutcome: ({ sagas }, { wanted, intent }) =>
-      assert.rejects(sagas.saveOutcome(anInput(wanted), confirming(intent, 1))),
+    saveOutcome: async ({ sagas }, { wanted, intent }) => {
+      for (const outcome of [CONFIRMED, cancelled('order-cancelled')]) {
+        await assert.rejects(
+          sagas.saveOutcome(anInput(wanted), { ...confirming(intent, 1), outcome }),
+        );
+      }
+    },
     requestCancel: async ({ sagas }, { owned }) => {
       assert.equal(await sagas.requestCancel(INTRUDER, owned.orderId), undefined);
     },
@@ -98,6 +111,7 @@ const NOTHING: {
     // For all tenants: operators and the reconciler. See below.
     needingAttention: () => Promise.resolve(),
     takeUntouched: () => Promise.resolve(),
+    withoutRow: () => Promise.resolve(),
     comparedUntil: () => Promise.resolve(),
     setComparedUntil: () => Promise.resolve(),
     leases: () => Promise.resolve(),
@@ -152,6 +166,7 @@ const OF_ALL_TENANTS = [
   'takeUntouched',
   'purge',
   'countByStatus',
+  'withoutRow',
   'comparedUntil',
   'setComparedUntil',
   'leases',
@@ -262,6 +277,9 @@ describe('every statement on claims and orders', () => {
     await stores.orders.readOfAnyTenant('');
     await stores.sagas.takeUntouched(1, 1);
     await stores.sagas.needingAttention(1);
+    await stores.sagas.withoutRow(['order-1']);
+    const { owned } = await anOwnersOrder(false);
+    await stores.sagas.decideToCompensate(anInput(owned), [], 'order-cancelled', 'repair');
     await stores.orders.countByStatus();
     await stores.claims.purge(1);
   }
@@ -359,18 +377,23 @@ function storesOn(pool: pg.Pool) {
   };
 }
 
-/** The pool, with what is asked of it put on record. */
-function recording(pool: pg.Pool, ran: Ran[]): pg.Pool {
-  return new Proxy(pool, {
-    get: (target, name: keyof pg.Pool) =>
-      name !== 'query'
-        ? target[name]
-        : (query: string | pg.QueryConfig, given: unknown[] = []) => {
-            const { text, values = [] } =
-              typeof query === 'string' ? { text: query, values: given } : query;
-            ran.push({ sql: text, values });
-            return target.query(text, values);
-          },
+/** The pool, with the statements that it and its connections run put on record. */
+function recording<Db extends pg.Pool | pg.PoolClient>(db: Db, ran: Ran[]): Db {
+  const query = (config: string | pg.QueryConfig, given: unknown[] = []) => {
+    const { text, values = [] } =
+      typeof config === 'string' ? { text: config, values: given } : config;
+    if (!/^(begin|commit)/.test(text)) ran.push({ sql: text, values });
+    return db.query(text, values);
+  };
+  const connect = (callback: (error: unknown, client?: pg.PoolClient) => void) =>
+    (db as pg.Pool).connect((error, client) => callback(error, client && recording(client, ran)));
+  return new Proxy(db, {
+    get: (target, name, proxy) =>
+      name === 'query'
+        ? query
+        : name === 'connect'
+          ? connect
+          : (Reflect.get(target, name, proxy) as unknown),
   });
 }
 

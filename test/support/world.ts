@@ -144,13 +144,22 @@ export async function createWorld() {
       compensate(orderId, 'release', key, reservationKey),
   };
 
+  const orderIds = new Map<string, string>();
   const interceptor: ActivityInterceptorsFactory = ({ info }) => ({
     inbound: {
       execute: async (input, next) => {
         const operation = WRITES[info.activityType];
-        const write = input.args[0] as { start?: SagaStart<Order>; order: Order };
-        if (operation !== undefined)
-          await record((write.start?.input ?? write.order).orderId, operation, '');
+        if (operation === undefined) return next(input);
+        // The write of an operator's action has only the saga's id.
+        const {
+          id = '',
+          start,
+          order,
+        } = input.args[0] as { id?: string; start?: SagaStart; order?: Order };
+        const orderId =
+          ((start?.input as Order | undefined) ?? order)?.orderId ?? orderIds.get(id)!;
+        orderIds.set(id, orderId);
+        await record(orderId, operation, '');
         return next(input);
       },
     },

@@ -58,7 +58,8 @@ describe('an order that an earlier run may have worked on', () => {
         StepRecord,
         StepRecord,
       ];
-      const interventions = [{ action: 'resolve', who: 'ada', why: 'paid', at: 'then' }] as const;
+      const at = '2026-01-01T00:00:00.000Z';
+      const interventions = [{ action: 'resolve', who: 'ada', why: 'paid', at }] as const;
       const storedSteps = [
         { ...payment, compensationState: 'resolved', interventions } as const,
         inventory,

@@ -5,13 +5,14 @@ import { DatabaseClient } from './client.js';
 /** All of our statements touch a handful of rows. A longer wait means a lock or a failing disk. */
 export const STATEMENT_TIMEOUT_MS = 10_000;
 
-/** Leaves a value alone that the URL has set. */
-const SET_TIMEOUT = `
-  select set_config(name, '${STATEMENT_TIMEOUT_MS}', false) from pg_settings
-  where name = 'statement_timeout' and source <> 'client'`;
+/** Leaves a timeout alone that the URL has set. A stricter isolation would fail the loser of every race. */
+const SET_SESSION = `
+  select set_config('default_transaction_isolation', 'read committed', false), (
+    select set_config(name, '${STATEMENT_TIMEOUT_MS}', false) from pg_settings
+    where name = 'statement_timeout' and source <> 'client')`;
 
 /**
- * A connection of the pool. On a session of its own, it prepares frequent statements and sets a statement timeout.
+ * A connection of the pool. On a session of its own, it prepares frequent statements and configures the session.
  * Behind a pooler it does neither, because the next transaction may run on another session.
  */
 export class PooledClient extends DatabaseClient {
@@ -34,7 +35,7 @@ export class PooledClient extends DatabaseClient {
     await super.open();
     try {
       if (await isBehindPooler(this)) return;
-      await this.query(SET_TIMEOUT);
+      await this.query(SET_SESSION);
     } catch (error) {
       this.end().catch(() => undefined);
       throw error;

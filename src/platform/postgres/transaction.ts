@@ -20,7 +20,9 @@ export async function inTransaction<T>(
   const client = await pool.connect();
   let isUnfit = false;
   try {
-    await client.query(`begin; set local idle_in_transaction_session_timeout = ${IDLE_TIMEOUT_MS}`);
+    await client.query(
+      `begin isolation level read committed; set local idle_in_transaction_session_timeout = ${IDLE_TIMEOUT_MS}`,
+    );
     const result = await work(client);
     await client.query('commit');
     return result;

@@ -1,12 +1,15 @@
-import { planFor, STEP_EXECUTIONS } from '../common/index.js';
+import { planFor, repairWorkflowId, STEP_EXECUTIONS } from '../common/index.js';
 import type { SagaDefinition, SagaInstance } from '../common/index.js';
 import type { Admit, Columns, KeyedRequest } from '../postgres/index.js';
+import { lookUp } from './engine.js';
 import type { Operation, StartResult } from './idempotent-start.js';
 import { createOperatorActions } from './operator.js';
 import { defaultResponse, startOptionsOf } from './options.js';
 import type { SagaOptions, WithDefaults } from './options.js';
 import { createOutcomes } from './outcomes.js';
+import { createRecall } from './recall.js';
 import { createRecovery } from './recovery.js';
+import { createSignals } from './signals.js';
 import { createStart } from './start.js';
 import { workflowOptions } from './workflow-options.js';
 
@@ -35,20 +38,25 @@ export function bindSaga<Input>(
     response: defaultResponse,
     ...startOptionsOf<Input>(definition, given),
   };
-  const { store, legacy, stepExecution = 'regular' } = options;
+  const { client, store, legacy, stepExecution = 'regular' } = options;
   if (!STEP_EXECUTIONS.includes(stepExecution)) {
     throw new TypeError(`stepExecution must be "regular" or "local", not "${stepExecution}".`);
   }
-  const outcomes = createOutcomes(definition, options);
-  const recover = createRecovery(definition, options, outcomes);
+  const histories = createRecall(definition, options);
+  const signals = createSignals(options);
+  const outcomes = createOutcomes(definition, options, histories);
+  const recover = createRecovery(definition, options, outcomes, histories, signals);
   const startOrRecover = createStart(options, recover);
 
   return {
     definition,
     options,
     ...outcomes,
-    ...createOperatorActions(definition, options, recover),
+    ...createOperatorActions(definition, options, recover, histories, signals),
     recover,
+    recall: histories.recall,
+    plannedSteps: histories.plannedSteps,
+    releaseOtherRuns: signals.releaseOtherRuns,
 
     /** Starts the saga of a key at most once, or says what became of it. `reply.startOnce` calls it. */
     async start(
@@ -87,6 +95,9 @@ export function bindSaga<Input>(
         const isFirstStart = isNew && derivedId === undefined;
         const row = isFirstStart ? undefined : await store.read(request.tenant, id);
         if (row?.decision) return undefined;
+        // Temporal has forgotten the workflow, but its repair goes on.
+        if (!isNew && (await lookUp(client, repairWorkflowId(id))).kind !== 'unknown')
+          return undefined;
         const flags = { isFirstStart, isCancelled: Boolean(row?.cancelRequestedAt) };
         return workflowOptions(definition, options, row ?? requested(id), request, flags);
       },

@@ -44,13 +44,21 @@ export type Found = {
   readonly runId: string;
   readonly firstRunId: string;
 } & (
-  | { readonly kind: 'running'; readonly taskAttempt: number }
+  | {
+      readonly kind: 'running';
+      /** 0 if no workflow task is pending. */
+      readonly taskAttempt: number;
+      /** One entry per pending activity. Only the activity of a stuck call has no deadline. */
+      readonly activities?: readonly { readonly hasDeadline: boolean }[];
+      readonly searchAttributes?: Readonly<Record<string, unknown>>;
+    }
   | { readonly kind: 'completed'; readonly result: unknown }
   /** Failed, terminated, timed out or cancelled. */
   | { readonly kind: 'closed-without-result' }
 );
 
 export type CompletedRun = Extract<Found, { readonly kind: 'completed' }>;
+export type RunningRun = Extract<Found, { readonly kind: 'running' }>;
 export type LookUp = Found | { readonly kind: 'unknown' };
 
 /** Temporal is down or too slow. The same call may succeed later. */
@@ -146,7 +154,7 @@ function describeRun(client: Client, workflowId: string, wanted?: string): Promi
       const firstRunId = raw.workflowExecutionInfo?.firstRunId ?? '';
       const run = { memo: memoOf(description), taskQueue, runId, firstRunId: firstRunId || runId };
       if (status.name === 'RUNNING' || status.name === 'PAUSED') {
-        return { kind: 'running', ...run, taskAttempt: raw.pendingWorkflowTask?.attempt ?? 0 };
+        return { kind: 'running', ...run, ...workOf(description) };
       }
       if (status.name !== 'COMPLETED') return { kind: 'closed-without-result', ...run };
       const result: unknown = await client.workflow.result(workflowId, runId);
@@ -156,6 +164,17 @@ function describeRun(client: Client, workflowId: string, wanted?: string): Promi
       throw error;
     }
   });
+}
+
+function workOf({ raw, typedSearchAttributes }: WorkflowExecutionDescription) {
+  const attributes = typedSearchAttributes.getAll().map(({ key, value }) => [key.name, value]);
+  return {
+    taskAttempt: raw.pendingWorkflowTask?.attempt ?? 0,
+    activities: (raw.pendingActivities ?? []).map(({ expirationTime }) => ({
+      hasDeadline: Number(expirationTime?.seconds ?? 0) > 0,
+    })),
+    searchAttributes: Object.fromEntries(attributes) as Record<string, unknown>,
+  };
 }
 
 /** @throws EngineUnavailable if there was no usable response in time, or what the call threw. */

@@ -1,6 +1,6 @@
 /** Finds the workflows that have no row, as after a restore of Postgres. Visibility may list them in any order. */
 import type { Client } from '@temporalio/client';
-import type { SagaRef } from '../common/index.js';
+import { repairWorkflowId } from '../common/index.js';
 import type { BoundSaga } from './bind.js';
 import { decodePayload } from './history.js';
 import { withinTimeLimit } from './time-limit.js';
@@ -27,7 +27,15 @@ const LISTS = [
   ["!= 'Running'", 'CloseTime'],
 ] as const;
 
-interface Listed extends SagaRef {
+export interface LostSaga {
+  /** Of the saga's own workflow, or of its repair. */
+  readonly workflowId: string;
+  /** Undefined if the memo cannot be decoded, like `tenant`. */
+  readonly id: string | undefined;
+}
+
+interface Listed extends LostSaga {
+  readonly tenant: string | undefined;
   readonly atMs: number;
 }
 
@@ -35,14 +43,16 @@ interface Listed extends SagaRef {
 export async function restoreLostRows(
   { definition, options }: Pick<BoundSaga, 'definition' | 'options'>,
   checkIn: (() => void) | undefined,
-  restore: (lost: SagaRef[]) => Promise<void>,
+  restore: (lost: LostSaga[]) => Promise<void>,
 ): Promise<void> {
   const { client, store, taskQueue } = options;
   const queue = `${client.options.namespace}/${taskQueue}/${definition.workflow}`;
   const comparedUntil = await store.comparedUntil(queue);
   const sinceMs = (comparedUntil?.getTime() ?? Date.now() - LONG_MS) - OVERLAP_MS;
   const since = new Date(sinceMs).toISOString();
-  const ours = `WorkflowType = ${JSON.stringify(definition.workflow)} and TaskQueue = ${JSON.stringify(taskQueue)}`;
+  // A repair outlives a workflow that was deleted.
+  const types = [definition.workflow, definition.repair].map((type) => JSON.stringify(type));
+  const ours = `WorkflowType in (${types.join(', ')}) and TaskQueue = ${JSON.stringify(taskQueue)}`;
   const lost: Listed[] = [];
   let newestMs = 0;
   for (const [status, time] of LISTS) {
@@ -53,21 +63,44 @@ export async function restoreLostRows(
   if (newestMs === 0) return;
   // More lost rows may be listed late, or may fail now. A time in the future would hide new workflows.
   const until = new Date(Math.min(newestMs, Date.now()) - (lost.length > 0 ? LONG_MS : 0));
-  await restore(lost.sort((a, b) => a.atMs - b.atMs));
+  const withOwn = new Set(lost.filter((one) => !isRepair(one)).map(({ id }) => id));
+  const once = lost.filter((one) => !isRepair(one) || !withOwn.has(one.id));
+  await restore(once.sort((a, b) => a.atMs - b.atMs));
   await store.setComparedUntil(queue, until, comparedUntil);
 
   async function compare(query: string, enough: number): Promise<void> {
     let inARow = 0;
     for await (const page of pagesOf(client, query)) {
       checkIn?.();
-      const missing = await store.missing(page);
-      lost.push(...page.filter(({ id }) => missing.has(id)));
+      const missing = await missingAmong(page);
+      lost.push(...missing);
       newestMs = Math.max(newestMs, ...page.map(({ atMs }) => atMs));
-      inARow = missing.size === 0 ? inARow + page.length : 0;
+      inARow = missing.length === 0 ? inARow + page.length : 0;
       if (inARow >= enough) return;
     }
   }
+
+  /** A workflow whose memo cannot be decoded is found by its ID. Its repair is left out. */
+  async function missingAmong(page: readonly Listed[]): Promise<Listed[]> {
+    const ids = await store.missing(
+      page.flatMap(({ tenant, id }) =>
+        tenant === undefined || id === undefined ? [] : { tenant, id },
+      ),
+    );
+    const unreadable = page
+      .filter(
+        ({ id, workflowId }) => id === undefined && !workflowId.startsWith(repairWorkflowId('')),
+      )
+      .map(({ workflowId }) => workflowId);
+    const workflowIds = unreadable.length === 0 ? [] : await store.withoutRow(unreadable);
+    return page.filter(({ id, workflowId }) =>
+      id === undefined ? workflowIds.includes(workflowId) : ids.has(id),
+    );
+  }
 }
+
+const isRepair = ({ id, workflowId }: LostSaga): boolean =>
+  workflowId === repairWorkflowId(id ?? '');
 
 /** Decodes two memo fields only. The SDK's own list decodes everything, which takes longer than the rest of a round. */
 async function* pagesOf(client: Client, query: string): AsyncGenerator<Listed[]> {
@@ -81,11 +114,15 @@ async function* pagesOf(client: Client, query: string): AsyncGenerator<Listed[]>
     const sagas: Listed[] = [];
     for (const { execution, memo, closeTime, startTime } of page.executions) {
       const workflowId = execution?.workflowId ?? '';
-      const tenant = await decodePayload(client, workflowId, memo?.fields?.['tenant']);
-      const id = await decodePayload(client, workflowId, memo?.fields?.['resourceId']);
+      const fields = await Promise.all(
+        ['tenant', 'resourceId'].map((name) =>
+          decodePayload(client, workflowId, memo?.fields?.[name]),
+        ),
+      ).catch(() => undefined);
+      const [tenant, id] = (fields ?? []) as (string | undefined)[];
       const { seconds, nanos } = closeTime ?? startTime ?? {};
       const atMs = Number(seconds ?? 0) * 1_000 + (nanos ?? 0) / 1e6;
-      if (typeof tenant === 'string' && typeof id === 'string') {
+      if (fields?.every((field) => typeof field === 'string') ?? true) {
         sagas.push({ workflowId, tenant, id, atMs });
       }
     }

@@ -1,11 +1,11 @@
 import pLimit from 'p-limit';
-import type { SagaRef } from '../common/index.js';
 import type { OpenSaga } from '../postgres/index.js';
 import { Overloaded } from '../runtime/index.js';
 import type { BoundWorkflow } from './bind-workflow.js';
 import type { BoundSaga } from './bind.js';
 import { isDamaged, isEngineUnavailable } from './engine.js';
 import { restoreLostRows } from './lost-rows.js';
+import type { LostSaga } from './lost-rows.js';
 
 /** A few seconds of work, so that a round ends before the next one is due. */
 const MAX_SAGAS = 500;
@@ -47,7 +47,14 @@ export async function reconcileOnce(
   const { untouchedSeconds = 20, onRecovered, isStoreDown, log = console, checkIn } = options;
   const counts: Record<string, number> = {};
   for (const saga of sagas) {
-    const rows = await saga.options.store.takeUntouched(untouchedSeconds, MAX_SAGAS);
+    const rows = await saga.options.store.takeUntouched(
+      untouchedSeconds,
+      MAX_SAGAS,
+      (id, error) => {
+        log.error('cannot decode the row of a saga', { [saga.definition.idField]: id, error });
+        count('failed');
+      },
+    );
     await pLimit(IN_FLIGHT).map(rows, async (row) => count(await recoverOne(saga, row)));
     if (!('restoreRows' in saga)) continue;
     await restoreLostRows(saga, checkIn, async (lost) => {
@@ -69,7 +76,7 @@ export async function reconcileOnce(
     checkIn?.();
     const ids = { [saga.definition.idField]: row.id };
     try {
-      const state = await saga.recover(row);
+      const state = await ('recall' in saga ? saga.recover(row, true) : saga.recover(row));
       if (state === 'orphaned') {
         log.error('an open saga has no idempotency record and no workflow: check its ledgers', ids);
       } else if (state !== 'running' && state !== 'ended')
@@ -82,8 +89,8 @@ export async function reconcileOnce(
   }
 
   /** @throws only if a server is down. One unreadable workflow does not hold up the others. */
-  async function restoreOne(saga: BoundSaga, { workflowId, id }: SagaRef): Promise<string> {
-    const ids = { [saga.definition.idField]: id };
+  async function restoreOne(saga: BoundSaga, { workflowId, id }: LostSaga): Promise<string> {
+    const ids = id === undefined ? { workflowId } : { [saga.definition.idField]: id };
     try {
       await saga.restoreRows(workflowId);
       log.warn('restored the lost rows of a saga', ids);

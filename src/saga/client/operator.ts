@@ -4,10 +4,10 @@ import {
   isWaiting,
   OPERATOR_SIGNALS,
   pendingSteps,
-  persistentFieldOf,
-  repairWorkflowId,
-  stepKeys,
+  readOperatorCommand,
+  stepOf,
   WAKE_SIGNAL,
+  within,
   withNotes,
 } from '../common/index.js';
 import type {
@@ -18,12 +18,13 @@ import type {
   SagaStatus,
 } from '../common/index.js';
 import type { OpenSaga, SagaRow } from '../postgres/index.js';
-import { boundedCall } from './bounded-call.js';
-import { callEngine, EngineUnavailable, isEngineUnavailable } from './engine.js';
+import { callEngine, isEngineUnavailable } from './engine.js';
 import type { SagaOptions } from './options.js';
+import type { Recall } from './recall.js';
+import type { Signals } from './signals.js';
 
-/** The row is the fallback, so an operator does not wait long for a worker. */
-const QUERY_TIMEOUT_MS = 500;
+/** An operator's action does not depend on Temporal, so it does not wait long for it. */
+const TEMPORAL_WAIT_MS = 3_000;
 
 /** A saga as its client or an operator sees it. */
 export interface SagaView<Input> extends SagaProgress {
@@ -35,11 +36,13 @@ export interface SagaView<Input> extends SagaProgress {
   readonly reason: string | null;
 }
 
-/** Reads and cancels sagas, and sends operator signals to them. */
+/** Reads and cancels sagas, and takes operators' actions. */
 export function createOperatorActions<Input>(
   definition: SagaDefinition<Input>,
   { client, store }: SagaOptions<Input>,
   recover: (saga: OpenSaga<Input>) => Promise<unknown>,
+  { recall, leasedCalls }: Recall,
+  { sendActions }: Signals,
 ) {
   return {
     /** @returns undefined for an unknown id, and for another tenant's. */
@@ -88,39 +91,33 @@ export function createOperatorActions<Input>(
       (await store.needingAttention(limit)).map(viewOf),
 
     /**
-     * Retries or resolves a stuck compensation, or a stuck step of a forward-only saga.
+     * Retries or resolves a stuck compensation, or a stuck step of a forward-only saga. The action is stored, and the
+     * reconciler delivers it after an outage.
      *
-     * @returns false if it is not stuck.
-     * @throws EngineUnavailable if the signal did not arrive. The operator repeats it.
+     * @param command without `step`, it means the stuck one.
+     * @returns false if it is not stuck, or if another operator has resolved it.
      * @example
      * await trips.signalOperator({ tenant, id }, 'resolve', { step: 'hotel', who: 'ada', why: 'cancelled by phone' });
      */
     async signalOperator(
       { tenant, id }: Pick<SagaRow, 'tenant' | 'id'>,
       action: Intervention['action'],
-      command: OperatorCommand,
+      command: Omit<OperatorCommand, 'step'> & { readonly step?: string | undefined },
     ): Promise<boolean> {
       if (!Object.hasOwn(OPERATOR_SIGNALS, action)) {
         throw new TypeError(`The action must be "retry" or "resolve", not "${action}".`);
       }
       const row = await store.read(tenant, id);
       if (row === undefined) return false;
-      const workflowIds = await stuckWorkflows(row, command.step);
-      if (workflowIds.length === 0) return false;
-      const signal = (workflowId: string): Promise<void> =>
-        client.workflow.getHandle(workflowId).signal(OPERATOR_SIGNALS[action], command);
-      try {
-        // A terminated workflow still reports that it is stuck, but takes no signal.
-        await Promise.any(workflowIds.map((id) => callEngine(client, () => signal(id))));
-        return true;
-      } catch (error) {
-        const errors = (error as AggregateError).errors as Error[];
-        const other = errors.find((one) => !(one instanceof WorkflowNotFoundError));
-        if (other !== undefined) throw other;
-        if (isFinal(((await store.read(row.tenant, row.id)) ?? row).status)) return false;
-        // A repair will get stuck in its turn, and can take the signal then.
-        throw new EngineUnavailable(errors[0]);
-      }
+      if (command.step !== undefined) stepOf(definition, command.step);
+      if (isFinal(row.status)) return false;
+      // The row may come from a backup, and a call that it has as stuck may have succeeded since.
+      const isVerified = await succeedsInTime(recall(row));
+      const request = { ...readOperatorCommand(command), step: command.step, action };
+      const options = { leased: await leasedCalls(), isVerified };
+      const isStored = await store.stuckCalls.addAction(row, request, options);
+      if (isStored) await succeedsInTime(sendActions(row));
+      return isStored;
     },
   };
 
@@ -135,26 +132,10 @@ export function createOperatorActions<Input>(
     const steps = withNotes(row.steps ?? pendingSteps(definition, id, row.plan ?? []), row);
     return { id, tenant, workflowId, input, status, reason, steps };
   }
-
-  /**
-   * Asks the workflows, because the row may come from a backup or predate a reset. If none responds, the row decides.
-   * The step is matched by its key: a later saga under the same idempotency key has the same workflow ID.
-   */
-  async function stuckWorkflows(row: SagaRow<Input>, step: string): Promise<readonly string[]> {
-    const { key } = stepKeys(definition, row.id, step);
-    const isStuck = (state: Pick<SagaRow, 'status' | 'steps'> | undefined): boolean =>
-      state?.status === 'needs_attention' &&
-      state.steps?.find((one) => one.key === key)?.[persistentFieldOf(definition)] === 'stuck';
-    const known = row.compensatedBy ?? row.workflowId;
-    const workflowIds = [...new Set([known, row.workflowId, repairWorkflowId(row.id)])];
-    const states = await Promise.all(workflowIds.map(query));
-    if (states.every((state) => state === undefined)) return isStuck(row) ? [known] : [];
-    return workflowIds.filter((_, index) => isStuck(states[index]));
-  }
-
-  function query(workflowId: string): Promise<SagaProgress | undefined> {
-    return boundedCall(client.connection, QUERY_TIMEOUT_MS, () =>
-      client.workflow.getHandle(workflowId).query<SagaProgress>(definition.progressQuery),
-    ).catch(() => undefined);
-  }
 }
+
+const succeedsInTime = (work: Promise<unknown>): Promise<boolean> =>
+  within(TEMPORAL_WAIT_MS, work).then(
+    () => true,
+    () => false,
+  );

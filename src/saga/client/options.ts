@@ -53,6 +53,13 @@ export interface SagaOptions<Input> extends StartOptions<Input> {
   readonly stepExecution?: StepExecution;
   /** One line and some Markdown for the Web UI. */
   describe?(input: Input): { readonly staticSummary: string; readonly staticDetails: string };
+  /** Keyword search attributes besides the definition's, such as the ID of what the saga belongs to. */
+  searchAttributes?(input: Input): Readonly<Record<string, string>>;
+  /**
+   * Whether every worker has a release that takes leases, which dd6131c does not. A resolve then becomes final without
+   * waiting for a workflow. Default: false.
+   */
+  isUpgraded?(this: void): boolean | Promise<boolean>;
   readonly legacy?: LegacyWorkflows<Input>;
 }
 

@@ -1,4 +1,10 @@
-import { repairWorkflowId, stepsAfter } from '../common/index.js';
+import {
+  cancelled,
+  repairWorkflowId,
+  RESOLVED_BY_OPERATOR,
+  stepOf,
+  stepsAfter,
+} from '../common/index.js';
 import type {
   Decision,
   RecordRef,
@@ -9,12 +15,13 @@ import type {
   SagaStart,
   StepRecord,
 } from '../common/index.js';
-import type { OpenSaga } from '../postgres/index.js';
+import type { OpenSaga, Report } from '../postgres/index.js';
 import { completedRun, lookUp } from './engine.js';
 import type { CompletedRun } from './engine.js';
 import { inputOf } from './history.js';
 import { toStored } from './options.js';
 import type { SagaOptions } from './options.js';
+import type { Recall } from './recall.js';
 
 export interface Ending {
   readonly outcome: SagaOutcome;
@@ -23,6 +30,7 @@ export interface Ending {
   readonly steps?: readonly StepRecord[] | null;
   readonly ttlSeconds?: number;
   readonly runId?: string | undefined;
+  readonly report?: Report;
 }
 
 export type Outcomes<Input> = ReturnType<typeof createOutcomes<Input>>;
@@ -31,6 +39,7 @@ export type Outcomes<Input> = ReturnType<typeof createOutcomes<Input>>;
 export function createOutcomes<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
+  { readHistories, recall }: Recall,
 ) {
   const { client, store, limits, legacy } = options;
   const planOf = ({ plan }: SagaInstance<Input>): readonly string[] => plan ?? legacy?.plan ?? [];
@@ -57,9 +66,34 @@ export function createOutcomes<Input>(
     }
     const { tenant, resourceId } = run.memo;
     const row = isIdDerived ? undefined : await store.read(tenant, resourceId);
-    return saveOutcome(row ?? (await sagaOfRun(workflowId, run.runId)), {
-      outcome,
-      record: run.memo,
+    const saga = row ?? (await sagaOfRun(workflowId, run.runId));
+    const ending = { outcome, record: run.memo };
+    // The outcome says all about a committed saga.
+    if (outcome.status === 'confirmed' && !definition.isForwardOnly)
+      return saveOutcome(saga, ending);
+    const report = await readHistories(saga);
+    return saveOutcome(saga, { ...ending, report, steps: stepsOfEnded(saga, outcome, report) });
+  }
+
+  /** What the outcome adds to the histories. Those of legacy code lack the calls that were local activities. */
+  function stepsOfEnded(
+    saga: SagaInstance<Input>,
+    outcome: SagaOutcome,
+    { recalled, actions, reason = '' }: Awaited<ReturnType<Recall['readHistories']>>,
+  ): readonly StepRecord[] {
+    if (outcome.status === 'confirmed' || outcome.reason !== RESOLVED_BY_OPERATOR) {
+      return stepsAfter(definition, saga.id, planOf(saga), outcome);
+    }
+    const resolved = [
+      ...actions.filter(({ action }) => action === 'resolve').map(({ step }) => step),
+      ...recalled.filter((step) => step.compensationState === 'resolved').map(({ name }) => name),
+    ];
+    return stepsAfter(definition, saga.id, planOf(saga), cancelled(reason)).map((step) => {
+      if (stepOf(definition, step.name).compensate === undefined) return step;
+      // Without any trace of the resolve, each call counts as resolved with an unknown outcome.
+      if (resolved.length === 0) return { ...step, compensationState: 'resolved' };
+      const isInferred = saga.plan === null && !resolved.includes(step.name);
+      return isInferred ? step : { ...step, compensationState: 'none' };
     });
   }
 
@@ -76,12 +110,14 @@ export function createOutcomes<Input>(
     return legacy?.decode(input, workflowId) ?? (input as SagaStart<Input>);
   }
 
-  /** Writes a workflow's lost rows. If it needs a repair, the reconciler's next round finds the row. */
+  /** Writes the lost rows of a saga's workflow or repair. If it needs a repair, the reconciler's next round finds the row. */
   async function restoreRows(workflowId: string): Promise<void> {
     const run = await lookUp(client, workflowId);
     if (run.kind === 'unknown') return;
-    if (run.kind === 'completed') await saveResult(workflowId, run);
-    else await store.restore(await sagaOfRun(workflowId, run.runId), run.memo);
+    if (run.kind === 'completed') return void (await saveResult(workflowId, run));
+    const saga = await sagaOfRun(workflowId, run.runId);
+    await store.restore(saga, run.memo);
+    await recall(saga);
   }
 
   /**

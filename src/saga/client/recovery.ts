@@ -3,16 +3,19 @@ import {
   cancelled,
   CONFIRMED,
   isFinal,
+  isWaiting,
   persistentFieldOf,
   repairWorkflowId,
+  waitDeadlineMs,
 } from '../common/index.js';
 import type { RecordRef, SagaDefinition, SagaOutcome } from '../common/index.js';
 import type { OpenSaga } from '../postgres/index.js';
 import { callEngine, lookUp, startOnce } from './engine.js';
-import type { LookUp } from './engine.js';
-import { withOperatorSignals } from './history.js';
+import type { LookUp, RunningRun } from './engine.js';
 import type { SagaOptions } from './options.js';
 import type { Outcomes } from './outcomes.js';
+import type { Recall } from './recall.js';
+import type { Signals } from './signals.js';
 import { isStuck, MAX_PATIENT_TASK_ATTEMPTS } from './stuck-workflow.js';
 import { workflowOptions } from './workflow-options.js';
 
@@ -39,13 +42,21 @@ export function createRecovery<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
   outcomes: Outcomes<Input>,
+  { recall }: Recall,
+  { sendActions }: Signals,
 ) {
-  const { client, store } = options;
+  const { client, store, limits } = options;
 
-  return async (saga: OpenSaga<Input>): Promise<Recovered> =>
-    isFinal(saga.status)
-      ? restoreResponse(saga)
-      : follow(saga, await lookUp(client, saga.workflowId));
+  /** @param isRound whether the reconciler asks, which also catches up on a running saga. A request does not wait for that. */
+  return async (saga: OpenSaga<Input>, isRound = false): Promise<Recovered> => {
+    if (isFinal(saga.status)) return restoreResponse(saga);
+    const found = await lookUp(client, saga.workflowId);
+    const recovered = await follow(saga, found);
+    if (!isRound || recovered !== 'running') return recovered;
+    const run = found.kind === 'running' ? found : await lookUp(client, repairWorkflowId(saga.id));
+    if (run.kind === 'running') await catchUp(saga, run);
+    return recovered;
+  };
 
   async function follow(saga: OpenSaga<Input>, found: LookUp): Promise<Recovered> {
     const { tenant, id, workflowId } = saga;
@@ -85,7 +96,8 @@ export function createRecovery<Input>(
 
   async function startAgain(saga: OpenSaga<Input>): Promise<Recovered> {
     if (saga.record === undefined) return 'orphaned';
-    if (saga.decision === 'undo') return repair(saga, saga.record);
+    const isRepaired = (await lookUp(client, repairWorkflowId(saga.id))).kind !== 'unknown';
+    if (saga.decision === 'undo' || isRepaired) return repair(saga, saga.record);
     const isCancelled = saga.cancelRequestedAt !== null;
     const workflow = workflowOptions(definition, options, saga, saga.record, { isCancelled });
     const run = await startOnce(client, saga.workflowId, workflow);
@@ -105,7 +117,8 @@ export function createRecovery<Input>(
       await outcomes.saveResult(repairId, earlier);
       return 'saved';
     }
-    await storeOperatorSignals(saga, earlier.kind === 'unknown' ? saga.workflowId : repairId);
+    // A closed run may have received a resolve that it could not store. The repair must not pay again.
+    await recall(saga, { areClosed: true });
     const { workflowType, memo, ...start } = workflowOptions(definition, options, saga, record, {
       isRepair: true,
     });
@@ -121,17 +134,30 @@ export function createRecovery<Input>(
     return 'repairing';
   }
 
-  /** The closed workflow may have received a resolve that it could not store. The repair must not pay again. */
-  async function storeOperatorSignals(saga: OpenSaga<Input>, closedId: string): Promise<void> {
-    const row = await store.read(saga.tenant, saga.id);
-    if (row?.status !== 'needs_attention' || row.steps === null) return;
-    const steps = await withOperatorSignals(
-      client,
-      closedId,
-      row.steps,
-      persistentFieldOf(definition),
+  /** A restore of Postgres leaves the row behind its run, and an outage of Temporal leaves the run behind its row. */
+  async function catchUp(saga: OpenSaga<Input>, run: RunningRun): Promise<void> {
+    const steps = saga.steps ?? [];
+    const { activities = [] } = run;
+    const waiting = steps.find((step) => isWaiting(step) && step.state === 'running');
+    const isBusy = activities.some(({ hasDeadline }) => hasDeadline);
+    if (!isBusy && (waiting === undefined || isPastWait(saga, waiting.name, run)))
+      await recall(saga);
+    if (steps.every(({ interventions }) => interventions === undefined)) return;
+    // An idle run with a call that is resolved, and none that still needs an operator, has missed the resolve.
+    const field = persistentFieldOf(definition);
+    const isAwaited = steps.some(
+      (step) =>
+        step[field] === 'stuck' && !step.interventions?.some(({ action }) => action === 'resolve'),
     );
-    await store.recordStuck(row, steps, row.compensatedBy ?? row.workflowId);
+    const isIdle = run.taskAttempt === 0 && activities.length === 0;
+    await sendActions(saga, isIdle && !isAwaited && waiting === undefined);
+  }
+
+  /** A waiting saga's history grows with each poll, so it is read only if there is a sign that the wait is over. */
+  function isPastWait(saga: OpenSaga<Input>, step: string, run: RunningRun): boolean {
+    const shown = run.searchAttributes?.[definition.searchAttributes?.status ?? ''] ?? saga.status;
+    const waitedMs = Date.now() - saga.updatedAt.getTime();
+    return shown !== saga.status || waitedMs > waitDeadlineMs(definition.steps[step]?.wait, limits);
   }
 
   /** Names the run, because a later one may have started since the look-up. */

@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import { SAGA_FAILURES } from '../common/index.js';
 import { callEngine, isDamaged } from './engine.js';
-import type { Found } from './engine.js';
+import type { RunningRun } from './engine.js';
 
 /** After this many failed attempts at one workflow task, about 15 s, no worker can continue the workflow. */
 const MAX_TASK_ATTEMPTS = 3;
@@ -22,7 +22,7 @@ export const MAX_PATIENT_TASK_ATTEMPTS = 10;
 export async function isStuck(
   client: Client,
   workflowId: string,
-  { runId, taskAttempt }: Extract<Found, { readonly kind: 'running' }>,
+  { runId, taskAttempt }: RunningRun,
   maxAttempts = MAX_TASK_ATTEMPTS,
 ): Promise<boolean> {
   if (taskAttempt <= maxAttempts) return false;

@@ -25,14 +25,17 @@ export function workflowOptions<Input>(
     ...(isLocal && { stepExecution }),
   };
   const names = definition.searchAttributes;
-  const attributes = names && { [names.id]: id, [names.status]: 'processing' };
+  const attributes = {
+    ...options.searchAttributes?.(input),
+    ...(names && { [names.id]: id, [names.status]: 'processing' }),
+  };
   return {
     workflowType: isRepair ? definition.repair : definition.workflow,
     taskQueue,
     ...(isLocal && { workflowTaskTimeout: LOCAL_TASK_TIMEOUT }),
     args: [plan === null ? legacy?.encode(start, isRepair) : start],
     memo: { ...record, resourceId: id },
-    typedSearchAttributes: Object.entries(attributes ?? {}).map(([name, value]) => ({
+    typedSearchAttributes: Object.entries(attributes).map(([name, value]) => ({
       key: defineSearchAttributeKey(name, 'KEYWORD'),
       value,
     })),

@@ -8,6 +8,11 @@ export interface StepWait {
   readonly pollSeconds?: number;
 }
 
+export interface StepLabels {
+  readonly run: string;
+  readonly compensate?: string;
+}
+
 export interface StepDefinition<Input> {
   /** Part of both idempotency keys, `{id}:{key}` and `{id}:comp:{key}`. Never change it. Default: the step's name. */
   readonly key: string;
@@ -30,7 +35,9 @@ export interface StepDefinition<Input> {
   /** Maps each `ApplicationFailure` type that is a definite rejection to the saga's cancel reason. */
   readonly rejections?: Readonly<Record<string, string>>;
   /** Verbs for the two activities, such as "Charge" and "Refund". */
-  readonly labels: { readonly run: string; readonly compensate?: string };
+  readonly labels: StepLabels;
+  /** Verbs for one saga in place of `labels`, such as "Authorize" for a payment that is captured later. */
+  labelsFor?(input: Input, steps: readonly StepRecord[]): StepLabels | undefined;
   /** Follows either verb in the Web UI, such as "$45.00". */
   subject?(input: Input): string;
 }

@@ -79,6 +79,11 @@ export interface StepContext extends RunContext {
   readonly isCancelled?: boolean;
   /** Calls that a local activity made before this activity took over. */
   readonly earlierAttempts?: number;
+  /**
+   * Set if the saga's function for the activity's input has thrown. The attempt then fails without a call.
+   * The outer `saga` is empty in that case, so that a released worker, which ignores this field, makes no call either.
+   */
+  readonly inputError?: { readonly saga: string; readonly message: string };
 }
 
 /** What the worker makes of a step activity's return value. */
@@ -122,14 +127,20 @@ export interface SagaWrite extends RunContext {
   readonly steps: readonly StepRecord[];
 }
 
-/** The library's own activities. Each is one statement in Postgres, and safe to repeat. */
+/** The library's own activities. Each is one transaction in Postgres, and safe to repeat. */
 export interface StoreActivities {
   commitSaga(write: SagaWrite & { readonly isCancelled: boolean }): Promise<Decision>;
   abortSaga(
     write: SagaWrite & { readonly reason: string },
   ): Promise<Decision & { readonly isReset: boolean }>;
-  /** @returns the stored steps. An operator may have settled one in an earlier run. */
-  recordStuckCompensation(write: SagaWrite): Promise<readonly StepRecord[]>;
+  /**
+   * Stores that a call is stuck, or what operators have done about it. A resolve waits for the calls of other runs.
+   *
+   * @returns the stored steps. Another run or an operator may have settled one.
+   */
+  recordStuckCompensation(
+    write: SagaWrite & { readonly actions?: readonly OperatorAction[] },
+  ): Promise<readonly StepRecord[]>;
   /** Stores the steps of an undecided saga when a wait begins or ends. */
   recordSagaProgress(write: SagaWrite): Promise<void>;
   finishSaga(write: SagaWrite & { readonly reason: string }): Promise<Decision>;
@@ -150,6 +161,13 @@ export const OPERATOR_SIGNALS = { retry: 'retryUndo', resolve: 'resolveUndo' } a
 /** The payload of an operator's signal. */
 export interface OperatorCommand extends Pick<Intervention, 'who' | 'operator' | 'why'> {
   readonly step: string;
+}
+
+/** The payload of a signal whose action is stored. Released workers read only its command. */
+export interface OperatorAction extends Intervention {
+  readonly step: string;
+  /** Counts the step's actions with this content, from 1. 0 is no action, and only makes a stuck run read the row. */
+  readonly nth: number;
 }
 
 /** Postgres stores neither a NUL nor half of a surrogate pair. */

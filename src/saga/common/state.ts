@@ -41,7 +41,7 @@ export interface StepRecord {
   /** When the step began to wait for an outside event. It waits for as long as it has no `endedAt`. */
   readonly waitingSince?: string;
   readonly endedAt?: string;
-  /** The error that ended the step. The workflow does not see attempts that were retried. */
+  /** The last error of a call that has not succeeded. */
   readonly lastError?: string;
   readonly compensationStartedAt?: string;
   readonly compensationEndedAt?: string;
@@ -60,7 +60,7 @@ export interface Intervention {
   /** The authenticated caller. Absent if the signal did not come through the API. */
   readonly operator?: string;
   readonly why: string;
-  /** ISO 8601, by the workflow's clock. */
+  /** ISO 8601. */
   readonly at: string;
 }
 
@@ -109,6 +109,27 @@ export type PersistentField = 'compensationState' | 'state';
 
 export const persistentFieldOf = (saga: { readonly isForwardOnly?: boolean }): PersistentField =>
   saga.isForwardOnly ? 'state' : 'compensationState';
+
+export const END_FIELDS = {
+  state: 'endedAt',
+  compensationState: 'compensationEndedAt',
+} as const satisfies Record<PersistentField, keyof StepRecord>;
+
+export const ERROR_FIELDS = {
+  state: 'lastError',
+  compensationState: 'compensationLastError',
+} as const satisfies Record<PersistentField, keyof StepRecord>;
+
+/** A call that has succeeded shows no error, whatever its earlier attempts met. */
+export function withoutStaleErrors(step: StepRecord): StepRecord {
+  const { lastError, compensationLastError, ...rest } = step;
+  return {
+    ...rest,
+    ...(lastError !== undefined && step.state !== 'done' && { lastError }),
+    ...(compensationLastError !== undefined &&
+      step.compensationState !== 'done' && { compensationLastError }),
+  };
+}
 
 /** Whether such a call must not be made again. */
 export const isSettled = (step: StepRecord, field: PersistentField): boolean =>

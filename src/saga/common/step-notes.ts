@@ -1,9 +1,9 @@
 /**
  * A workflow stores its steps only when it waits, decides or ends. In between, workers note each call in the row, so
- * that a reader needs no query, which Temporal Cloud bills. Notes may be late or lost, and no decision depends on them.
+ * that a reader needs no query, which Temporal Cloud bills. Notes may be late or lost, so no decision waits for one.
  */
 import { DEADLINE_ERROR, storable } from './protocol.js';
-import { isFinal } from './state.js';
+import { isFinal, withoutStaleErrors } from './state.js';
 import type { SagaStatus, StepRecord } from './state.js';
 
 /** By step name. */
@@ -29,7 +29,7 @@ export function withNotes(
     const isOpen = !isFinal(status);
     const hasRun = isOpen && isNewer(state, step.state);
     const hasCompensated = isOpen && isNewer(compensationState, step.compensationState);
-    return {
+    return withoutStaleErrors({
       ...step,
       ...(hasRun && defined({ state, startedAt: step.startedAt ?? startedAt, endedAt, attempts })),
       ...(hasCompensated &&
@@ -43,7 +43,7 @@ export function withNotes(
         lastError: clearest(step.lastError, note.lastError),
         compensationLastError: clearest(step.compensationLastError, note.compensationLastError),
       }),
-    };
+    });
   });
 }
 

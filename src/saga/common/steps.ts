@@ -1,6 +1,5 @@
 import { expiredReason, stepKeys, stepOf, unavailableReason } from './definition.js';
 import type { SagaDefinition } from './definition.js';
-import { RESOLVED_BY_OPERATOR } from './state.js';
 import type { CompensationState, SagaOutcome, StepRecord, StepState } from './state.js';
 
 type States = readonly [StepState, CompensationState];
@@ -19,7 +18,10 @@ export function pendingSteps(
   }));
 }
 
-/** The steps as far as the outcome alone tells them, for a row that is rebuilt from Temporal. */
+/**
+ * The steps as far as the outcome alone tells them. A forward-only saga is confirmed whether a service or an operator
+ * has settled a step, so those are `unknown`. It does not cover a compensation that an operator has resolved.
+ */
 export function stepsAfter(
   saga: SagaDefinition,
   id: string,
@@ -36,8 +38,8 @@ export function stepsAfter(
   const failed = rejected >= 0 ? rejected : unanswered;
 
   function statesAt(index: number): States {
-    if (outcome.status === 'confirmed') return ['done', 'none'];
-    if (failed < 0) return ['unknown', reason === RESOLVED_BY_OPERATOR ? 'resolved' : 'done'];
+    if (outcome.status === 'confirmed') return [saga.isForwardOnly ? 'unknown' : 'done', 'none'];
+    if (failed < 0) return ['unknown', 'done'];
     if (index < failed) return ['done', 'done'];
     if (rejected >= 0) return [index === failed ? 'refused' : 'pending', 'none'];
     return [index === failed ? 'unknown' : 'pending', 'done'];

@@ -27,3 +27,22 @@ export async function borrow<T>(
     throw error;
   }
 }
+
+/**
+ * Each statement must see what the last holder of a lock has committed, whatever the database's default isolation is.
+ * A frozen process must not keep its locks.
+ */
+export const BEGIN =
+  'begin isolation level read committed; set local idle_in_transaction_session_timeout = 5000';
+
+export function inTransaction<T>(
+  pool: pg.Pool,
+  work: (tx: pg.ClientBase) => Promise<T>,
+): Promise<T> {
+  return borrow(pool, async (tx) => {
+    await tx.query(BEGIN);
+    const result = await work(tx);
+    await tx.query('commit');
+    return result;
+  });
+}

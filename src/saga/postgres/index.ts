@@ -1,5 +1,7 @@
 /** The idempotency records and saga rows in Postgres. */
 export { borrow } from './borrow.js';
+export type { AttemptEnd } from './calls.js';
+export type { Report } from './derived-state.js';
 export type { Leases } from './leases.js';
 export {
   applyMigrations,
@@ -20,7 +22,10 @@ export type {
   RowWrites,
   StoredResponse,
 } from './records.js';
+export type { StoreListener } from './state-writes.js';
+export { CallInFlight, stepsForRun } from './step-writer.js';
+export type { Changed } from './step-writer.js';
 export { sagaStore } from './store.js';
-export type { NotedSaga, OpenSaga, SagaStore, StoreListener } from './store.js';
+export type { NotedSaga, OpenSaga, SagaStore } from './store.js';
 export { columnsOf, toSagaRow } from './table.js';
 export type { Columns, SagaRow, SagaTable } from './table.js';

@@ -24,7 +24,7 @@ const IDLE_TIMEOUT_MS = 60_000;
  * No statement timeout, because the index of a large table takes minutes. The lock and the settings end with the
  * transaction, so a pooler can pass the connection on.
  */
-const BEGIN = `begin; set local statement_timeout = 0;
+const BEGIN = `begin isolation level read committed; set local statement_timeout = 0;
   set local idle_in_transaction_session_timeout = ${IDLE_TIMEOUT_MS};
   select pg_advisory_xact_lock(${MIGRATION_LOCK});
   set local lock_timeout = ${LOCK_TIMEOUT_MS}`;
@@ -88,6 +88,17 @@ export function migratorOf(db: pg.ClientBase, { folder, table, edit }: Migration
       await db.query(edit?.(script) ?? script);
     },
   });
+}
+
+/** Makes a function that runs `migrate` if a table is missing. After a success it does nothing. */
+export function migrateIfMissing(pool: pg.Pool, table: string): () => Promise<void> {
+  let isThere = false;
+  return async () => {
+    if (isThere) return;
+    const { rowCount } = await pool.query('select where to_regclass($1) is null', [table]);
+    if (rowCount === 1) await migrate(pool);
+    isThere = true;
+  };
 }
 
 /** Thrown if one of the library's tables is missing. */

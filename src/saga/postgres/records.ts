@@ -2,7 +2,7 @@ import type pg from 'pg';
 import type { RecordRef } from '../common/index.js';
 import { Overloaded } from '../runtime/index.js';
 import { batchedRead } from './batched-read.js';
-import { borrow } from './borrow.js';
+import { BEGIN, borrow } from './borrow.js';
 import { prepared } from './prepared.js';
 
 /** A request with an idempotency key. */
@@ -35,9 +35,6 @@ export interface RowWrites {
 
 /** Runs in the transaction that inserts a new saga's row, after the insert. If it throws, nothing is stored. */
 export type Admit = (tx: pg.ClientBase) => Promise<void>;
-
-/** A frozen process must not keep the locks that `admit` takes. */
-const BEGIN = 'begin; set local idle_in_transaction_session_timeout = 5000';
 
 export type RecordState =
   | { readonly kind: 'new' | 'unfinished'; readonly resourceId: string }

@@ -1,9 +1,12 @@
-import type { PersistentField } from '../common/index.js';
 import { columnsOf, supportOf } from './table.js';
 import type { SagaTable } from './table.js';
 
+const STATE = 'o.status, o.decision, o.reason, o.steps, o.step_notes as "stepNotes"';
+
+export type Statements = ReturnType<typeof statementsFor>;
+
 /** The SQL for one saga table. Every statement on a single saga checks the tenant. */
-export function statementsFor(table: SagaTable<unknown>, field: PersistentField) {
+export function statementsFor(table: SagaTable<unknown>) {
   const { name, id, only = 'true' } = table;
   const { records, comparisons } = supportOf(table);
   const own = ['plan', ...table.columns].join(', ');
@@ -29,17 +32,6 @@ export function statementsFor(table: SagaTable<unknown>, field: PersistentField)
     order by coalesce(checked_at, updated_at)
     limit ${limit} for update skip locked`;
 
-  /** The steps of `$3`, except where the row's are further: a settled call stays so, however late a write lands. */
-  const mergedSteps = `(
-    select jsonb_agg(
-      case when earlier.step ->> '${field}' in ('done', 'resolved', 'refused')
-        or jsonb_array_length(coalesce(earlier.step -> 'interventions', '[]'))
-          > jsonb_array_length(coalesce(asked.step -> 'interventions', '[]'))
-      then earlier.step else asked.step end order by asked.place)
-    from jsonb_array_elements($3::jsonb) with ordinality as asked (step, place)
-    left join jsonb_array_elements(o.steps) as earlier (step)
-      on earlier.step ->> 'name' = asked.step ->> 'name')`;
-
   return {
     /**
      * Runs with the idempotency record's CTE `claim`. It checks for the row first, because "on conflict" would wait
@@ -60,36 +52,19 @@ export function statementsFor(table: SagaTable<unknown>, field: PersistentField)
       where ${only} and o.status not in ('confirmed', 'cancelled') and (o.status = 'needs_attention') is true
       order by o.created_at limit $1`,
 
-    /**
-     * "on conflict do update" locks the row first, so the second of two deciders sees the first. A repeated or late
-     * statement does not move the steps back, and a new workflow keeps what operators did.
-     */
-    decideToCompensate: `
-      ${insertRow(1, { steps: '$5', status: "'compensating'", decision: "'undo'", reason: '$6', undone_by: '$7' })}
-      on conflict (${id}) do update set
-        decision = coalesce(o.decision, 'undo'),
-        reason = case when o.decision is null then excluded.reason else o.reason end,
-        status = case when o.decision is null then 'compensating' else o.status end,
-        steps = case
-          when o.status in ('confirmed', 'cancelled') or o.undone_by = excluded.undone_by then o.steps
-          else (
-            select jsonb_agg(
-              case earlier.step ->> 'compensationState' when 'resolved' then earlier.step
-              else asked.step || jsonb_strip_nulls(
-                jsonb_build_object('interventions', earlier.step -> 'interventions')) end
-              order by asked.place)
-            from jsonb_array_elements(excluded.steps) with ordinality as asked (step, place)
-            left join jsonb_array_elements(o.steps) as earlier (step)
-              on earlier.step ->> 'name' = asked.step ->> 'name'
-          ) end,
-        undone_by = case when o.decision = 'keep' then o.undone_by else excluded.undone_by end,
-        updated_at = now()
-      where o.tenant = excluded.tenant
-      returning decision, reason, steps`,
+    lock: `select ${STATE} from ${name} o where tenant = $1 and ${id} = $2 and ${only} for no key update`,
 
-    recordProgress: `
-      update ${name} o set steps = ${mergedSteps}, undone_by = nullif($4, o.workflow_id), updated_at = now()
-      where tenant = $1 and ${id} = $2 and decision is null`,
+    /** Writes a lost row again, or else changes nothing. */
+    insertOrLock: `${insertRow(1)}
+      on conflict (${id}) do update set updated_at = o.updated_at where o.tenant = excluded.tenant
+      returning ${STATE}`,
+
+    lockRecord: `select from ${records} where tenant = $1 and scope = $2 and key_digest = $3 for update`,
+
+    writeState: `
+      update ${name} set steps = $3, status = $4, decision = $5, reason = $6, undone_by = coalesce($7, undone_by),
+        updated_at = case when (steps, status) is distinct from ($3::jsonb, $4) then now() else updated_at end
+      where tenant = $1 and ${id} = $2`,
 
     /** It skips locked rows, and returns their ids. Waiting for them could deadlock with another worker's batch. */
     writeNotes: `
@@ -111,23 +86,6 @@ export function statementsFor(table: SagaTable<unknown>, field: PersistentField)
     rewriteInput: `
       update ${name} o set (${own}) = (select ${own} from jsonb_populate_record(o, $3))
       where tenant = $1 and ${id} = $2 and decision is null`,
-
-    /** A rebuilt row gets the decision too. A forward-only saga, whose `$5` is null, stays undecided. */
-    recordStuck: `
-      with found as (
-        select ${id}, steps, status, status in ('confirmed', 'cancelled') as has_ended from ${name}
-        where tenant = $1 and ${id} = $2 for update
-      ),
-      updated as (
-        update ${name} o set status = 'needs_attention', undone_by = $4, updated_at = now(),
-          decision = case when $5::text is not null then 'undo' end, reason = coalesce(o.reason, $5),
-          steps = ${mergedSteps}
-        from found where o.tenant = $1 and o.${id} = found.${id} and not found.has_ended
-        returning o.steps
-      )
-      select has_ended, not has_ended and status <> 'needs_attention' as begins,
-        coalesce(updated.steps, found.steps) as steps
-      from found left join updated on true`,
 
     /**
      * The saga's row decides, and the idempotency record is completed only if the decision matches the outcome.
@@ -216,6 +174,10 @@ export function statementsFor(table: SagaTable<unknown>, field: PersistentField)
     missing: `
       select seen.id from unnest($1::text[], $2::text[]) as seen (tenant, id)
       where not exists (select from ${name} o where o.tenant = seen.tenant and o.${id} = seen.id)`,
+
+    withoutRow: `
+      select seen.id from unnest($1::text[]) as seen (id)
+      where not exists (select from ${name} o where o.workflow_id = seen.id)`,
 
     /** The record goes too: it would never expire, and block its key for every other body. */
     deleteUnused: `

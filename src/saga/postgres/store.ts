@@ -1,23 +1,19 @@
 import type pg from 'pg';
-import { isSettled, persistentFieldOf } from '../common/index.js';
 import type {
-  Decision,
   RecordRef,
   SagaDefinition,
   SagaInstance,
-  SagaOutcome,
   SagaRef,
   SagaStatus,
   StepNotes,
-  StepRecord,
 } from '../common/index.js';
 import { batchedRead } from './batched-read.js';
 import { createLeases } from './leases.js';
 import { explainMissingTable, NotMigrated } from './migrate.js';
-import { announceOutcome, announceProgress } from './outcome-feed.js';
-import { prepared } from './prepared.js';
 import { createRecords } from './records.js';
-import type { RowWrites, StoredResponse } from './records.js';
+import type { RowWrites } from './records.js';
+import { createStateWrites } from './state-writes.js';
+import type { StoreListener } from './state-writes.js';
 import { statementsFor } from './statements.js';
 import { defaultTable, supportOf, toSagaRow } from './table.js';
 import type { Columns, SagaRow, SagaTable } from './table.js';
@@ -33,31 +29,13 @@ export interface NotedSaga extends Pick<SagaRef, 'tenant' | 'id'> {
   readonly notes: StepNotes;
 }
 
-export interface OutcomeWrite {
-  readonly outcome: SagaOutcome;
-  readonly steps: readonly StepRecord[];
-  readonly record: RecordRef;
-  readonly response: StoredResponse;
-  readonly ttlSeconds: number;
-  /** The run that is writing. Without one the workflow has closed, and a pending cancel is too late. */
-  readonly runId?: string | undefined;
-}
-
-/** Each event is reported once, by the process that writes it. */
-export interface StoreListener<Input> {
-  onEnded?(input: Input, write: OutcomeWrite, seconds: number): void;
-  onNeedsAttention?(input: Input): void;
-  /** Waiting requests could not be notified. They fall back on polling. */
-  onNotifyError?(error: unknown): void;
-}
-
 /** Thousands of sagas may wait for an operator for days, so the reconciler checks them less often. */
 const ATTENTION_INTERVAL_SECONDS = 60;
 
 export type SagaStore<Input = unknown> = ReturnType<typeof sagaStore<Input>>;
 
 /**
- * A saga's rows and idempotency records. Every method is one statement, and safe to repeat.
+ * A saga's rows and idempotency records. Every method is one transaction, and safe to repeat.
  * `bindSaga` makes one from its `pool`. Make your own to get events, or to keep the input in columns of your own.
  *
  * @example
@@ -70,10 +48,7 @@ export function sagaStore<Input>(
   table: SagaTable<Input> = defaultTable(definition.workflow),
   listener: StoreListener<Input> = {},
 ) {
-  const { cancelReason, isForwardOnly = false } = definition;
-  const field = persistentFieldOf(definition);
-  const sql = statementsFor(table, field);
-  const onNotifyError = (error: unknown): void => listener.onNotifyError?.(error);
+  const sql = statementsFor(table);
   const { records, leases } = supportOf(table);
   const readRow = batchedRead<'tenant' | 'id', JoinedRow>(pool, ['tenant', 'id'], sql.read);
   const valuesOf = (saga: SagaInstance<Input>, extra?: Columns): unknown[] => {
@@ -85,13 +60,14 @@ export function sagaStore<Input>(
     pool,
     records: createRecords(pool, records),
     leases: createLeases(pool, leases),
+    ...createStateWrites({ pool, definition, table, sql, listener, valuesOf, read }),
 
     /** @throws NotMigrated if the store needs the library's tables and they are missing. An outage is no error. */
     async requireTables(): Promise<void> {
       if (table.support !== undefined) return;
       try {
         await pool
-          .query('select from saga_requests, saga_leases limit 0')
+          .query('select from saga_requests, saga_leases, saga_calls limit 0')
           .catch(explainMissingTable);
       } catch (error) {
         if (error instanceof NotMigrated) throw error;
@@ -110,38 +86,13 @@ export function sagaStore<Input>(
       };
     },
 
-    /** @returns undefined also for another tenant's saga. */
-    async read(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
-      const row = await readRow({ tenant, id });
-      return row && toOpenSaga(table, row);
-    },
+    read,
 
-    /** The sagas with a stuck call, oldest first. */
+    /** The sagas with a stuck call, oldest first. One whose input cannot be decoded is listed without it. */
     async needingAttention(limit: number): Promise<readonly OpenSaga<Input>[]> {
       const { rows } = await pool.query<JoinedRow>(sql.needingAttention, [limit]);
-      return rows.map((row) => toOpenSaga(table, row));
-    },
-
-    /** Decides `undo`, unless `keep` was decided first. The first reason stays. */
-    async decideToCompensate(
-      saga: SagaInstance<Input>,
-      steps: readonly StepRecord[],
-      reason: string,
-      compensatedBy: string,
-    ): Promise<Decision> {
-      const values = [...valuesOf(saga), JSON.stringify(steps), reason, compensatedBy];
-      const { rows } = await pool.query<DecisionRow>(prepared(sql.decideToCompensate, values));
-      return toDecision(rows[0]);
-    },
-
-    /** Stores the steps of an undecided saga, and tells waiting requests. @param runBy its workflow, or its repair. */
-    async recordProgress(
-      { tenant, id, workflowId }: SagaRef,
-      steps: readonly StepRecord[],
-      runBy: string,
-    ): Promise<void> {
-      await pool.query(sql.recordProgress, [tenant, id, JSON.stringify(steps), runBy]);
-      announceProgress(pool, workflowId).catch(onNotifyError);
+      const withoutInput = { ...table, fromRow: () => undefined as Input };
+      return rows.flatMap((row) => decoded(row) ?? toOpenSaga(withoutInput, row));
     },
 
     /** Merges notes into the rows of open sagas. @returns the ids of the rows that were locked, to try again. */
@@ -156,64 +107,25 @@ export function sagaStore<Input>(
       await pool.query(sql.rewriteInput, [tenant, id, columns]);
     },
 
-    /** Marks the saga `needs_attention`. @returns the stored steps; all are settled if the saga has ended. */
-    async recordStuck(
-      { tenant, id, input }: SagaInstance<Input>,
-      steps: readonly StepRecord[],
-      compensatedBy: string,
-    ): Promise<readonly StepRecord[]> {
-      const values = [
-        tenant,
-        id,
-        JSON.stringify(steps),
-        compensatedBy,
-        isForwardOnly ? null : cancelReason,
-      ];
-      const [row] = (await pool.query<StuckRow>(sql.recordStuck, values)).rows;
-      if (row?.begins === true) listener.onNeedsAttention?.(input);
-      return (row?.steps ?? []).map((step) =>
-        row?.has_ended && !isSettled(step, field) ? { ...step, [field]: 'done' } : step,
-      );
-    },
-
-    /**
-     * Ends a saga and stores its response. A confirmed outcome decides `keep`, unless `undo` was decided or a cancel
-     * was requested first. Lost rows are written again.
-     */
-    async saveOutcome(saga: SagaInstance<Input>, write: OutcomeWrite): Promise<Decision> {
-      const { outcome, record, response, runId } = write;
-      const { rows } = await pool.query<EndedRow>(
-        prepared(sql.saveOutcome, [
-          ...valuesOf(saga),
-          JSON.stringify(write.steps),
-          outcome.status === 'cancelled' ? outcome.reason : null,
-          outcome.status,
-          ...[record.scope, record.keyDigest, record.requestHash],
-          ...[response.status, JSON.stringify(response.headers), response.body],
-          write.ttlSeconds,
-          runId !== undefined && !isForwardOnly,
-          cancelReason,
-        ]),
-      );
-      const [row] = rows;
-      if (row?.saved === true) {
-        announceOutcome(pool, saga.workflowId, runId, response).catch(onNotifyError);
-        if (row.ends) listener.onEnded?.(saga.input, write, row.seconds);
-      }
-      return toDecision(row);
-    },
-
     /** Records a cancel request, unless the saga has ended. @returns its status, or undefined if it is unknown. */
     async requestCancel(tenant: string, id: string): Promise<SagaStatus | undefined> {
       const { rows } = await pool.query<{ status: SagaStatus }>(sql.requestCancel, [tenant, id]);
       return rows[0]?.status;
     },
 
-    /** Takes the open sagas that were checked longest ago, and marks them. Concurrent callers get different ones. */
-    async takeUntouched(forSeconds: number, limit: number): Promise<readonly OpenSaga<Input>[]> {
+    /**
+     * Takes the open sagas that were checked longest ago, and marks them. Concurrent callers get different ones.
+     *
+     * @param onUnreadable reports a saga that is left out, because its input cannot be decoded.
+     */
+    async takeUntouched(
+      forSeconds: number,
+      limit: number,
+      onUnreadable?: (id: string, error: unknown) => void,
+    ): Promise<readonly OpenSaga<Input>[]> {
       const values = [forSeconds, ATTENTION_INTERVAL_SECONDS, limit];
       const { rows } = await pool.query<JoinedRow>(sql.takeUntouched, values);
-      return rows.map((row) => toOpenSaga(table, row));
+      return rows.flatMap((row) => decoded(row, onUnreadable) ?? []);
     },
 
     /** Whether another saga was requested under the same idempotency key, as after the key's expiry. */
@@ -226,6 +138,12 @@ export function sagaStore<Input>(
       const values = [sagas.map(({ tenant }) => tenant), sagas.map(({ id }) => id)];
       const { rows } = await pool.query<{ id: string }>(sql.missing, values);
       return new Set(rows.map(({ id }) => id));
+    },
+
+    /** @returns the workflow IDs that no row has. */
+    async withoutRow(workflowIds: readonly string[]): Promise<readonly string[]> {
+      const { rows } = await pool.query<{ id: string }>(sql.withoutRow, [workflowIds]);
+      return rows.map(({ id }) => id);
     },
 
     /** Writes whichever is lost of an open saga's row and idempotency record. */
@@ -256,17 +174,21 @@ export function sagaStore<Input>(
       else await pool.query(sql.moveCompared, [queue, until, before]);
     },
   };
-}
 
-type DecisionRow = Pick<SagaRow, 'decision' | 'reason' | 'steps'>;
-type StuckRow = Pick<SagaRow, 'steps'> & Readonly<Record<'has_ended' | 'begins', boolean>>;
+  /** @returns undefined also for another tenant's saga. */
+  async function read(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
+    const row = await readRow({ tenant, id });
+    return row && toOpenSaga(table, row);
+  }
 
-interface EndedRow extends DecisionRow {
-  /** Whether this statement stored the response. */
-  readonly saved: boolean;
-  /** False if the saga had ended before, and only its purged record was written again. */
-  readonly ends: boolean;
-  readonly seconds: number;
+  function decoded(row: JoinedRow, onError?: (id: string, error: unknown) => void) {
+    try {
+      return toOpenSaga(table, row);
+    } catch (error) {
+      onError?.(String(row[table.id]), error);
+      return undefined;
+    }
+  }
 }
 
 /** The record's columns are null together. */
@@ -282,15 +204,4 @@ function toOpenSaga<Input>(table: SagaTable<Input>, row: JoinedRow): OpenSaga<In
     record: row.record_status === null ? undefined : { tenant, scope, keyDigest, requestHash },
     hasResponse: row.record_status === 'completed',
   };
-}
-
-function toDecision(row: DecisionRow | undefined): Decision {
-  if (row?.decision === 'keep') return { decision: 'keep' };
-  if (row?.decision === 'undo' && row.reason !== null) {
-    const dealtWith = row.steps?.filter(({ interventions }) => interventions !== undefined) ?? [];
-    return { decision: 'undo', reason: row.reason, dealtWith };
-  }
-  throw new Error(
-    'The saga has no decision after it was written. Its id belongs to another tenant.',
-  );
 }

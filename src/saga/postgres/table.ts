@@ -12,7 +12,7 @@ export interface SagaTable<Input> {
   readonly columns: readonly string[];
   /** A condition on the rows, if other sagas share the table. */
   readonly only?: string;
-  /** Tables to use in place of `saga_requests`, `saga_comparisons` and `saga_leases`. They need the same columns. */
+  /** Tables to use in place of the library's own. They need the same columns. */
   readonly support?: SupportTables;
   toColumns(input: Input): Columns;
   fromRow(row: Columns): Input;
@@ -22,10 +22,19 @@ export interface SupportTables {
   readonly records: string;
   readonly comparisons: string;
   readonly leases: string;
+  /** Without these two, the store uses `saga_actions` and `saga_calls`, and runs `migrate` if they are missing. */
+  readonly actions?: string;
+  readonly calls?: string;
 }
 
-export const supportOf = ({ support }: SagaTable<unknown>): SupportTables =>
-  support ?? { records: 'saga_requests', comparisons: 'saga_comparisons', leases: 'saga_leases' };
+export const supportOf = ({ support }: SagaTable<unknown>): Required<SupportTables> => ({
+  records: 'saga_requests',
+  comparisons: 'saga_comparisons',
+  leases: 'saga_leases',
+  actions: 'saga_actions',
+  calls: 'saga_calls',
+  ...support,
+});
 
 /** One workflow type's rows in the library's own table. */
 export const defaultTable = <Input>(workflow: string): SagaTable<Input> => ({

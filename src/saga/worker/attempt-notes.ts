@@ -30,6 +30,7 @@ export function noteOfResult(
 /** Only for an error that is retried. The workflow stores the others. */
 export function noteOfError({ direction }: StepContext, error: unknown): Note | undefined {
   if (!(error instanceof ApplicationFailure) || error.nonRetryable) return undefined;
+  if (error.category === 'BENIGN') return undefined;
   const text = errorText(error.message);
   return direction === 'forward' ? { lastError: text } : { compensationLastError: text };
 }

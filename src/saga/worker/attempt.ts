@@ -9,14 +9,14 @@ const SHORT_BACKOFFS = 7;
 /**
  * Runs one attempt with heartbeats. `act` calls `begin` right before its call, which starts the step timeout.
  *
- * A cancel aborts a forward call, whose result is then unknown. It does not abort a compensation: the operator who
- * cancels it may pay by other means, and must learn whether the service has paid.
+ * A cancel aborts a forward call, whose result is then unknown. Neither a cancel nor the end of its run aborts a
+ * compensation or a forward-only step: an operator may pay by other means, and must learn whether the service has paid.
  *
  * @throws an `ApplicationFailure` as it is, `CancelledFailure` after a cancel, and otherwise a retryable `StepUnknown`.
  */
 export async function runAttempt<T>(
   { direction, timeoutMs, isForwardOnly }: StepContext,
-  act: (begin: () => StepAttempt) => Promise<T>,
+  act: (begin: () => StepAttempt, toFailure: (error: unknown) => Error) => Promise<T>,
 ): Promise<T> {
   const context = Context.current();
   const { info, cancellationSignal } = context;
@@ -26,7 +26,9 @@ export async function runAttempt<T>(
   // Not AbortSignal.any: on Node 20 its timeout can be garbage-collected and never fire.
   const controller = new AbortController();
   const onCancel = (): void => {
-    if ((direction === 'forward' && !isForwardOnly) || !isCancelRequested()) controller.abort();
+    const isPersistent = direction === 'compensation' || isForwardOnly === true;
+    const isRunOver = isCancelRequested() || context.cancellationDetails?.notFound === true;
+    if (!isPersistent || !isRunOver) controller.abort();
   };
   // Temporal Cloud bills each heartbeat, so a healthy call sends none. A cancel arrives with the next one.
   const beatMs = (info.heartbeatTimeoutMs ?? 0) / 2;
@@ -37,17 +39,22 @@ export async function runAttempt<T>(
   try {
     return await act(() => {
       limitMs = Math.min(timeoutMs, info.startToCloseTimeoutMs - REPORT_MARGIN_MS - elapsedMs());
+      if (limitMs <= 0) throw new Error('no time was left for the call');
       timer = setTimeout(() => controller.abort(), limitMs);
       return { signal: controller.signal, retryDelayMs };
-    });
+    }, toFailure);
   } catch (error) {
-    if (error instanceof ApplicationFailure) throw error;
-    if (isCancelRequested()) throw new CancelledFailure('Cancelled while the call was in flight');
-    throw ApplicationFailure.retryable(whyFailed(error), SAGA_FAILURES.stepUnknown);
+    throw toFailure(error);
   } finally {
     clearTimeout(timer);
     clearInterval(beat);
     cancellationSignal.removeEventListener('abort', onCancel);
+  }
+
+  function toFailure(error: unknown): Error {
+    if (error instanceof ApplicationFailure) return error;
+    if (isCancelRequested()) return new CancelledFailure('Cancelled while the call was in flight');
+    return ApplicationFailure.retryable(whyFailed(error), SAGA_FAILURES.stepUnknown);
   }
 
   function whyFailed(error: unknown): string {

@@ -2,6 +2,7 @@
 import type { WorkerPlugin } from '@temporalio/worker';
 import { reconcileOnce, withinTimeLimit } from '../client/index.js';
 import type { BoundSaga, MaintenanceOptions } from '../client/index.js';
+import { leaseCall } from './leased-call.js';
 import { keepLeasedRounds } from './leased-rounds.js';
 import { createMaintenance } from './maintenance-activities.js';
 import { createNoteWriter } from './note-writer.js';
@@ -22,7 +23,7 @@ export { pending } from '../common/index.js';
 export type { Pending, StepAttempt } from '../common/index.js';
 export { purgeOnce, reconcileOnce } from '../client/index.js';
 export { requireActivities, stepInterceptor };
-export { execution } from './store-activities.js';
+export { execution } from './execution.js';
 
 /** The SDK's own throttle would hold a heartbeat back, and with it the news of a cancel. */
 const MAX_HEARTBEAT_DELAY_MS = 1_000;
@@ -59,6 +60,16 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
       throw new TypeError(`The saga ${name} is not among sagaPlugin's sagas.`);
     return saga;
   };
+  const withLeases: Parameters<typeof stepInterceptor>[0] = (name) => {
+    const saga = sagaNamed(name);
+    const { definition, readAfterReset } = saga;
+    return {
+      definition,
+      options: saga.options,
+      readAfterReset,
+      lease: (...args) => leaseCall(saga, ...args),
+    };
+  };
   return {
     name: 'order-saga',
     configureWorker: ({ activities = {}, interceptors, ...rest }) => {
@@ -68,7 +79,7 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
         requireActivities(saga.definition, activities);
         requireTaskQueue(saga, rest.taskQueue);
       }
-      const steps = stepInterceptor(sagaNamed, options.onAttempt, (context, note) =>
+      const steps = stepInterceptor(withLeases, options.onAttempt, (context, note) =>
         notes.get(context.saga)?.add(context, context.step, note),
       );
       return {

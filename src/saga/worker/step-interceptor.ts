@@ -10,6 +10,7 @@ import {
   SAGA_FAILURES,
   stepOf,
   within,
+  withLatestActions,
 } from '../common/index.js';
 import type {
   RejectionDetails,
@@ -23,7 +24,8 @@ import type {
 import type { SagaRow } from '../postgres/index.js';
 import { noteOfError, noteOfResult, noteOfStart } from './attempt-notes.js';
 import { runAttempt } from './attempt.js';
-import { isReset } from './store-activities.js';
+import { isReset } from './execution.js';
+import type { Ending, Leased } from './leased-call.js';
 
 export interface AttemptReport extends Pick<
   StepContext,
@@ -43,6 +45,8 @@ interface SagaRows {
   readonly definition: SagaDefinition;
   readonly options: { readonly store: { read(tenant: string, id: string): Promise<Row> } };
   readonly readAfterReset: (saga: SagaRef) => Promise<Row>;
+  /** Absent if there are no operators, as in the test kit. */
+  readonly lease?: (context: StepContext, row: Row) => Promise<Leased>;
 }
 
 /** Wraps each step and compensation in the row check, heartbeats and the step timeout. Other activities pass through. */
@@ -54,10 +58,9 @@ export function stepInterceptor(
   return () => ({
     inbound: {
       async execute(input, next) {
-        const { sagaStep: context, ...argument } = Object(input.args[0]) as {
-          sagaStep?: StepContext;
-        };
-        if (context === undefined) return next(input);
+        const { sagaStep, ...argument } = Object(input.args[0]) as { sagaStep?: StepContext };
+        if (sagaStep === undefined) return next(input);
+        const context = { ...sagaStep, saga: sagaStep.inputError?.saga ?? sagaStep.saga };
         const note = (fields: Partial<StepRecord> | undefined): void =>
           fields && onNote?.(context, fields);
         const call = (attempt: StepAttempt): Promise<unknown> => {
@@ -93,45 +96,74 @@ function runStep(
   const attempts = attempt + (context.earlierAttempts ?? 0);
   const isFirstRun = context.isFirstStart && !isReset(context);
 
-  return runAttempt(context, async (begin) => {
+  const field = persistentFieldOf(context);
+  const isPersistent = direction === 'compensation' || context.isForwardOnly === true;
+
+  return runAttempt(context, async (begin, toFailure) => {
     const row = await readRow();
-    if (direction === 'forward' && !context.isForwardOnly) rejectIfDecided(row);
+    if (!isPersistent) rejectIfDecided(row);
     if (context.isCancelled !== undefined && (context.isCancelled || row?.cancelRequestedAt)) {
       throw expected(SAGA_FAILURES.stepVoided, 'Not called: the saga was cancelled');
     }
-    const field = persistentFieldOf(context);
-    const before = row?.steps?.find((one) => one.name === step && isSettled(one, field));
-    if (before !== undefined) {
-      const { interventions, details } = before;
-      log.info(
-        `${direction === 'forward' ? 'step' : direction} skipped (${before[field]} before)`,
-        { step },
-      );
-      return {
-        attempts: 0,
-        before: {
-          [field]: before[field],
-          ...(interventions && { interventions }),
-          ...(details && { details }),
-        },
-      };
-    }
-    // An operator may have cancelled the activity during the read, in order to settle it by other means.
-    cancellationSignal().throwIfAborted();
-    try {
-      const result = await call(begin());
-      if (!isPending(result) || context.canWait) return { attempts, result };
-      throw new Error('The result is pending, and this call cannot wait');
-    } catch (error) {
-      throw direction === 'forward' ? markRejection(error) : error;
-    }
+    const before = settledIn(row);
+    if (before !== undefined) return skipped(before);
+    const leased = isPersistent ? await saga.lease?.(context, row) : undefined;
+    if (leased !== undefined && 'settled' in leased) return skipped(leased.settled);
+    const ending = await callOnce(begin, toFailure);
+    const settled = await leased?.release(ending);
+    if (ending.error === undefined) return { attempts, result: ending.result };
+    if (settled !== undefined && settled[field] !== 'refused') return skipped(settled);
+    throw ending.error;
   });
 
-  /** The first run knows all that the row knows, unless Temporal was restored. So it does not depend on Postgres. */
+  async function callOnce(
+    begin: () => StepAttempt,
+    toFailure: (error: unknown) => Error,
+  ): Promise<Ending> {
+    let isCalled = false;
+    try {
+      if (context.inputError) throw ApplicationFailure.nonRetryable(context.inputError.message);
+      // An operator may have cancelled the activity during the read, in order to settle it by other means.
+      cancellationSignal().throwIfAborted();
+      const stepAttempt = begin();
+      isCalled = true;
+      const result = await call(stepAttempt);
+      if (!isPending(result) || context.canWait) return { result, isCalled };
+      throw new Error('The result is pending, and this call cannot wait');
+    } catch (error) {
+      return { error: toFailure(direction === 'forward' ? markRejection(error) : error), isCalled };
+    }
+  }
+
+  /** A forward-only saga that is confirmed makes no further call, even if its row cannot say who made one. */
+  function settledIn(row: Row): StepRecord | undefined {
+    const stored = row?.steps?.find((one) => one.name === step);
+    if (stored === undefined || isSettled(stored, field)) return stored;
+    return context.isForwardOnly && row?.decision === 'keep'
+      ? { ...stored, state: 'done' }
+      : undefined;
+  }
+
+  function skipped(settled: StepRecord): StepResult {
+    const { interventions, details, [field]: state } = withLatestActions(settled);
+    log.info(`${direction === 'forward' ? 'step' : direction} skipped (${state} before)`, { step });
+    return {
+      attempts: 0,
+      before: {
+        [field]: state,
+        ...(interventions && { interventions }),
+        ...(details && { details }),
+      },
+    };
+  }
+
+  /** The first run knows all that the row knows, unless Temporal was restored. So its steps do not depend on Postgres. */
   function readRow(): Promise<Row> {
     if (isReset(context)) return saga.readAfterReset(context);
     const reading = saga.options.store.read(context.tenant, context.id);
-    return isFirstRun ? within(ROW_CHECK_MS, reading).catch(() => undefined) : reading;
+    return isFirstRun && !(isPersistent && saga.lease)
+      ? within(ROW_CHECK_MS, reading).catch(() => undefined)
+      : reading;
   }
 
   /** Makes a declared rejection final, and says whether the step can go without compensation. */

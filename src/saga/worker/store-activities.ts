@@ -1,15 +1,12 @@
-import { activityInfo } from '@temporalio/activity';
+import { log } from '@temporalio/activity';
 import type { BoundSaga } from '../client/index.js';
-import { cancelled, CONFIRMED } from '../common/index.js';
-import type {
-  Decision,
-  RunContext,
-  SagaOutcome,
-  SagaWrite,
-  StoreActivities,
-} from '../common/index.js';
+import { cancelled, CONFIRMED, within } from '../common/index.js';
+import type { Decision, SagaOutcome, SagaWrite, StoreActivities } from '../common/index.js';
+import { execution, isLaterRun, isReset } from './execution.js';
+import { retryIfInFlight } from './leased-call.js';
 
-export const isReset = ({ firstRunId }: RunContext): boolean => execution().runId !== firstRunId;
+/** Half the time of a local write. The signals go on after it. */
+const RELEASE_WAIT_MS = 1_000;
 
 export function createStoreActivities(sagaNamed: (name: string) => BoundSaga): StoreActivities {
   return {
@@ -24,8 +21,16 @@ export function createStoreActivities(sagaNamed: (name: string) => BoundSaga): S
       const decision = await store.decideToCompensate(start, steps, reason, execution().workflowId);
       return { ...decision, isReset: isReset(write) };
     },
-    recordStuckCompensation: ({ saga, start, steps }) =>
-      sagaNamed(saga).options.store.recordStuck(start, steps, execution().workflowId),
+    async recordStuckCompensation({ saga: name, start, steps, actions }) {
+      const saga = sagaNamed(name);
+      const { workflowId } = execution();
+      const { store } = saga.options;
+      if ((await store.read(start.tenant, start.id)) === undefined)
+        await saga.restoreRows(workflowId);
+      // A signal sent through Temporal alone has not been checked against the histories.
+      else if (actions?.some(({ action }) => action === 'resolve')) await saga.recall(start);
+      return store.recordStuck(start, steps, workflowId, actions).catch(retryIfInFlight);
+    },
     recordSagaProgress: ({ saga, start, steps }) =>
       sagaNamed(saga).options.store.recordProgress(start, steps, execution().workflowId),
     finishSaga: (write) => save(write, cancelled(write.reason)),
@@ -33,21 +38,23 @@ export function createStoreActivities(sagaNamed: (name: string) => BoundSaga): S
 
   async function beforeDecision(write: SagaWrite): Promise<BoundSaga> {
     const saga = sagaNamed(write.saga);
-    const isRepair = execution().workflowId !== write.workflowId;
-    if (isReset(write) || isRepair) await saga.readAfterReset(write);
+    if (isLaterRun(write)) await saga.readAfterReset(write);
     return saga;
   }
 
-  function save({ saga, start, steps }: SagaWrite, outcome: SagaOutcome): Promise<Decision> {
+  async function save(write: SagaWrite, outcome: SagaOutcome): Promise<Decision> {
+    const { start, steps } = write;
+    const saga = sagaNamed(write.saga);
+    const { workflowId, runId } = execution();
     const { record, limits } = start;
-    const ending = { outcome, steps, record, ttlSeconds: limits.recordTtlSeconds };
-    return sagaNamed(saga).saveOutcome(start, { ...ending, runId: execution().runId });
+    const ending = { outcome, steps, record, ttlSeconds: limits.recordTtlSeconds, runId };
+    const decision = await saga.saveOutcome(start, ending).catch(retryIfInFlight);
+    if (isLaterRun(write)) {
+      await within(RELEASE_WAIT_MS, saga.releaseOtherRuns(start, start.plan, workflowId)).catch(
+        (error: unknown) =>
+          log.warn('could not tell the other runs of a saga of its end', { error }),
+      );
+    }
+    return decision;
   }
-}
-
-/** The workflow run that called the current activity. */
-export function execution(): { readonly workflowId: string; readonly runId: string } {
-  const { workflowExecution } = activityInfo();
-  if (workflowExecution === undefined) throw new TypeError('Only workflows call this activity.');
-  return workflowExecution;
 }

@@ -12,25 +12,31 @@ import {
 } from '@temporalio/workflow';
 import type { ActivityOptions } from '@temporalio/workflow';
 import {
+  errorText,
   FIRST_BACKOFF_MS,
   HEARTBEAT_TIMEOUT_MS,
   maxBackoffMs,
+  reasonOf,
   REPORT_MARGIN_MS,
   RESTORED_AFTER_MS,
   ROW_CHECK_MS,
   SAGA_FAILURES,
   stepOf,
+  withLatestActions,
 } from '../common/index.js';
 import type {
+  OperatorAction,
   RejectionDetails,
   SagaDefinition,
   SagaStart,
   SagaWrite,
   StepContext,
   StepDefinition,
+  StepRecord,
   StepResult,
   StoreActivities,
 } from '../common/index.js';
+import { ifShown, labelsOf } from './display.js';
 import { runLocally } from './local-step.js';
 import type { StepCall } from './local-step.js';
 import type { Progress } from './progress.js';
@@ -50,7 +56,11 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
   const { firstExecutionRunId: firstRunId, startTime } = workflowInfo();
   const context = { saga: definition.workflow, tenant, id, workflowId, firstRunId };
   const isFirstStart = start.isFirstStart && Date.now() - startTime.getTime() < RESTORED_AFTER_MS;
-  const state = (): SagaWrite => ({ ...context, start, steps: progress.steps() });
+  const state = (): SagaWrite => ({
+    ...context,
+    start,
+    steps: progress.steps().map(withLatestActions),
+  });
 
   return {
     runStep,
@@ -63,17 +73,34 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       write(`Cancelled: ${reason}`, (store) => store.finishSaga({ ...state(), reason })),
     /** Never local: an operator may act on the row, so the history must already have the stuck compensation. */
     recordStuck: (summary: string) => durableStore(summary).recordStuckCompensation(state()),
+    recordActions,
     /** Never local: after a local activity, a replay may see a cancel or a signal earlier than the run did. */
     recordProgress: (summary: string) =>
       CancellationScope.nonCancellable(() => durableStore(summary).recordSagaProgress(state())),
   };
+
+  /**
+   * Stores operators' actions on a step. An operator may act any number of times, so this leaves the saga's input out.
+   *
+   * @param change what the actions ask for. The run's own state follows the result.
+   */
+  function recordActions(
+    summary: string,
+    name: string,
+    actions: readonly OperatorAction[],
+    change: Partial<StepRecord>,
+  ): Promise<readonly StepRecord[]> {
+    const steps = state().steps.map((step) => (step.name === name ? { ...step, ...change } : step));
+    const write = { ...context, start: { ...start, input: undefined }, steps, actions };
+    return durableStore(summary).recordStuckCompensation(write);
+  }
 
   /** @param isRepeat true for a waiting step's later calls. Their rejection is never that of the only call. */
   function runStep(name: string, stepInput: object, isRepeat: boolean): Promise<StepResult> {
     const { stepDeadlineMs } = limits;
     const callWithin = (deadlineMs: number, change?: Partial<StepContext>): StepCall =>
       callOf(name, 'forward', stepInput, deadlineMs, change);
-    if (isRepeat) return schedule(callWithin(stepDeadlineMs, { isFirstStart: false }));
+    if (isRepeat) return schedule(asPoll(callWithin(stepDeadlineMs, { isFirstStart: false })));
     if (start.stepExecution !== 'local') return schedule(callWithin(stepDeadlineMs));
     return runLocally(callWithin(stepDeadlineMs), stepDeadlineMs, (leftMs) =>
       schedule(
@@ -86,13 +113,24 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
   }
 
   /** Calls a compensation or a forward-only step until it would need an operator. A stuck one has no deadline. */
-  function runPersistent(name: string, isStuck: boolean): Promise<StepResult> {
+  function runPersistent(name: string, isStuck: boolean, isRepeat = false): Promise<StepResult> {
     const step = stepOf(definition, name);
     const deadlineMs = isStuck ? undefined : limits.attentionAfterSeconds * 1_000;
-    if (definition.isForwardOnly)
-      return schedule(callOf(name, 'forward', step.input?.(input), deadlineMs));
-    const compensationInput = step.compensationInput?.(input, progress.of(name).key);
-    return schedule(callOf(name, 'compensation', compensationInput, deadlineMs));
+    const direction = definition.isForwardOnly ? 'forward' : 'compensation';
+    let activityInput: object | undefined;
+    let change: Partial<StepContext> | undefined;
+    try {
+      activityInput = definition.isForwardOnly
+        ? step.input?.(input)
+        : step.compensationInput?.(input, progress.of(name).key);
+    } catch (error) {
+      // The activity is scheduled all the same, so that the history still replays after a fix.
+      const thrower = definition.isForwardOnly ? 'input' : 'compensationInput';
+      const message = `${thrower} of the step "${name}" threw: ${reasonOf(error)}`;
+      change = { saga: '', inputError: { saga: context.saga, message: errorText(message) } };
+    }
+    const call = callOf(name, direction, activityInput, deadlineMs, change);
+    return schedule(isRepeat ? asPoll(call) : call);
   }
 
   function callOf(
@@ -107,9 +145,10 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
     const isForward = direction === 'forward';
     const activity = isForward ? step.run : step.compensate;
     if (activity === undefined) throw new TypeError(`The step "${name}" has no compensation.`);
-    const label = isForward ? step.labels.run : (step.labels.compensate ?? activity);
+    const labels = labelsOf(definition, name, input, progress.steps());
+    const label = isForward ? labels.run : (labels.compensate ?? activity);
     const key = isForward ? record.key : record.compensationKey;
-    const action = `${label} ${step.subject?.(input) ?? name}`;
+    const action = `${label} ${ifShown(() => step.subject?.(input)) ?? name}`;
     const caveat = isForward || record.state === 'done' ? '' : ', if needed';
     const timeoutMs = Math.min(limits.stepTimeoutMs, deadlineMs ?? Infinity);
     const attemptMs = ROW_CHECK_MS + timeoutMs + REPORT_MARGIN_MS;
@@ -142,6 +181,13 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       },
     };
   }
+}
+
+/** A waiting step's later call has no new effect, and its activity succeeds although the result may still be pending. */
+function asPoll(call: StepCall): StepCall {
+  const { key, sagaStep } = call.input;
+  const summary = shorten(`Poll: is ${sagaStep.step} still pending? · ${key}`);
+  return { ...call, options: { ...call.options, summary } };
 }
 
 /** A deadline that passed because no worker could decode the input says nothing about the service, so it starts over. */

@@ -45,7 +45,11 @@ async function runForward(definition: SagaDefinition, start: SagaStart): Promise
 
   async function run(name: string, isStuck: boolean): Promise<StepResult> {
     try {
-      return await untilDecided(name, () => calls.runPersistent(name, isStuck), !isStuck);
+      return await untilDecided(
+        name,
+        (isRepeat) => calls.runPersistent(name, isStuck, isRepeat),
+        !isStuck,
+      );
     } catch (error) {
       const rejection = rejectionOf(stepOf(definition, name), error);
       if (rejection === undefined) throw error;

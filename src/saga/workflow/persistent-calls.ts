@@ -2,25 +2,36 @@ import {
   CancellationScope,
   condition,
   defineSignal,
+  isCancellation,
   log,
   setHandler,
   TemporalFailure,
 } from '@temporalio/workflow';
 import {
+  actionOfSignal,
+  actionsIn,
   isSettled,
   OPERATOR_SIGNALS,
   persistentFieldOf,
-  readOperatorCommand,
+  withAction,
 } from '../common/index.js';
-import type { Intervention, SagaDefinition, SagaStart, StepResult } from '../common/index.js';
+import type {
+  OperatorAction,
+  SagaDefinition,
+  SagaStart,
+  StepRecord,
+  StepResult,
+} from '../common/index.js';
 import { applicationFailureOf } from './calls.js';
 import type { SagaCalls } from './calls.js';
+import { ifShown } from './display.js';
 import { messageOf } from './progress.js';
 import type { Progress } from './progress.js';
 
 /**
  * Accepts operator signals, and returns the function that makes calls which must not fail: compensations, or the
  * steps of a forward-only saga. One that is rejected, or fails for too long, is stuck and needs an operator.
+ * Other runs may be making the same calls, so how a stuck one is settled is what Postgres returns.
  */
 export function openPersistentCalls(
   definition: SagaDefinition,
@@ -32,20 +43,20 @@ export function openPersistentCalls(
   const field = persistentFieldOf(definition);
   const ids = { [definition.idField]: id };
   /** By step, the operator actions that are not handled yet. */
-  const inbox = new Map<string, Intervention[]>(plan.map((name) => [name, []]));
+  const inbox = new Map<string, OperatorAction[]>(plan.map((name) => [name, []]));
   const hasAction = (name: string): boolean => Boolean(inbox.get(name)?.length);
 
   for (const action of ['retry', 'resolve'] as const) {
     setHandler(defineSignal<[unknown]>(OPERATOR_SIGNALS[action]), (payload) => {
-      const { step, ...command } = readOperatorCommand(payload);
+      const received = actionOfSignal(action, payload, new Date(), (name) =>
+        inbox.has(name) ? progress.of(name).interventions : undefined,
+      );
+      const { step, nth } = received;
       if (inbox.has(step) && progress.of(step)[field] === 'stuck') {
-        inbox.get(step)?.push({ action, ...command, at: new Date().toISOString() });
-      } else {
-        log.warn('ignored an operator action: the call is not stuck', {
-          ...ids,
-          step,
-          action,
-        });
+        inbox.get(step)?.push(received);
+        remember(step, [received]);
+      } else if (nth > 0) {
+        log.warn('ignored an operator action: the call is not stuck', { ...ids, step, action });
       }
     });
   }
@@ -67,11 +78,14 @@ export function openPersistentCalls(
   async function attempt(name: string, isStuck: boolean): Promise<TemporalFailure | undefined> {
     try {
       const { before, result } = await run(name, isStuck);
-      progress.update(name, before ?? { [field]: 'done' }, { reported: result });
+      const { interventions, ...change } = before ?? { [field]: 'done' };
+      progress.update(name, change, { reported: result });
+      remember(name, actionsIn([{ ...progress.of(name), interventions: interventions ?? [] }]));
       return undefined;
     } catch (error) {
-      if (error instanceof TemporalFailure) return error;
-      throw error;
+      if (!(error instanceof TemporalFailure)) throw error;
+      if (isStuck && !isCancellation(error)) progress.update(name, { [field]: 'stuck' }, { error });
+      return error;
     }
   }
 
@@ -84,13 +98,24 @@ export function openPersistentCalls(
     log.error(definition.isForwardOnly ? 'a step needs an operator' : 'an undo needs a person', {
       ...ids,
       step: name,
-      ...definition.atStake?.(input),
+      ...ifShown(() => definition.atStake?.(input)),
       cause,
     });
     const stored = await calls.recordStuck(`Needs an operator: ${name}: ${cause}`);
-    const settled = stored.find((step) => step.name === name && isSettled(step, field));
+    const settled = settledIn(stored, name);
     if (settled !== undefined) progress.update(name, settled);
+    else remember(name, actionsIn(stored));
     return settled === undefined;
+  }
+
+  function settledIn(stored: readonly StepRecord[], name: string): StepRecord | undefined {
+    return stored.find((step) => step.name === name && isSettled(step, field));
+  }
+
+  function remember(name: string, actions: readonly OperatorAction[]): void {
+    const known = progress.of(name).interventions ?? [];
+    const interventions = actions.filter(({ step }) => step === name).reduce(withAction, known);
+    if (interventions.length > 0) progress.update(name, { interventions });
   }
 
   /** Keeps retrying a failure that may pass. After a rejection, only an operator's signal leads to another call. */
@@ -100,17 +125,21 @@ export function openPersistentCalls(
       if (isRejected || hasAction(name)) await condition(() => hasAction(name));
       else await retryUntilAction(name);
       const actions = inbox.get(name)?.splice(0) ?? [];
-      const { interventions = [] } = progress.of(name);
       isRejected = actions.length === 0;
-      if (!isRejected) progress.update(name, { interventions: [...interventions, ...actions] });
       if (isSettled(progress.of(name), field)) return;
       if (actions.some(({ action }) => action === 'resolve')) {
-        progress.update(name, { [field]: 'resolved' });
-        // A later repair or reset must not repeat what the operator has settled.
-        await calls.recordStuck(`Resolved by an operator: ${name}`);
+        const resolved = { [field]: 'resolved' };
+        const stored = await calls.recordActions(
+          `Resolved by an operator: ${name}`,
+          name,
+          actions,
+          resolved,
+        );
+        progress.update(name, settledIn(stored, name) ?? resolved);
         return;
       }
-      if (!isRejected) await calls.recordStuck(`Retried by an operator: ${name}`);
+      if (!isRejected)
+        await calls.recordActions(`Retried by an operator: ${name}`, name, actions, {});
     }
   }
 

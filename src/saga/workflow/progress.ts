@@ -16,6 +16,7 @@ import {
   pendingSteps,
   reasonOf,
   stepOf,
+  withoutStaleErrors,
 } from '../common/index.js';
 import type {
   SagaDefinition,
@@ -24,6 +25,7 @@ import type {
   SagaStatus,
   StepRecord,
 } from '../common/index.js';
+import { ifShown, labelsOf } from './display.js';
 
 /** What has led to a change. */
 interface Cause {
@@ -69,13 +71,16 @@ export function trackProgress(definition: SagaDefinition, start: SagaStart): Pro
     const before = of(name);
     const details = detailsOf(cause.reported, stepOf(definition, name).details);
     const errorField = change.state === undefined ? 'compensationLastError' : 'lastError';
-    records.set(name, {
-      ...before,
-      ...timesOf(before, change),
-      ...change,
-      ...(cause.error !== undefined && { [errorField]: messageOf(cause.error) }),
-      ...(details && { details: { ...before.details, ...details } }),
-    });
+    records.set(
+      name,
+      withoutStaleErrors({
+        ...before,
+        ...timesOf(before, change),
+        ...change,
+        ...(cause.error !== undefined && { [errorField]: messageOf(cause.error) }),
+        ...(details && { details: { ...before.details, ...details } }),
+      }),
+    );
     show();
   }
 
@@ -93,13 +98,13 @@ export function trackProgress(definition: SagaDefinition, start: SagaStart): Pro
   function show(): void {
     const lines = steps().flatMap((step) => {
       const { name, key, state, compensationKey, compensationState } = step;
-      const { run, compensate = '' } = stepOf(definition, name).labels;
+      const { run, compensate = '' } = labelsOf(definition, name, start.input, steps());
       const cause = compensationState === 'stuck' ? ` (${step.compensationLastError ?? ''})` : '';
       const compensation = `- ${compensate}: **${compensationState}**${cause}, key \`${compensationKey}\``;
       const forward = `- ${run}: **${isWaiting(step) ? 'waiting' : state}**, key \`${key}\``;
       return compensationState === 'none' ? [forward] : [forward, compensation];
     });
-    const description = definition.describe?.(start.input, steps()) ?? '';
+    const description = ifShown(() => definition.describe?.(start.input, steps())) ?? '';
     setCurrentDetails(`**${status}** · ${description}\n\n${lines.join('\n')}`);
   }
 }

@@ -67,7 +67,10 @@ export function openWaits(
         () => undefined,
       );
     for (;;) {
-      await condition(() => isWoken || deadline.hasPassed, pollDelayMs(wait, Date.now() - begunMs));
+      const delayMs = pollDelayMs(wait, Date.now() - begunMs);
+      await condition(() => isWoken || deadline.hasPassed, delayMs, {
+        summary: `Until the next poll: ${name}`,
+      });
       // The last call comes after the deadline, so that a lost event does not cancel a step that has succeeded.
       const isLast = deadline.hasPassed;
       isWoken = false;

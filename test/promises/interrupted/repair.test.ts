@@ -259,7 +259,7 @@ describe('promise: nothing stays half done', () => {
       await workflowOf(accepted).terminate('by an operator');
       // The client's retry starts the repair, whose decision stands in line behind the commit.
       await stack.post(ORDER, { key, headers: ASYNC });
-      await until(async () => (await waiters("'compensating', 'undo'")) > 0);
+      await until(async () => (await waiters('updated_at = o.updated_at')) > 0);
     });
 
     const { status } = await stack.temporal.workflow

@@ -1,0 +1,137 @@
+/** Brings a saga's row up to date with the histories of all its runs, which a restore of Postgres leaves behind. */
+import { WorkflowNotFoundError } from '@temporalio/client';
+import type { Client } from '@temporalio/client';
+import { actionsIn, mergeSteps, pendingSteps, repairWorkflowId } from '../common/index.js';
+import type { SagaDefinition, SagaInstance, StepRecord } from '../common/index.js';
+import type { Changed, Report } from '../postgres/index.js';
+import { callEngine } from './engine.js';
+import { grpcErrorOf } from './grpc-error.js';
+import type { SagaOptions } from './options.js';
+import { readRunFacts } from './run-facts.js';
+import type { RunFacts } from './run-facts.js';
+
+/** A few kB each. It covers the sagas that an outage leaves stuck, which the reconciler checks every minute. */
+const MAX_CACHED_RUNS = 5_000;
+
+/** The gRPC code with which the time-skipping test server rejects a list. */
+const UNIMPLEMENTED = 12;
+
+type Saga = Omit<SagaInstance, 'input'>;
+
+interface Run {
+  readonly workflowId: string;
+  readonly runId: string;
+  /** The length of its history. Undefined once it is closed. */
+  readonly events: number | undefined;
+}
+
+export interface RecallOptions {
+  /** The run that asks. Its attempt is still open, which is no reason for doubt. */
+  readonly runId?: string;
+  /** Leaves out the saga's own workflow, for a run that is its only one. */
+  readonly repairOnly?: boolean;
+  /** True if no run is open, so that a resolve is final whatever the workers' release. */
+  readonly areClosed?: boolean;
+}
+
+export type Recall = ReturnType<typeof createRecall>;
+
+export function createRecall<Input>(
+  definition: SagaDefinition<Input>,
+  { client, store, legacy, isUpgraded }: SagaOptions<Input>,
+) {
+  /** By run ID, least recently used first. A history only grows, so its length identifies it. */
+  const cache = new Map<string, Pick<Run, 'events'> & { facts: Promise<RunFacts | undefined> }>();
+  /** A newer build may have planned steps that this one does not know. */
+  const plannedSteps = ({ id, plan }: Pick<Saga, 'id' | 'plan'>): readonly StepRecord[] =>
+    pendingSteps(
+      definition,
+      id,
+      (plan ?? legacy?.plan ?? []).filter((name) => name in definition.steps),
+    );
+  const leasedCalls = async (): Promise<'all' | []> => ((await isUpgraded?.()) ? 'all' : []);
+  return { plannedSteps, leasedCalls, readHistories, recall };
+
+  /** @throws EngineUnavailable, or the codec's error. What cannot be read may be a resolve. */
+  async function readHistories(
+    saga: Saga,
+    { runId, repairOnly }: RecallOptions = {},
+  ): Promise<
+    Required<Pick<Report, 'recalled' | 'actions' | 'inDoubt'>> & Pick<RunFacts, 'reason'>
+  > {
+    const [own, repairs] = await Promise.all([
+      repairOnly ? [] : runsOf(client, saga.workflowId, false),
+      runsOf(client, repairWorkflowId(saga.id), true),
+    ]);
+    const all: RunFacts[] = [];
+    for (const run of [...own, ...repairs]) {
+      const facts = await factsOf(saga, run);
+      if (facts) all.push(run.runId === runId ? { ...facts, inDoubt: [] } : facts);
+    }
+    return {
+      recalled: all.reduce((known, { steps }) => mergeSteps(known, steps), [] as RunFacts['steps']),
+      actions: all.flatMap(({ actions, steps }) => [...actions, ...actionsIn(steps)]),
+      inDoubt: all.flatMap(({ inDoubt }) => inDoubt),
+      reason: all.find(({ reason }) => reason !== undefined)?.reason,
+    };
+  }
+
+  /** Stores what the histories say, and makes the resolves final that can be. */
+  async function recall(saga: Saga, options: RecallOptions = {}): Promise<Changed | undefined> {
+    const facts = await readHistories(saga, options);
+    if (options.repairOnly && facts.recalled.length === 0) return undefined;
+    const leased = options.areClosed ? 'all' : await leasedCalls();
+    return store.recordFacts(saga, { ...facts, leased });
+  }
+
+  /** A caller that gives up on a long history leaves the read running, and the next one joins it. */
+  function factsOf(saga: Saga, { workflowId, runId, events }: Run): Promise<RunFacts | undefined> {
+    const key = `${runId}/${saga.id}`;
+    const cached = cache.get(key);
+    const facts =
+      cached !== undefined && cached.events === events
+        ? cached.facts
+        : readRunFacts(
+            client,
+            definition,
+            { sagaId: saga.id, workflowId, runId },
+            plannedSteps(saga),
+          );
+    cache.delete(key);
+    cache.set(key, { events, facts });
+    if (cache.size > MAX_CACHED_RUNS) cache.delete(cache.keys().next().value ?? '');
+    facts.catch(() => cache.delete(key));
+    return facts;
+  }
+}
+
+/** Oldest first, as far as that is known. @param isRestartable whether there may be earlier runs without a reset. */
+async function runsOf(client: Client, workflowId: string, isRestartable: boolean): Promise<Run[]> {
+  const latest = await callEngine(client, () =>
+    client.workflow.getHandle(workflowId).describe(),
+  ).catch((error: unknown) => {
+    if (!(error instanceof WorkflowNotFoundError)) throw error;
+  });
+  if (latest === undefined) return [];
+  // Visibility lags, so the first run and the latest one do not depend on it.
+  const earlier = new Set([latest.raw.workflowExecutionInfo?.firstRunId ?? '']);
+  if (isRestartable || !earlier.has(latest.runId)) {
+    const query = `WorkflowId = ${JSON.stringify(workflowId)}`;
+    await callEngine(client, async () => {
+      try {
+        for await (const { runId } of client.workflow.list({ query })) earlier.add(runId);
+      } catch (error) {
+        if (grpcErrorOf(error)?.code !== UNIMPLEMENTED) throw error;
+      }
+    });
+  }
+  const closed = [...earlier].filter((runId) => runId !== '' && runId !== latest.runId);
+  return [
+    ...closed.map((runId) => ({ workflowId, runId, events: undefined })),
+    {
+      workflowId,
+      runId: latest.runId,
+      events: latest.closeTime ? undefined : latest.historyLength,
+    },
+  ];
+}

@@ -1,0 +1,170 @@
+/** Reads what one run's history says about a saga's calls. It is the only other record of them besides Postgres. */
+import type { Client } from '@temporalio/client';
+import type { Payload } from '@temporalio/common';
+import {
+  actionOfSignal,
+  detailsOf,
+  END_FIELDS,
+  isPending,
+  isSettled,
+  isStoredAction,
+  mergeStep,
+  OPERATOR_SIGNALS,
+  persistentFieldOf,
+  withAction,
+} from '../common/index.js';
+import type {
+  Intervention,
+  OperatorAction,
+  PersistentField,
+  SagaDefinition,
+  StepRecord,
+  StepResult,
+} from '../common/index.js';
+import { decodePayload, eventsOf, timeOf } from './history.js';
+import type { HistoryEvent } from './history.js';
+
+export interface RunFacts {
+  readonly steps: readonly StepRecord[];
+  readonly actions: readonly OperatorAction[];
+  /** The steps with a call that has ended without a definite result, or has not ended. */
+  readonly inDoubt: readonly string[];
+  /** The cancel reason, if a step was rejected. */
+  readonly reason: string | undefined;
+}
+
+/** An activity that calls a service. */
+interface Call {
+  readonly name: string;
+  readonly field: PersistentField;
+  readonly activityId: string;
+}
+
+/** The writes whose input has the steps as they are. That of `abortSaga` has them as they would be after an abort. */
+const WRITES = ['recordStuckCompensation', 'recordSagaProgress', 'recordAttention'];
+
+/**
+ * @param planned the saga's steps before any call.
+ * @returns undefined if the run is of another saga under the same idempotency key.
+ */
+export async function readRunFacts(
+  client: Client,
+  definition: SagaDefinition,
+  run: { readonly sagaId: string; readonly workflowId: string; readonly runId: string },
+  planned: readonly StepRecord[],
+): Promise<RunFacts | undefined> {
+  const persistent = persistentFieldOf(definition);
+  const steps = new Map(planned.map((step) => [step.name, step]));
+  /** By step. As far as this run knows them, so they may begin later than those in Postgres. */
+  const known = new Map<string, readonly Intervention[]>();
+  const actions: OperatorAction[] = [];
+  const open = new Map<string, Call | { readonly activityId: string }>();
+  const inDoubt = new Set<string>();
+  let reason: string | undefined;
+  const decode = (payloads?: Payload[] | null, activityId?: string, index = 0): Promise<unknown> =>
+    decodePayload(client, run.workflowId, payloads?.[index], activityId);
+
+  for await (const event of eventsOf(client, run.workflowId, run.runId)) {
+    const memo = event.workflowExecutionStartedEventAttributes?.memo?.fields?.['resourceId'];
+    if (memo && (await decode([memo])) !== run.sagaId) return undefined;
+    await onScheduled(event);
+    await onEnded(event);
+    await onSignal(event);
+  }
+  for (const call of open.values()) doubt(call);
+  return { steps: [...steps.values()], actions, inDoubt: [...inDoubt], reason };
+
+  function update(name: string, change: Partial<StepRecord>): void {
+    const step = steps.get(name);
+    if (step === undefined) return;
+    const { interventions } = change;
+    steps.set(name, { ...mergeStep(step, change, true), ...(interventions && { interventions }) });
+    if (interventions && !known.has(name)) known.set(name, interventions);
+  }
+
+  function doubt(call: Call | object | undefined): void {
+    if (call && 'field' in call && call.field === persistent) inDoubt.add(call.name);
+  }
+
+  async function onScheduled(event: HistoryEvent): Promise<void> {
+    const scheduled = event.activityTaskScheduledEventAttributes;
+    if (!scheduled) return;
+    const activityId = scheduled.activityId ?? '';
+    const input = Object(await decode(scheduled.input?.payloads, activityId)) as {
+      key?: unknown;
+      steps?: readonly StepRecord[];
+    };
+    if (WRITES.includes(scheduled.activityType?.name ?? '')) {
+      for (const step of input.steps ?? []) update(step.name, step);
+      open.set(String(event.eventId), { activityId });
+    }
+    const step = planned.find((one) => [one.key, one.compensationKey].includes(String(input.key)));
+    if (step === undefined) return;
+    const field = step.key === input.key ? 'state' : 'compensationState';
+    if (field === 'compensationState') update(step.name, { [field]: 'running' });
+    open.set(String(event.eventId), { name: step.name, field, activityId });
+  }
+
+  async function onEnded(event: HistoryEvent): Promise<void> {
+    const started = event.activityTaskStartedEventAttributes;
+    if ((started?.attempt ?? 1) > 1) doubt(open.get(String(started?.scheduledEventId)));
+    const completed = event.activityTaskCompletedEventAttributes;
+    const failed = event.activityTaskFailedEventAttributes;
+    const eventId = String((completed ?? failed)?.scheduledEventId);
+    const call = open.get(eventId);
+    // A call that timed out or was cancelled stays open, and so in doubt.
+    if (call === undefined) return;
+    open.delete(eventId);
+    const result = await decode(completed?.result?.payloads, call.activityId);
+    if (!('field' in call)) {
+      for (const step of Array.isArray(result) ? (result as StepRecord[]) : []) onStored(step);
+    } else if (completed) {
+      onResult(call, Object(result) as Partial<StepResult>, timeOf(event));
+    } else {
+      const { type, nonRetryable, details } = failed?.failure?.applicationFailureInfo ?? {};
+      if (nonRetryable !== true) doubt(call);
+      await onFailure(call, type ?? '', details?.payloads);
+    }
+  }
+
+  /** A write returns how other runs and operators have settled the calls that this run has as stuck. */
+  function onStored(stored: StepRecord): void {
+    const { name, interventions, details } = stored;
+    const settles = steps.get(name)?.[persistent] === 'stuck' && isSettled(stored, persistent);
+    update(name, {
+      ...(settles && { [persistent]: stored[persistent], ...(details && { details }) }),
+      ...(interventions && { interventions }),
+    });
+  }
+
+  function onResult(call: Call, { before, result }: Partial<StepResult>, at: Date): void {
+    const { name, field } = call;
+    const details = detailsOf(result, definition.steps[name]?.details);
+    if (isPending(result)) doubt(call);
+    else update(name, before ?? { [field]: 'done', [END_FIELDS[field]]: at.toISOString() });
+    if (details) update(name, { details });
+  }
+
+  async function onFailure(call: Call, type: string, payloads?: Payload[] | null): Promise<void> {
+    const step = definition.steps[call.name];
+    if (call.field !== 'state' || step?.rejections?.[type] === undefined) return;
+    reason = step.rejections[type];
+    const details = detailsOf(await decode(payloads, call.activityId, 1), step.details);
+    update(call.name, { state: 'refused', ...(details && { details }) });
+  }
+
+  async function onSignal(event: HistoryEvent): Promise<void> {
+    const { signalName, input } = event.workflowExecutionSignaledEventAttributes ?? {};
+    const kind = (['retry', 'resolve'] as const).find(
+      (one) => OPERATOR_SIGNALS[one] === signalName,
+    );
+    if (kind === undefined) return;
+    const payload = await decode(input?.payloads);
+    const action = actionOfSignal(kind, payload, timeOf(event), (step) => known.get(step));
+    const step = steps.get(action.step);
+    // The workflow ignores a signal for a call that is not stuck. A stored action was accepted by the row.
+    if (step === undefined || (step[persistent] !== 'stuck' && !isStoredAction(payload))) return;
+    known.set(action.step, withAction(known.get(action.step) ?? [], action));
+    actions.push(action);
+  }
+}

@@ -1,0 +1,61 @@
+/** Tells a saga's open runs about operator actions. The actions are stored, so a signal only saves a run from waiting. */
+import { WorkflowNotFoundError } from '@temporalio/client';
+import { interventionOf, OPERATOR_SIGNALS, repairWorkflowId } from '../common/index.js';
+import type { OperatorAction, SagaRef } from '../common/index.js';
+import { callEngine, lookUp } from './engine.js';
+import type { SagaOptions } from './options.js';
+
+export type Signals = ReturnType<typeof createSignals>;
+
+export function createSignals<Input>({ client, store }: SagaOptions<Input>) {
+  return {
+    /** Sends the actions that no run has been told of. @param repeatsResolves for a run that has ignored one. */
+    sendActions: async (saga: SagaRef, repeatsResolves = false): Promise<void> => {
+      const due = (await store.stuckCalls.actionsOf(saga)).filter(
+        ({ action, isSignalled }) => !isSignalled || (repeatsResolves && action === 'resolve'),
+      );
+      // Without an open run, the reconciler starts a repair and sends the actions to that.
+      const workflowIds = due.length === 0 ? [] : await openWorkflows(saga);
+      for (const action of workflowIds.length === 0 ? [] : due) {
+        await send(workflowIds, action);
+        await store.stuckCalls.markSignalled(saga, action);
+      }
+    },
+
+    /** Makes a run that still waits for an operator see that another run has ended the saga. */
+    releaseOtherRuns: async (
+      saga: SagaRef,
+      steps: readonly string[],
+      own: string,
+    ): Promise<void> => {
+      const others = (await openWorkflows(saga)).filter((workflowId) => workflowId !== own);
+      const why = 'Another run has ended the saga';
+      const at = new Date().toISOString();
+      for (const step of steps)
+        await send(others, { action: 'retry', step, who: '', why, at, nth: 0 });
+    },
+  };
+
+  /** A later saga under the same idempotency key has the same workflow ID. */
+  async function openWorkflows({ id, workflowId }: SagaRef): Promise<string[]> {
+    const workflowIds = [workflowId, repairWorkflowId(id)];
+    const runs = await Promise.all(workflowIds.map((one) => lookUp(client, one)));
+    return workflowIds.filter((_, index) => {
+      const run = runs[index];
+      return run?.kind === 'running' && run.memo.resourceId === id;
+    });
+  }
+
+  async function send(workflowIds: readonly string[], sent: OperatorAction): Promise<void> {
+    const { action, ...fields } = interventionOf(sent);
+    const payload = { step: sent.step, ...fields, nth: sent.nth };
+    for (const workflowId of workflowIds) {
+      const handle = client.workflow.getHandle(workflowId);
+      await callEngine(client, () => handle.signal(OPERATOR_SIGNALS[action], payload)).catch(
+        (error: unknown) => {
+          if (!(error instanceof WorkflowNotFoundError)) throw error;
+        },
+      );
+    }
+  }
+}

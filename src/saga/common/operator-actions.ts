@@ -1,0 +1,76 @@
+/**
+ * An operator's action as it travels in signals and writes. Its identity is its content and how often that content has
+ * occurred, because released workers copy an action without any ID, and with a time of their own.
+ */
+import { readOperatorCommand } from './protocol.js';
+import type { OperatorAction } from './protocol.js';
+import type { Intervention, StepRecord } from './state.js';
+
+/** A history carries only the latest actions of a step, so that each further one costs the same. Postgres has all. */
+const MAX_CARRIED = 20;
+
+export const countOf = (action: Intervention, among: readonly Intervention[] = []): number =>
+  among.filter(
+    (one) =>
+      one.action === action.action &&
+      one.who === action.who &&
+      one.operator === action.operator &&
+      one.why === action.why,
+  ).length;
+
+/** The actions that some steps list. */
+export const actionsIn = (steps: readonly StepRecord[]): OperatorAction[] =>
+  steps.flatMap(({ name, interventions = [] }) =>
+    interventions.map((one, index) => ({
+      ...one,
+      step: name,
+      nth: countOf(one, interventions.slice(0, index + 1)),
+    })),
+  );
+
+export const interventionOf = ({ action, who, operator, why, at }: Intervention): Intervention => ({
+  action,
+  who,
+  ...(operator && { operator }),
+  why,
+  at,
+});
+
+/** Adds an action to those of its step, unless it is among them. */
+export const withAction = (
+  known: readonly Intervention[],
+  action: OperatorAction,
+): readonly Intervention[] =>
+  countOf(action, known) < action.nth ? [...known, interventionOf(action)] : known;
+
+/** Whether a signal is about an action that Postgres had before, and was not sent through Temporal alone. */
+export const isStoredAction = (payload: unknown): boolean =>
+  Number.isSafeInteger((Object(payload) as Partial<OperatorAction>).nth);
+
+/**
+ * Reads an operator's signal.
+ *
+ * @param knownOf the actions on a step so far, which a signal that was not stored comes after.
+ */
+export function actionOfSignal(
+  action: Intervention['action'],
+  payload: unknown,
+  receivedAt: Date,
+  knownOf: (step: string) => readonly Intervention[] | undefined,
+): OperatorAction {
+  const received = { action, ...readOperatorCommand(payload), at: receivedAt.toISOString() };
+  if (!isStoredAction(payload)) {
+    return { ...received, nth: countOf(received, knownOf(received.step)) + 1 };
+  }
+  const { nth, at } = payload as OperatorAction;
+  return { ...received, nth, ...(isTime(at) && { at }) };
+}
+
+export const isTime = (value: unknown): boolean =>
+  typeof value === 'string' && /^[1-9]\d{3}-/.test(value) && new Date(value).toJSON() === value;
+
+/** A step as it goes into a history. */
+export const withLatestActions = (step: StepRecord): StepRecord =>
+  step.interventions === undefined
+    ? step
+    : { ...step, interventions: step.interventions.slice(-MAX_CARRIED) };

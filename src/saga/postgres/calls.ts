@@ -1,0 +1,146 @@
+/** The SQL of operator actions, and of the leases and results of the calls that they are about. */
+import type pg from 'pg';
+import type { OperatorAction, SagaRef, StepRecord } from '../common/index.js';
+import { interventionOf, isTime } from '../common/index.js';
+import { prepared } from './prepared.js';
+import type { SupportTables } from './table.js';
+
+type Db = Pick<pg.ClientBase, 'query'>;
+export type Ref = Pick<SagaRef, 'tenant' | 'id'>;
+
+/** What is stored of a compensation, or of a forward-only saga's step. */
+export interface StoredCall {
+  readonly step: string;
+  /** An operator has resolved it, so no attempt gets a lease. */
+  readonly isBlocked: boolean;
+  readonly isInFlight: boolean;
+  /** An attempt's lease has expired without a result. */
+  readonly isAbandoned: boolean;
+  readonly isInDoubt: boolean;
+  readonly result: Partial<StepRecord> | null;
+  readonly lastError: string | null;
+}
+
+export interface StoredAction extends OperatorAction {
+  readonly actionId: number;
+  readonly isSignalled: boolean;
+}
+
+export interface CallFacts {
+  readonly calls: readonly StoredCall[];
+  /** Oldest first. */
+  readonly actions: readonly StoredAction[];
+}
+
+export interface LeaseRequest {
+  readonly token: string;
+  readonly seconds: number;
+  /** Whether an earlier attempt has ended without a definite result. */
+  readonly isInDoubt: boolean;
+  /** Whether there were attempts before. If none of them had a lease, nothing is known of them. */
+  readonly wasCalled: boolean;
+}
+
+export interface AttemptEnd {
+  readonly token: string;
+  readonly isInDoubt: boolean;
+  /** The fields of the step's record, if the attempt has settled the call. */
+  readonly result?: Partial<StepRecord>;
+  /** Null if the service has accepted the call. Undefined if there was no call. */
+  readonly error?: string | null;
+}
+
+export type Calls = ReturnType<typeof createCalls>;
+
+/** @param saga the workflow type. */
+export function createCalls(tables: Required<SupportTables>, saga: string) {
+  const sql = statementsOn(tables);
+  const run = <Row extends object>(db: Db, text: string, ref: Ref, ...values: unknown[]) =>
+    db.query<Row>(prepared(text, [saga, ref.tenant, ref.id, ...values]));
+
+  return {
+    async read(db: Db, ref: Ref): Promise<CallFacts> {
+      const [row] = (await run<CallFacts>(db, sql.read, ref)).rows;
+      const actions = (row?.actions ?? []).map((one) => ({
+        ...{ actionId: one.actionId, isSignalled: one.isSignalled, step: one.step, nth: one.nth },
+        ...interventionOf({ ...one, at: new Date(one.at).toISOString() }),
+      }));
+      return { calls: row?.calls ?? [], actions };
+    },
+
+    /** The caller holds the lock of the saga's row, and has checked that the action is new. */
+    async addAction(tx: Db, ref: Ref, added: Omit<OperatorAction, 'nth'>, isSignalled: boolean) {
+      const { step, action, who, operator = null, why, at } = added;
+      const values = [step, action, who, operator, why, isTime(at) ? at : null, isSignalled];
+      await run(tx, sql.addAction, ref, ...values);
+    },
+
+    async markSignalled(db: Db, ref: Ref, { actionId }: StoredAction): Promise<void> {
+      await run(db, sql.markSignalled, ref, actionId);
+    },
+
+    /** Sets either flag. A call that has no row yet was made without a lease, and is in doubt. */
+    async flag(tx: Db, ref: Ref, step: string, isBlocked: boolean, isInDoubt: boolean) {
+      await run(tx, sql.flag, ref, step, isBlocked, isInDoubt);
+    },
+
+    /** Several attempts may hold a lease at once. @returns false if the call is settled or blocked. */
+    async takeLease(db: Db, ref: Ref, step: string, request: LeaseRequest): Promise<boolean> {
+      const { token, seconds, isInDoubt, wasCalled } = request;
+      const values = [step, token, seconds, isInDoubt, wasCalled];
+      return (await run(db, sql.takeLease, ref, ...values)).rowCount === 1;
+    },
+
+    async releaseLease(tx: Db, ref: Ref, step: string, end: AttemptEnd): Promise<void> {
+      const { token, isInDoubt, result = null, error } = end;
+      const values = [step, token, isInDoubt, result, error !== undefined, error ?? null];
+      await run(tx, sql.releaseLease, ref, ...values);
+    },
+  };
+}
+
+const OF_SAGA = 'saga = $1 and tenant = $2 and saga_id = $3';
+const KEY = '(saga_id, step, saga, tenant)';
+const NOW = 'extract(epoch from clock_timestamp())';
+
+/** A lease that begins in the future was taken while the clock was ahead. */
+const IS_LIVE = `${NOW} between (value -> 0)::numeric and (value -> 1)::numeric`;
+
+const statementsOn = ({ actions, calls }: Required<SupportTables>) => ({
+  read: `
+    select (
+      select json_agg(c) from (
+        select step, is_blocked as "isBlocked", is_in_doubt as "isInDoubt", result, last_error as "lastError",
+          live > 0 as "isInFlight", held > live as "isAbandoned"
+        from ${calls}, lateral (select count(*) as held, count(*) filter (where ${IS_LIVE}) as live from jsonb_each(leases)) l
+        where ${OF_SAGA}) c
+    ) as calls, (
+      select json_agg(a order by "actionId") from (
+        select action_id as "actionId", is_signalled as "isSignalled", step, action, who, operator, why, at,
+          row_number() over (partition by step, action, who, operator, why order by action_id) as nth
+        from ${actions} where ${OF_SAGA}) a
+    ) as actions`,
+
+  addAction: `
+    insert into ${actions} (saga, tenant, saga_id, step, action, who, operator, why, at, is_signalled)
+    values ($1, $2, $3, $4, $5, $6, $7, $8, coalesce($9, clock_timestamp()), $10)`,
+
+  markSignalled: `update ${actions} set is_signalled = true where ${OF_SAGA} and action_id = $4`,
+
+  flag: `
+    insert into ${calls} as c (saga, tenant, saga_id, step, is_blocked, is_in_doubt) values ($1, $2, $3, $4, $5, true)
+    on conflict ${KEY} do update set is_blocked = c.is_blocked or $5, is_in_doubt = c.is_in_doubt or $6`,
+
+  takeLease: `
+    insert into ${calls} as c (saga, tenant, saga_id, step, leases, is_in_doubt)
+    values ($1, $2, $3, $4, jsonb_build_object($5::text, jsonb_build_array(${NOW}, ${NOW} + $6::numeric)), $7 or $8)
+    on conflict ${KEY} do update set leases = c.leases || excluded.leases, is_in_doubt = c.is_in_doubt or $7
+    where not c.is_blocked and c.result is null`,
+
+  /** A restore may have lost the lease, and with it what was known of other attempts. */
+  releaseLease: `
+    insert into ${calls} as c (saga, tenant, saga_id, step, is_in_doubt, result, last_error)
+    values ($1, $2, $3, $4, true, $7, $9)
+    on conflict ${KEY} do update set leases = c.leases - $5::text, is_in_doubt = c.is_in_doubt or $6,
+      result = coalesce(c.result, excluded.result), last_error = case when $8 then $9 else c.last_error end`,
+});

@@ -1,0 +1,129 @@
+/** Derives the state in a saga's row from what runs have reported, and from the stored calls and operator actions. */
+import {
+  END_FIELDS,
+  ERROR_FIELDS,
+  interventionOf,
+  isFinal,
+  isSettled,
+  mergeStep,
+  mergeSteps,
+} from '../common/index.js';
+import type { OperatorAction, PersistentField, StepRecord } from '../common/index.js';
+import type { CallFacts, StoredCall } from './calls.js';
+import type { SagaRow } from './table.js';
+
+export type RowState = Pick<SagaRow, 'status' | 'decision' | 'reason' | 'steps' | 'stepNotes'>;
+
+/** What a writer knows about a saga. */
+export interface Report {
+  /** As a run has them now. */
+  readonly steps?: readonly StepRecord[];
+  /** From histories. They may be older than the row. */
+  readonly recalled?: readonly StepRecord[];
+  /** Besides those that the steps list. */
+  readonly actions?: readonly OperatorAction[];
+  /** The steps whose call may have taken effect without saying so. */
+  readonly inDoubt?: readonly string[];
+  /** The steps of which no worker of an older release is making a call, which would have no lease. */
+  readonly leased?: readonly string[] | 'all';
+  /** The run has ended, so its steps replace those that other runs have left open. */
+  readonly isEnding?: boolean;
+}
+
+const ABANDONED = 'A call never reported its result, so the outcome is unknown';
+
+/** The steps that a report has as resolved. The run that says so has no call in flight, but another run may. */
+export const resolvedIn = ({ steps = [], recalled = [] }: Report, field: PersistentField) =>
+  [...steps, ...recalled].filter((step) => step[field] === 'resolved').map(({ name }) => name);
+
+export function deriveSteps(
+  row: RowState,
+  report: Report,
+  { calls, actions }: CallFacts,
+  field: PersistentField,
+): readonly StepRecord[] {
+  const { leased = [] } = report;
+  const confirmed = resolvedIn(report, field);
+  const hasEnded = isFinal(row.status);
+  return (hasEnded ? (row.steps ?? []) : reportedSteps(row, report, field)).map((reported) => {
+    const { name } = reported;
+    const call = calls.find(({ step }) => step === name);
+    const isLeased = leased === 'all' || leased.includes(name) || confirmed.includes(name);
+    // After the end, only a late success changes a step.
+    const isOpen = !hasEnded || reported[field] === 'resolved';
+    const step = call && isOpen ? withCall(reported, call, isLeased, field) : reported;
+    const interventions = actions.filter((one) => one.step === name).map(interventionOf);
+    return interventions.length > 0 ? { ...step, interventions } : step;
+  });
+}
+
+function reportedSteps(row: RowState, report: Report, field: PersistentField): StepRecord[] {
+  // Only `withCall` makes a resolve final.
+  const unconfirmed = (steps: readonly StepRecord[] = []): StepRecord[] =>
+    steps.map((step) => (step[field] === 'resolved' ? { ...step, [field]: 'stuck' } : step));
+  const live = unconfirmed(report.steps);
+  const known = mergeSteps(mergeSteps(row.steps ?? [], live, true), unconfirmed(report.recalled));
+  // A row that a repeated request wrote after a restore may have had another plan.
+  const planned = known.filter(
+    ({ name }) => !report.isEnding || live.some((one) => one.name === name),
+  );
+  return planned.map((step) => {
+    // A terminated run's successful calls may be in the notes alone.
+    const { state, compensationState, ...note } = row.stepNotes?.[step.name] ?? {};
+    const noted = mergeStep(step, {
+      ...note,
+      ...(state === 'done' && { state }),
+      ...(compensationState === 'done' && { compensationState }),
+    });
+    const last = report.isEnding ? live.find(({ name }) => name === step.name) : undefined;
+    return last === undefined || isSettled(noted, field)
+      ? noted
+      : { ...noted, [field]: last[field] };
+  });
+}
+
+/** A result beats a resolve, and a resolve becomes final when no attempt is in flight. */
+function withCall(
+  reported: StepRecord,
+  call: StoredCall,
+  isLeased: boolean,
+  field: PersistentField,
+): StepRecord {
+  const { outcomeUnknown, ...step } = mergeStep(reported, call.result ?? {});
+  if (step[field] === 'resolved') return { ...step, ...(outcomeUnknown && { outcomeUnknown }) };
+  if (isSettled(step, field) || (step[field] !== 'stuck' && !call.isBlocked)) return step;
+  const error = call.isAbandoned && call.isBlocked ? ABANDONED : call.lastError;
+  const failed = { ...step, ...(error !== null && { [ERROR_FIELDS[field]]: error }) };
+  const isResolved = call.isBlocked && isLeased && !call.isInFlight;
+  if (!isResolved) return { ...failed, [field]: 'stuck' };
+  return {
+    ...failed,
+    [field]: 'resolved',
+    [END_FIELDS[field]]: new Date().toISOString(),
+    ...((call.isInDoubt || call.isAbandoned) && { outcomeUnknown: true }),
+  };
+}
+
+/**
+ * A compensation that has begun proves the decision, so a row from a backup gets it back.
+ *
+ * @param isAborting whether the writer decides to compensate.
+ */
+export function deriveStatus(
+  { status, decision }: RowState,
+  steps: readonly StepRecord[],
+  field: PersistentField,
+  isAborting: boolean,
+): Pick<RowState, 'status' | 'decision'> {
+  if (isFinal(status)) return { status, decision };
+  const isStuck = steps.some((step) => step[field] === 'stuck');
+  if (field === 'state') {
+    const goesOn = steps.some(({ state }) => state === 'pending' || state === 'running');
+    return { status: isStuck ? 'needs_attention' : goesOn ? 'processing' : status, decision };
+  }
+  if (isStuck) return { status: 'needs_attention', decision: 'undo' };
+  const hasBegun = isAborting || steps.some((step) => step.compensationState !== 'none');
+  return hasBegun && decision === null
+    ? { status: 'compensating', decision: 'undo' }
+    : { status, decision };
+}

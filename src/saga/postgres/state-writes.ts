@@ -1,0 +1,216 @@
+/** The store's writes that move a saga on: its decision, its waits, its stuck calls and its end. */
+import type pg from 'pg';
+import { isFinal, persistentFieldOf, withLatestActions } from '../common/index.js';
+import type {
+  Decision,
+  OperatorAction,
+  RecordRef,
+  SagaDefinition,
+  SagaInstance,
+  SagaOutcome,
+  SagaRef,
+  StepRecord,
+} from '../common/index.js';
+import { inTransaction } from './borrow.js';
+import { createCalls } from './calls.js';
+import type { Ref } from './calls.js';
+import { resolvedIn } from './derived-state.js';
+import type { Report } from './derived-state.js';
+import { migrateIfMissing } from './migrate.js';
+import { announceOutcome, announceProgress } from './outcome-feed.js';
+import { prepared } from './prepared.js';
+import type { StoredResponse } from './records.js';
+import type { Statements } from './statements.js';
+import { CallInFlight, createStepWriter, stepsForRun } from './step-writer.js';
+import type { Change, Changed } from './step-writer.js';
+import { createStuckCalls } from './stuck-calls.js';
+import type { Amend } from './stuck-calls.js';
+import { supportOf } from './table.js';
+import type { SagaRow, SagaTable } from './table.js';
+
+export interface OutcomeWrite {
+  readonly outcome: SagaOutcome;
+  readonly steps: readonly StepRecord[];
+  readonly record: RecordRef;
+  readonly response: StoredResponse;
+  readonly ttlSeconds: number;
+  /** The run that is writing. Without one the workflow has closed, and a pending cancel is too late. */
+  readonly runId?: string | undefined;
+  /** What the histories say besides the outcome. */
+  readonly report?: Report | undefined;
+}
+
+/** Each event is reported once, by the process that writes it. */
+export interface StoreListener<Input> {
+  onEnded?(input: Input, write: OutcomeWrite, seconds: number): void;
+  onNeedsAttention?(input: Input): void;
+  /** Waiting requests could not be notified. They fall back on polling. */
+  onNotifyError?(error: unknown): void;
+}
+
+interface StoreParts<Input> {
+  readonly pool: pg.Pool;
+  readonly definition: Pick<SagaDefinition, 'workflow' | 'cancelReason' | 'isForwardOnly'>;
+  readonly table: SagaTable<Input>;
+  readonly sql: Statements;
+  readonly listener: StoreListener<Input>;
+  /** The parameters that insert a saga's row. */
+  readonly valuesOf: (saga: SagaInstance<Input>) => unknown[];
+  readonly read: (tenant: string, id: string) => Promise<SagaRow<Input> | undefined>;
+}
+
+export function createStateWrites<Input>(parts: StoreParts<Input>) {
+  const { pool, definition, table, sql, listener, valuesOf, read } = parts;
+  const { cancelReason, isForwardOnly = false } = definition;
+  const field = persistentFieldOf(definition);
+  const onNotifyError = (error: unknown): void => listener.onNotifyError?.(error);
+  const support = supportOf(table);
+  const calls = createCalls(support, definition.workflow);
+  const writer = createStepWriter(definition, sql, calls);
+  // A program with support tables of its own need not call `migrate`.
+  const hasOwnTables = table.support !== undefined && table.support.calls === undefined;
+  const prepareTables = hasOwnTables ? migrateIfMissing(pool, support.calls) : undefined;
+  const open = async (): Promise<pg.Pool> => (await prepareTables?.()) ?? pool;
+
+  const amend: Amend = async (ref, change, prepare) => {
+    const changed = await inTransaction(await open(), async (tx) => {
+      const row = await writer.lock(tx, ref);
+      return writer.write(tx, ref, row, { ...change, ...(await prepare?.(tx, row)) });
+    });
+    return reported(ref, changed);
+  };
+
+  return {
+    stuckCalls: createStuckCalls(open, calls, amend, field),
+
+    /** Decides `undo`, unless `keep` was decided first. The first reason stays. */
+    async decideToCompensate(
+      saga: SagaInstance<Input>,
+      steps: readonly StepRecord[],
+      reason: string,
+      compensatedBy: string,
+    ): Promise<Decision> {
+      const change = { steps, reason, isAborting: true, runBy: compensatedBy };
+      const changed = await inTransaction(await open(), async (tx) => {
+        const row = await writer.lock(tx, saga, valuesOf(saga));
+        return row && writer.write(tx, saga, row, change);
+      });
+      return toDecision(changed && (await reported(saga, changed)));
+    },
+
+    /** Stores the steps of an undecided saga, and tells waiting requests. @param runBy its workflow, or its repair. */
+    async recordProgress(
+      { tenant, id, workflowId }: SagaRef,
+      steps: readonly StepRecord[],
+      runBy: string,
+    ): Promise<void> {
+      const change = { steps, ...(isForwardOnly && { runBy }) };
+      await amend({ tenant, id }, {}, (_tx, row) =>
+        Promise.resolve(row?.decision === null ? change : undefined),
+      );
+      announceProgress(pool, workflowId).catch(onNotifyError);
+    },
+
+    /**
+     * Stores a run's stuck calls, and the operator actions that it has received.
+     *
+     * @returns the stored steps; all are settled if the saga has ended.
+     * @throws CallInFlight if the run has resolved a call that another run is still making.
+     */
+    async recordStuck(
+      saga: SagaInstance<Input>,
+      steps: readonly StepRecord[],
+      compensatedBy: string,
+      actions: readonly OperatorAction[] = [],
+    ): Promise<readonly StepRecord[]> {
+      const change = { steps, actions, runBy: compensatedBy };
+      const stored = stepsForRun(await amend(saga, change), field);
+      const resolved = resolvedIn(change, field);
+      if (stored.some((step) => resolved.includes(step.name) && step[field] === 'stuck')) {
+        throw new CallInFlight();
+      }
+      return stored;
+    },
+
+    /** Adds what histories say to the row, and makes the resolves final that can be. */
+    recordFacts: (saga: Ref, change: Change): Promise<Changed> => amend(saga, change),
+
+    /**
+     * Ends a saga and stores its response. A confirmed outcome decides `keep`, unless `undo` was decided or a cancel
+     * was requested first. Lost rows are written again.
+     *
+     * @throws CallInFlight as `recordStuck` does.
+     */
+    async saveOutcome(saga: SagaInstance<Input>, given: OutcomeWrite): Promise<Decision> {
+      // A committed saga has no compensation, so it needs no lock and only one statement.
+      const isCommit = given.outcome.status === 'confirmed' && !isForwardOnly;
+      const ended = await (isCommit ? end(pool, saga, given) : endAfterCalls(saga, given));
+      if (ended === undefined) throw new CallInFlight();
+      const { row, write } = ended;
+      if (row?.saved === true) {
+        announceOutcome(pool, saga.workflowId, write.runId, write.response).catch(onNotifyError);
+        if (row.ends) listener.onEnded?.(saga.input, write, row.seconds);
+      }
+      return toDecision(row);
+    },
+  };
+
+  async function reported({ tenant, id }: Ref, changed: Changed): Promise<Changed> {
+    const row = changed.needsAttentionNow ? await read(tenant, id) : undefined;
+    if (row !== undefined) listener.onNeedsAttention?.(row.input);
+    return changed;
+  }
+
+  /** The record is locked before the row, as everywhere else. @returns undefined if a resolved call is in flight. */
+  async function endAfterCalls(saga: SagaInstance<Input>, write: OutcomeWrite) {
+    const { tenant, scope, keyDigest } = write.record;
+    const report: Report = { ...write.report, steps: write.steps, leased: 'all', isEnding: true };
+    return inTransaction(await open(), async (tx) => {
+      await tx.query(prepared(sql.lockRecord, [tenant, scope, keyDigest]));
+      const row = await writer.lock(tx, saga, valuesOf(saga));
+      const steps = await writer.stepsWith(tx, saga, row, report);
+      const isInFlight =
+        row && !isFinal(row.status) && steps.some((step) => step[field] === 'stuck');
+      return isInFlight ? undefined : end(tx, saga, { ...write, steps });
+    });
+  }
+
+  async function end(db: Pick<pg.Pool, 'query'>, saga: SagaInstance<Input>, write: OutcomeWrite) {
+    const { outcome, record, response, runId } = write;
+    const { rows } = await db.query<EndedRow>(
+      prepared(sql.saveOutcome, [
+        ...valuesOf(saga),
+        JSON.stringify(write.steps),
+        outcome.status === 'cancelled' ? outcome.reason : null,
+        outcome.status,
+        ...[record.scope, record.keyDigest, record.requestHash],
+        ...[response.status, JSON.stringify(response.headers), response.body],
+        write.ttlSeconds,
+        runId !== undefined && !isForwardOnly,
+        cancelReason,
+      ]),
+    );
+    return { row: rows[0], write };
+  }
+}
+
+type DecisionRow = Pick<SagaRow, 'decision' | 'reason' | 'steps'>;
+
+interface EndedRow extends DecisionRow {
+  /** Whether this statement stored the response. */
+  readonly saved: boolean;
+  /** False if the saga had ended before, and only its purged record was written again. */
+  readonly ends: boolean;
+  readonly seconds: number;
+}
+
+function toDecision(row: DecisionRow | undefined): Decision {
+  if (row?.decision === 'keep') return { decision: 'keep' };
+  if (row?.decision === 'undo' && row.reason !== null) {
+    const dealtWith = row.steps?.filter(({ interventions }) => interventions !== undefined) ?? [];
+    return { decision: 'undo', reason: row.reason, dealtWith: dealtWith.map(withLatestActions) };
+  }
+  throw new Error(
+    'The saga has no decision after it was written. Its id belongs to another tenant.',
+  );
+}

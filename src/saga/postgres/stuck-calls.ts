@@ -1,0 +1,93 @@
+/** Keeps a resolve from racing a call: no attempt runs without a lease, and none gets one once a resolve is stored. */
+import type pg from 'pg';
+import { isFinal } from '../common/index.js';
+import type { Intervention, PersistentField, StepRecord } from '../common/index.js';
+import type { AttemptEnd, Calls, LeaseRequest, Ref, StoredAction } from './calls.js';
+import type { Report, RowState } from './derived-state.js';
+import type { Change, Changed } from './step-writer.js';
+
+export interface ActionRequest extends Omit<Intervention, 'at'> {
+  /** Default: the stuck step. */
+  readonly step?: string | undefined;
+}
+
+/** Applies a change under the row's lock, after `prepare`. */
+export type Amend = (
+  ref: Ref,
+  change: Change,
+  prepare?: (tx: pg.ClientBase, row: RowState | undefined) => Promise<Change | undefined>,
+) => Promise<Changed>;
+
+export type StuckCalls = ReturnType<typeof createStuckCalls>;
+
+/** @param open returns the pool once the tables exist. */
+export function createStuckCalls(
+  open: () => Promise<pg.Pool>,
+  calls: Calls,
+  amend: Amend,
+  field: PersistentField,
+) {
+  return {
+    /** @returns false if the call is settled or resolved. */
+    takeLease: async (ref: Ref, step: string, request: LeaseRequest): Promise<boolean> =>
+      calls.takeLease(await open(), ref, step, request),
+
+    /** Stores how an attempt has ended. @param planned the saga's steps, if its row has none yet. */
+    releaseLease: (ref: Ref, step: string, end: AttemptEnd, planned: readonly StepRecord[]) =>
+      amend(ref, { recalled: planned, leased: [step] }, async (tx) => {
+        await calls.releaseLease(tx, ref, step, end);
+        return undefined;
+      }),
+
+    /**
+     * Stores an operator's action on a stuck call. Once a call is resolved, it takes only a repeat of that resolve.
+     *
+     * @param isVerified false if the histories could not be read, so that the row may be out of date.
+     * @returns false if the call is not stuck.
+     */
+    async addAction(
+      ref: Ref,
+      request: ActionRequest,
+      { leased, isVerified }: Required<Pick<Report, 'leased'>> & { readonly isVerified: boolean },
+    ): Promise<boolean> {
+      let isAccepted = false;
+      await amend(ref, { leased }, async (tx, row) => {
+        const steps = row === undefined || isFinal(row.status) ? [] : (row.steps ?? []);
+        const step = targetOf(steps, request, field);
+        if (step === undefined) return undefined;
+        const resolve = step.interventions?.find(({ action }) => action === 'resolve');
+        isAccepted = resolve === undefined || isRepeat(request, resolve);
+        if (resolve !== undefined) return undefined;
+        await calls.addAction(tx, ref, { ...request, step: step.name, at: '' }, false);
+        return request.action === 'resolve' && !isVerified ? { inDoubt: [step.name] } : undefined;
+      });
+      return isAccepted;
+    },
+
+    /** Oldest first. */
+    actionsOf: async (ref: Ref): Promise<readonly StoredAction[]> =>
+      (await calls.read(await open(), ref)).actions,
+
+    markSignalled: async (ref: Ref, action: StoredAction): Promise<void> =>
+      calls.markSignalled(await open(), ref, action),
+  };
+}
+
+/** A repeated resolve without a step means the step that it meant before, and not the next one that is stuck. */
+function targetOf(
+  steps: readonly StepRecord[],
+  request: ActionRequest,
+  field: PersistentField,
+): StepRecord | undefined {
+  const earlier = steps.find(({ interventions }) =>
+    interventions?.some((one) => isRepeat(request, one)),
+  );
+  const wanted = request.step ?? earlier?.name;
+  return steps.find((step) => step[field] === 'stuck' && step.name === (wanted ?? step.name));
+}
+
+const isRepeat = (request: ActionRequest, earlier: Intervention): boolean =>
+  request.action === 'resolve' &&
+  earlier.action === 'resolve' &&
+  (request.operator ?? request.who) === (earlier.operator ?? earlier.who) &&
+  request.why === earlier.why;

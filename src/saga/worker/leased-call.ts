@@ -1,0 +1,129 @@
+/** Makes one attempt of a compensation, or of a forward-only saga's step, under a lease in Postgres. */
+import { randomUUID } from 'node:crypto';
+import { activityInfo, log } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
+import type { BoundSaga } from '../client/index.js';
+import {
+  detailsOf,
+  END_FIELDS,
+  errorText,
+  isPending,
+  isSettled,
+  persistentFieldOf,
+  REPORT_MARGIN_MS,
+  SAGA_FAILURES,
+  within,
+} from '../common/index.js';
+import type { SagaDefinition, StepContext, StepRecord } from '../common/index.js';
+import { CallInFlight, stepsForRun } from '../postgres/index.js';
+import type { AttemptEnd, OpenSaga } from '../postgres/index.js';
+import { execution, isLaterRun } from './execution.js';
+
+/** Covers the way from Postgres to the start of the call, and from its end back to Postgres. */
+const LEASE_MARGIN_MS = 2_000;
+
+/** The attempt's result must reach Temporal in time. A slower release goes on by itself. */
+const RELEASE_WAIT_MS = REPORT_MARGIN_MS / 2;
+
+export interface Ending {
+  readonly result?: unknown;
+  readonly error?: Error;
+  readonly isCalled: boolean;
+}
+
+export type Leased =
+  | { readonly settled: StepRecord }
+  /** @returns the step, if an operator or another run has settled it meanwhile. */
+  | { readonly release: (ending: Ending) => Promise<StepRecord | undefined> };
+
+type Row = Partial<OpenSaga> | undefined;
+
+/** @throws a retryable failure if the call is resolved, and another run's attempt is still in flight. */
+export async function leaseCall(saga: BoundSaga, context: StepContext, read: Row): Promise<Leased> {
+  const { store } = saga.options;
+  const { id, step: name, timeoutMs } = context;
+  const field = persistentFieldOf(context);
+  const row = await afterRestore(saga, context, read);
+  const stored = row?.steps?.find((step) => step.name === name);
+  if (stored !== undefined && isSettled(stored, field)) return { settled: stored };
+  const planned = saga.plannedSteps({ id, plan: row === undefined ? [name] : (row.plan ?? null) });
+  const settledIn = (state: Pick<OpenSaga, 'status' | 'steps'>): StepRecord | undefined =>
+    stepsForRun(state, field).find((step) => step.name === name && isSettled(step, field));
+
+  const token = randomUUID();
+  const isLeased = await store.stuckCalls.takeLease(context, name, {
+    token,
+    seconds: (timeoutMs + LEASE_MARGIN_MS) / 1_000,
+    isInDoubt: activityInfo().attempt > 1,
+    wasCalled: stored?.[field] === 'stuck',
+  });
+  if (!isLeased) {
+    const settled = settledIn(
+      await store.recordFacts(context, { recalled: planned, leased: [name] }),
+    );
+    return settled === undefined ? retryIfInFlight(new CallInFlight()) : { settled };
+  }
+  return {
+    release: async (ending) => {
+      const end = { token, ...attemptEndOf(saga.definition, context, ending) };
+      const releasing = store.stuckCalls.releaseLease(context, name, end, planned);
+      const settled = releasing.then(settledIn, (error: unknown) => {
+        log.warn('could not store the end of an attempt; its lease expires', { step: name, error });
+        return undefined;
+      });
+      return within(RELEASE_WAIT_MS, settled).catch(() => undefined);
+    },
+  };
+}
+
+/** Postgres may come from a backup, while another run's history has a resolve. @returns the row with what they say. */
+async function afterRestore(saga: BoundSaga, context: StepContext, row: Row): Promise<Row> {
+  const { workflowId, runId } = execution();
+  if (row === undefined) await saga.restoreRows(workflowId);
+  else if (isLaterRun(context) || !context.isFirstStart) {
+    const options = { runId, repairOnly: !isLaterRun(context) };
+    const changed = await saga.recall({ ...context, plan: null, ...row }, options);
+    return { ...row, ...changed };
+  }
+  return row ?? saga.options.store.read(context.tenant, context.id);
+}
+
+function attemptEndOf(
+  definition: SagaDefinition,
+  context: StepContext,
+  { result, error, isCalled }: Ending,
+): Omit<AttemptEnd, 'token'> {
+  const field = persistentFieldOf(context);
+  const { details: fields, rejections } = definition.steps[context.step] ?? {};
+  const settled = (state: string, reported: unknown): Partial<StepRecord> => {
+    const details = detailsOf(reported, fields);
+    return {
+      [field]: state,
+      [END_FIELDS[field]]: new Date().toISOString(),
+      ...(details && { details }),
+    };
+  };
+  if (error === undefined) {
+    if (!isCalled) return { isInDoubt: false };
+    if (isPending(result)) return { isInDoubt: true, error: null };
+    return { isInDoubt: false, error: null, result: settled('done', result) };
+  }
+  const failure = error instanceof ApplicationFailure ? error : undefined;
+  const lastError = errorText(error.message);
+  if (field === 'state' && rejections?.[failure?.type ?? ''] !== undefined) {
+    return {
+      isInDoubt: false,
+      result: { ...settled('refused', failure?.details?.[1]), lastError },
+    };
+  }
+  return { isInDoubt: isCalled && failure?.nonRetryable !== true, error: lastError };
+}
+
+/** A call in flight ends within seconds, so the retry does not back off. */
+export function retryIfInFlight(error: unknown): never {
+  if (!(error instanceof CallInFlight)) throw error;
+  throw ApplicationFailure.create({
+    ...{ type: SAGA_FAILURES.stepUnknown, message: error.message },
+    ...{ category: 'BENIGN', nextRetryDelay: 500 },
+  });
+}
