@@ -55,6 +55,16 @@ describe('rows that Postgres has lost', () => {
     assert.ok(!rows.has(damaged));
   });
 
+  it('are all there though one memo cannot be decoded', async () => {
+    const orders = ordersEvery(SECOND_MS, 100);
+    const { rows, round } = database(orders, {
+      damaged: orders[50]!.input.id,
+      isMemoDamaged: true,
+    });
+
+    assert.deepEqual([await round(), rows.size], [{ restored: 99, failed: 1 }, 99]);
+  });
+
   it('are found behind all that came after the backup', async () => {
     const orders = ordersEvery(SECOND_MS, 9_000);
     const { rows, round, restoreBackup } = database(orders);
@@ -173,6 +183,7 @@ interface ClosedOrder {
 interface Trouble {
   /** ID of an order whose history Temporal can't read. */
   readonly damaged?: string;
+  readonly isMemoDamaged?: boolean;
   readonly beforeSave?: () => void;
 }
 
@@ -186,7 +197,10 @@ function ordersEvery(milliseconds: number, count: number): readonly ClosedOrder[
 }
 
 /** A database that has no row of these orders yet, and the reconciler's rounds over it. */
-function database(orders: readonly ClosedOrder[], { damaged = '', beforeSave }: Trouble = {}) {
+function database(
+  orders: readonly ClosedOrder[],
+  { damaged = '', isMemoDamaged = false, beforeSave }: Trouble = {},
+) {
   const rows = new Set<string>();
   let comparedUntil: Date | undefined;
   let compared = 0;
@@ -197,6 +211,7 @@ function database(orders: readonly ClosedOrder[], { damaged = '', beforeSave }: 
       comparedUntil = until;
       return Promise.resolve();
     },
+    withoutRow: (workflowIds: readonly string[]) => Promise.resolve(workflowIds),
     missing: (asked: readonly { readonly id: string }[]) => {
       compared += asked.length;
       return Promise.resolve(new Set(asked.map(({ id }) => id).filter((id) => !rows.has(id))));
@@ -209,7 +224,7 @@ function database(orders: readonly ClosedOrder[], { damaged = '', beforeSave }: 
   };
   const store = { ...openOrders, saveOutcome, read: () => Promise.resolve(undefined) };
   const options = {
-    client: temporalWith(orders, damaged),
+    client: temporalWith(orders, damaged, isMemoDamaged),
     store,
     taskQueue: 'orders',
     limits: LIMITS,
@@ -238,7 +253,11 @@ interface ListRequest {
 }
 
 /** Temporal with these orders, all of them completed, and listed in this order. */
-function temporalWith(orders: readonly ClosedOrder[], damaged: string): Client {
+function temporalWith(
+  orders: readonly ClosedOrder[],
+  damaged: string,
+  isMemoDamaged: boolean,
+): Client {
   const known = new Map(
     orders.map(({ input, closedMs }) => {
       const workflowId = input.workflowId;
@@ -275,7 +294,15 @@ function temporalWith(orders: readonly ClosedOrder[], damaged: string): Client {
         return Promise.resolve({
           executions: listed.slice(from, until).map(({ workflowId, memo, closeTime }) => ({
             execution: { workflowId },
-            memo: { fields: mapToPayloads(defaultPayloadConverter, memo) },
+            memo: {
+              fields: {
+                ...mapToPayloads(defaultPayloadConverter, memo),
+                ...(isMemoDamaged &&
+                  memo.resourceId === damaged && {
+                    tenant: { metadata: { encoding: Buffer.from('binary/encrypted') } },
+                  }),
+              },
+            },
             closeTime: msToTs(closeTime.getTime()),
           })),
           nextPageToken: Buffer.from(until < listed.length ? String(until) : ''),

@@ -14,6 +14,8 @@ export interface Trip {
   readonly note?: string;
   /** Between the two steps. */
   readonly pauseMs?: number;
+  /** Makes the hotel's `compensationInput` throw. */
+  readonly isRoomLost?: boolean;
 }
 
 export interface TripActivities {
@@ -33,7 +35,11 @@ export const tripSaga = defineSaga<Trip, TripActivities>()({
     hotel: {
       run: 'book',
       compensate: 'unbook',
-      compensationInput: ({ id }, stepKey) => ({ id, stepKey, what: 'hotel' }),
+      compensationInput: ({ id, isRoomLost }, stepKey) => {
+        if (isRoomLost) throw new TypeError('no room');
+        return { id, stepKey, what: 'hotel' };
+      },
+      details: ['town'],
       rejections: { NoRoom: 'hotel-full' },
     },
   },

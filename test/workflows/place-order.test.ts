@@ -149,6 +149,43 @@ describe('placeOrder', () => {
       ]);
     });
 
+    it('a hold as authorized and released, and its polls and timers as such', async () => {
+      const input = anInput(anOrder({ amountMinor: 4_500, currency: 'USD', capture: 'manual' }));
+      const { handle, id } = await runs.run(
+        {
+          ...SOLD_OUT,
+          instead: ({ operation, nth }) =>
+            operation === 'charge' && nth < 3 ? 'pending' : undefined,
+        },
+        input,
+      );
+
+      const calls = (await activitiesOf(handle, id)).filter((call) => call.includes('Payment'));
+      const timers = (await eventsOf(handle))
+        .filter((event) => event.timerStartedEventAttributes)
+        .map(({ userMetadata }) =>
+          defaultPayloadConverter.fromPayload<string>(userMetadata!.summary!),
+        );
+      assert.deepEqual(calls, [
+        'chargePayment | ID:pay | Authorize $45.00 · ID:pay',
+        ...Array<string>(2).fill(
+          'chargePayment | ID:pay | Poll: is payment still pending? · ID:pay',
+        ),
+        'refundPayment | ID:comp:pay | Release hold $45.00 · ID:comp:pay',
+      ]);
+      assert.deepEqual(timers, [
+        'Deadline: payment',
+        ...Array<string>(2).fill('Until the next poll: payment'),
+      ]);
+    });
+
+    it('that the compensation of a hold may refund, once a capture may have happened', async () => {
+      const input = anInput(anOrder({ amountMinor: 4_500, currency: 'USD', capture: 'manual' }));
+      const { handle, id } = await runs.run({ ...DONE, capture: 'unknown-happened' }, input);
+
+      assert.match((await activitiesOf(handle, id)).at(-1)!, /Release hold or refund \$45/);
+    });
+
     it('a summary that Temporal accepts, whatever the SKU', async () => {
       for (const sku of ['\u0001'.repeat(255), '😀'.repeat(255)]) {
         const { ends } = await runs.run(

@@ -59,7 +59,7 @@ export interface SagaOptions<Input> extends StartOptions<Input> {
    * Whether every worker has a release that takes leases, which dd6131c does not. A resolve then becomes final without
    * waiting for a workflow. Default: false.
    */
-  isUpgraded?(this: void): boolean | Promise<boolean>;
+  readonly isUpgraded?: () => boolean | Promise<boolean>;
   readonly legacy?: LegacyWorkflows<Input>;
 }
 

@@ -114,7 +114,10 @@ export function createOutcomes<Input>(
   async function restoreRows(workflowId: string): Promise<void> {
     const run = await lookUp(client, workflowId);
     if (run.kind === 'unknown') return;
-    if (run.kind === 'completed') return void (await saveResult(workflowId, run));
+    if (run.kind === 'completed') {
+      await saveResult(workflowId, run);
+      return;
+    }
     const saga = await sagaOfRun(workflowId, run.runId);
     await store.restore(saga, run.memo);
     await recall(saga);

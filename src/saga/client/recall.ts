@@ -69,7 +69,7 @@ export function createRecall<Input>(
       if (facts) all.push(run.runId === runId ? { ...facts, inDoubt: [] } : facts);
     }
     return {
-      recalled: all.reduce((known, { steps }) => mergeSteps(known, steps), [] as RunFacts['steps']),
+      recalled: all.reduce<RunFacts['steps']>((known, { steps }) => mergeSteps(known, steps), []),
       actions: all.flatMap(({ actions, steps }) => [...actions, ...actionsIn(steps)]),
       inDoubt: all.flatMap(({ inDoubt }) => inDoubt),
       reason: all.find(({ reason }) => reason !== undefined)?.reason,

@@ -51,8 +51,9 @@ export function createStoreActivities(sagaNamed: (name: string) => BoundSaga): S
     const decision = await saga.saveOutcome(start, ending).catch(retryIfInFlight);
     if (isLaterRun(write)) {
       await within(RELEASE_WAIT_MS, saga.releaseOtherRuns(start, start.plan, workflowId)).catch(
-        (error: unknown) =>
-          log.warn('could not tell the other runs of a saga of its end', { error }),
+        (error: unknown) => {
+          log.warn('could not tell the other runs of a saga of its end', { error });
+        },
       );
     }
     return decision;

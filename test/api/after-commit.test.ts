@@ -1,0 +1,108 @@
+import assert from 'node:assert/strict';
+import pg from 'pg';
+import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
+import { parseConfig } from '../../src/platform/config.js';
+import { until } from '../support/until.js';
+import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
+import type { ApiStack } from './stack.js';
+
+const SOLD_OUT = { ...A_BODY, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
+
+describe('an API with manual capture, on a database whose default isolation is repeatable read', () => {
+  let api: ApiStack;
+
+  before(async () => {
+    const { payments } = parseConfig({
+      PAYMENT_CAPABILITIES: 'pending,capture,refunds',
+      PAYMENT_CAPTURE: 'manual',
+    });
+    // A bare pool, as behind a pooler, where the session cannot be configured.
+    const options = '-c default_transaction_isolation=repeatable\\ read';
+    const pool = ({ url }: { url: string }) =>
+      Promise.resolve(new pg.Pool({ connectionString: url, options, max: 20 }));
+    api = await startApi({ config: { payments }, pool });
+    await api.startWorker();
+  });
+  after(() => api.stop());
+
+  const confirmed = async () => (await api.post()).headers['location']!;
+
+  // First, because a process that has seen level 3 does not read the level again.
+  it('says that a hold was released, for an order that began after the upgrade', async () => {
+    const setLevel = (level: number) =>
+      api.database.pool.query('update settings set workflow_version = $1', [level]);
+    await setLevel(2);
+    const before = await api.post({ body: SOLD_OUT });
+    await setLevel(3);
+    const after = await api.post({ key: 'held', body: SOLD_OUT });
+    await api.database.pool.query(`delete from claims where idempotency_key = 'held'`);
+
+    assert.match(String(before.json['detail']), /the charge was refunded/);
+    assert.match(
+      String(after.json['detail']),
+      /hold on the payment was released, and nothing was charged/,
+    );
+    assert.equal((await api.post({ key: 'held', body: SOLD_OUT })).body, after.body);
+  });
+
+  it('caps parallel refunds at the charge', async () => {
+    const url = `${await confirmed()}/refunds`;
+
+    const responses = await Promise.all(
+      Array.from({ length: 8 }, () => api.post({ url, body: { amount: 600 } })),
+    );
+
+    assert.deepEqual(responses.map(({ status }) => status).sort(), [
+      201,
+      ...Array<number>(7).fill(422),
+    ]);
+  });
+
+  it('lets the query for an order find its refunds', async () => {
+    const path = await confirmed();
+    await api.post({ url: `${path}/refunds`, body: {} });
+    const query = `OrderId = '${path.replace('/orders/', '')}' and WorkflowType = 'refundOrder'`;
+
+    await until(async () => (await api.client.workflow.count(query)).count > 0);
+
+    assert.equal((await api.client.workflow.count(query)).count, 1);
+  });
+
+  it('rebuilds a resolved refund as resolved', async () => {
+    const path = await confirmed();
+    const request = { url: `${path}/refunds`, key: 'k', body: { amount: REFUND_AMOUNTS.stuck } };
+    const accepted = await api.post({ ...request, headers: { prefer: 'respond-async' } });
+    const url = accepted.headers['location']!;
+    const read = async () => (await api.get(url)).json as RefundDocument;
+    await until(async () => (await read()).needsAttention);
+    const resolve = (body: object) => api.post({ url: `${url}/resolve`, token: 'token-ops', body });
+    assert.equal((await resolve({ step: 'restock', why: 'by hand' })).status, 409);
+    assert.match((await resolve({ step: 'payment', why: 'by hand' })).body, /body\/step/);
+    assert.equal((await resolve({ step: 'refund', why: 'by hand' })).status, 202);
+    await until(async () => (await read()).status === 'succeeded');
+    await until(
+      async () =>
+        (
+          await api.client.workflow.count(
+            `OrderId = '${path.slice(8)}' and ExecutionStatus = 'Completed'`,
+          )
+        ).count === 2,
+    );
+    await api.database.pool.query(
+      `delete from order_refunds; delete from operator_actions; delete from persistent_calls;
+       delete from claims where resource_id like 'REF-%'`,
+    );
+
+    assert.equal((await api.post(request)).status, 201);
+
+    const [{ state, interventions } = {}] = (await read()).steps;
+    assert.deepEqual(
+      [state, interventions?.map(({ operator }) => operator)],
+      ['resolved', ['ops']],
+    );
+    assert.equal(
+      ((await api.get(path)).json as OrderDocument).amountRefunded,
+      REFUND_AMOUNTS.stuck,
+    );
+  });
+});

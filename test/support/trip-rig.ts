@@ -1,0 +1,127 @@
+import { randomUUID } from 'node:crypto';
+import { Client, Connection } from '@temporalio/client';
+import { ApplicationFailure } from '@temporalio/common';
+import { NativeConnection, Worker } from '@temporalio/worker';
+import { bindSaga, digestOf, reconcileOnce } from '../../src/saga/client/index.js';
+import type { SagaOptions } from '../../src/saga/client/index.js';
+import { migrate } from '../../src/saga/postgres/index.js';
+import { sagaPlugin } from '../../src/saga/worker/index.js';
+import { createDatabase } from './postgres.js';
+import { sharedTemporal } from './temporal.js';
+import { tripBundle } from './trip-bundle.js';
+import { tripSaga } from './trip-workflows.js';
+import type { Trip, TripActivities } from './trip-workflows.js';
+import { until } from './until.js';
+
+export const QUIET = {
+  untouchedSeconds: 0,
+  log: { warn: () => undefined, error: () => undefined },
+};
+
+export const reject = (message = 'rejected') =>
+  Promise.reject(ApplicationFailure.nonRetryable(message));
+export const fail = (message = 'down') => Promise.reject(new Error(message));
+
+/** What the service does with the nth call that cancels a booking. */
+export type Unbook = (nth: number, what: string) => Promise<void>;
+
+export type TripRig = Awaited<ReturnType<typeof startTripRig>>;
+
+/** The library on its own tables, with a worker whose hotel is always full. The reconciler runs only when asked. */
+export async function startTripRig() {
+  const taskQueue: string = randomUUID();
+  const database = await createDatabase('payment');
+  const { pool } = database;
+  await migrate(pool);
+  const connection = await Connection.connect(await sharedTemporal());
+  const native = await NativeConnection.connect(await sharedTemporal());
+  const client = new Client({ connection });
+  const services = new Map<string, { unbook: Unbook; calls: string[] }>();
+  const bind = (options: Partial<SagaOptions<Trip>> = {}) =>
+    bindSaga(tripSaga, { client, pool, taskQueue, isUpgraded: () => true, ...options });
+  const trips = bind();
+
+  const activities: TripActivities = {
+    book: ({ key, what }) =>
+      what === 'hotel'
+        ? Promise.reject(ApplicationFailure.nonRetryable('full', 'NoRoom', { town: 'Bern' }))
+        : Promise.resolve({ ticket: key }),
+    unbook: ({ id, what }) => {
+      const { unbook, calls } = services.get(id)!;
+      calls.push(what);
+      return unbook(calls.filter((one) => one === what).length, what);
+    },
+  };
+  const worker = await Worker.create({
+    connection: native,
+    taskQueue,
+    workflowBundle: await tripBundle(),
+    activities,
+    plugins: [sagaPlugin({ sagas: [trips], schedules: false })],
+  });
+  const running = worker.run();
+
+  async function start(unbook: Unbook, input: Omit<Trip, 'id'> = {}) {
+    const key = randomUUID();
+    const workflowId = `trip-${key}`;
+    const calls: string[] = [];
+    const request = { tenant: 'me', scope: 'test', key, workflowId };
+    const result = await trips.start(
+      { ...request, keyDigest: digestOf(key), requestHash: digestOf(key) },
+      (id) => {
+        services.set(id, { unbook, calls });
+        return { id, ...input };
+      },
+    );
+    const id = 'resourceId' in result ? result.resourceId : '';
+    const view = async () => (await trips.read('me', id))!;
+    const step = async (name = 'flight') => (await view()).steps.find((one) => one.name === name)!;
+    return {
+      ...{ id, workflowId, calls, view, step },
+      handle: client.workflow.getHandle(workflowId),
+      repair: client.workflow.getHandle(`repair-${id}`),
+      act: (action: 'retry' | 'resolve', why = 'by phone', on = trips) =>
+        on.signalOperator({ tenant: 'me', id }, action, { step: 'flight', who: 'ada', why }),
+      untilStatus: (status: string) =>
+        until(async () => (await trips.read('me', id))?.status === status),
+      recover: async () => trips.recover((await trips.options.store.read('me', id))!, true),
+      /** Copies all rows of the saga. @returns the function that restores them. */
+      backUp: async () => {
+        const restores = await Promise.all(TABLES.map((table) => backUp(table, id)));
+        return () => pool.query(restores.join(';'));
+      },
+      loseRows: () => pool.query(TABLES.map((table) => deletion(table, id)).join(';')),
+    };
+  }
+
+  async function backUp(table: Table, id: string): Promise<string> {
+    const { rows } = await pool.query<{ rows: string }>(
+      `select quote_literal(coalesce(json_agg(t), '[]')) as rows from ${table[0]} t where ${table[1]} = $1`,
+      [id],
+    );
+    return `${deletion(table, id)}; insert into ${table[0]} overriding system value
+      select * from json_populate_recordset(null::${table[0]}, ${rows[0]!.rows})`;
+  }
+
+  return {
+    ...{ pool, client, trips, bind, start },
+    reconcile: () => reconcileOnce([trips], QUIET),
+    stop: async () => {
+      worker.shutdown();
+      await running;
+      await Promise.all([connection.close(), native.close()]);
+      await database.drop();
+    },
+  };
+}
+
+const TABLES = [
+  ['saga_instances', 'id'],
+  ['saga_requests', 'resource_id'],
+  ['saga_actions', 'saga_id'],
+  ['saga_calls', 'saga_id'],
+] as const;
+type Table = (typeof TABLES)[number];
+
+const deletion = ([table, column]: Table, id: string) =>
+  `delete from ${table} where ${column} = '${id}'`;
