@@ -78,7 +78,7 @@ describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
     const order = await api.post({ body: FULL });
     await api.database.pool.query(
       `update orders set step_notes = '{"payment": {"lastError": "returned 503"}}',
-         steps = (select jsonb_agg(step || jsonb_build_object('lastError', $2::text)) from jsonb_array_elements(steps) step)
+         steps = (select jsonb_agg(step || jsonb_build_object('state', 'unknown', 'lastError', $2::text)) from jsonb_array_elements(steps) step)
        where order_id = $1`,
       [order.json['orderId'], DEADLINE_ERROR],
     );

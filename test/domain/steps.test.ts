@@ -9,6 +9,7 @@ describe('the steps of an order whose row was lost', () => {
     ['out-of-stock', ['done', 'done'], ['refused', 'none']],
     ['inventory-unavailable', ['done', 'done'], ['unknown', 'done']],
     ['order-cancelled', ['unknown', 'done'], ['unknown', 'done']],
+    ['resolved-by-operator', ['unknown', 'resolved'], ['unknown', 'resolved']],
   ] as const) {
     it(`are told from its end: ${reason}`, () => {
       const steps = stepsAfter(orderSaga, 'ORD-1', ['payment', 'inventory'], cancelled(reason));

@@ -27,6 +27,13 @@ describe('step notes', () => {
       { compensationState: 'running' },
       {},
     ],
+    [
+      'show no error of a call that has succeeded',
+      'confirmed',
+      { state: 'done' },
+      { lastError: 'down' },
+      {},
+    ],
     ['leave a rejection alone', 'compensating', { state: 'refused' }, { state: 'done' }, {}],
     [
       'add only errors to an order that has ended',

@@ -116,7 +116,8 @@ export function createOperatorActions<Input>(
       const request = { ...readOperatorCommand(command), step: command.step, action };
       const options = { leased: await leasedCalls(), isVerified };
       const isStored = await store.stuckCalls.addAction(row, request, options);
-      if (isStored) await succeedsInTime(sendActions(row));
+      // A terminated workflow takes no signal, so its repair starts now.
+      if (isStored) await succeedsInTime(sendActions(row).then(() => recover(row)));
       return isStored;
     },
   };

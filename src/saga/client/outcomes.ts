@@ -1,10 +1,4 @@
-import {
-  cancelled,
-  repairWorkflowId,
-  RESOLVED_BY_OPERATOR,
-  stepOf,
-  stepsAfter,
-} from '../common/index.js';
+import { cancelled, repairWorkflowId, RESOLVED_BY_OPERATOR, stepsAfter } from '../common/index.js';
 import type {
   Decision,
   RecordRef,
@@ -81,20 +75,25 @@ export function createOutcomes<Input>(
     outcome: SagaOutcome,
     { recalled, actions, reason = '' }: Awaited<ReturnType<Recall['readHistories']>>,
   ): readonly StepRecord[] {
-    if (outcome.status === 'confirmed' || outcome.reason !== RESOLVED_BY_OPERATOR) {
-      return stepsAfter(definition, saga.id, planOf(saga), outcome);
-    }
     const resolved = [
       ...actions.filter(({ action }) => action === 'resolve').map(({ step }) => step),
       ...recalled.filter((step) => step.compensationState === 'resolved').map(({ name }) => name),
     ];
-    return stepsAfter(definition, saga.id, planOf(saga), cancelled(reason)).map((step) => {
-      if (stepOf(definition, step.name).compensate === undefined) return step;
-      // Without any trace of the resolve, each call counts as resolved with an unknown outcome.
-      if (resolved.length === 0) return { ...step, compensationState: 'resolved' };
-      const isInferred = saga.plan === null && !resolved.includes(step.name);
-      return isInferred ? step : { ...step, compensationState: 'none' };
-    });
+    const isExplained =
+      outcome.status === 'cancelled' &&
+      outcome.reason === RESOLVED_BY_OPERATOR &&
+      resolved.length > 0;
+    const steps = stepsAfter(
+      definition,
+      saga.id,
+      planOf(saga),
+      isExplained ? cancelled(reason) : outcome,
+    );
+    return steps.map((step) =>
+      isExplained && (saga.plan !== null || resolved.includes(step.name))
+        ? { ...step, compensationState: 'none' }
+        : step,
+    );
   }
 
   /** A row with the input and the plan that its workflow's run has. */

@@ -1,17 +1,10 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
-import {
-  cancelled,
-  CONFIRMED,
-  isFinal,
-  isWaiting,
-  persistentFieldOf,
-  repairWorkflowId,
-  waitDeadlineMs,
-} from '../common/index.js';
+import { cancelled, CONFIRMED, isFinal, repairWorkflowId } from '../common/index.js';
 import type { RecordRef, SagaDefinition, SagaOutcome } from '../common/index.js';
 import type { OpenSaga } from '../postgres/index.js';
+import { createCatchUp } from './catch-up.js';
 import { callEngine, lookUp, startOnce } from './engine.js';
-import type { LookUp, RunningRun } from './engine.js';
+import type { LookUp } from './engine.js';
 import type { SagaOptions } from './options.js';
 import type { Outcomes } from './outcomes.js';
 import type { Recall } from './recall.js';
@@ -42,10 +35,11 @@ export function createRecovery<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
   outcomes: Outcomes<Input>,
-  { recall }: Recall,
-  { sendActions }: Signals,
+  histories: Recall,
+  signals: Signals,
 ) {
-  const { client, store, limits } = options;
+  const { client, store } = options;
+  const catchUp = createCatchUp(definition, histories, signals);
 
   /** @param isRound whether the reconciler asks, which also catches up on a running saga. A request does not wait for that. */
   return async (saga: OpenSaga<Input>, isRound = false): Promise<Recovered> => {
@@ -118,7 +112,7 @@ export function createRecovery<Input>(
       return 'saved';
     }
     // A closed run may have received a resolve that it could not store. The repair must not pay again.
-    await recall(saga, { areClosed: true });
+    await histories.recall(saga, { areClosed: true });
     const { workflowType, memo, ...start } = workflowOptions(definition, options, saga, record, {
       isRepair: true,
     });
@@ -132,32 +126,6 @@ export function createRecovery<Input>(
       }),
     );
     return 'repairing';
-  }
-
-  /** A restore of Postgres leaves the row behind its run, and an outage of Temporal leaves the run behind its row. */
-  async function catchUp(saga: OpenSaga<Input>, run: RunningRun): Promise<void> {
-    const steps = saga.steps ?? [];
-    const { activities = [] } = run;
-    const waiting = steps.find((step) => isWaiting(step) && step.state === 'running');
-    const isBusy = activities.some(({ hasDeadline }) => hasDeadline);
-    if (!isBusy && (waiting === undefined || isPastWait(saga, waiting.name, run)))
-      await recall(saga);
-    if (steps.every(({ interventions }) => interventions === undefined)) return;
-    // An idle run with a call that is resolved, and none that still needs an operator, has missed the resolve.
-    const field = persistentFieldOf(definition);
-    const isAwaited = steps.some(
-      (step) =>
-        step[field] === 'stuck' && !step.interventions?.some(({ action }) => action === 'resolve'),
-    );
-    const isIdle = run.taskAttempt === 0 && activities.length === 0;
-    await sendActions(saga, isIdle && !isAwaited && waiting === undefined);
-  }
-
-  /** A waiting saga's history grows with each poll, so it is read only if there is a sign that the wait is over. */
-  function isPastWait(saga: OpenSaga<Input>, step: string, run: RunningRun): boolean {
-    const shown = run.searchAttributes?.[definition.searchAttributes?.status ?? ''] ?? saga.status;
-    const waitedMs = Date.now() - saga.updatedAt.getTime();
-    return shown !== saga.status || waitedMs > waitDeadlineMs(definition.steps[step]?.wait, limits);
   }
 
   /** Names the run, because a later one may have started since the look-up. */

@@ -1,5 +1,6 @@
 import { expiredReason, stepKeys, stepOf, unavailableReason } from './definition.js';
 import type { SagaDefinition } from './definition.js';
+import { RESOLVED_BY_OPERATOR } from './state.js';
 import type { CompensationState, SagaOutcome, StepRecord, StepState } from './state.js';
 
 type States = readonly [StepState, CompensationState];
@@ -20,7 +21,7 @@ export function pendingSteps(
 
 /**
  * The steps as far as the outcome alone tells them. A forward-only saga is confirmed whether a service or an operator
- * has settled a step, so those are `unknown`. It does not cover a compensation that an operator has resolved.
+ * has settled a step, so those are `unknown`. If an operator has resolved a compensation, any of them may be the one.
  */
 export function stepsAfter(
   saga: SagaDefinition,
@@ -39,7 +40,7 @@ export function stepsAfter(
 
   function statesAt(index: number): States {
     if (outcome.status === 'confirmed') return [saga.isForwardOnly ? 'unknown' : 'done', 'none'];
-    if (failed < 0) return ['unknown', 'done'];
+    if (failed < 0) return ['unknown', reason === RESOLVED_BY_OPERATOR ? 'resolved' : 'done'];
     if (index < failed) return ['done', 'done'];
     if (rejected >= 0) return [index === failed ? 'refused' : 'pending', 'none'];
     return [index === failed ? 'unknown' : 'pending', 'done'];
@@ -48,6 +49,12 @@ export function stepsAfter(
   return pendingSteps(saga, id, plan).map((step, index) => {
     const [state, compensationState] = statesAt(index);
     const hasCompensation = stepOf(saga, step.name).compensate !== undefined;
-    return { ...step, state, compensationState: hasCompensation ? compensationState : 'none' };
+    if (!hasCompensation) return { ...step, state };
+    return {
+      ...step,
+      state,
+      compensationState,
+      ...(compensationState === 'resolved' && { outcomeUnknown: true }),
+    };
   });
 }

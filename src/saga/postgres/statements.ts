@@ -20,14 +20,14 @@ export function statementsFor(table: SagaTable<unknown>) {
     from jsonb_populate_record(null::${name}, $${first + 3}) as given`;
 
   /**
-   * Open sagas that nothing has touched or checked lately, in the order of their index. A timestamp in the future
+   * Open sagas that nothing has touched lately, nor checked since their last change or lately, in the order of their index. A timestamp in the future
    * counts as old: the clock was ahead when it was written.
    */
   const untouched = (needsAttention: boolean, checkedSeconds: string, limit: string): string => `
     select tenant, ${id} from ${name}
     where ${only} and status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is ${needsAttention}
       and updated_at not between now() - make_interval(secs => $1::integer) and now()
-      and (checked_at is null
+      and (checked_at is null or checked_at < updated_at
         or checked_at not between now() - make_interval(secs => ${checkedSeconds}::integer) and now())
     order by coalesce(checked_at, updated_at)
     limit ${limit} for update skip locked`;

@@ -1,5 +1,6 @@
 import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
+import { TypedSearchAttributes } from '@temporalio/common';
 import type { Memo } from '../../../src/saga/client/engine.js';
 import type { Operation } from '../../../src/saga/client/idempotent-start.js';
 import type { KeyedRequest, Records, RecordState } from '../../../src/saga/postgres/index.js';
@@ -125,7 +126,14 @@ export class EntryWorld {
                 throw new WorkflowNotFoundError('not found', workflowId, undefined);
               }
               const status = { name: workflow.closed ? 'COMPLETED' : 'RUNNING' };
-              return { workflowId, runId: 'run', memo: workflow.memo, status, raw: {} };
+              return {
+                workflowId,
+                runId: 'run',
+                memo: workflow.memo,
+                status,
+                raw: {},
+                typedSearchAttributes: new TypedSearchAttributes(),
+              };
             }),
         }),
         result: () => step('result', () => 'done'),
