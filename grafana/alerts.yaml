@@ -3,7 +3,7 @@ groups:
   - name: order-saga
     rules:
       - alert: OrderNeedsPerson
-        expr: max(order_saga_open_orders{status="needs_attention"}) > 0
+        expr: max(order_saga_orders_needing_attention{attention="compensation-stuck"}) > 0
         for: 1m
         labels: { severity: page }
         annotations:
@@ -11,11 +11,11 @@ groups:
           runbook: docs/operations.md#orderneedsperson
 
       - alert: RefundNeedsOperator
-        expr: max(order_saga_attention_refunds) > 0
+        expr: max(order_saga_orders_needing_attention{attention="refund-stuck"}) > 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: '{{ $value }} refunds of confirmed orders need an operator.'
+          summary: '{{ $value }} orders need an operator: a refund or its restock is stuck.'
           runbook: docs/operations.md#refundneedsoperator
 
       - alert: PaymentNeedsOperator
@@ -35,14 +35,11 @@ groups:
           runbook: docs/operations.md#undofails
 
       - alert: OrdersDoNotEnd
-        # 600 s is twice STEP_DEADLINE_MS, and 1800 s also covers ATTENTION_AFTER_SECONDS. Raise them with those variables.
-        expr: >-
-          max by (status) (order_saga_oldest_open_order_seconds{status="processing"}) > 600
-          or max by (status) (order_saga_oldest_open_order_seconds{status="compensating"}) > 1800
+        expr: max(order_saga_orders_needing_attention{attention="overdue"}) > 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: 'An order has been {{ $labels.status }} for {{ $value | humanizeDuration }}.'
+          summary: '{{ $value }} orders need an operator: they or their refunds are open past all deadlines.'
           runbook: docs/operations.md#ordersdonotend
 
       - alert: ServiceFails

@@ -4,6 +4,7 @@ import type pg from 'pg';
 import { bindOrders } from '../orders/bind-orders.js';
 import { bindRefunds } from '../orders/bind-refunds.js';
 import { createPaymentUpdates } from '../orders/payment-updates.js';
+import { limitsOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
 import { createHttpApp } from '../platform/http/app.js';
 import type { HttpApp } from '../platform/http/app.js';
@@ -68,7 +69,10 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
   const { config, logger, pool, outcomes, client, namespace, draining } = dependencies;
   const { taskQueue, waitSeconds, temporalUiUrl, payment } = config;
   const orders = bindOrders(config, logger, pool, client, dependencies.eagerClient);
-  const reader = createOrderReader(pool);
+  const sagaLimits = limitsOf(config);
+  const reader = createOrderReader(pool, sagaLimits);
+  const changes = createOrderChanges(pool, sagaLimits);
+  const lists = createOrderLists(pool, sagaLimits);
   const refunds = bindRefunds(config, logger, pool, client);
   const refundStore = createRefundStore(pool);
   const payments = createPaymentUpdates({ payment, orders, refunds, refundStore, logger });
@@ -100,7 +104,7 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
     addMetricsRoute(app, {
       token: config.metricsToken,
       sources: [
-        createOpenOrderMetrics(reader, refundStore),
+        createOpenOrderMetrics(reader),
         ...(dependencies.metrics ? [dependencies.metrics] : []),
       ],
     });
@@ -117,10 +121,10 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
     addOrderEventRoutes(app, {
       authentication,
       readOrder,
-      watch: createOrderWatch({ changes: createOrderChanges(pool), outcomes, documents, logger }),
+      watch: createOrderWatch({ changes, outcomes, documents, logger }),
       draining,
     });
-    addOrderListRoutes(app, { authentication, lists: createOrderLists(pool), documents });
+    addOrderListRoutes(app, { authentication, lists, documents });
     addOrderActionRoutes(app, { authentication, orders, readOrder, notes: createOrderNotes(pool) });
     const isSupported = config.payments.capabilities.includes('refunds');
     addRefundRoutes(app, {

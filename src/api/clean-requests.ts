@@ -14,7 +14,7 @@ interface ObjectSchema {
 }
 
 /** Forms and generated clients send these empty. An empty `userId` stays an error: it must not list all users. */
-const ABSENT_IF_EMPTY = ['status', 'cursor', 'limit', 'createdFrom', 'createdTo'];
+const ABSENT_IF_EMPTY = ['status', 'attention', 'cursor', 'limit', 'createdFrom', 'createdTo'];
 
 export function cleanRequests(app: HttpApp): void {
   app.addHook('preValidation', (request, _reply, done) => {

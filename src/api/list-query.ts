@@ -32,7 +32,7 @@ const moment = (description: string) =>
     }),
   );
 
-/** Numbers come as text. `cleanRequests` removes an empty `status`, `cursor`, `limit` or date. */
+/** Numbers come as text. `cleanRequests` removes an empty `status`, `attention`, `cursor`, `limit` or date. */
 export const ListQuery = Type.Object(
   {
     q: text(
@@ -44,6 +44,12 @@ export const ListQuery = Type.Object(
         type: 'string',
         enum: SAGA_STATUSES,
         description: 'The status of the orders.',
+      }),
+    ),
+    attention: Type.Optional(
+      Type.String({
+        pattern: '^(true|false)?$',
+        description: '`true` lists the orders that need an operator, and `false` all others.',
       }),
     ),
     userId: text(ORDER_LIMITS.userIdLength, 'Your ID of the customer.'),

@@ -1,6 +1,6 @@
 import { Gauge, Registry } from 'prom-client';
+import { ATTENTION_VALUES } from '../domain/attention.js';
 import type { OpenOrderCount, OrderReader } from '../store/orders.js';
-import type { RefundStore } from '../store/refunds.js';
 
 /** 5 s: scrapers come each 15 s or so; however many come, Postgres is asked once in this time. */
 const MAX_AGE_MS = 5_000;
@@ -13,10 +13,10 @@ const OPEN_STATUSES = ['processing', 'compensating', 'needs_attention'];
  *
  * @returns the metrics as text. @throws what Postgres threw.
  */
-export function createOpenOrderMetrics(
-  { countByStatus }: Pick<OrderReader, 'countByStatus'>,
-  { countNeedingAttention }: Pick<RefundStore, 'countNeedingAttention'>,
-): () => Promise<string> {
+export function createOpenOrderMetrics({
+  countByStatus,
+  countByAttention,
+}: Pick<OrderReader, 'countByStatus' | 'countByAttention'>): () => Promise<string> {
   const registry = new Registry();
   const registers = [registry];
   const open = new Gauge({
@@ -27,8 +27,14 @@ export function createOpenOrderMetrics(
   });
   const oldest = new Gauge({
     name: 'order_saga_oldest_open_order_seconds',
-    help: 'Age of the oldest order that has not ended, by status; 0 where there is none.',
+    help: 'Age of the oldest open order, by status, or 0. For processing and compensating it leaves out the wait for the customer.',
     labelNames: ['status'],
+    registers,
+  });
+  const needing = new Gauge({
+    name: 'order_saga_orders_needing_attention',
+    help: 'Orders that need an operator, by attention value. Each API process reports the same, so take the maximum.',
+    labelNames: ['attention'],
     registers,
   });
   const amount = new Gauge({
@@ -54,7 +60,12 @@ export function createOpenOrderMetrics(
       );
       oldest.set({ status }, Math.max(0, ...ofStatus.map(({ oldestSeconds }) => oldestSeconds)));
     }
-    refunds.set(await countNeedingAttention());
+    const counts = await countByAttention();
+    for (const attention of ATTENTION_VALUES) {
+      const { orders = 0, sagas = 0 } = counts.find((one) => one.attention === attention) ?? {};
+      needing.set({ attention }, orders);
+      if (attention === 'refund-stuck') refunds.set(sagas);
+    }
     amount.reset();
     for (const { status, currency, amountMinor } of rows) {
       if (status === 'needs_attention') amount.set({ currency }, amountMinor);

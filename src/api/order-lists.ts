@@ -25,11 +25,12 @@ export function addOrderListRoutes(app: HttpApp, dependencies: OrderListDependen
     '/orders',
     { schema: { querystring: ListQuery }, onRequest: authentication.requireAnyone },
     async (request) => {
-      const { q, status, userId, reference, tenant, cursor, limit } = request.query;
+      const { q, status, attention, userId, reference, tenant, cursor, limit } = request.query;
       const filter = {
         tenant: tenantToList(authentication, request, tenant),
         search: q === undefined ? undefined : searchFor(q),
         status,
+        attention: attention === undefined ? undefined : attention === 'true',
         userId,
         reference,
         ...periodOf(request.query),

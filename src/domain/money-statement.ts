@@ -2,7 +2,9 @@ import type { SagaStatus, StepRecord } from '../saga/common/index.js';
 import { formatMoney } from './money.js';
 import type { RefundStatus } from './refund.js';
 
-interface Step extends Pick<StepRecord, 'name' | 'state' | 'compensationState' | 'waitingSince'> {
+type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown'>;
+
+interface Step extends Call, Pick<StepRecord, 'compensationState' | 'waitingSince'> {
   /** `refunded` or `voided`. Orders of earlier releases do not have it. */
   readonly compensationOutcome?: string;
 }
@@ -19,15 +21,18 @@ export interface OrderMoney {
 export interface RefundMoney {
   readonly status: RefundStatus;
   readonly amount: number;
+  readonly steps?: readonly Call[];
 }
 
 /** What the forward steps did, before any compensation. */
 type Payment = 'charged' | 'authorized' | 'declined' | 'not started' | 'open';
 
+const UNKNOWN = 'outcome unknown: check the provider';
+
 /**
  * Says where an order's money is, such as "Charged $45.00, refunded $10.00" or "Never charged".
  *
- * @param refunds the order's refunds, to mention those that are pending.
+ * @param refunds the order's refunds. If given, they replace `amountRefunded`, which may have been read at another time.
  */
 export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[] = []): string {
   if (order.status === 'confirmed') return ofConfirmed(order, refunds);
@@ -43,12 +48,14 @@ export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[
       // Without an outcome, the order does not say whether there was a charge to refund.
       return payment === 'authorized' ? 'Never charged' : 'No charge remains';
     case 'resolved':
-      return `${amount} settled by an operator`;
+      return step.outcomeUnknown
+        ? `${amount} resolved by an operator, ${UNKNOWN}`
+        : `${amount} settled by an operator`;
     case 'stuck':
-      return `${toReturn(payment, amount)} needs an operator`;
+      return `${toReturn(order.steps, amount)} needs an operator`;
     case 'pending':
     case 'running':
-      return `${toReturn(payment, amount)} in progress`;
+      return `${toReturn(order.steps, amount)} in progress`;
     default:
   }
   if (payment === 'charged') return `Charged ${amount}`;
@@ -61,18 +68,51 @@ export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[
   return `Payment of ${amount} ${isWaiting ? 'pending' : 'in progress'}`;
 }
 
-/** The total of the refunds that have reserved their amount and have not ended. */
+/** What the refunds have returned. It counts as `amountRefunded` does. */
+export const paidAmount = (refunds: readonly RefundMoney[]): number =>
+  totalOf(refunds.filter(isPaid));
+
+/** What the refunds have reserved and not yet returned. */
 export const pendingAmount = (refunds: readonly RefundMoney[]): number =>
-  refunds.reduce((sum, { status, amount }) => sum + (status === 'pending' ? amount : 0), 0);
+  totalOf(refunds.filter((refund) => refund.status === 'pending' && !isPaid(refund)));
+
+/** Whether the payment is only a hold, so that its compensation releases it and refunds nothing. */
+export function isHold(steps: readonly Step[]): boolean {
+  const capture = steps.find(({ name }) => name === 'capture');
+  const outcome = steps.find(({ name }) => name === 'payment')?.compensationOutcome;
+  if (capture === undefined || outcome === 'refunded') return false;
+  return outcome === 'voided' || capture.state === 'pending' || capture.state === 'refused';
+}
+
+const totalOf = (refunds: readonly RefundMoney[]): number =>
+  refunds.reduce((sum, { amount }) => sum + amount, 0);
+
+const callOf = ({ steps }: RefundMoney): Call | undefined =>
+  steps?.find(({ name }) => name === 'refund');
+
+/** A refund stays pending while its restock is open, although the money has left. */
+function isPaid(refund: RefundMoney): boolean {
+  if (refund.status !== 'pending') return refund.status === 'succeeded';
+  const state = callOf(refund)?.state;
+  return state === 'done' || state === 'resolved';
+}
+
+function isInDoubt(refund: RefundMoney): boolean {
+  const call = callOf(refund);
+  return isPaid(refund) && (call?.state === 'unknown' || call?.outcomeUnknown === true);
+}
 
 function ofConfirmed(order: OrderMoney, refunds: readonly RefundMoney[]): string {
-  const { amount, amountRefunded = 0, currency } = order;
-  if (amountRefunded === amount) return `Refunded ${formatMoney(amount, currency)}`;
+  const money = (amount: number): string => formatMoney(amount, order.currency);
+  const inDoubt = totalOf(refunds.filter(isInDoubt));
+  const refunded = refunds.length > 0 ? paidAmount(refunds) - inDoubt : (order.amountRefunded ?? 0);
+  if (refunded === order.amount) return `Refunded ${money(refunded)}`;
   const pending = pendingAmount(refunds);
   return [
-    `Charged ${formatMoney(amount, currency)}`,
-    ...(amountRefunded > 0 ? [`refunded ${formatMoney(amountRefunded, currency)}`] : []),
-    ...(pending > 0 ? [`refund of ${formatMoney(pending, currency)} pending`] : []),
+    `Charged ${money(order.amount)}`,
+    ...(refunded > 0 ? [`refunded ${money(refunded)}`] : []),
+    ...(pending > 0 ? [`refund of ${money(pending)} pending`] : []),
+    ...(inDoubt > 0 ? [`refund of ${money(inDoubt)} with ${UNKNOWN}`] : []),
   ].join(', ');
 }
 
@@ -87,7 +127,10 @@ function paymentOf(steps: readonly Step[]): Payment {
   return capture === 'pending' || capture === 'refused' ? 'authorized' : 'open';
 }
 
-function toReturn(payment: Payment, amount: string): string {
-  if (payment === 'authorized') return `Authorized ${amount}, release of the hold`;
+function toReturn(steps: readonly Step[], amount: string): string {
+  const payment = paymentOf(steps);
+  if (isHold(steps)) {
+    return `${payment === 'authorized' ? 'Authorized' : 'May have authorized'} ${amount}, release of the hold`;
+  }
   return `${payment === 'charged' ? 'Charged' : 'May have been charged'} ${amount}, refund`;
 }

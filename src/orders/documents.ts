@@ -30,6 +30,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow) {
     sagaId: workflowId,
     tenant: row.tenant,
     status,
+    attention: row.attention,
     userId: row.userId,
     reference: row.reference,
     metadata: row.metadata,
@@ -80,7 +81,7 @@ export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundSta
   return status === 'confirmed' ? 'succeeded' : 'pending';
 }
 
-function documentOfStep(step: StepRecord) {
+export function documentOfStep(step: StepRecord) {
   // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the details have fields of their own in the document
   const { details, ...shown } = step;
   const outcome = outcomeOf(step);

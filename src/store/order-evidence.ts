@@ -1,6 +1,7 @@
 import type pg from 'pg';
+import type { Limits } from '../saga/common/index.js';
 import type { Columns } from '../saga/postgres/index.js';
-import { ORDER_COLUMNS, toOrderRow } from './order-rows.js';
+import { orderColumns, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
 
 /** A claim as its row has it, for people who ask what became of a key. */
@@ -25,7 +26,7 @@ export interface ClaimEvidence {
 export type OrderEvidence = ReturnType<typeof createOrderEvidence>;
 
 /** Reads what the database has to say about one order or one key. Every method is one statement; none writes. */
-export function createOrderEvidence(pool: pg.Pool) {
+export function createOrderEvidence(pool: pg.Pool, limits: Limits) {
   return {
     /** The claims that name an order: one, or none once it is purged. More would be a contradiction. */
     async claimsOf(tenant: string, orderId: string): Promise<readonly ClaimEvidence[]> {
@@ -35,7 +36,7 @@ export function createOrderEvidence(pool: pg.Pool) {
 
     /** The orders that one key was used for, newest first: more than one where it was used again after its life. */
     async ordersOf(tenant: string, workflowId: string): Promise<readonly OrderRow[]> {
-      const { rows } = await pool.query<Columns>(ORDERS_OF_KEY, [tenant, workflowId]);
+      const { rows } = await pool.query<Columns>(ordersOfKey(limits), [tenant, workflowId]);
       return rows.map(toOrderRow);
     },
   };
@@ -48,6 +49,6 @@ const CLAIMS_OF_ORDER = `
     expires_at as "expiresAt", coalesce(expires_at <= now(), false) as "isExpired"
   from claims where tenant = $1 and resource_id = $2`;
 
-const ORDERS_OF_KEY = `
-  select ${ORDER_COLUMNS} from orders o where o.tenant = $1 and o.workflow_id = $2
+const ordersOfKey = (limits: Limits): string => `
+  select ${orderColumns(limits)} from orders o where o.tenant = $1 and o.workflow_id = $2
   order by o.created_at desc`;

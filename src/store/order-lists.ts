@@ -1,7 +1,8 @@
 import type pg from 'pg';
-import type { SagaStatus } from '../saga/common/index.js';
+import type { Limits, SagaStatus } from '../saga/common/index.js';
 import type { Columns } from '../saga/postgres/index.js';
-import { ORDER_COLUMNS, toOrderRow } from './order-rows.js';
+import { attentionCases } from './attention.js';
+import { orderColumns, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
 
 /** A place in a list of orders, between two of them. It stays there, whatever is added to the list. */
@@ -16,6 +17,8 @@ export interface ListFilter {
   /** Undefined for the orders of all tenants. */
   readonly tenant: string | undefined;
   readonly status?: SagaStatus | undefined;
+  /** Whether the order's `attention` has a value. */
+  readonly attention?: boolean | undefined;
   readonly userId?: string | undefined;
   readonly reference?: string | undefined;
   readonly createdFrom?: Date;
@@ -41,7 +44,9 @@ export interface OrderPage {
 export type OrderLists = ReturnType<typeof createOrderLists>;
 
 /** Reads lists of orders, newest first. */
-export function createOrderLists(pool: pg.Pool) {
+export function createOrderLists(pool: pg.Pool, limits: Limits) {
+  const sql = statementsFor(limits);
+
   async function searchValues(search: Search, tenant: string | undefined): Promise<unknown[]> {
     const { text, orderId, workflowIdOf } = search;
     if (workflowIdOf === undefined) return [text, orderId, []];
@@ -53,16 +58,17 @@ export function createOrderLists(pool: pg.Pool) {
   return {
     /** @param after where the page before ended; undefined for the first. */
     async page(
-      { tenant, status, userId, reference, createdFrom, createdBefore, search }: ListFilter,
+      { attention, search, ...fields }: ListFilter,
       after: ListPosition | undefined,
       limit: number,
     ): Promise<OrderPage> {
+      const { tenant, status, userId, reference, createdFrom, createdBefore } = fields;
       const filter = [tenant, status, userId, reference, createdFrom, createdBefore];
       // One more than is asked for tells whether there is a next page.
-      const values = [...filter, after?.createdAtUs, after?.orderId, limit + 1];
+      const values = [...filter, after?.createdAtUs, after?.orderId, limit + 1, attention];
       const { rows } = await (search === undefined
-        ? pool.query<ListRow>(PAGE, values)
-        : pool.query<ListRow>(SEARCH, [...values, ...(await searchValues(search, tenant))]));
+        ? pool.query<ListRow>(sql.page, values)
+        : pool.query<ListRow>(sql.search, [...values, ...(await searchValues(search, tenant))]));
       const shown = rows.slice(0, limit);
       const last = rows.length > limit ? shown.at(-1) : undefined;
       return {
@@ -78,8 +84,6 @@ interface ListRow extends Columns {
   readonly created_at_us: string;
 }
 
-const COLUMNS = `${ORDER_COLUMNS}, (extract(epoch from o.created_at) * 1000000)::bigint as created_at_us`;
-
 /** Postgres plans each call with its values, so a null is no condition, and an index fits the rest. */
 const FILTERED = `from orders o
   where ($1::text is null or o.tenant = $1)
@@ -93,17 +97,26 @@ const FILTERED = `from orders o
 
 const NEWEST = 'order by o.created_at desc, o.order_id desc limit $9';
 
-const PAGE = `select ${COLUMNS} ${FILTERED} ${NEWEST}`;
-
-/** Each branch reads at most a page from its own index. One condition with "or" would sort all of a user's orders. */
-const SEARCH = `
-  with found as materialized (
-    (select o.* ${FILTERED} and o.reference = $10 ${NEWEST})
-    union all (select o.* ${FILTERED} and o.user_id = $10 ${NEWEST})
-    union all (select o.* ${FILTERED} and o.order_id = $11)
-    union all (select o.* ${FILTERED} and o.workflow_id = any($12::text[]))
-  )
-  select distinct on (o.created_at, o.order_id) ${COLUMNS} from found o ${NEWEST}`;
+function statementsFor(limits: Limits): Readonly<Record<'page' | 'search', string>> {
+  const columns = `${orderColumns(limits)}, (extract(epoch from o.created_at) * 1000000)::bigint as created_at_us`;
+  // With the ids in an array, Postgres reads these few orders by their key and sorts them.
+  const filtered = `${FILTERED}
+    and ($10::boolean is not true or o.order_id = any(array(table needing)))
+    and ($10 is not false or o.order_id not in (table needing))`;
+  const needing = `needing as (select order_id from ${attentionCases(limits)})`;
+  return {
+    page: `with ${needing} select ${columns} ${filtered} ${NEWEST}`,
+    // Each branch reads at most a page from its own index. One condition with "or" would sort all of a user's orders.
+    search: `
+      with ${needing}, found as materialized (
+        (select o.* ${filtered} and o.reference = $11 ${NEWEST})
+        union all (select o.* ${filtered} and o.user_id = $11 ${NEWEST})
+        union all (select o.* ${filtered} and o.order_id = $12)
+        union all (select o.* ${filtered} and o.workflow_id = any($13::text[]))
+      )
+      select distinct on (o.created_at, o.order_id) ${columns} from found o ${NEWEST}`,
+  };
+}
 
 /** Every tenant that has an order, also one without a token now. It reads one index entry per tenant. */
 const TENANTS = `

@@ -1,7 +1,10 @@
+import type { Attention } from '../domain/attention.js';
 import type { Order, OrderItem } from '../domain/order.js';
 import { amountColumns, amountOf } from '../platform/amount-columns.js';
+import type { Limits } from '../saga/common/index.js';
 import { columnsOf, toSagaRow } from '../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../saga/postgres/index.js';
+import { attentionList, attentionOfOrder } from './attention.js';
 import { SUPPORT_TABLES } from './support-tables.js';
 
 /** The table `orders`. It has the whole request, because the workflow may have to start again. */
@@ -34,10 +37,22 @@ export const ORDERS_TABLE: SagaTable<Order> = {
   }),
 };
 
-/** The select list of an `OrderRow`, for the alias `o`. */
-export const ORDER_COLUMNS = `${columnsOf(ORDERS_TABLE)}, o.cancelled_by, (
+const OWN_COLUMNS = `${columnsOf(ORDERS_TABLE)}, o.cancelled_by`;
+
+/** The money has left once the step `refund` is settled, even if the restock is still open. */
+const AMOUNT_REFUNDED = `
   select sum(r.amount_minor) from order_refunds r
-  where r.order_id = o.order_id and r.status = 'confirmed' and r.failed_later_at is null) as amount_refunded`;
+  where r.order_id = o.order_id and r.status <> 'cancelled' and r.failed_later_at is null
+    and (r.status = 'confirmed'
+      or r.steps @? '$[*] ? (@.name == "refund" && (@.state == "done" || @.state == "resolved"))')`;
+
+/** The select list of an `OrderRow`, for the alias `o`. */
+export const orderColumns = (limits: Limits): string =>
+  `${OWN_COLUMNS}, (${AMOUNT_REFUNDED}) as amount_refunded, ${attentionList(limits)} as attention`;
+
+/** The same for a copy of the row from before the order had refunds. @param at the SQL of the copy's time. */
+export const snapshotColumns = (limits: Limits, at: string): string =>
+  `${OWN_COLUMNS}, array_remove(array[${attentionOfOrder(limits, at)}], null) as attention`;
 
 /** Who acted: the name of an operator's token, and the name that the caller gave. */
 export interface Actor {
@@ -50,8 +65,9 @@ export interface OrderRow extends SagaRow<Order> {
   readonly userId: string | null;
   readonly reference: string | null;
   readonly metadata: Readonly<Record<string, string>>;
-  /** The sum of the refunds that succeeded after the order was confirmed. */
+  /** What refunds have returned since the order was confirmed. */
   readonly amountRefunded: number;
+  readonly attention: readonly Attention[];
   readonly cancelledBy: Actor;
 }
 
@@ -61,5 +77,6 @@ export const toOrderRow = (row: Columns): OrderRow => ({
   reference: row['reference'] as string | null,
   metadata: (row['metadata'] ?? {}) as OrderRow['metadata'],
   amountRefunded: Number(row['amount_refunded'] ?? 0),
+  attention: row['attention'] as readonly Attention[],
   cancelledBy: row['cancelled_by'] ?? {},
 });

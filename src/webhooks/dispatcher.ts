@@ -1,10 +1,12 @@
 /** Starts the workflows of deliveries. It polls Postgres, so Temporal has no work while there are none. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
+import { defineSearchAttributeKey } from '@temporalio/common';
 import pLimit from 'p-limit';
+import { ORDER_ID_ATTRIBUTE } from '../domain/order.js';
 import { withinTimeLimit } from '../saga/client/index.js';
 import type { DeliveryRef, deliverWebhook } from '../workflows/deliver-webhook.js';
-import type { Queue } from './queue.js';
+import type { Queue, TakenDelivery } from './queue.js';
 
 /** The pause between polls doubles while they find nothing. */
 const MIN_POLL_MS = 25;
@@ -13,6 +15,8 @@ const AFTER_ERROR_MS = 5_000;
 
 const START_TIMEOUT_MS = 3_000;
 const CONCURRENT_STARTS = 10;
+
+const ORDER_ID = defineSearchAttributeKey(ORDER_ID_ATTRIBUTE, 'KEYWORD');
 
 export interface DispatcherOptions {
   readonly queue: Queue;
@@ -42,11 +46,11 @@ export async function dispatch(options: DispatcherOptions, signal: AbortSignal):
 /** Stops at the first error. The queue hands the remaining deliveries out again when they are overdue. */
 async function startAll(
   { client, taskQueue }: DispatcherOptions,
-  deliveries: readonly DeliveryRef[],
+  deliveries: readonly TakenDelivery[],
 ): Promise<void> {
   const limit = pLimit(CONCURRENT_STARTS);
   const errors: unknown[] = [];
-  await limit.map(deliveries, async (delivery) => {
+  await limit.map(deliveries, async ({ orderId, type, ...delivery }) => {
     if (errors.length > 0) return;
     await withinTimeLimit(client.connection, START_TIMEOUT_MS, () =>
       client.workflow.start<typeof deliverWebhook>('deliverWebhook', {
@@ -54,6 +58,8 @@ async function startAll(
         workflowId: workflowIdOf(delivery),
         workflowIdConflictPolicy: 'USE_EXISTING',
         args: [delivery],
+        typedSearchAttributes: [{ key: ORDER_ID, value: orderId }],
+        staticSummary: `${orderId}: webhook ${type}`,
       }),
     ).catch((error: unknown) => errors.push(error));
   });

@@ -1,7 +1,8 @@
 import { documentOfRefund, documentOfRow } from '../orders/documents.js';
 import type { TemporalUi } from '../orders/documents.js';
+import type { Limits } from '../saga/common/index.js';
 import type { Columns } from '../saga/postgres/index.js';
-import { ORDER_COLUMNS, toOrderRow } from '../store/order-rows.js';
+import { snapshotColumns, toOrderRow } from '../store/order-rows.js';
 import { REFUND_COLUMNS, toRefundRow } from '../store/refund-rows.js';
 import type { PendingDelivery, Query } from './queue.js';
 
@@ -22,19 +23,16 @@ const SAVE_BODY = `
 export async function renderBody(
   query: Query,
   ui: TemporalUi,
+  limits: Limits,
   { eventId, type }: PendingDelivery,
 ): Promise<string | undefined> {
   const isRefund = type.startsWith('refund.');
   const sql = isRefund
     ? readSnapshot('order_refunds', REFUND_COLUMNS)
-    : readSnapshot('orders', ORDER_COLUMNS);
+    : readSnapshot('orders', snapshotColumns(limits, 'v.created_at'));
   const [row] = await query<Columns>(sql, [eventId]);
   const data =
-    row &&
-    (isRefund
-      ? documentOfRefund(ui, toRefundRow(row))
-      : // The sum of refunds is read now, but every order event precedes the order's refunds.
-        documentOfRow(ui, { ...toOrderRow(row), amountRefunded: 0 }));
+    row && (isRefund ? documentOfRefund(ui, toRefundRow(row)) : documentOfRow(ui, toOrderRow(row)));
   const body = row && JSON.stringify({ type, timestamp: row['event_created_at'], data });
   const [saved] = await query<{ body: string | null }>(SAVE_BODY, [eventId, body]);
   return saved?.body ?? undefined;

@@ -19,9 +19,15 @@ export interface PendingDelivery {
   readonly roundAttempts: number;
 }
 
+export interface TakenDelivery extends DeliveryRef {
+  readonly orderId: string;
+  /** The event's type. */
+  readonly type: string;
+}
+
 export interface Queue {
   /** Takes the deliveries whose workflows should be started. One that is not attempted soon is taken again. */
-  take(): Promise<DeliveryRef[]>;
+  take(): Promise<TakenDelivery[]>;
   /** @returns undefined if nothing should be sent. */
   read(delivery: DeliveryRef): Promise<PendingDelivery | undefined>;
   /** @param retryInMs undefined if the delivery ends with this attempt. */
@@ -64,9 +70,9 @@ const TAKE = `
     select delivery_id from webhook_deliveries where ${STARTED} and overdue_at <= now()
     order by overdue_at limit 20 for update skip locked
   )
-  update webhook_deliveries set overdue_at = now() + ${GRACE}
-  where delivery_id = any (array(table queued union all table overdue))
-  returning delivery_id as "deliveryId", endpoint_id as "endpointId", round`;
+  update webhook_deliveries d set overdue_at = now() + ${GRACE} from webhook_events v
+  where delivery_id = any (array(table queued union all table overdue)) and v.event_id = d.event_id
+  returning delivery_id as "deliveryId", endpoint_id as "endpointId", round, v.order_id as "orderId", v.type`;
 
 const READ = `
   select event_id as "eventId", v.type, v.body, e.url, d.round_attempts as "roundAttempts", e.secret || array(
@@ -116,7 +122,7 @@ const PURGE = `
 
 export function createQueue(query: Query): Queue {
   return {
-    take: () => query<DeliveryRef>(TAKE),
+    take: () => query<TakenDelivery>(TAKE),
     read: async ({ deliveryId, round }) =>
       (await query<PendingDelivery>(READ, [deliveryId, round]))[0],
     record: async ({ deliveryId, round }, { statusCode, error }, retryInMs) => {

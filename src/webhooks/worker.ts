@@ -3,6 +3,7 @@ import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import pLimit from 'p-limit';
 import type pg from 'pg';
+import { limitsOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
 import { keepDoing } from '../saga/runtime/index.js';
 import type { WebhookActivities } from '../workflows/deliver-webhook.js';
@@ -40,7 +41,7 @@ export function createWebhookWorker(
   return {
     activities: createWebhookActivities({
       queue,
-      renderBody: (delivery) => renderBody(query, ui, delivery),
+      renderBody: (delivery) => renderBody(query, ui, limitsOf(config), delivery),
       sendOptions: { allowPrivate: config.webhookAllowPrivate },
       logger,
     }),

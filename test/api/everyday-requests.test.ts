@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { DEFAULT_MAX_AMOUNT, ORDER_LIMITS } from '../../src/domain/limits.js';
 import { fingerprint } from '../../src/saga/client/index.js';
 import { createOrderReader } from '../../src/store/orders.js';
+import { LIMITS } from '../support/orders.js';
 import { openPool } from '../support/postgres.js';
 import { A_BODY, startApi } from './stack.js';
 import type { ApiAnswer, ApiStack, Post } from './stack.js';
@@ -240,7 +241,7 @@ describe('the limits of a deployment', () => {
       await api.post({ body: { ...A_BODY, amount, currency: 'IDR' } });
     }
 
-    const counts = await createOrderReader(api.database.pool).countByStatus();
+    const counts = await createOrderReader(api.database.pool, LIMITS).countByStatus();
 
     const rupiah = counts.find(({ currency }) => currency === 'IDR');
     assert.equal(rupiah?.amountMinor, 1 + 2 ** 31 + DEFAULT_MAX_AMOUNT);

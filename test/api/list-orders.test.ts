@@ -6,6 +6,7 @@ import { freePort } from '../../src/platform/http/free-port.js';
 import { workflowIdFor } from '../../src/saga/client/index.js';
 import { createOrderLists } from '../../src/store/order-lists.js';
 import type { ListFilter } from '../../src/store/order-lists.js';
+import { LIMITS } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import { startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';
@@ -40,6 +41,19 @@ describe('GET /orders', () => {
       orders: [await shown(newer), await shown(older)],
       nextCursor: null,
     });
+  });
+
+  it('filters by attention, ignores an empty value, and rejects any other', async () => {
+    const userId = randomUUID();
+    const stuck = await stored('token-a', { userId, status: 'needs_attention' });
+    const healthy = await stored('token-a', { userId });
+
+    assert.deepEqual((await shown(stuck))['attention'], ['compensation-stuck']);
+    assert.deepEqual(await ids({ userId, attention: 'true' }), [stuck]);
+    assert.deepEqual(await ids({ userId, attention: 'false' }), [healthy]);
+    assert.deepEqual(await ids({ userId, attention: '' }), [healthy, stuck]);
+    assert.deepEqual(await ids({ userId, attention: 'true' }, 'token-b'), []);
+    assert.equal((await list({ attention: 'overdue' })).status, 400);
   });
 
   it('pages through every order once, also those of one microsecond, while others are added', async () => {
@@ -322,13 +336,14 @@ describe('the statements of GET /orders', () => {
         rowsRead += ordersReadBy(rows[0]!['QUERY PLAN'][0].Plan);
         return database.pool.query(sql, values);
       };
-      const lists = createOrderLists({ query } as unknown as pg.Pool);
+      const lists = createOrderLists({ query } as unknown as pg.Pool, LIMITS);
       const searches = ['regular', 'u1', 'r1', 'nothing'].map((text) => ({
         search: { text, orderId: text, workflowIdOf: () => 'order-1' },
       }));
       const choices: readonly (readonly Partial<ListFilter>[])[] = [
         [{}, { tenant: 'small' }, { tenant: 'large' }],
         [{}, { status: 'processing' }, { status: 'confirmed' }, { status: 'needs_attention' }],
+        [{}, { attention: true }],
         [{}, { createdFrom: new Date('2026-01-01Z'), createdBefore: new Date('2026-01-02Z') }],
         [{}, { reference: 'r1' }, { userId: 'u1' }, ...searches],
       ];

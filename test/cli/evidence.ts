@@ -50,6 +50,7 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
       workflowId: WORKFLOW,
       userId: 'u',
       ...{ reference: null, metadata: {}, amountRefunded: 0, cancelledBy: {}, stepNotes: null },
+      attention: [],
       status: outcome.status,
       decision: isKept ? 'keep' : 'undo',
       reason: isKept ? null : outcome.reason,

@@ -98,6 +98,7 @@ describe('the command line, after the order', () => {
       const { refundId } = (await refundsOf(orderId))[0]!;
 
       const [listed, doctor] = [await run('ops', 'list-refunds'), await run('doctor')];
+      const queue = await run('list', '--operator');
       await explained(orderId);
       const settle = ['ops', `${action}-refund`, orderId, refundId, '--why', 'fixed'];
       const settled = await run(...settle);
@@ -109,11 +110,34 @@ describe('the command line, after the order', () => {
         new RegExp(`${orderId}  ${refundId}  needs an operator .*\n  last error of refund: .*400`),
       );
       assert.match(doctor.out, /^warn +refunds +\d+ needs? an operator\n.*ops list-refunds/m);
+      assert.match(doctor.out, /^warn +orders .*\d refund-stuck/m);
+      assert.match(queue.out, new RegExp(`^${orderId} +confirmed .* refund-stuck$`, 'm'));
       assert.deepEqual([settled.exitCode, late.exitCode], [0, 3]);
       assert.match(late.err, /409 refund-not-stuck/);
       assert.match(await explained(orderId), action === 'retry' ? /, 1 refund, / : /, 0 refunds, /);
     });
   }
+
+  it('counts the money of a refund whose restock is stuck, and acts only on the named step', async () => {
+    const orderId = await confirmed();
+    await stack.inventory.faults([{ operation: 'release', fault: 'error-before', status: 400 }]);
+    await run('refund', orderId, '--restock', '--wait', '0');
+    await until(async () => (await refundsOf(orderId))[0]?.needsAttention === true);
+    const { refundId } = (await refundsOf(orderId))[0]!;
+    const resolve = (step: string) =>
+      run('ops', 'resolve-refund', orderId, refundId, '--step', step, '--why', 'counted by hand');
+
+    const { out, err } = await run('status', orderId);
+    await explained(orderId);
+
+    assert.match(out, /attention +refund-stuck\n.*refunded +¥1,000\n.*Refunded ¥1,000\n$/s);
+    assert.match(err, /retry-refund .* --step restock /);
+    assert.match((await resolve('refund')).err, /409 refund-not-stuck/);
+    assert.match((await resolve('restock')).out, /Wait until the step is no longer stuck/);
+    await until(async () => (await refundsOf(orderId))[0]?.status === 'succeeded');
+    const order = jsonOf(await run('status', orderId, '--json'));
+    assert.deepEqual([order['attention'], order['amountRefunded']], [[], 1000]);
+  });
 
   it('shows a tenant neither the refunds of others nor an operator’s list', async () => {
     const orderId = await confirmed();

@@ -214,6 +214,64 @@ describe('support console', function () {
     );
   });
 
+  it('marks a confirmed order whose restock is stuck, and sends the step that it shows', async () => {
+    const userId = randomUUID();
+    const [orderId] = [await place({ userId }), await place({ userId })];
+    await stack.inventory.faults([{ operation: 'release', fault: 'error-before', status: 400 }]);
+    await open(orderId);
+    await press('Refund');
+    await dialog().getByLabel('Restock').check();
+    await press('Refund $45.00');
+    await sees(main(), 'Restock after the refund of $45.00 needs an operator');
+
+    await moneyIs('Refunded $45.00');
+    await sees(page.locator('h1 .badge.bad'), 'Confirmed · Refund stuck');
+    assert.equal(await button('Refund').count(), 0);
+    await checkPage('stuck-restock');
+    await open(`orders?q=${userId}`);
+    await page.getByLabel('Needs an operator').selectOption('Yes');
+    await until(async () => (await rows().count()) === 1);
+    await sees(rows().locator('.badge.bad'), 'Confirmed · Refund stuck');
+    await checkPage('attention-filter');
+    await linkTo(orderId).click();
+    const sent = page.waitForRequest('**/resolve');
+    await act('Resolve', 'counted by hand');
+
+    assert.equal(((await sent).postDataJSON() as { step: string }).step, 'restock');
+    await sees(page.locator('h1 .badge.good'), 'Confirmed');
+  });
+
+  it('lists an overdue order, and says what to do', async () => {
+    const orderId = await place({ paymentMethod: 'pm_requires_action' });
+    const sql = `update orders set updated_at = now() - interval '1 day' where order_id = $1`;
+    await stack.ordersPool.query(sql, [orderId]);
+    await open('attention');
+
+    await sees(rows(), orderId.slice(-8), 'Overdue');
+    await checkPage('attention-overdue');
+    await linkTo(orderId).click();
+    await sees(main(), 'Processing · Overdue', 'This order is overdue', 'failing workflow task');
+    await checkPage('overdue');
+    await press('Cancel order');
+    await dialog().getByRole('button', { name: 'Cancel order' }).click();
+    await sees(page.locator('h1 .badge.calm'), 'Cancelled');
+  });
+
+  it('advises to check the provider if a resolved call may have paid', async () => {
+    await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 503 }]);
+    const { json } = await stack.post(
+      { ...ORDER, ...SOLD_OUT },
+      { headers: { prefer: 'respond-async' } },
+    );
+    await open(String(json['orderId']));
+
+    await act('Resolve', 'the provider is down');
+
+    await moneyIs('$45.00 resolved by an operator, outcome unknown: check the provider');
+    await sees(entries(), 'Refund resolved by an operator', 'Check the provider');
+    await checkPage('outcome-unknown');
+  });
+
   it('resolves a stuck compensation by keyboard alone', async () => {
     const orderId = await placeStuck();
     await open('attention');

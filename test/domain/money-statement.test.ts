@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { moneyStatement } from '../../src/domain/money-statement.js';
+import { moneyStatement, paidAmount, pendingAmount } from '../../src/domain/money-statement.js';
 import type { OrderMoney } from '../../src/domain/money-statement.js';
 import type { CompensationState, SagaStatus, StepState } from '../../src/saga/common/index.js';
 
 interface More {
   readonly compensationOutcome?: string;
   readonly waitingSince?: string;
+  readonly outcomeUnknown?: true;
   readonly capture?: StepState;
 }
 
@@ -77,6 +78,12 @@ const STATEMENTS: Readonly<Record<string, readonly OrderMoney[]>> = {
     order('needs_attention', 'unknown', 'stuck'),
     order('needs_attention', 'done', 'stuck', { capture: 'unknown' }),
   ],
+  'May have authorized $45.00, release of the hold in progress': [
+    order('compensating', 'unknown', 'running', { capture: 'pending' }),
+  ],
+  '$45.00 resolved by an operator, outcome unknown: check the provider': [
+    order('cancelled', 'done', 'resolved', { outcomeUnknown: true }),
+  ],
   '$45.00 settled by an operator': [order('cancelled', 'done', 'resolved')],
 };
 
@@ -86,6 +93,37 @@ describe('the money statement', () => {
       for (const one of orders) assert.equal(moneyStatement(one), statement, JSON.stringify(one));
     });
   }
+
+  for (const state of ['done', 'resolved'] as const) {
+    it(`counts a refund once if it is ${state} and its restock is open`, () => {
+      const refunds = [
+        { status: 'pending', amount: 4500, steps: [{ name: 'refund', state }] },
+      ] as const;
+
+      assert.deepEqual([paidAmount(refunds), pendingAmount(refunds)], [4500, 0]);
+      assert.equal(paidAmount([{ ...refunds[0], status: 'failed' }]), 0);
+      // The order may have been read before the money left, or after.
+      for (const amountRefunded of [0, 4500]) {
+        assert.equal(moneyStatement({ ...CONFIRMED, amountRefunded }, refunds), 'Refunded $45.00');
+      }
+    });
+  }
+
+  it('does not call a refund with an unknown outcome refunded', () => {
+    for (const call of [
+      { state: 'unknown' },
+      { state: 'resolved', outcomeUnknown: true },
+    ] as const) {
+      const steps = [{ name: 'refund', ...call }];
+
+      assert.equal(
+        moneyStatement({ ...CONFIRMED, amountRefunded: 4500 }, [
+          { status: 'succeeded', amount: 4500, steps },
+        ]),
+        'Charged $45.00, refund of $45.00 with outcome unknown: check the provider',
+      );
+    }
+  });
 
   it('adds up the pending refunds, and leaves out those that failed', () => {
     const refunds = [

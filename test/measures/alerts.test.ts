@@ -25,8 +25,8 @@ const attempts = (result: string, direction = 'forward'): string =>
   `order_saga_step_duration_seconds_count{step="payment",direction="${direction}",result="${result}"}`;
 const requests = (status: number): string =>
   `order_saga_http_request_duration_seconds_count{route="/orders",status="${status}"}`;
-const oldest = (status: string): string =>
-  `order_saga_oldest_open_order_seconds{status="${status}"}`;
+const needing = (attention: string): string =>
+  `order_saga_orders_needing_attention{attention="${attention}"}`;
 const waits = (le: string): string =>
   `temporal_workflow_task_schedule_to_start_latency_seconds_bucket{task_queue="orders",le="${le}"}`;
 const ofRounds = (metric: string): string =>
@@ -35,7 +35,8 @@ const ofRounds = (metric: string): string =>
 const ROUNDS = ofRounds('temporal_activity_execution_latency_seconds_count');
 const DONE_ROUNDS = ofRounds('temporal_workflow_completed_total');
 const FAILED_ROUNDS = ofRounds('temporal_workflow_failed_total');
-const STUCK = 'order_saga_open_orders{status="needs_attention"}';
+const OPEN = 'order_saga_open_orders{status="processing"}';
+const STUCK = needing('compensation-stuck');
 const GIVEN_UP = 'order_saga_orders_ended_total{reason="payment-unavailable"}';
 const OVERLOADED = 'order_saga_problems_total{slug="overloaded"}';
 const RATE_LIMITED = 'order_saga_problems_total{slug="rate-limited"}';
@@ -49,8 +50,9 @@ const WELL: Samples = {
   [attempts('unknown', 'undo')]: NOTHING,
   [requests(201)]: counter([60, HOUR]),
   [requests(503)]: NOTHING,
-  [oldest('processing')]: gauge(1),
-  [oldest('compensating')]: gauge(0),
+  [OPEN]: gauge(1),
+  [needing('refund-stuck')]: gauge(0),
+  [needing('overdue')]: gauge(0),
   [waits('5')]: counter([60, HOUR]),
   [waits('10')]: counter([60, HOUR]),
   [waits('+Inf')]: counter([60, HOUR]),
@@ -68,7 +70,7 @@ const CASES: readonly Case[] = [
   { what: 'all is well', samples: {}, fired: { 59: [] } },
   {
     what: 'a refund is stuck',
-    samples: { order_saga_attention_refunds: '0x10 1x50' },
+    samples: { [needing('refund-stuck')]: gauge(0, 10) },
     fired: { 9: [], 14: ['RefundNeedsOperator'] },
   },
   {
@@ -139,14 +141,14 @@ const CASES: readonly Case[] = [
     fired: { 13: [], 17: ['UndoFails'], 28: ['OrderNeedsPerson', 'UndoFails'] },
   },
   {
-    what: 'an order is undone for as long as it may take',
-    samples: { [oldest('compensating')]: gauge(1_700) },
+    what: 'an order is overdue at one scrape only',
+    samples: { [needing('overdue')]: '0x10 1 0x48' },
     fired: { 59: [] },
   },
   {
-    what: 'an order does not end',
-    samples: { [oldest('processing')]: gauge(700) },
-    fired: { 2: ['OrdersDoNotEnd'] },
+    what: 'an order or a refund does not end',
+    samples: { [needing('overdue')]: gauge(0, 10) },
+    fired: { 9: [], 12: ['OrdersDoNotEnd'] },
   },
   {
     what: 'Postgres takes no writes: the rounds fail, and the workers are there',
@@ -193,7 +195,7 @@ const CASES: readonly Case[] = [
   },
   {
     what: 'no API is there',
-    samples: { [STUCK]: NEVER },
+    samples: { [OPEN]: NEVER },
     fired: { 3: ['OpenOrdersUnknown'] },
   },
   {

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { createOpenOrderMetrics } from '../../src/api/open-order-metrics.js';
 import { createOrderReader } from '../../src/store/orders.js';
-import { createRefundStore } from '../../src/store/refunds.js';
-import { anInput, anOrder, orderStore } from '../support/orders.js';
+import { anInput, anOrder, LIMITS, orderStore } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 
@@ -15,7 +14,7 @@ describe('the metrics of open orders', () => {
   after(() => database.drop());
 
   it('tell the age of the oldest that waits for no customer, and the money of those alone that need a person', async () => {
-    const openOrders = createOrderReader(database.pool);
+    const openOrders = createOrderReader(database.pool, LIMITS);
     for (const [hours, status, amountMinor] of [
       [1, 'processing', 10],
       [3, 'processing', 20],
@@ -39,7 +38,7 @@ describe('the metrics of open orders', () => {
       [waiting.id],
     );
 
-    const text = await createOpenOrderMetrics(openOrders, createRefundStore(database.pool))();
+    const text = await createOpenOrderMetrics(openOrders)();
 
     assert.match(text, /^order_saga_open_orders\{status="processing"\} 3$/m);
     assert.match(text, /^order_saga_oldest_open_order_seconds\{status="processing"\} 108[0-9]{2}/m);

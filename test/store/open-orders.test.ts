@@ -4,7 +4,7 @@ import type { Order } from '../../src/domain/order.js';
 import type { SagaStatus } from '../../src/saga/common/index.js';
 import type { SagaStore } from '../../src/saga/postgres/index.js';
 import { createOrderReader } from '../../src/store/orders.js';
-import { anInput, anOrder, orderStore } from '../support/orders.js';
+import { anInput, anOrder, LIMITS, orderStore } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 
@@ -103,7 +103,7 @@ describe('the store of open orders', () => {
       await database.pool.query('vacuum analyze orders');
 
       // Counted first, as what is taken changes the rows. All of them have 1,250 pages.
-      const toCount = await pagesRead((pool) => createOrderReader(pool).countByStatus());
+      const toCount = await pagesRead((pool) => createOrderReader(pool, LIMITS).countByStatus());
       const toTake = await pagesRead((pool) => orderStore(pool).takeUntouched(20, 10));
 
       assert.ok(toCount < 200, `${toCount} pages`);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Client } from '@temporalio/client';
+import { defineSearchAttributeKey } from '@temporalio/common';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { parseConfig } from '../../src/platform/config.js';
 import { createLogger } from '../../src/platform/logger.js';
@@ -147,6 +148,17 @@ describe('a webhook delivery, with time skipping,', () => {
     for (const hidden of ['private-', '127.0.0.1', secret]) {
       assert.ok(![history, payloads, ...logLines].join().includes(hidden), hidden);
     }
+  });
+
+  it('gives the workflow the order’s ID as a search attribute, and a summary', async () => {
+    await subscribe((response) => response.writeHead(200).end());
+    const orderId = await order();
+
+    const described = await workflowOf(await ended(orderId)).describe();
+
+    const key = defineSearchAttributeKey('OrderId', 'KEYWORD');
+    assert.equal(described.typedSearchAttributes.get(key), orderId);
+    assert.equal(await described.staticSummary(), `${orderId}: webhook order.confirmed`);
   });
 
   it('disables the endpoint on 410, until a resend', async () => {

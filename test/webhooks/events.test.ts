@@ -7,6 +7,7 @@ import type { EventType } from '../../src/webhooks/endpoints.js';
 import { renderBody } from '../../src/webhooks/event-body.js';
 import { createQueue } from '../../src/webhooks/queue.js';
 import type { Query } from '../../src/webhooks/queue.js';
+import { LIMITS } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { insertOrder, insertRefund } from './support.js';
@@ -179,6 +180,29 @@ describe('webhooks in Postgres:', () => {
       );
     });
 
+    it('states the attention of its own time', async () => {
+      await subscribe(['order.requires_action', 'order.needs_attention', 'order.confirmed']);
+      await order({ ...OPEN, steps: [{ name: 'payment', waitingSince: 'then' }] });
+      const stuck = await order({ status: 'needs_attention', decision: 'undo', reason: 'x' });
+      const confirmed = await order();
+      await update(stuck, `status = 'cancelled'`);
+      await insertRefund(database.pool, tenant, confirmed, { status: 'needs_attention' });
+      // The first attempts come a day late, long after the wait's deadline.
+      await query(`update webhook_events set created_at = created_at - interval '1 day',
+        snapshot = snapshot || jsonb_build_object('updated_at', created_at - interval '1 day')`);
+
+      const events = (await bodies()).map((body) => JSON.parse(body) as Event);
+
+      assert.deepEqual(
+        Object.fromEntries(events.map(({ type, data }) => [type, data['attention']])),
+        {
+          'order.requires_action': [],
+          'order.needs_attention': ['compensation-stuck'],
+          'order.confirmed': [],
+        },
+      );
+    });
+
     /** Each rendering has another link, as if it ran in another build. */
     async function bodies(): Promise<string[]> {
       const pending = await Promise.all(
@@ -187,7 +211,7 @@ describe('webhooks in Postgres:', () => {
       return Promise.all(
         pending.map(
           async (one, index) =>
-            (await renderBody(query, { ...UI, temporalUiUrl: `/${index}` }, one!))!,
+            (await renderBody(query, { ...UI, temporalUiUrl: `/${index}` }, LIMITS, one!))!,
         ),
       );
     }

@@ -1,5 +1,6 @@
 import { Type } from 'typebox';
 import type { TSchema } from 'typebox';
+import { ATTENTION_VALUES } from '../../domain/attention.js';
 import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { SAGA_STATUSES } from '../../saga/common/index.js';
 import { REFUND_SCHEMAS } from './refund-components.js';
@@ -30,6 +31,11 @@ const order = Type.Object({
   sagaId,
   tenant: Type.String(),
   status: oneOf(SAGA_STATUSES, '`confirmed` and `cancelled` are final.'),
+  // Not an enum, so that a new value does not break generated clients.
+  attention: Type.Array(Type.String({ examples: [...ATTENTION_VALUES] }), {
+    description:
+      'Why the order needs an operator. It is empty for a healthy order. `overdue` means that the order or one of its refunds is open past all its deadlines. Later releases may add values.',
+  }),
   userId: orNull(Type.String({ description: 'Null if the order was rebuilt from Temporal.' })),
   reference: orNull(Type.String()),
   metadata: Type.Unsafe({ type: 'object', additionalProperties: { type: 'string' } }),
@@ -38,7 +44,7 @@ const order = Type.Object({
     minimum: 0,
     format: 'int64',
     description:
-      'The sum of the refunds that succeeded, or the amount that the compensation refunded.',
+      'The sum of the refunds whose step `refund` is `done` or `resolved` and has not failed since, or the amount that the compensation refunded.',
   }),
   currency: Type.String({ description: 'ISO 4217.' }),
   paymentId: orNull(Type.String({ description: 'The provider’s id of the payment.' })),

@@ -24,4 +24,10 @@ export const WITH_TOKEN = [...COUNTED, 'validation-failed', 'unauthorized', 'sto
 /** The problems of every route that takes a body. */
 export const WITH_BODY = ['malformed-json', 'body-too-large', 'unsupported-media-type'];
 
+/** What the routes that retry or resolve have in common. */
+export const ACTION_STORED =
+  'The action is stored, also while Temporal is down, and takes effect when a worker runs it.';
+export const AFTER_RESOLVE =
+  'No new call is made. Wait until the step is no longer `stuck`. If it is `done`, the service has paid. If it is `resolved`, pay by other means, but check the provider first if it has `outcomeUnknown`. Any further retry or resolve of the step returns 409.';
+
 export const NO_STORE = 'Cache-Control' as const;

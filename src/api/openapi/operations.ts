@@ -1,6 +1,14 @@
 import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { REQUEST_HEADERS } from './headers.js';
-import { ANY, COUNTED, NO_STORE, WITH_BODY, WITH_TOKEN } from './operation.js';
+import {
+  ACTION_STORED,
+  AFTER_RESOLVE,
+  ANY,
+  COUNTED,
+  NO_STORE,
+  WITH_BODY,
+  WITH_TOKEN,
+} from './operation.js';
 import type { Operation } from './operation.js';
 import { REFUND_OPERATIONS } from './refund-operations.js';
 import {
@@ -29,9 +37,7 @@ const compensationAction = (
   description,
   security: ['operator'],
   responses: {
-    202: orderResponse('The workflow has received the signal.', 'AcceptedRequest', 'processing', [
-      NO_STORE,
-    ]),
+    202: orderResponse(ACTION_STORED, 'AcceptedRequest', 'processing', [NO_STORE]),
     ...problems([
       ...WITH_TOKEN,
       ...WITH_BODY,
@@ -169,8 +175,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   ),
   'POST /orders/:orderId/undo/resolve': compensationAction(
     'resolve',
-    'Mark a stuck compensation as settled by other means',
-    'No new call is made. A call in flight may still end the compensation as `done`, so pay by other means only once it is `resolved`. The order records who asked and why.',
+    'Stop a stuck compensation, to settle it by other means',
+    `${AFTER_RESOLVE} The order records who asked and why.`,
   ),
 
   ...REFUND_OPERATIONS,

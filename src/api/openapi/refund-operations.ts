@@ -1,5 +1,5 @@
 import { REQUEST_HEADERS } from './headers.js';
-import { NO_STORE, WITH_BODY, WITH_TOKEN } from './operation.js';
+import { ACTION_STORED, AFTER_RESOLVE, NO_STORE, WITH_BODY, WITH_TOKEN } from './operation.js';
 import type { Operation } from './operation.js';
 import { atRefund, jsonResponse, problems } from './responses.js';
 
@@ -11,14 +11,10 @@ const refundAction = (
   operationId: `${action}Refund`,
   tag: 'operators',
   summary,
-  description,
+  description: `${description} Without \`step\`, it acts on the stuck step.`,
   security: ['operator'],
   responses: {
-    202: jsonResponse(
-      'The workflow has received the signal. The body shows the refund before it.',
-      'Refund',
-      [NO_STORE],
-    ),
+    202: jsonResponse(`${ACTION_STORED} Read the refund for its outcome.`, 'Refund', [NO_STORE]),
     ...problems([
       ...WITH_TOKEN,
       ...WITH_BODY,
@@ -104,7 +100,7 @@ export const REFUND_OPERATIONS: Readonly<Record<string, Operation>> = {
   ),
   'POST /orders/:orderId/refunds/:refundId/resolve': refundAction(
     'resolve',
-    'Mark the stuck step of a refund as settled by other means',
-    'No new call is made, and the refund ends `succeeded`. A call in flight may still end the step as `done`, so pay by other means only once the step is `resolved`.',
+    'Stop the stuck step of a refund, to settle it by other means',
+    `${AFTER_RESOLVE} A repeat with the same token and \`why\` never acts on another step.`,
   ),
 };

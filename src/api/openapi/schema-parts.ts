@@ -34,7 +34,7 @@ const intervention = Type.Object({
     }),
   ),
   why: Type.String(),
-  at: time('When the workflow received the action.'),
+  at: time('When the action was received.'),
 });
 
 export const step = Type.Object({
@@ -65,9 +65,16 @@ export const step = Type.Object({
   compensationStartedAt: Type.Optional(time('When the compensation began.')),
   compensationEndedAt: Type.Optional(time('When the compensation ended.')),
   compensationLastError: Type.Optional(Type.String()),
+  outcomeUnknown: Type.Optional(
+    Type.Boolean({
+      description:
+        'True on a resolved call that may have taken effect all the same. Check the provider before you pay by other means.',
+    }),
+  ),
   compensationOutcome: Type.Optional(
     Type.String({
-      description: '`voided` means that the step had not taken effect.',
+      description:
+        '`voided` means that the step had not taken effect, or that a hold was released.',
       examples: ['refunded', 'released', 'voided'],
     }),
   ),

@@ -1,11 +1,13 @@
+import { isHold } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
-import type { OrderDocument as CurrentDocument } from '../../orders/documents.js';
+import type { OrderDocument as CurrentDocument, StepDocument } from '../../orders/documents.js';
 import { isFinal, isWaiting } from '../../saga/common/index.js';
 import type { Intervention, SagaStatus, StepRecord } from '../../saga/common/index.js';
 import { labelsOf } from '../../workflows/order-saga.js';
 
 /** The fields that an API of the first release does not send. */
 type LaterField =
+  | 'attention'
   | 'tenant'
   | 'reference'
   | 'metadata'
@@ -39,6 +41,19 @@ export const actorOf = ({ who, operator = who }: Pick<Intervention, 'who' | 'ope
 export const stateOf = (step: StepRecord | undefined): string =>
   step?.state === 'running' && isWaiting(step) ? 'waiting' : (step?.state ?? 'pending');
 
+/** A step's verbs in this order. With manual capture the payment is a hold, until the capture may have charged it. */
+export function verbsOf(steps: readonly StepDocument[], name: string): ReturnType<typeof labelsOf> {
+  const capture = steps.find((step) => step.name === 'capture');
+  if (name !== 'payment' || capture === undefined) return labelsOf(name);
+  if (isHold(steps)) return { run: 'Authorize', compensate: 'Release hold' };
+  const isCharged =
+    capture.state === 'done' || steps.some((step) => step.compensationOutcome === 'refunded');
+  return { run: 'Authorize', compensate: isCharged ? 'Refund' : 'Release hold or refund' };
+}
+
+export const isOverdue = (order: OrderDocument | undefined): boolean =>
+  order?.attention?.includes('overdue') === true;
+
 export interface Change {
   readonly text: string;
   /** ISO 8601, where the order says when; most changes were when they were seen. */
@@ -56,26 +71,28 @@ export function changes(
   const forward = after.steps.flatMap((step) =>
     stateOf(step) === stateOf(earlier(step))
       ? []
-      : [{ text: `${labelsOf(step.name).run} ${stateOf(step)}, key ${step.key}` }],
+      : [{ text: `${verbsOf(after.steps, step.name).run} ${stateOf(step)}, key ${step.key}` }],
   );
   // Undos run newest first.
   const back = [...after.steps].reverse().flatMap((step) => {
-    const undo = labelsOf(step.name).compensate;
+    const undo = verbsOf(after.steps, step.name).compensate;
     const said = step.interventions?.slice(earlier(step)?.interventions?.length ?? 0) ?? [];
     const isChanged = step.compensationState !== (earlier(step)?.compensationState ?? 'none');
+    const doubt = step.outcomeUnknown ? ' (outcome unknown)' : '';
     return [
       ...said.map((one) => ({
         text: `${actorOf(one)} asked to ${one.action} the ${undo}: ${one.why}`,
         at: one.at,
       })),
       ...(isChanged
-        ? [{ text: `${undo} ${step.compensationState}, key ${step.compensationKey}` }]
+        ? [{ text: `${undo} ${step.compensationState}${doubt}, key ${step.compensationKey}` }]
         : []),
     ];
   });
+  const overdue = isOverdue(after) && !isOverdue(before) ? [{ text: 'Order overdue' }] : [];
   return after.status === 'compensating'
-    ? [...forward, ...status, ...back]
-    : [...forward, ...back, ...status];
+    ? [...forward, ...status, ...back, ...overdue]
+    : [...forward, ...back, ...status, ...overdue];
 }
 
 function endOf(order: OrderDocument): Change {

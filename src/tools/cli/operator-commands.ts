@@ -2,6 +2,7 @@ import { Argument, Option } from 'commander';
 import type { Command } from 'commander';
 import { STEPS_WITH_COMPENSATION } from '../../workflows/order-saga.js';
 import type { StepName } from '../../workflows/order-saga.js';
+import { AFTER_RESOLVE } from '../api-client/advice.js';
 import type { OperatorsWord } from './api.js';
 import { integer, sku } from './arguments.js';
 import { withJson } from './command.js';
@@ -42,13 +43,15 @@ ${EXIT_CODES_HELP}`,
 
   withJson(program.command('doctor'))
     .description(
-      'Check the servers, schema, worker, schedules, clocks, Stripe and refunds, and say what to do.',
+      'Check the servers, schema, worker, schedules, clocks, Stripe, orders and refunds, and say what to do.',
     )
     .addHelpText(
       'after',
       `
 Changes nothing. Takes the same variables as explain, and TASK_QUEUE and IDEMPOTENCY_TTL_SECONDS, as the worker has them.
 It also takes PAYMENT_PROVIDER, PAYMENT_CAPABILITIES and PAYMENT_CAPTURE, as the API has them.
+To find overdue orders it needs the API's STEP_TIMEOUT_MS, STEP_DEADLINE_MS, ATTENTION_AFTER_SECONDS and
+PAYMENT_ACTION_TIMEOUT_SECONDS.
 It exits with 5 if a check fails. Warnings do not change the exit code.
 ${EXIT_CODES_HELP}`,
     )
@@ -127,8 +130,10 @@ After ctrl-c, run the same command to retry those that are still stuck.`,
 
   word(
     'resolve',
-    'Stop retrying a stuck compensation. You then settle it by other means.',
-    `Example:
+    'Stop retrying a stuck compensation, to settle it by other means.',
+    `${AFTER_RESOLVE}
+
+Example:
   npx order-saga ops resolve ORD-0190… payment --who ada --why "to be refunded by bank transfer"`,
   )
     .argument('<order>', 'an order id, ORD-…')

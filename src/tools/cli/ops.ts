@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StepName } from '../../workflows/order-saga.js';
+import { AFTER_RESOLVE } from '../api-client/advice.js';
 import { slugOf } from '../api-client/http.js';
 import type { Answer } from '../api-client/http.js';
 import { apiFor, ask, demandOperator, orderPath, refused } from './api.js';
@@ -50,9 +51,10 @@ export async function settle(
     terminal.out(
       action === 'retry'
         ? `${orderId}: the ${step} compensation is retried now.`
-        : `${orderId}: the request was accepted. Settle it by other means only after the order shows the ${step} compensation as "resolved".`,
+        : `${orderId}: the resolve of the ${step} compensation is stored. ${AFTER_RESOLVE}`,
     );
-    terminal.note(`Next: npx order-saga watch ${orderId} --operator`);
+    const next = action === 'retry' ? 'watch' : 'status';
+    terminal.note(`Next: npx order-saga ${next} ${orderId} --operator`);
   }
   return EXIT.done;
 }

@@ -4,7 +4,8 @@ import type { RefundDocument, StepDocument } from '../../orders/documents.js';
 import { isWaiting } from '../../saga/common/index.js';
 import type { SagaStatus } from '../../saga/common/index.js';
 import { orderSaga } from '../../workflows/order-saga.js';
-import { actorOf, money, stateOf, STATUS_WORDS } from '../api-client/order.js';
+import { adviceFor, overdueAdvice } from '../api-client/advice.js';
+import { actorOf, isOverdue, money, stateOf, STATUS_WORDS } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
 import { refundLines } from './refund-text.js';
 import { indented, plain, table } from './terminal.js';
@@ -18,8 +19,10 @@ const COLOURS: Readonly<Record<SagaStatus, Style>> = {
   cancelled: 'yellow',
 };
 
-export const paintedStatus = ({ paint }: Terminal, status: SagaStatus): string =>
-  paint(COLOURS[status], STATUS_WORDS[status]);
+export const paintedStatus = (
+  { paint }: Terminal,
+  { status, attention = [] }: Pick<OrderDocument, 'status' | 'attention'>,
+): string => paint(attention.length > 0 ? 'red' : COLOURS[status], STATUS_WORDS[status]);
 
 /** An order as `status` shows it. */
 export function orderLines(
@@ -32,12 +35,13 @@ export function orderLines(
     table(factsOf(order)),
     table(order.steps.flatMap(stepRows).map((row) => row.map(plain))),
     order.steps.flatMap(errorLines),
+    order.steps.flatMap(adviceLines),
     refundLines(terminal, refunds),
     [moneyStatement(order, refunds)],
-    isPaymentPending(order) ? pendingPaymentLines(order.orderId, order.nextAction) : [],
+    nextLines(order),
   ].filter((lines) => lines.length > 0);
   return [
-    `${terminal.paint('bold', order.orderId)}  ${paintedStatus(terminal, order.status)}${reason}`,
+    `${terminal.paint('bold', order.orderId)}  ${paintedStatus(terminal, order)}${reason}`,
     ...sections.flatMap((lines, index) => [...(index === 0 ? [] : ['']), ...indented(lines)]),
   ];
 }
@@ -47,6 +51,7 @@ function factsOf(order: OrderDocument): readonly (readonly string[])[] {
   const canceller = cancelRequest?.who ?? cancelRequest?.operator;
   const by = canceller === undefined ? '' : ` by ${actorOf({ ...cancelRequest, who: canceller })}`;
   const facts: readonly (readonly [string, string | null | undefined])[] = [
+    ['attention', order.attention?.join(', ')],
     ['amount', money(order.amount, currency)],
     ['refunded', amountRefunded > 0 ? money(amountRefunded, currency) : null],
     ['tenant', order.tenant],
@@ -94,6 +99,19 @@ const errorLines = ({ name, lastError, compensationLastError }: StepDocument): r
       : []),
   ].map(plain);
 
+function adviceLines(step: StepDocument): readonly string[] {
+  const advice = adviceFor(step, 'compensationState');
+  return advice === undefined ? [] : [`${plain(step.name)} compensation: ${advice}`];
+}
+
+/** The row of an overdue order may still show a wait that the customer has finished. */
+function nextLines(order: OrderDocument): readonly string[] {
+  if (isOverdue(order)) {
+    return [overdueAdvice(order.status === 'confirmed' ? 'refund' : 'order')];
+  }
+  return isPaymentPending(order) ? pendingPaymentLines(order.orderId, order.nextAction) : [];
+}
+
 export const isPaymentPending = ({ status, steps }: OrderDocument): boolean =>
   status === 'processing' && steps.some(isWaiting);
 
@@ -124,16 +142,19 @@ export function listLines(
 ): readonly string[] {
   const head = ['ORDER', 'STATUS', 'AMOUNT', 'USER', 'CREATED', 'REASON', 'REFERENCE'];
   return table([
-    [...head, ...(withTenant ? ['TENANT'] : [])].map((name) => terminal.paint('bold', name)),
+    [...head, ...(withTenant ? ['TENANT'] : []), 'ATTENTION'].map((name) =>
+      terminal.paint('bold', name),
+    ),
     ...orders.map((order) => [
       order.orderId,
-      paintedStatus(terminal, order.status),
+      paintedStatus(terminal, order),
       money(order.amount, order.currency),
       plain(order.userId ?? '-'),
       order.createdAt,
       order.reason ?? '-',
       plain(order.reference ?? '-'),
       ...(withTenant ? [order.tenant ?? '-'] : []),
+      plain(order.attention?.join() || '-'),
     ]),
   ]);
 }

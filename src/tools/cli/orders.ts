@@ -1,4 +1,5 @@
 import { isFinal } from '../../saga/common/index.js';
+import { hasResolve } from '../api-client/advice.js';
 import { CallError } from '../api-client/http.js';
 import { changes, timeOf } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
@@ -14,7 +15,7 @@ import {
   paintedStatus,
   pendingPaymentLines,
 } from './order-text.js';
-import { retryRefundHint } from './refund-text.js';
+import { retryRefundHints } from './refund-text.js';
 import { refundsOf } from './refunds.js';
 import { plain } from './terminal.js';
 
@@ -31,11 +32,13 @@ export async function status(
   else {
     const refunds = order.status === 'confirmed' ? await refundsOf(api, orderId) : [];
     for (const line of orderLines(terminal, order, refunds)) terminal.out(line);
-    for (const refund of refunds) if (refund.needsAttention) terminal.note(retryRefundHint(refund));
+    for (const hint of refunds.flatMap(retryRefundHints)) terminal.note(hint);
   }
-  for (const { name, compensationState } of order.steps) {
-    if (compensationState !== 'stuck') continue;
-    terminal.note(`Once the cause is fixed: npx order-saga ops retry ${orderId} ${name} --why "…"`);
+  for (const step of order.steps) {
+    if (step.compensationState !== 'stuck' || hasResolve(step)) continue;
+    terminal.note(
+      `Once the cause is fixed: npx order-saga ops retry ${orderId} ${step.name} --why "…"`,
+    );
   }
   return EXIT.done;
 }
@@ -64,7 +67,7 @@ export async function watch(
       return;
     }
     if (before === undefined) {
-      terminal.out(`${terminal.paint('bold', orderId)}  ${paintedStatus(terminal, after.status)}`);
+      terminal.out(`${terminal.paint('bold', orderId)}  ${paintedStatus(terminal, after)}`);
     }
     // What had happened before has no time, unless the order says when.
     for (const { text, at = before && after.updatedAt } of changes(before, after)) {
@@ -132,6 +135,7 @@ export async function cancel(
 
 export interface ListOptions extends AsOperator {
   readonly status?: string;
+  readonly attention?: boolean;
   readonly user?: string;
   /** An order id, a reference, a user id or an idempotency key. */
   readonly search?: string;
@@ -158,12 +162,14 @@ export async function list(context: Context, options: ListOptions): Promise<Exit
   if (operator) await demandOperator(api);
   const filters = { q: search, reference, createdFrom, createdTo, tenant };
   // An operator who is not searching gets the orders that need one.
-  const isQueue = operator && Object.values(filters).every((value) => value === undefined);
-  const status = options.status ?? (isQueue ? 'needs_attention' : 'all');
+  const { status } = options;
+  const isQueue =
+    operator && [status, ...Object.values(filters)].every((value) => value === undefined);
   const query = new URLSearchParams();
   const wanted = {
     ...filters,
     status: status === 'all' ? undefined : status,
+    attention: isQueue || options.attention ? 'true' : undefined,
     userId: options.user,
     limit: options.limit?.toString(),
     cursor: options.cursor,

@@ -38,7 +38,7 @@ Examples:
   npx order-saga submit --user ada --amount 1000 --key k1  run it again to replay the response
   npx order-saga explain k1                                the records and ledger entries of this key
   npx order-saga refund ORD-0190… --amount 300             a partial refund
-  npx order-saga list --status needs_attention
+  npx order-saga list --attention                          the orders that need an operator
   npx order-saga doctor
 ${SERVERS_HELP}
 ${EXIT_CODES_HELP}`,
@@ -121,6 +121,7 @@ ${EXIT_CODES_HELP}`,
         'all',
       ]),
     )
+    .option('--attention', 'only orders that need an operator')
     .option('-u, --user <id>', 'only orders of this user')
     .option('-q, --search <text>', 'an exact order id, reference, user id or idempotency key')
     .option('--reference <text>', 'your own order number')

@@ -1,12 +1,15 @@
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import { LARGEST_AMOUNT } from '../../domain/limits.js';
-import type { AsOperator, OperatorsWord } from './api.js';
+import { refundSaga } from '../../workflows/refund-saga.js';
+import { AFTER_RESOLVE } from '../api-client/advice.js';
+import type { AsOperator } from './api.js';
 import { integer } from './arguments.js';
 import { operatorOption, withJson, withKey } from './command.js';
 import type { Run } from './command.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
 import { listRefunds, listStuckRefunds, refund, settleRefund } from './refunds.js';
-import type { RefundOptions } from './refunds.js';
+import type { RefundActionOptions, RefundOptions } from './refunds.js';
 
 /** The list is not called `refunds`, because one lost letter would then refund the order. */
 export function addRefundCommands(program: Command, run: Run): void {
@@ -56,8 +59,8 @@ export function addStuckRefundCommands(ops: Command, run: Run): void {
     ['retry', 'Repeat a stuck refund now, under the same key.', 'the payment service is repaired'],
     [
       'resolve',
-      'End a stuck refund as succeeded: the money was returned by other means.',
-      'refunded by bank transfer',
+      `Stop retrying a stuck refund or restock, to settle it by other means. ${AFTER_RESOLVE}`,
+      'to be refunded by bank transfer',
     ],
   ] as const;
   for (const [action, description, why] of actions) {
@@ -65,13 +68,18 @@ export function addStuckRefundCommands(ops: Command, run: Run): void {
       .description(description)
       .argument('<order>', 'an order id, ORD-…')
       .argument('<refund>', 'a refund id, REF-…')
+      .addOption(
+        new Option('--step <step>', 'default: the stuck step').choices(
+          Object.keys(refundSaga.steps),
+        ),
+      )
       .requiredOption('--why <text>', 'the reason, stored with the refund')
       .option('--who <name>', 'stored beside the name of the token')
       .addHelpText(
         'after',
-        `\nExample:\n  npx order-saga ops ${action}-refund ORD-0190… REF-5c1e… --who ada --why "${why}"`,
+        `\nExample:\n  npx order-saga ops ${action}-refund ORD-0190… REF-5c1e… --step refund --who ada --why "${why}"`,
       )
-      .action((orderId: string, refundId: string, options: OperatorsWord) =>
+      .action((orderId: string, refundId: string, options: RefundActionOptions) =>
         run(options, (context) => settleRefund(context, action, { orderId, refundId }, options)),
       );
   }

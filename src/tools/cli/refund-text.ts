@@ -1,4 +1,5 @@
-import type { RefundDocument } from '../../orders/documents.js';
+import type { RefundDocument, StepDocument } from '../../orders/documents.js';
+import { adviceFor, hasResolve } from '../api-client/advice.js';
 import { actorOf, money } from '../api-client/order.js';
 import { plain, table } from './terminal.js';
 import type { Terminal } from './terminal.js';
@@ -37,15 +38,27 @@ function detailsOf({ reason, failureCode, who, operator, steps }: RefundDocument
     reason && `reason: ${reason}`,
     actor && `requested by ${actorOf({ who: actor, operator: operator ?? actor })}`,
     failureCode && `failure code: ${failureCode}`,
-    ...steps.flatMap(({ name, state, lastError, interventions = [] }) => [
-      // An operator pays by other means only if the service has not paid.
-      (name === 'restock' || interventions.length > 0) && `${name}: ${state}`,
-      lastError && `last error of ${name}: ${lastError}`,
-      ...interventions.map((one) => `${one.action} at ${one.at} by ${actorOf(one)}: ${one.why}`),
-    ]),
+    ...steps.flatMap(stepDetailsOf),
   ].filter((line): line is string => Boolean(line));
 }
 
-/** The command that an operator runs next for a stuck refund. */
-export const retryRefundHint = ({ orderId, refundId }: RefundDocument): string =>
-  `Once the cause is fixed: npx order-saga ops retry-refund ${orderId} ${refundId} --why "…"`;
+function stepDetailsOf(step: StepDocument): (string | undefined)[] {
+  const { name, state, lastError, interventions = [] } = step;
+  const advice = adviceFor(step, 'state');
+  const isNotable = name === 'restock' || interventions.length > 0 || advice !== undefined;
+  return [
+    isNotable ? `${name}: ${state}` : undefined,
+    lastError && `last error of ${name}: ${lastError}`,
+    ...interventions.map((one) => `${one.action} at ${one.at} by ${actorOf(one)}: ${one.why}`),
+    advice,
+  ];
+}
+
+/** The command that an operator runs next, if the refund has a stuck step that can be retried. */
+export const retryRefundHints = ({ orderId, refundId, steps }: RefundDocument): string[] =>
+  steps
+    .filter((step) => step.state === 'stuck' && !hasResolve(step))
+    .map(
+      ({ name }) =>
+        `Once the cause is fixed: npx order-saga ops retry-refund ${orderId} ${refundId} --step ${name} --why "…"`,
+    );

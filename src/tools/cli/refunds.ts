@@ -1,5 +1,6 @@
 import type { RefundDocument } from '../../orders/documents.js';
 import { REFUND_FAILED } from '../../orders/refund-responses.js';
+import { AFTER_RESOLVE } from '../api-client/advice.js';
 import { slugOf } from '../api-client/http.js';
 import { money } from '../api-client/order.js';
 import { apiFor, ask, callerOf, demand, demandOperator, orderPath, refused } from './api.js';
@@ -8,7 +9,7 @@ import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import { keyedJson, postOnce } from './keyed-request.js';
 import type { KeyedOptions, KeyedResponse } from './keyed-request.js';
-import { paintedRefundStatus, refundLines, retryRefundHint } from './refund-text.js';
+import { paintedRefundStatus, refundLines, retryRefundHints } from './refund-text.js';
 import { plain } from './terminal.js';
 import type { Terminal } from './terminal.js';
 
@@ -81,7 +82,7 @@ function show(
   if (isReplayed) out('  replayed  the key was used before, so no second refund was made');
   if (status === 'failed') note('The money was not returned. To try again, use a new key.');
   if (status === 'pending') note(`For its outcome, run the same command with --key ${key}`);
-  if (current?.needsAttention === true) note(retryRefundHint(current));
+  if (current !== null) for (const hint of retryRefundHints(current)) note(hint);
 }
 
 /** An order's refunds, oldest first. An API of an earlier release has none. */
@@ -125,9 +126,14 @@ function showList(
   }
   if (refunds.length === 0) terminal.note('There are no such refunds.');
   for (const line of refundLines(terminal, refunds, withOrder)) terminal.out(line);
-  const stuck = refunds.find(({ needsAttention }) => needsAttention);
-  if (stuck !== undefined) terminal.note(retryRefundHint(stuck));
+  const [hint] = refunds.flatMap(retryRefundHints);
+  if (hint !== undefined) terminal.note(hint);
   return EXIT.done;
+}
+
+export interface RefundActionOptions extends OperatorsWord {
+  /** Default: the stuck step. */
+  readonly step?: string;
 }
 
 /** `ops retry-refund` and `ops resolve-refund`. */
@@ -135,12 +141,12 @@ export async function settleRefund(
   context: Context,
   action: 'retry' | 'resolve',
   { orderId, refundId }: Pick<RefundDocument, 'orderId' | 'refundId'>,
-  { who, why }: OperatorsWord,
+  { who, why, step }: RefundActionOptions,
 ): Promise<ExitCode> {
   const { terminal } = context;
   const api = await apiFor(context, 'operator');
   const path = `${refundPath(orderId, refundId)}/${action}`;
-  const response = await ask(api, path, { method: 'POST', body: { who, why } });
+  const response = await ask(api, path, { method: 'POST', body: { who, why, step } });
   if (response.status >= 400) throw refused(api, response, 'order or refund');
   if (terminal.json) {
     terminal.out(JSON.stringify(response.json));
@@ -149,7 +155,7 @@ export async function settleRefund(
   terminal.out(
     action === 'retry'
       ? `${refundId}: the stuck call is repeated now, under the same key.`
-      : `${refundId}: the stuck call counts as done, and is not repeated.`,
+      : `${refundId}: the resolve is stored. ${AFTER_RESOLVE}`,
   );
   terminal.note(`Next: npx order-saga list-refunds ${orderId} --operator`);
   return EXIT.done;

@@ -63,10 +63,9 @@ function show(terminal: Terminal, { key, status, json, isReplayed }: KeyedRespon
   const { out, note, paint } = terminal;
   const orderId = String(json['orderId']);
   const slug = slugOf(json);
-  const word = paintedStatus(
-    terminal,
-    status === 201 ? 'confirmed' : status === 202 ? 'processing' : 'cancelled',
-  );
+  const word = paintedStatus(terminal, {
+    status: status === 201 ? 'confirmed' : status === 202 ? 'processing' : 'cancelled',
+  });
   out(`${paint('bold', orderId)}  ${word}${slug === '' ? '' : `, ${slug}`}`);
   if (slug !== '') {
     out(`  ${String(json['title'])}.`);

@@ -1,11 +1,12 @@
 /** The orders and refunds that need an operator. */
+import { attentionLabel } from '../api-client/advice.js';
 import { need } from './api.js';
 import type { RefundDocument } from './documents.js';
 import { Failure, Time } from './labels.js';
 import { OrderLink } from './order-list.js';
 import type { ListedOrders } from './order-list.js';
 import { LINKS } from './route.js';
-import { stuckCompensations, stuckRefund } from './stuck.js';
+import { stuckCompensations, stuckRefundSteps } from './stuck.js';
 import type { Stuck } from './stuck.js';
 import { usePolled } from './use-polled.js';
 import type { Polled } from './use-polled.js';
@@ -13,11 +14,12 @@ import type { Polled } from './use-polled.js';
 const REFRESH_MS = 5_000;
 /** The most that the API returns of each kind. */
 const LIMIT = 100;
-const ORDERS = `/orders?status=needs_attention&limit=${LIMIT}`;
+const ORDERS = `/orders?attention=true&limit=${LIMIT}`;
 
 interface Case {
   readonly orderId: string;
   readonly createdAt: string;
+  readonly attention: readonly string[];
   readonly stuck: readonly Stuck[];
 }
 
@@ -33,10 +35,22 @@ export function useAttention(token: string): Polled<Attention> {
       need<ListedOrders>(ORDERS, { token, signal }),
       need<{ refunds: readonly RefundDocument[] }>('/refunds/needing-attention', { token, signal }),
     ]);
-    const cases = [
-      ...orders.map((order) => ({ ...order, stuck: stuckCompensations(order) })),
-      ...refunds.map((refund) => ({ ...refund, stuck: [stuckRefund(refund)] })),
-    ];
+    const byOrder = new Map<string, Case>(
+      orders.map((order) => [order.orderId, { ...order, stuck: stuckCompensations(order) }]),
+    );
+    for (const refund of refunds) {
+      // After a restore, a refund's order may be missing for a while.
+      const known = byOrder.get(refund.orderId) ?? {
+        ...refund,
+        attention: ['refund-stuck'],
+        stuck: [],
+      };
+      byOrder.set(refund.orderId, {
+        ...known,
+        stuck: [...known.stuck, ...stuckRefundSteps(refund)],
+      });
+    }
+    const cases = [...byOrder.values()];
     cases.sort((one, other) => one.createdAt.localeCompare(other.createdAt));
     return { cases, hasMore: nextCursor !== null || refunds.length === LIMIT };
   };
@@ -60,7 +74,8 @@ export function AttentionPage({ data, failure }: Polled<Attention>) {
     <>
       <h1>Needs an operator</h1>
       <p class="quiet">
-        Stuck compensations and refunds, oldest first. Open one to retry or resolve it.
+        Orders that are overdue, or whose compensation or refund is stuck, oldest first. Open one to
+        see what to do.
       </p>
       <Failure text={failure} />
       {data?.cases.length === 0 && failure === '' && (
@@ -71,16 +86,20 @@ export function AttentionPage({ data, failure }: Polled<Attention>) {
           <thead>
             <tr>
               <th>Order</th>
+              <th>Why</th>
               <th>What is stuck</th>
               <th>Last error</th>
               <th>Created</th>
             </tr>
           </thead>
           <tbody>
-            {data.cases.map(({ orderId, createdAt, stuck }) => (
-              <tr key={`${orderId} ${createdAt}`}>
+            {data.cases.map(({ orderId, createdAt, attention, stuck }) => (
+              <tr key={orderId}>
                 <td>
                   <OrderLink orderId={orderId} />
+                </td>
+                <td>
+                  <span class="badge bad">{attention.map(attentionLabel).join(' · ')}</span>
                 </td>
                 <td class="main">{stuck.map(({ name }) => name).join(', ')}</td>
                 <td>{stuck.flatMap(({ lastError }) => lastError ?? []).join('; ')}</td>
@@ -95,7 +114,7 @@ export function AttentionPage({ data, failure }: Polled<Attention>) {
       {data?.hasMore === true && (
         <p>
           This page has at most {LIMIT} orders and {LIMIT} refunds.{' '}
-          <a href={LINKS.orders({ status: 'needs_attention' })}>List all these orders</a>.
+          <a href={LINKS.orders({ attention: 'true' })}>List all these orders</a>.
         </p>
       )}
     </>

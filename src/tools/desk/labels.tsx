@@ -1,19 +1,26 @@
 /** How statuses, times and errors look on every page. */
 import type { SagaStatus } from '../../saga/common/index.js';
-import type { OrderDocument } from './documents.js';
+import { attentionLabel } from '../api-client/advice.js';
+import type { OrderDocument } from '../api-client/order.js';
 import type { Tone } from './timeline.js';
 
 export const STATUSES: Readonly<Record<SagaStatus, readonly [label: string, tone: Tone]>> = {
   processing: ['Processing', 'busy'],
   compensating: ['Compensating', 'busy'],
-  needs_attention: ['Needs an operator', 'bad'],
+  needs_attention: [attentionLabel('compensation-stuck'), 'bad'],
   confirmed: ['Confirmed', 'good'],
   cancelled: ['Cancelled', 'calm'],
 };
 
+/** The status, followed by any further reason why the order needs an operator. */
 export function Status({ order }: { readonly order: OrderDocument }) {
   const [label, tone] = STATUSES[order.status];
-  return <span class={`badge ${tone}`}>{label}</span>;
+  const reasons = (order.attention ?? []).map(attentionLabel).filter((reason) => reason !== label);
+  return (
+    <span class={`badge ${reasons.length > 0 ? 'bad' : tone}`}>
+      {[label, ...reasons].join(' · ')}
+    </span>
+  );
 }
 
 const TIME = new Intl.DateTimeFormat(undefined, {

@@ -28,6 +28,7 @@ export function OrderList({ tokens, query }: OrderListProps) {
   const filters = {
     q: value('q'),
     status: value('status'),
+    attention: value('attention'),
     from: value('from'),
     to: value('to'),
     tenant: isOperator ? value('tenant') : '',
@@ -87,6 +88,14 @@ export function OrderList({ tokens, query }: OrderListProps) {
                   {label}
                 </option>
               ))}
+            </select>
+          </label>
+          <label>
+            Needs an operator
+            <select name="attention" onChange={apply}>
+              <option value="">Any</option>
+              <option value="true">Yes</option>
+              <option value="false">No</option>
             </select>
           </label>
           {isOperator && (

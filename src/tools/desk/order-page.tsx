@@ -2,12 +2,19 @@ import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { moneyStatement, pendingAmount } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
+import { isOverdue } from '../api-client/order.js';
 import { CancelDialog } from './cancel-dialog.js';
 import type { DialogProps } from './confirm-dialog.js';
 import { Failure, Status } from './labels.js';
 import { Details, Items, Metadata, Timeline } from './order-sections.js';
 import { RefundDialog } from './refund-dialog.js';
-import { stuckCompensations, StuckDialog, StuckNotice, stuckRefund } from './stuck.js';
+import {
+  OverdueNotice,
+  stuckCompensations,
+  StuckDialog,
+  StuckNotice,
+  stuckRefundSteps,
+} from './stuck.js';
 import { timelineOf } from './timeline.js';
 import { tokenOf } from './tokens.js';
 import type { Tokens } from './tokens.js';
@@ -40,10 +47,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
 
   const { order, refunds, deliveries } = data;
   const refundable = order.amount - order.amountRefunded - pendingAmount(refunds);
-  const allStuck = [
-    ...stuckCompensations(order),
-    ...refunds.filter(({ needsAttention }) => needsAttention).map(stuckRefund),
-  ];
+  const allStuck = [...stuckCompensations(order), ...refunds.flatMap(stuckRefundSteps)];
   const props: DialogProps = {
     token,
     onClose: (done) => {
@@ -90,6 +94,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
         {notice}
       </p>
       <Failure text={failure && `This page may be out of date. ${failure}`} />
+      {isOverdue(order) && <OverdueNotice order={order} refunds={refunds} />}
       {allStuck.map((stuck) => (
         <StuckNotice
           key={`${stuck.path} ${stuck.name}`}

@@ -1,7 +1,8 @@
-/** Stuck compensations and stuck refunds, and what an operator can do about them. */
+/** What needs an operator on an order's page, and what they can do about it. */
 import { ORDER_LIMITS } from '../../domain/limits.js';
 import { formatMoney } from '../../domain/money.js';
 import type { Intervention } from '../../saga/common/index.js';
+import { adviceFor, AFTER_RESOLVE, overdueAdvice } from '../api-client/advice.js';
 import { need } from './api.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
@@ -19,8 +20,9 @@ export interface Stuck {
   readonly lastAction: Intervention | undefined;
   /** The path that takes `/retry` and `/resolve`. */
   readonly path: string;
-  /** The step to name in the body. A refund needs none. */
-  readonly step?: string;
+  readonly step: string;
+  /** Set if a resolve is stored, after which the step takes no other action. */
+  readonly advice: string | undefined;
 }
 
 export function stuckCompensations(order: OrderDocument): Stuck[] {
@@ -35,21 +37,26 @@ export function stuckCompensations(order: OrderDocument): Stuck[] {
       lastAction: step.interventions?.at(-1),
       path: `/orders/${order.orderId}/undo`,
       step: step.name,
+      advice: adviceFor(step, 'compensationState'),
     };
   });
 }
 
-/** @param refund one that needs an operator. */
-export function stuckRefund({ orderId, refundId, amount, currency, steps }: RefundDocument): Stuck {
-  const step = steps.find(({ state }) => state === 'stuck');
-  const isMoney = step?.name !== 'restock';
-  return {
-    name: `${isMoney ? 'Refund' : 'Restock after the refund'} of ${formatMoney(amount, currency)}`,
-    isMoney,
-    lastError: step?.lastError,
-    lastAction: step?.interventions?.at(-1),
-    path: `/orders/${orderId}/refunds/${refundId}`,
-  };
+export function stuckRefundSteps(refund: RefundDocument): Stuck[] {
+  const { orderId, refundId, amount, currency } = refund;
+  const steps = refund.steps.filter(({ state }) => state === 'stuck');
+  return steps.map((step) => {
+    const isMoney = step.name === 'refund';
+    return {
+      name: `${isMoney ? 'Refund' : 'Restock after the refund'} of ${formatMoney(amount, currency)}`,
+      isMoney,
+      lastError: step.lastError,
+      lastAction: step.interventions?.at(-1),
+      path: `/orders/${orderId}/refunds/${refundId}`,
+      step: step.name,
+      advice: adviceFor(step, 'state'),
+    };
+  });
 }
 
 interface StuckNoticeProps {
@@ -59,7 +66,7 @@ interface StuckNoticeProps {
 }
 
 export function StuckNotice({ stuck, isOperator, onAction }: StuckNoticeProps) {
-  const { name, lastError, lastAction } = stuck;
+  const { name, lastError, lastAction, advice } = stuck;
   return (
     <div class="card stuck">
       <h2>{name} needs an operator</h2>
@@ -69,7 +76,9 @@ export function StuckNotice({ stuck, isOperator, onAction }: StuckNoticeProps) {
           It is still stuck after the retry of <Time at={lastAction.at} />.
         </p>
       )}
-      {isOperator ? (
+      {advice !== undefined ? (
+        <p>{advice}</p>
+      ) : isOperator ? (
         <div class="buttons">
           <button type="button" class="primary" onClick={() => onAction('retry')}>
             Retry
@@ -80,6 +89,35 @@ export function StuckNotice({ stuck, isOperator, onAction }: StuckNoticeProps) {
         </div>
       ) : (
         <p>Enter an operator token to retry or resolve it.</p>
+      )}
+    </div>
+  );
+}
+
+interface OverdueNoticeProps {
+  readonly order: OrderDocument;
+  readonly refunds: readonly RefundDocument[];
+}
+
+export function OverdueNotice({ order, refunds }: OverdueNoticeProps) {
+  const subject = order.status === 'confirmed' ? 'refund' : 'order';
+  const open =
+    subject === 'order'
+      ? [order]
+      : refunds.filter(({ status, needsAttention }) => status === 'pending' && !needsAttention);
+  return (
+    <div class="card stuck">
+      <h2>{subject === 'order' ? 'This order' : 'A refund'} is overdue</h2>
+      <p>{overdueAdvice(subject)}</p>
+      {open.map(
+        ({ temporalUi, amount, currency }) =>
+          temporalUi !== null && (
+            <p key={temporalUi}>
+              <a href={temporalUi} target="_blank" rel="noreferrer">
+                Open the workflow of the {subject} of {formatMoney(amount, currency)}
+              </a>
+            </p>
+          ),
       )}
     </div>
   );
@@ -119,9 +157,7 @@ function consequenceOf({ isMoney, step }: Stuck, action: Action): string {
   if (action === 'retry') {
     return 'This repeats the call under the same idempotency key, so it cannot take effect twice. Fix the cause first.';
   }
-  const stops = 'This stops all further attempts, and you cannot reverse it.';
-  if (!isMoney) return `${stops} You then have to settle it in the other system yourself.`;
-  return step === undefined
-    ? `${stops} It records that the customer has the money back, and moves no money itself. Check with the payment provider first.`
-    : `${stops} It moves no money. Afterwards, check the payment with the provider, and return what is still charged yourself.`;
+  const counts = step === 'refund' ? ' The amount then counts as refunded.' : '';
+  const effect = isMoney ? ` It moves no money.${counts}` : '';
+  return `This stops all further attempts, and you cannot reverse it.${effect} ${AFTER_RESOLVE}`;
 }

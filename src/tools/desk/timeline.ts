@@ -2,6 +2,8 @@
 import { formatMoney } from '../../domain/money.js';
 import { isFinal } from '../../saga/common/index.js';
 import { labelsOf } from '../../workflows/order-saga.js';
+import { adviceFor } from '../api-client/advice.js';
+import { verbsOf } from '../api-client/order.js';
 import type { DeliveryDocument, OrderDocument, RefundDocument, StepDocument } from './documents.js';
 
 export type Tone = 'good' | 'bad' | 'busy' | 'calm';
@@ -95,11 +97,12 @@ function ofCancel({ cancelRequest: request }: OrderDocument): Entry[] {
   ];
 }
 
-function ofStep(name: string, step: StepDocument): Entry[] {
+function ofStep(name: string, step: StepDocument, advice?: string): Entry[] {
   const { state, waitingSince, startedAt, endedAt, attempts = 1 } = step;
   const [result, tone] = RESULTS[state] ?? [];
   if (result === undefined || tone === undefined) return [];
   const facts = {
+    'What to do': advice,
     Attempts: attempts > 1 ? attempts : undefined,
     'Last error': step.lastError,
     Key: step.key,
@@ -121,7 +124,11 @@ function ofCompensation(order: OrderDocument, step: StepDocument): Entry[] {
     at: step.compensationEndedAt ?? step.compensationStartedAt,
     title: `${title} (compensation)`,
     tone,
-    facts: { 'Last error': step.compensationLastError, Key: step.compensationKey },
+    facts: {
+      'What to do': adviceFor(step, 'compensationState'),
+      'Last error': step.compensationLastError,
+      Key: step.compensationKey,
+    },
   };
   return withActions(name, step, [entry], step.compensationState === 'stuck');
 }
@@ -147,7 +154,11 @@ function ofRefund(refund: RefundDocument): Entry[] {
     if (step.state === 'refused') return withActions(what, step, [], false);
     // The stored steps do not show a call that is in flight.
     const isInFlight = status === 'pending' && step.name === 'refund' && step.state === 'pending';
-    const entries = ofStep(what, isInFlight ? { ...step, state: 'running' } : step);
+    const entries = ofStep(
+      what,
+      isInFlight ? { ...step, state: 'running' } : step,
+      adviceFor(step, 'state'),
+    );
     return withActions(what, step, entries, step.state === 'stuck');
   });
   return [request, ...ofSteps, ...(status === 'failed' ? [failure] : [])];
@@ -191,8 +202,7 @@ function stepName(order: OrderDocument, { name }: StepDocument): string {
 }
 
 export function compensationName(order: OrderDocument, { name }: StepDocument): string {
-  if (name === 'payment' && isManualCapture(order)) return 'Void or refund';
-  return name === 'inventory' ? 'Stock release' : labelsOf(name).compensate;
+  return name === 'inventory' ? 'Stock release' : verbsOf(order.steps, name).compensate;
 }
 
 /** The name that the caller gave, beside the name of the operator's token. */

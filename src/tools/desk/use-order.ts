@@ -1,3 +1,4 @@
+import { paidAmount } from '../../domain/money-statement.js';
 import { isFinal } from '../../saga/common/index.js';
 import { watchOrder } from '../api-client/watch-order.js';
 import { API_BASE, need } from './api.js';
@@ -27,8 +28,7 @@ export function useOrder(orderId: string, token: string): Polled<OrderDetails> {
         need<Pick<OrderDetails, 'deliveries'>>(`${path}/deliveries`, { token, signal }),
       ]);
       // A refund may have ended between the reads, and the total must agree with the list.
-      const succeeded = refunds.filter(({ status }) => status === 'succeeded');
-      const amountRefunded = succeeded.reduce((sum, { amount }) => sum + amount, 0);
+      const amountRefunded = paidAmount(refunds);
       return {
         order: { ...order, ...(refunds.length > 0 && { amountRefunded }) },
         refunds,

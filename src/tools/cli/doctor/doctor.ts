@@ -7,6 +7,7 @@ import type { Surroundings } from '../surroundings.js';
 import { table } from '../terminal.js';
 import type { Style, Terminal } from '../terminal.js';
 import { httpChecks } from './api-checks.js';
+import { attentionChecks } from './attention-checks.js';
 import { warn } from './check.js';
 import type { Check } from './check.js';
 import { paymentChecks } from './payment-checks.js';
@@ -34,6 +35,7 @@ export async function doctor({ env: given, terminal }: Context): Promise<ExitCod
       ...httpChecks(surroundings),
       paymentChecks(surroundings),
       ...postgresChecks(config),
+      ...attentionChecks(config),
       ...temporalChecks(client, namespace, config),
     ]);
     return report(terminal, [...addressCheck(surroundings), ...checks.flat()]);

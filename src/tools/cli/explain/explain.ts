@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isOrderId } from '../../../domain/order-id.js';
-import { ConfigError, required } from '../../../platform/config.js';
+import { ConfigError, limitsOf, required } from '../../../platform/config.js';
 import {
   createPool,
   isDatabaseUnavailable,
@@ -104,6 +104,7 @@ export async function prove(
     onIdleError: () => undefined,
     connectTimeoutMs: CALL_TIMEOUT_MS,
   });
+  const store = createOrderEvidence(pool, limitsOf(config));
   const temporal = connectTemporal(temporalConfig(env));
   const look = async (): Promise<Proof> => {
     const evidence = await readEvidence();
@@ -121,7 +122,6 @@ export async function prove(
   }
 
   async function readEvidence(): Promise<Evidence> {
-    const store = createOrderEvidence(pool);
     const order = await reach('Postgres', findOrder());
     const { orderId, tenant } = order.input;
     // Before the ledger, which the service brings up to date when it reads from its provider.
@@ -162,12 +162,12 @@ export async function prove(
 
   async function findOrder(): Promise<OrderRow> {
     if (isOrderId(orderOrKey)) {
-      const order = await createOrderReader(pool).readOfAnyTenant(orderOrKey);
+      const order = await createOrderReader(pool, limitsOf(config)).readOfAnyTenant(orderOrKey);
       if (order !== undefined) return order;
     }
     const tenant = options.tenant ?? (await tenantOfToken());
     const workflowId = workflowIdFor('order-', { tenant, scope: SCOPE, key: orderOrKey });
-    const [newest] = await createOrderEvidence(pool).ordersOf(tenant, workflowId);
+    const [newest] = await store.ordersOf(tenant, workflowId);
     if (newest !== undefined) return newest;
     throw new CommandFailure(
       EXIT.refused,

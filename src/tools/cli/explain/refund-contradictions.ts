@@ -48,8 +48,9 @@ function moneyContradictions({ payment, charge }: Evidence, refund: RefundRow): 
     if (reported === undefined || reported.status === 'failed') return [];
     return [`${subject} has failed, and the payment service reports it as ${reported.status}`];
   }
-  // An operator who resolves a refund has returned the money by other means.
-  if (status === 'pending' || state === 'resolved') return [];
+  // An operator returns a resolved refund by other means, and may have done so for one whose result is lost.
+  if (state === 'resolved' || state === 'unknown') return [];
+  if (status === 'pending' && state !== 'done') return [];
   if (reported?.status === 'failed') {
     const code = reported.failureCode === undefined ? '' : ` (${reported.failureCode})`;
     return [`${subject} has succeeded, and the payment service reports it as failed${code}`];
@@ -65,7 +66,10 @@ function restockContradictions({ inventory }: Evidence, refund: RefundRow): read
     return [`the refund ${refund.id} was rejected and has released the reservation`];
   }
   // The release may be that of an earlier refund, which failed after its restock.
-  const isMissing = refund.status === 'confirmed' && state !== 'resolved' && releases.length === 0;
+  const isMissing =
+    refund.status === 'confirmed' &&
+    !['resolved', 'unknown'].includes(state) &&
+    releases.length === 0;
   return isMissing ? [`the refund ${refund.id} has restocked, and there is no release`] : [];
 }
 
@@ -94,7 +98,7 @@ function outsideContradictions(evidence: Evidence): readonly string[] {
   const resolved = refunds.filter((refund) => {
     const { key, state } = refundStep(refund, 'refund');
     return (
-      state === 'resolved' &&
+      (state === 'resolved' || state === 'unknown') &&
       !live.some((one) => one.refundKey === key && one.status === 'succeeded')
     );
   });

@@ -1,9 +1,10 @@
-import { refundStatusOf } from '../../../orders/documents.js';
+import { documentOfStep, refundStatusOf } from '../../../orders/documents.js';
 import { stepsOf } from '../../../orders/steps.js';
 import { stepKeys } from '../../../saga/common/index.js';
-import type { StepRecord } from '../../../saga/common/index.js';
-import { labelsOf, orderSaga } from '../../../workflows/order-saga.js';
-import { actorOf, money, stateOf } from '../../api-client/order.js';
+import type { PersistentField, StepRecord } from '../../../saga/common/index.js';
+import { orderSaga } from '../../../workflows/order-saga.js';
+import { adviceFor } from '../../api-client/advice.js';
+import { actorOf, money, stateOf, verbsOf } from '../../api-client/order.js';
 import { paintedStatus } from '../order-text.js';
 import { paintedRefundStatus } from '../refund-text.js';
 import { indented, plain, table } from '../terminal.js';
@@ -30,7 +31,8 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
     head('Order'),
     ...indented(
       table([
-        [order.id, paintedStatus(terminal, order.status), order.reason ?? ''],
+        [order.id, paintedStatus(terminal, order), order.reason ?? ''],
+        ...(order.attention.length > 0 ? [['attention', order.attention.join(', '), '']] : []),
         ['decision', order.decision ?? 'none yet', ''],
         ['amount', money(order.input.amountMinor, order.input.currency), ''],
       ]),
@@ -85,15 +87,15 @@ function stepLines({ order, ...services }: Evidence, name: BookedStep): readonly
   const record = steps.find((step) => step.name === name);
   const capture = name === 'payment' ? steps.find((step) => step.name === 'capture') : undefined;
   const { key, compensationKey } = stepKeys(orderSaga, order.id, name);
-  const { run, compensate } = labelsOf(name);
+  const { run, compensate } = verbsOf(steps.map(documentOfStep), name);
   const service = services[name];
   return [
     ...table([
-      callRow(service, capture ? 'Authorize' : run, stateOf(record), key),
+      callRow(service, run, stateOf(record), key),
       ...(capture ? [callRow(service, 'Capture', capture.state, capture.key)] : []),
       callRow(service, compensate, record?.compensationState ?? '', compensationKey),
     ]),
-    ...interventionLines(record),
+    ...(record ? operatorLines(record, 'compensationState') : []),
     ...ledgerLines(service.ledger),
   ];
 }
@@ -105,10 +107,16 @@ const callRow = (
   key: string,
 ): readonly string[] => [label, state, key, callsInWords(service, key)];
 
-const interventionLines = (step: StepRecord | undefined): readonly string[] =>
-  (step?.interventions ?? []).map(
-    (one) => `${one.action} at ${one.at} by ${actorOf(one)}: ${one.why}`,
-  );
+/** What operators did about a call, and what is left for them to do. */
+function operatorLines(step: StepRecord, field: PersistentField): readonly string[] {
+  const advice = adviceFor(step, field);
+  return [
+    ...(step.interventions ?? []).map(
+      (one) => `${one.action} at ${one.at} by ${actorOf(one)}: ${one.why}`,
+    ),
+    ...(advice === undefined ? [] : [`${step.name}: ${advice}`]),
+  ];
+}
 
 /** The payment as the service reports it now. */
 function chargeLines({ charge, order }: Evidence): readonly string[] {
@@ -150,7 +158,7 @@ function refundLines(
       callRow(payment, 'Refund', stateOf(repaid), repaid.key),
       ...(restock ? [callRow(inventory, 'Restock', restocked.state, restocked.key)] : []),
     ]),
-    ...[repaid, restocked].flatMap(interventionLines),
+    ...[repaid, restocked].flatMap((step) => operatorLines(step, 'state')),
   ];
   return [
     `${refund.id}  ${money(amountMinor, currency)}  ${status}${later}`,

@@ -33,7 +33,7 @@ export const EXPERIMENTS: readonly [Experiment, ...Experiment[]] = [
   {
     id: 'sold-out',
     label: 'Sold out',
-    description: 'The charge succeeds and the reservation fails, so the charge is refunded.',
+    description: 'The payment succeeds and the reservation fails, so the payment is reversed.',
     body: SOLD_OUT,
   },
   {
@@ -60,7 +60,7 @@ export const EXPERIMENTS: readonly [Experiment, ...Experiment[]] = [
     id: 'stuck-refund',
     label: 'Stuck refund',
     description:
-      'The items are sold out and the refund is rejected, so the order needs an operator.',
+      'The items are sold out and the payment cannot be reversed, so the order needs an operator.',
     body: SOLD_OUT,
     fault: { operation: 'refund', fault: 'error-before', status: 400 },
   },

@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import { documentOfRefund, documentOfRow } from '../../src/orders/documents.js';
+import type { OrderDocument } from '../../src/orders/documents.js';
+import type { StepRecord } from '../../src/saga/common/index.js';
+import { changes } from '../../src/tools/api-client/order.js';
+import type { Evidence, RefundEvidence } from '../../src/tools/cli/explain/evidence.js';
+import { evidenceLines } from '../../src/tools/cli/explain/show.js';
+import { orderLines } from '../../src/tools/cli/order-text.js';
+import { refundLines, retryRefundHints } from '../../src/tools/cli/refund-text.js';
+import type { Terminal } from '../../src/tools/cli/terminal.js';
+import { CONFIRMED, evidenceOf, SOLD_OUT } from './evidence.js';
+
+const UI = { namespace: 'default', temporalUiUrl: undefined };
+const TERMINAL = { paint: (_style: string, text: string) => text } as Terminal;
+const RESOLVE = {
+  interventions: [{ action: 'resolve', who: 'ada', why: 'x', at: 'then' }],
+} as const;
+
+const step = (name: string, fields: Partial<StepRecord>): StepRecord => ({
+  ...{ name, key: name, state: 'done', compensationKey: `undo-${name}`, compensationState: 'none' },
+  ...fields,
+});
+
+function withSteps(...steps: StepRecord[]): Evidence {
+  const evidence = evidenceOf(SOLD_OUT);
+  return { ...evidence, order: { ...evidence.order, steps } };
+}
+
+function refundWith(fields: Partial<StepRecord>): RefundEvidence {
+  const { order } = evidenceOf(CONFIRMED);
+  return {
+    ...order,
+    input: {
+      refundId: 'REF-1',
+      orderId: order.id,
+      amountMinor: 3,
+      currency: 'JPY',
+      restock: false,
+    },
+    steps: [step('refund', fields)],
+    ...{ request: {}, hasFailedLater: false, failedLaterCode: null, workflow: undefined },
+  };
+}
+
+const documentOf = ({ order }: Evidence): OrderDocument => documentOfRow(UI, order);
+const explained = (evidence: Evidence): string => evidenceLines(TERMINAL, evidence).join('\n');
+
+describe('the CLI’s advice after a resolve', () => {
+  for (const [state, fields, advice] of [
+    ['stuck', {}, /Do not return the money by hand while the step is stuck/],
+    ['done', {}, /The service succeeded before the resolve\. Do not return the money/],
+    ['resolved', {}, /Unless someone already has, return the money by hand/],
+    ['resolved', { outcomeUnknown: true }, /The outcome is unknown\. Check the provider/],
+  ] as const) {
+    it(`follows the runbook for ${state} ${JSON.stringify(fields)}`, () => {
+      const order = withSteps(step('payment', { compensationState: state, ...RESOLVE, ...fields }));
+      const refund = refundWith({ state, ...RESOLVE, ...fields });
+
+      assert.match(orderLines(TERMINAL, documentOf(order), []).join('\n'), advice);
+      assert.match(explained(order), advice);
+      assert.match(refundLines(TERMINAL, [documentOfRefund(UI, refund)]).join('\n'), advice);
+      assert.match(explained({ ...evidenceOf(CONFIRMED), refunds: [refund] }), advice);
+      assert.deepEqual(retryRefundHints(documentOfRefund(UI, refund)), []);
+    });
+  }
+
+  it('sends the operator to the provider for a refund whose result is lost', () => {
+    const refund = documentOfRefund(UI, refundWith({ state: 'unknown' }));
+
+    assert.match(
+      refundLines(TERMINAL, [refund]).join('\n'),
+      /refund: unknown\n.*Check the provider/,
+    );
+  });
+
+  it('names the stuck step in the command that it suggests', () => {
+    const [hint] = retryRefundHints(documentOfRefund(UI, refundWith({ state: 'stuck' })));
+
+    assert.match(hint ?? '', /retry-refund \S+ REF-1 --step refund /);
+  });
+});
+
+describe('the CLI’s words for a hold', () => {
+  for (const [capture, outcome, verb] of [
+    ['pending', undefined, 'Release hold'],
+    ['unknown', 'voided', 'Release hold'],
+    ['unknown', undefined, 'Release hold or refund'],
+    ['unknown', 'refunded', 'Refund'],
+  ] as const) {
+    it(`are "${verb}" if the capture is ${capture} and the outcome is ${outcome}`, () => {
+      const payment = step('payment', { compensationState: 'done', details: { outcome } });
+      const evidence = withSteps(payment, step('capture', { state: capture }));
+      const watched = changes(undefined, documentOf(evidence)).map(({ text }) => text);
+
+      assert.ok(watched.includes('Authorize done, key payment'));
+      assert.ok(watched.includes(`${verb} done, key undo-payment`));
+      assert.match(explained(evidence), new RegExp(`^ +${verb} +done `, 'm'));
+    });
+  }
+});
