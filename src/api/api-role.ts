@@ -6,6 +6,7 @@ import type { Config } from '../platform/config.js';
 import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
 import { createPool, isDatabaseUnavailable, isNotMigrated } from '../platform/postgres/pool.js';
+import { connectionName } from '../platform/postgres/upgrade-level.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
 import { keepRegistering } from '../platform/temporal/search-attributes.js';
 import { listenForOutcomes } from '../saga/postgres/index.js';
@@ -35,17 +36,20 @@ export async function serveApi(
   worker?: CompanionWorker,
 ): Promise<void> {
   const connectionString = required('DATABASE_URL', config.databaseUrl);
+  const applicationName = connectionName('api');
   const pool = createPool({
     connectionString,
     max: config.databasePoolSize ?? POOL_SIZE,
-    applicationName: 'order-saga api',
+    applicationName,
     onIdleError: (err) => logger.warn({ err }, 'lost an idle connection to Postgres'),
   });
   if (config.apiKeys.length === 0) await demandStoredTenants(pool, logger);
   const { client, namespace, close } = connectTemporal(temporalConfig(processEnvironment()));
-  const outcomes = listenForOutcomes(connectionString, (err) => {
-    logger.warn({ err }, 'lost the feed of outcomes: looking at the rows meanwhile');
-  });
+  const outcomes = listenForOutcomes(
+    connectionString,
+    (err) => logger.warn({ err }, 'lost the feed of outcomes: looking at the rows meanwhile'),
+    applicationName,
+  );
   const stopping = new AbortController();
   const app = buildApp({
     config,

@@ -15,6 +15,7 @@ import type { Config } from '../platform/config.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
 import { sdkMetrics } from '../platform/metrics/temporal.js';
 import { createPool, isDatabaseUnavailable } from '../platform/postgres/pool.js';
+import { connectionName } from '../platform/postgres/upgrade-level.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
 import { watchRetention } from '../platform/temporal/retention.js';
 import { installRuntime } from '../platform/temporal/runtime.js';
@@ -92,7 +93,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
   const pool = createPool({
     connectionString: required('DATABASE_URL', config.databaseUrl),
     max: config.databasePoolSize ?? POOL_SIZE,
-    applicationName: 'order-saga worker',
+    applicationName: connectionName('worker'),
     onIdleError: (err) => logger.warn({ err }, 'lost an idle connection to Postgres'),
   });
   const graceMs = config.stepTimeoutMs + GRACE_MARGIN_MS;

@@ -173,7 +173,7 @@ describe('faults: keys are raced, expire and are left alone', () => {
     const bought = await retried(() => rig.post(ORDER, { headers: WAIT }));
     const { rows } = await rig.ordersPool.query<{ state: string }>(
       `select state from pg_stat_activity
-       where application_name = 'order-saga api' and state like 'idle in transaction%'`,
+       where application_name like 'order-saga api %' and state like 'idle in transaction%'`,
     );
     for (const socket of sockets) socket.destroy();
 

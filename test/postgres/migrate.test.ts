@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { DATABASES, migrate } from '../../src/platform/postgres/migrate.js';
-import { levelOf } from '../../src/platform/postgres/upgrade-level.js';
+import { levelOf, NEWEST_LEVEL } from '../../src/platform/postgres/upgrade-level.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 
@@ -92,13 +92,13 @@ describe('a migration', () => {
     });
     afterEach(() => database.drop());
 
-    it('keep starting workflow version 1, while a new database starts with version 2', async () => {
+    it('stay at level 1, while a new database starts at the newest level', async () => {
       await migrate('orders', database.url);
       assert.equal(await levelOf(database.pool), 1);
 
       await database.pool.query('drop schema public cascade; create schema public');
       await migrate('orders', database.url);
-      assert.equal(await levelOf(database.pool), 2);
+      assert.equal(await levelOf(database.pool), NEWEST_LEVEL);
     });
 
     it('and the rounds of the reconciler let each other through', async () => {

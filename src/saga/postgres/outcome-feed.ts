@@ -46,6 +46,9 @@ type Wake = (notice: Notice) => void;
 /** The feeds of this process, which need not wait for the round trip through Postgres. */
 const listeners = new Set<Wake>();
 
+/** Not "order-saga outcomes", which `order-saga upgrade` takes for an older API. */
+const DEFAULT_NAME = 'saga outcomes';
+
 const CONNECT_TIMEOUT_MS = 3_000;
 const RECONNECT_MS = 1_000;
 const PING_INTERVAL_MS = 10_000;
@@ -80,6 +83,7 @@ function read(payload: string): Notice | undefined {
 export function listenForOutcomes(
   connection: string | pg.ClientConfig,
   onError: (error: unknown) => void,
+  applicationName: string = DEFAULT_NAME,
 ): OutcomeFeed {
   const config = typeof connection === 'string' ? { connectionString: connection } : connection;
   const waiting = new Map<string, Set<Wake>>();
@@ -118,7 +122,7 @@ export function listenForOutcomes(
       ...config,
       // A pool's options hide it from a spread.
       password: config.password,
-      application_name: 'order-saga outcomes',
+      application_name: applicationName,
       connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
       query_timeout: CONNECT_TIMEOUT_MS,
       stream: () => socket,

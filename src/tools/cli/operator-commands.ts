@@ -15,6 +15,7 @@ import type { RetryOptions } from './ops.js';
 import { addStuckRefundCommands } from './refund-commands.js';
 import { stock } from './stock.js';
 import { upgrade } from './upgrade.js';
+import type { UpgradeOptions } from './upgrade.js';
 
 /** What operators run, beside the servers: they see the orders of all tenants. */
 export function addOperatorCommands(program: Command, run: Run): void {
@@ -55,14 +56,16 @@ ${EXIT_CODES_HELP}`,
     .action((options: object) => run(options, doctor));
 
   withJson(program.command('upgrade'))
-    .description('Start new orders on the newest workflow version. It takes DATABASE_URL.')
+    .description('Turn on the features that older releases cannot handle. It takes DATABASE_URL.')
+    .option('--force', 'switch even if an older API or worker seems to be connected')
     .addHelpText(
       'after',
       `
-Run it after "npx order-saga migrate", once every API and worker runs this release. Older workers cannot run the new
-orders, and the switch is permanent. Open orders finish on their own version. "npx order-saga start" switches by itself.`,
+Run it after "npx order-saga migrate", once every API and worker runs this release. It exits with 3 and changes
+nothing while an older one is connected to the database. The switch is permanent. Open orders finish on their own
+workflow version. "npx order-saga start" switches by itself.`,
     )
-    .action((options: object) => run(options, upgrade));
+    .action((options: UpgradeOptions) => run(options, (context) => upgrade(context, options)));
 
   const stocks = program
     .command('stock')

@@ -11,7 +11,7 @@ import { temporalDatabase } from './orphans.js';
 import { createDatabases, startPostgres } from './postgres.js';
 import type { PostgresServer } from './postgres.js';
 import { startRole, untilAnswering } from './role-server.js';
-import { seedInventory, useNewestWorkflows } from './seed.js';
+import { seedInventory, useNewestLevel } from './seed.js';
 import type { RoleName } from './stack-file.js';
 import type { OpenStack } from './stack.js';
 import { cacheFolder, findTemporalCli } from './temporal-cli.js';
@@ -113,7 +113,7 @@ async function bringUpDatabases(
     migrate('payment', payment),
     migrate('inventory', inventory),
   ]);
-  await Promise.all([seedInventory(inventory), useNewestWorkflows(orders)]);
+  await Promise.all([seedInventory(inventory), useNewestLevel(orders)]);
   return {
     databaseUrl: orders,
     paymentDatabaseUrl: payment,

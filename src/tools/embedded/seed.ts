@@ -11,8 +11,7 @@ export const seedInventory = (url: string): Promise<void> =>
   withPool(url, (pool) => seedStock(pool, STOCK));
 
 /** The launcher owns every process, so no older worker is left to wait for. */
-export const useNewestWorkflows = (url: string): Promise<void> =>
-  withPool(url, raiseLevel);
+export const useNewestLevel = (url: string): Promise<void> => withPool(url, raiseLevel);
 
 async function withPool(
   connectionString: string,

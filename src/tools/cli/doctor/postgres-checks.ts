@@ -4,7 +4,11 @@ import { DatabaseClient } from '../../../platform/postgres/client.js';
 import { schemaVersions } from '../../../platform/postgres/migrate.js';
 import type { DatabaseName } from '../../../platform/postgres/migrate.js';
 import { createPool } from '../../../platform/postgres/pool.js';
-import { NEWEST_LEVEL, levelOf } from '../../../platform/postgres/upgrade-level.js';
+import {
+  levelOf,
+  NEWEST_LEVEL,
+  workflowVersionAt,
+} from '../../../platform/postgres/upgrade-level.js';
 import { createRefundStore } from '../../../store/refunds.js';
 import { skewFound, skewOf } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
@@ -46,10 +50,13 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
   );
   const version = check('workflow version', 'See "schema of orders".', () =>
     withClient(config.databaseUrl, async (client) => {
-      const current = await levelOf(client);
-      const detail = `new orders start on version ${current}`;
-      if (current >= NEWEST_LEVEL) return ok(detail);
-      return warn(detail, 'Once every API and worker runs this release: npx order-saga upgrade.');
+      const level = await levelOf(client);
+      const detail = `new orders start on version ${workflowVersionAt(level)}, at upgrade level ${level}`;
+      if (level >= NEWEST_LEVEL) return ok(detail);
+      return warn(
+        `${detail} of ${NEWEST_LEVEL}`,
+        'Once every API and worker runs this release: npx order-saga upgrade.',
+      );
     }),
   );
   const refunds = check('refunds', 'See "schema of orders".', () =>
