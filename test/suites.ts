@@ -25,8 +25,10 @@ const SUITES = {
     'saga/test-kit',
     'webhooks/delivery',
     'stripe/',
+    'compatibility/library',
     // Grouped by stack, because each change of stack is a restart. The shared one:
     'compatibility/releases',
+    'compatibility/released-cli',
     'promises/',
     'cli/explain',
     'cli/orders',
@@ -67,6 +69,7 @@ const SUITES = {
     'promises/interrupted/lost-answers',
     'promises/interrupted/races',
     'promises/traces',
+    'upgrade/library',
     'upgrade/rolling',
     'packages/app-from-git',
   ],

@@ -7,16 +7,30 @@ import { ROOT } from '../support/build.js';
 
 const execute = promisify(execFile);
 
-/** The commit that the upgrade tests start from: the first release, unless UPGRADE_FROM names another. */
-export const RELEASE = process.env['UPGRADE_FROM'] ?? 'de654b5';
+export interface Release {
+  readonly commit: string;
+  /** The upgrade level of its databases. Level 2 has pending payments, holds, refunds and webhooks. */
+  readonly level: number;
+}
+
+export const RELEASES: readonly Release[] = [
+  { commit: 'de654b5', level: 1 },
+  { commit: 'dd6131c', level: 2 },
+];
+
+/** The releases that have the library, and the CLI's refund commands. */
+export const LIBRARY_RELEASES = RELEASES.filter(({ level }) => level >= 2);
+
+/** For a hook that may have to install and build a release. */
+export const BUILD_TIMEOUT_MS = 900_000;
 
 /**
  * Builds the release from git history with the packages of its own lockfile, and caches it.
  *
  * @returns the folder of the build.
  */
-export async function releasedBuild(): Promise<string> {
-  const commit = await releaseCommit();
+export async function releasedBuild(release: Release): Promise<string> {
+  const commit = await fullHashOf(release);
   const cache = join(ROOT, '.cache/releases');
   const folder = join(cache, commit);
   if (existsSync(folder)) return folder;
@@ -35,11 +49,11 @@ export async function releasedBuild(): Promise<string> {
   return folder;
 }
 
-async function releaseCommit(): Promise<string> {
-  const args = ['rev-parse', '--verify', `${RELEASE}^{commit}`];
+async function fullHashOf({ commit }: Release): Promise<string> {
+  const args = ['rev-parse', '--verify', `${commit}^{commit}`];
   const { stdout } = await execute('git', args, { cwd: ROOT }).catch((cause: unknown) => {
     const hint = 'In a shallow clone, run "git fetch --unshallow".';
-    throw new Error(`The upgrade tests need commit ${RELEASE} in git history. ${hint}`, { cause });
+    throw new Error(`The upgrade tests need commit ${commit} in git history. ${hint}`, { cause });
   });
   return stdout.trim();
 }

@@ -1,0 +1,71 @@
+/** Reads a project's installed packages with the TypeScript compiler, as its editor would. */
+import { readFileSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import ts from 'typescript';
+
+const PACKAGES = ['@order-saga/core', 'order-saga'];
+
+const OPTIONS: ts.CompilerOptions = {
+  module: ts.ModuleKind.NodeNext,
+  target: ts.ScriptTarget.ES2023,
+  types: ['node'],
+  strict: true,
+  skipLibCheck: true,
+  noEmit: true,
+};
+
+export interface LibraryTypes {
+  /** Facts such as "@order-saga/core/postgres exports the value migrate". */
+  readonly exports: readonly string[];
+  /** The compile errors in the project's own files. */
+  readonly errors: readonly string[];
+}
+
+/** @param folder a project whose own files are all `.ts` files outside `node_modules`. */
+export function libraryTypes(folder: string): LibraryTypes {
+  const entries = PACKAGES.flatMap((name) => entryPointsOf(folder, name));
+  const own = ts.sys.readDirectory(folder, ['.ts'], ['**/node_modules']);
+  const program = ts.createProgram([...own, ...entries.map(({ file }) => file)], {
+    ...OPTIONS,
+    typeRoots: [join(dirname(folder), 'node_modules/@types')],
+  });
+  const errors = own.flatMap((file) =>
+    ts
+      .getPreEmitDiagnostics(program, program.getSourceFile(file))
+      .map(
+        ({ messageText }) =>
+          `${relative(folder, file)}: ${ts.flattenDiagnosticMessageText(messageText, ' ')}`,
+      ),
+  );
+  const exports = entries.flatMap(({ specifier, file }) =>
+    exportsOf(program, file).map((what) => `${specifier} exports ${what}`),
+  );
+  return { exports, errors };
+}
+
+function entryPointsOf(folder: string, name: string): { specifier: string; file: string }[] {
+  const root = join(folder, 'node_modules', name);
+  const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+    exports: Record<string, string | { types: string }>;
+  };
+  return Object.entries(manifest.exports).flatMap(([subpath, target]) =>
+    typeof target === 'string'
+      ? []
+      : [{ specifier: name + subpath.slice(1), file: join(root, target.types) }],
+  );
+}
+
+function exportsOf(program: ts.Program, file: string): string[] {
+  const checker = program.getTypeChecker();
+  const source = program.getSourceFile(file);
+  const module = source && checker.getSymbolAtLocation(source);
+  return (module ? checker.getExportsOfModule(module) : []).flatMap((symbol) => {
+    const target = symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
+    if (checker.isUnknownSymbol(target)) return [];
+    const isTypeOnly = symbol.declarations?.some(ts.isTypeOnlyImportOrExportDeclaration) === true;
+    return [
+      ...(target.flags & ts.SymbolFlags.Value && !isTypeOnly ? [`the value ${symbol.name}`] : []),
+      ...(target.flags & ts.SymbolFlags.Type ? [`the type ${symbol.name}`] : []),
+    ];
+  });
+}
