@@ -1,0 +1,33 @@
+/** A restore of Postgres leaves a row behind its run, and an outage of Temporal leaves a run behind its row. */
+import { isWaiting, persistentFieldOf } from '../common/index.js';
+import type { SagaDefinition, StepRecord } from '../common/index.js';
+import type { SagaRow } from '../postgres/index.js';
+import type { RunningRun } from './engine.js';
+import type { Recall } from './recall.js';
+import type { Signals } from './signals.js';
+
+/** Makes the function with which the reconciler brings a running saga and its row together. */
+export function createCatchUp(
+  definition: SagaDefinition,
+  { recall }: Recall,
+  { sendActions }: Signals,
+): (saga: SagaRow, run: RunningRun) => Promise<void> {
+  const field = persistentFieldOf(definition);
+  const needsOperator = (step: StepRecord): boolean =>
+    step[field] === 'stuck' && !step.interventions?.some(({ action }) => action === 'resolve');
+
+  return async (saga, { taskAttempt, activities = [], searchAttributes = {} }) => {
+    const steps = saga.steps ?? [];
+    const waits = steps.some((step) => isWaiting(step) && step.state === 'running');
+    // A run in an ordinary call writes its state afterwards. A waiting run's history grows with each poll.
+    const isBusy = activities.some(({ hasDeadline }) => hasDeadline);
+    const isKnownToWait =
+      waits && searchAttributes[definition.searchAttributes?.status ?? ''] === saga.status;
+    if (!isBusy && !isKnownToWait) await recall(saga);
+
+    if (steps.every(({ interventions }) => interventions === undefined)) return;
+    // A run that does nothing, although no call needs an operator, has missed a resolve.
+    const isIdle = taskAttempt === 0 && activities.length === 0 && !waits;
+    await sendActions(saga, isIdle && !steps.some(needsOperator));
+  };
+}
