@@ -254,13 +254,15 @@ describe('/openapi.json', () => {
       'rate-limited': (id) => strict.inject(good[id]!(order)),
     };
 
+    const ACTIONS = ['retryUndo', 'resolveUndo', 'retryRefund', 'resolveRefund'];
     const keptKey = { 'idempotency-key': randomUUID() };
     let away: Promise<Record<string, ApiAnswer>> | undefined;
     /** What those answer that ask Temporal, while it is away. At once, as each waits for it a while. */
     const engineAway = (): Promise<Record<string, ApiAnswer>> => {
       away ??= (async () => {
-        const [stuck, second] = [await stuckOrder(), await secondOrder()];
-        const refund = await stuckRefund();
+        const [retried, resolved] = [await stuckOrder(), await stuckOrder()];
+        const refunds = [await stuckRefund(), await stuckRefund()] as const;
+        const second = await secondOrder();
         await temporal.close();
         const [
           placeOrder,
@@ -273,11 +275,11 @@ describe('/openapi.json', () => {
         ] = await Promise.all([
           send('placeOrder', { headers: keptKey }),
           send('cancelOrder', { path: second }),
-          send('retryUndo', { path: stuck }),
-          send('resolveUndo', { path: stuck }),
+          send('retryUndo', { path: retried }),
+          send('resolveUndo', { path: resolved }),
           send('refundOrder'),
-          send('retryRefund', { url: `${refund}/retry` }),
-          send('resolveRefund', { url: `${refund}/resolve` }),
+          send('retryRefund', { url: `${refunds[0]}/retry` }),
+          send('resolveRefund', { url: `${refunds[1]}/resolve` }),
         ]);
         await temporal.heal();
         return {
@@ -298,7 +300,6 @@ describe('/openapi.json', () => {
     const undoProblems = (id: string): Record<string, Provoke> => ({
       'card-data-refused': () => sendBody(id, { ...undo, why: '4242 4242 4242 4242' }),
       'undo-not-stuck': () => send(id),
-      'engine-unavailable': async () => (await engineAway())[id]!,
     });
     const stuckRefund = async (headers = {}): Promise<string> => {
       const body = { amount: REFUND_AMOUNTS.stuck };
@@ -310,7 +311,6 @@ describe('/openapi.json', () => {
     const refundProblems = (id: string): Record<string, Provoke> => ({
       'card-data-refused': () => sendBody(id, { why: '4242 4242 4242 4242' }),
       'refund-not-stuck': () => send(id),
-      'engine-unavailable': async () => (await engineAway())[id]!,
     });
     /** Sends a request to an API with other payment settings. */
     const withPayments = async (
@@ -419,7 +419,9 @@ describe('/openapi.json', () => {
         const [, operation] = operationsOf(document).find(([, one]) => one.operationId === id)!;
         // Most need thousands of connections for it: shown in test/http.
         const isTooMuch = (slug: string): boolean => slug === 'overloaded' && id !== 'placeOrder';
-        const isRetired = (slug: string): boolean => slug === 'forbidden' && id === 'cancelOrder';
+        const isRetired = (slug: string): boolean =>
+          (slug === 'forbidden' && id === 'cancelOrder') ||
+          (slug === 'engine-unavailable' && ACTIONS.includes(id));
         const provocable = slugsOf(operation).filter(
           (slug) => !OF_ANY_REQUEST.includes(slug) && !isTooMuch(slug) && !isRetired(slug),
         );
@@ -441,6 +443,15 @@ describe('/openapi.json', () => {
         }
       });
     }
+
+    it('but none for an operator’s action while Temporal is down', async () => {
+      const responses = await engineAway();
+
+      assert.deepEqual(
+        ACTIONS.map((id) => responses[id]?.status),
+        [202, 202, 202, 202],
+      );
+    });
 
     it('nothing else', () => {
       assert.deepEqual(

@@ -45,6 +45,7 @@ const compensationAction = (
       'forbidden',
       'not-found',
       'undo-not-stuck',
+      // An API of dd6131c returns it, during a rolling upgrade.
       'engine-unavailable',
     ]),
   },

@@ -22,6 +22,7 @@ const refundAction = (
       'forbidden',
       'not-found',
       'refund-not-stuck',
+      // An API of dd6131c returns it, during a rolling upgrade.
       'engine-unavailable',
     ]),
   },
