@@ -3,7 +3,7 @@ import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { actionsIn, mergeSteps, pendingSteps, repairWorkflowId } from '../common/index.js';
 import type { SagaDefinition, SagaInstance, StepRecord } from '../common/index.js';
-import type { Changed, Report } from '../postgres/index.js';
+import type { Changed, Report, SagaRow } from '../postgres/index.js';
 import { callEngine } from './engine.js';
 import { grpcErrorOf } from './grpc-error.js';
 import type { SagaOptions } from './options.js';
@@ -30,8 +30,6 @@ export interface RecallOptions {
   readonly runId?: string;
   /** Leaves out the saga's own workflow, for a run that is its only one. */
   readonly repairOnly?: boolean;
-  /** True if no run is open, so that a resolve is final whatever the workers' release. */
-  readonly areClosed?: boolean;
 }
 
 export type Recall = ReturnType<typeof createRecall>;
@@ -50,7 +48,7 @@ export function createRecall<Input>(
       (plan ?? legacy?.plan ?? []).filter((name) => name in definition.steps),
     );
   const leasedCalls = async (): Promise<'all' | []> => ((await isUpgraded?.()) ? 'all' : []);
-  return { plannedSteps, leasedCalls, readHistories, recall };
+  return { plannedSteps, leasedCalls, readHistories, recall, recallResolves };
 
   /** @throws EngineUnavailable, or the codec's error. What cannot be read may be a resolve. */
   async function readHistories(
@@ -80,8 +78,17 @@ export function createRecall<Input>(
   async function recall(saga: Saga, options: RecallOptions = {}): Promise<Changed | undefined> {
     const facts = await readHistories(saga, options);
     if (options.repairOnly && facts.recalled.length === 0) return undefined;
-    const leased = options.areClosed ? 'all' : await leasedCalls();
-    return store.recordFacts(saga, { ...facts, leased });
+    return store.recordFacts(saga, { ...facts, leased: await leasedCalls() });
+  }
+
+  /**
+   * Makes the resolves of a saga without an open run final. A closed run may have received one that it could not store,
+   * and a worker of an older release, which reads only the row, may run the repair.
+   */
+  async function recallResolves(saga: Saga & Pick<SagaRow, 'status'>): Promise<void> {
+    const facts = await readHistories(saga);
+    if (saga.status !== 'needs_attention' && facts.actions.length === 0) return;
+    await store.recordFacts(saga, { ...facts, leased: 'all' });
   }
 
   /** A caller that gives up on a long history leaves the read running, and the next one joins it. */

@@ -111,8 +111,7 @@ export function createRecovery<Input>(
       await outcomes.saveResult(repairId, earlier);
       return 'saved';
     }
-    // A closed run may have received a resolve that it could not store. The repair must not pay again.
-    await histories.recall(saga, { areClosed: true });
+    await histories.recallResolves(saga);
     const { workflowType, memo, ...start } = workflowOptions(definition, options, saga, record, {
       isRepair: true,
     });
