@@ -51,11 +51,13 @@ const countByAttention = (limits: Limits): string => `
 /**
  * An order counts from its creation until it waits, then from the wait's deadline, and then from the wait's end. Only
  * orders that were created before the oldest one that never waited can be older than it, so no others are read.
+ * Without the lower bound, Postgres would expect a third of the table and not use the index.
  */
 const processingSince = (limits: Limits): string => `
   select least(never_waited.since, (
     select min(w.updated_at + ${interval(`case when ${isWaitingRow('w')} then ${orderWaitMs(limits)} else 0 end`)})
-    from orders w where w.status = 'processing' and w.created_at < coalesce(never_waited.since, 'infinity')))
+    from orders w where w.status = 'processing'
+      and w.created_at > '-infinity' and w.created_at < coalesce(never_waited.since, 'infinity')))
   from (select min(n.created_at) as since from orders n where n.status = 'processing' and n.steps is null) never_waited`;
 
 /** The index has only the 32-bit amount, which is null if the amount is too large for it. */

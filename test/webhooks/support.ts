@@ -60,16 +60,18 @@ export async function insertOrder(
   return orderId;
 }
 
-/** Inserts a pending refund of 300. @returns its id. */
+/** Inserts a pending refund of 300, unless `columns` says otherwise. @returns its id. */
 export async function insertRefund(
   pool: pg.Pool,
   tenant: string,
   orderId: string,
+  columns: object = {},
 ): Promise<string> {
   const refundId = anOrder().orderId.replace('ORD', 'REF');
   await insert(pool, 'order_refunds', {
     ...{ refund_id: refundId, order_id: orderId, tenant, workflow_id: refundId, plan: ['refund'] },
     ...{ amount_minor: 300, currency: 'JPY', restock: false },
+    ...columns,
   });
   return refundId;
 }

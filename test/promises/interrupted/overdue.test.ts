@@ -19,8 +19,6 @@ describe('guarantee: nothing hangs unnoticed', () => {
       { api },
     );
     const [orderId, workflowId] = [String(pending.json['orderId']), String(pending.json['sagaId'])];
-    const read = async () =>
-      (await stack.send(`/orders/${orderId}`, { api })).json as OrderDocument;
     const env = {
       ...stack.env,
       ...LIMITS,
@@ -30,6 +28,8 @@ describe('guarantee: nothing hangs unnoticed', () => {
       DATABASE_URL: stack.ordersPool.options.connectionString,
       TEMPORAL_ADDRESS: (stack.temporal.connection as Connection).options.address,
     };
+    const run = async (...args: string[]): Promise<string> => (await command(env, args)).out;
+    const read = async () => JSON.parse(await run('status', orderId, '--json')) as OrderDocument;
     assert.deepEqual((await read()).attention, []);
 
     // No worker can decode this signal, so every workflow task fails from here on.
@@ -49,7 +49,6 @@ describe('guarantee: nothing hangs unnoticed', () => {
     const metrics = await (await fetch(`${api}/metrics`)).text();
     assert.match(metrics, /^order_saga_orders_needing_attention\{attention="overdue"\} [1-9]/m);
     assert.match(metrics, /^order_saga_oldest_open_order_seconds\{status="processing"\} [1-9]/m);
-    const run = async (...args: string[]): Promise<string> => (await command(env, args)).out;
     assert.match(await run('list', '--operator'), new RegExp(`^${orderId} .* overdue$`, 'm'));
     assert.match(await run('status', orderId), /attention +overdue\n.*past all its deadlines/s);
     assert.match(await run('doctor'), /^warn +orders .*\d overdue.*\n.*list --operator/m);
