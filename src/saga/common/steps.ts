@@ -19,7 +19,10 @@ export function pendingSteps(
   }));
 }
 
-/** The steps as far as the outcome alone tells them, for a row that is rebuilt from Temporal. */
+/**
+ * The steps as far as the outcome alone tells them. A forward-only saga is confirmed whether a service or an operator
+ * has settled a step, so those are `unknown`. If an operator has resolved a compensation, any of them may be the one.
+ */
 export function stepsAfter(
   saga: SagaDefinition,
   id: string,
@@ -36,7 +39,7 @@ export function stepsAfter(
   const failed = rejected >= 0 ? rejected : unanswered;
 
   function statesAt(index: number): States {
-    if (outcome.status === 'confirmed') return ['done', 'none'];
+    if (outcome.status === 'confirmed') return [saga.isForwardOnly ? 'unknown' : 'done', 'none'];
     if (failed < 0) return ['unknown', reason === RESOLVED_BY_OPERATOR ? 'resolved' : 'done'];
     if (index < failed) return ['done', 'done'];
     if (rejected >= 0) return [index === failed ? 'refused' : 'pending', 'none'];
@@ -46,6 +49,12 @@ export function stepsAfter(
   return pendingSteps(saga, id, plan).map((step, index) => {
     const [state, compensationState] = statesAt(index);
     const hasCompensation = stepOf(saga, step.name).compensate !== undefined;
-    return { ...step, state, compensationState: hasCompensation ? compensationState : 'none' };
+    if (!hasCompensation) return { ...step, state };
+    return {
+      ...step,
+      state,
+      compensationState,
+      ...(compensationState === 'resolved' && { outcomeUnknown: true }),
+    };
   });
 }
