@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import type { Connection } from '@temporalio/client';
 import type { OrderDocument } from '../../../src/orders/documents.js';
 import { command } from '../../cli/command.js';
 import { settlePayment } from '../../support/approval.js';
@@ -26,7 +25,8 @@ describe('guarantee: nothing hangs unnoticed', () => {
       ORDER_SAGA_TOKEN: 'demo-token',
       ORDER_SAGA_OPERATOR_TOKEN: 'ops-token',
       DATABASE_URL: stack.ordersPool.options.connectionString,
-      TEMPORAL_ADDRESS: (stack.temporal.connection as Connection).options.address,
+      TEMPORAL_ADDRESS:
+        stack.env['TEMPORAL_ADDRESS'] ?? `127.0.0.1:${stack.env['TEMPORAL_PORT'] ?? ''}`,
     };
     const run = async (...args: string[]): Promise<string> => (await command(env, args)).out;
     const read = async () => JSON.parse(await run('status', orderId, '--json')) as OrderDocument;
