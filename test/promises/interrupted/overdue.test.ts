@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import type { Connection } from '@temporalio/client';
 import type { OrderDocument } from '../../../src/orders/documents.js';
 import { command } from '../../cli/command.js';
 import { settlePayment } from '../../support/approval.js';
@@ -19,8 +18,6 @@ describe('guarantee: nothing hangs unnoticed', () => {
       { api },
     );
     const [orderId, workflowId] = [String(pending.json['orderId']), String(pending.json['sagaId'])];
-    const read = async () =>
-      (await stack.send(`/orders/${orderId}`, { api })).json as OrderDocument;
     const env = {
       ...stack.env,
       ...LIMITS,
@@ -28,8 +25,11 @@ describe('guarantee: nothing hangs unnoticed', () => {
       ORDER_SAGA_TOKEN: 'demo-token',
       ORDER_SAGA_OPERATOR_TOKEN: 'ops-token',
       DATABASE_URL: stack.ordersPool.options.connectionString,
-      TEMPORAL_ADDRESS: (stack.temporal.connection as Connection).options.address,
+      TEMPORAL_ADDRESS:
+        stack.env['TEMPORAL_ADDRESS'] ?? `127.0.0.1:${stack.env['TEMPORAL_PORT'] ?? ''}`,
     };
+    const run = async (...args: string[]): Promise<string> => (await command(env, args)).out;
+    const read = async () => JSON.parse(await run('status', orderId, '--json')) as OrderDocument;
     assert.deepEqual((await read()).attention, []);
 
     // No worker can decode this signal, so every workflow task fails from here on.
@@ -49,7 +49,6 @@ describe('guarantee: nothing hangs unnoticed', () => {
     const metrics = await (await fetch(`${api}/metrics`)).text();
     assert.match(metrics, /^order_saga_orders_needing_attention\{attention="overdue"\} [1-9]/m);
     assert.match(metrics, /^order_saga_oldest_open_order_seconds\{status="processing"\} [1-9]/m);
-    const run = async (...args: string[]): Promise<string> => (await command(env, args)).out;
     assert.match(await run('list', '--operator'), new RegExp(`^${orderId} .* overdue$`, 'm'));
     assert.match(await run('status', orderId), /attention +overdue\n.*past all its deadlines/s);
     assert.match(await run('doctor'), /^warn +orders .*\d overdue.*\n.*list --operator/m);
