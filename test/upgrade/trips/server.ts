@@ -34,7 +34,7 @@ for (const [kind, url] of Object.entries(JSON.parse(DATABASES) as Record<string,
     store: await openStore(kind, pool),
     limits: { stepDeadlineMs: 3_600_000 },
   });
-  const plugins = [sagaPlugin({ sagas: [trips], reconcileSeconds: 2 })];
+  const plugins = [sagaPlugin({ sagas: [trips], reconcileSeconds: 2, untouchedSeconds: 2 })];
   const activities = createActivities(pool);
   workers.push(await Worker.create({ connection, taskQueue, workflowBundle, activities, plugins }));
   pools.push(pool);
