@@ -1,18 +1,14 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
-import {
-  cancelled,
-  CONFIRMED,
-  isFinal,
-  persistentFieldOf,
-  repairWorkflowId,
-} from '../common/index.js';
+import { cancelled, CONFIRMED, isFinal, repairWorkflowId } from '../common/index.js';
 import type { RecordRef, SagaDefinition, SagaOutcome } from '../common/index.js';
 import type { OpenSaga } from '../postgres/index.js';
+import { createCatchUp } from './catch-up.js';
 import { callEngine, lookUp, startOnce } from './engine.js';
 import type { LookUp } from './engine.js';
-import { withOperatorSignals } from './history.js';
 import type { SagaOptions } from './options.js';
 import type { Outcomes } from './outcomes.js';
+import type { Recall } from './recall.js';
+import type { Signals } from './signals.js';
 import { isStuck, MAX_PATIENT_TASK_ATTEMPTS } from './stuck-workflow.js';
 import { workflowOptions } from './workflow-options.js';
 
@@ -39,13 +35,22 @@ export function createRecovery<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
   outcomes: Outcomes<Input>,
+  histories: Recall,
+  signals: Signals,
 ) {
   const { client, store } = options;
+  const catchUp = createCatchUp(definition, histories, signals);
 
-  return async (saga: OpenSaga<Input>): Promise<Recovered> =>
-    isFinal(saga.status)
-      ? restoreResponse(saga)
-      : follow(saga, await lookUp(client, saga.workflowId));
+  /** @param isRound whether the reconciler asks, which also catches up on a running saga. A request does not wait for that. */
+  return async (saga: OpenSaga<Input>, isRound = false): Promise<Recovered> => {
+    if (isFinal(saga.status)) return restoreResponse(saga);
+    const found = await lookUp(client, saga.workflowId);
+    const recovered = await follow(saga, found);
+    if (!isRound || recovered !== 'running') return recovered;
+    const run = found.kind === 'running' ? found : await lookUp(client, repairWorkflowId(saga.id));
+    if (run.kind === 'running') await catchUp(saga, run);
+    return recovered;
+  };
 
   async function follow(saga: OpenSaga<Input>, found: LookUp): Promise<Recovered> {
     const { tenant, id, workflowId } = saga;
@@ -85,7 +90,8 @@ export function createRecovery<Input>(
 
   async function startAgain(saga: OpenSaga<Input>): Promise<Recovered> {
     if (saga.record === undefined) return 'orphaned';
-    if (saga.decision === 'undo') return repair(saga, saga.record);
+    const isRepaired = (await lookUp(client, repairWorkflowId(saga.id))).kind !== 'unknown';
+    if (saga.decision === 'undo' || isRepaired) return repair(saga, saga.record);
     const isCancelled = saga.cancelRequestedAt !== null;
     const workflow = workflowOptions(definition, options, saga, saga.record, { isCancelled });
     const run = await startOnce(client, saga.workflowId, workflow);
@@ -105,7 +111,8 @@ export function createRecovery<Input>(
       await outcomes.saveResult(repairId, earlier);
       return 'saved';
     }
-    await storeOperatorSignals(saga, earlier.kind === 'unknown' ? saga.workflowId : repairId);
+    // A closed run may have received a resolve that it could not store. The repair must not pay again.
+    await histories.recall(saga, { areClosed: true });
     const { workflowType, memo, ...start } = workflowOptions(definition, options, saga, record, {
       isRepair: true,
     });
@@ -119,19 +126,6 @@ export function createRecovery<Input>(
       }),
     );
     return 'repairing';
-  }
-
-  /** The closed workflow may have received a resolve that it could not store. The repair must not pay again. */
-  async function storeOperatorSignals(saga: OpenSaga<Input>, closedId: string): Promise<void> {
-    const row = await store.read(saga.tenant, saga.id);
-    if (row?.status !== 'needs_attention' || row.steps === null) return;
-    const steps = await withOperatorSignals(
-      client,
-      closedId,
-      row.steps,
-      persistentFieldOf(definition),
-    );
-    await store.recordStuck(row, steps, row.compensatedBy ?? row.workflowId);
   }
 
   /** Names the run, because a later one may have started since the look-up. */
