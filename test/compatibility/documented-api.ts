@@ -74,7 +74,7 @@ const tripSaga = defineSaga<Trip, typeof activities>()({
 
 export async function bookTrip(start: SagaStart<Trip>): Promise<SagaOutcome> {
   const saga = openSaga(tripSaga, start);
-  use((await saga.step('hotel', start.input))?.room satisfies number | undefined);
+  use((await saga.step('hotel', start.input)).room satisfies number);
   return saga.finish();
 }
 

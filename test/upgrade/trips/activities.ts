@@ -24,10 +24,10 @@ export function createActivities(pool: pg.Pool) {
   }
 
   return {
-    bookHotel: async (input: Call): Promise<void> => void (await call('bookHotel', input)),
-    cancelHotel: async (input: Call): Promise<void> => void (await call('cancelHotel', input)),
+    bookHotel: (input: Call): Promise<unknown> => call('bookHotel', input),
+    cancelHotel: (input: Call): Promise<unknown> => call('cancelHotel', input),
     bookFlight: async (input: Call): Promise<Pending | undefined> =>
       (await call('bookFlight', input)) === 'pending' ? pending() : undefined,
-    cancelFlight: async (input: Call): Promise<void> => void (await call('cancelFlight', input)),
+    cancelFlight: (input: Call): Promise<unknown> => call('cancelFlight', input),
   };
 }
