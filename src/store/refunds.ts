@@ -30,9 +30,6 @@ export function createRefundStore(pool: pg.Pool) {
     needingAttention: (tenant: string | undefined) =>
       list(pool, NEEDING_ATTENTION, [tenant, MAX_NEEDING_ATTENTION]),
 
-    countNeedingAttention: async (): Promise<number> =>
-      (await pool.query<{ refunds: number }>(COUNT_NEEDING_ATTENTION)).rows[0]?.refunds ?? 0,
-
     /** Notes that the provider reports a failure after a success. @returns false if nothing changed. */
     async markFailedLater(
       tenant: string,
@@ -56,8 +53,6 @@ const NEEDS_ATTENTION = `status not in ('confirmed', 'cancelled') and (status = 
 const NEEDING_ATTENTION = `
   select ${REFUND_COLUMNS} from order_refunds o where ${NEEDS_ATTENTION} and ($1::text is null or o.tenant = $1)
   order by o.created_at limit $2`;
-
-const COUNT_NEEDING_ATTENTION = `select count(*)::int as refunds from order_refunds where ${NEEDS_ATTENTION}`;
 
 /** Only a refund that the service has made. An operator who resolved one has returned the money by other means. */
 const MARK_FAILED_LATER = `

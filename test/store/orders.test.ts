@@ -7,7 +7,7 @@ import type { SagaStore } from '../../src/saga/postgres/index.js';
 import { OUTCOME_CHANNEL } from '../../src/saga/postgres/outcome-feed.js';
 import { createOrderReader } from '../../src/store/orders.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
-import { anInput, anOrder, orderStore, PLAN, workflowIdOf } from '../support/orders.js';
+import { anInput, anOrder, LIMITS, orderStore, PLAN, workflowIdOf } from '../support/orders.js';
 import { createDatabase, openPool } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { until } from '../support/until.js';
@@ -186,7 +186,7 @@ describe('order store', () => {
       await save(order, CONFIRMED);
 
       assert.equal(
-        (await createOrderReader(database.pool).read('demo', order.orderId))?.userId,
+        (await createOrderReader(database.pool, LIMITS).read('demo', order.orderId))?.userId,
         null,
       );
       assert.equal((await claimOf(order)).idempotency_key, null);

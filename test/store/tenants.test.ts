@@ -14,7 +14,7 @@ import { createOrderLists } from '../../src/store/order-lists.js';
 import { createOrderNotes } from '../../src/store/order-notes.js';
 import { createOrderReader } from '../../src/store/orders.js';
 import { createRefundStore } from '../../src/store/refunds.js';
-import { anInput, anOrder, orderStore, workflowIdOf } from '../support/orders.js';
+import { anInput, anOrder, LIMITS, orderStore, workflowIdOf } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 
@@ -123,6 +123,7 @@ const NOTHING: {
     // For all tenants: an operator's token and the metrics.
     readOfAnyTenant: () => Promise.resolve(),
     countByStatus: () => Promise.resolve(),
+    countByAttention: () => Promise.resolve(),
   },
   changes: {
     since: async ({ orders, changes }, { owned, wanted }) => {
@@ -166,6 +167,7 @@ const OF_ALL_TENANTS = [
   'takeUntouched',
   'purge',
   'countByStatus',
+  'countByAttention',
   'withoutRow',
   'comparedUntil',
   'setComparedUntil',
@@ -281,6 +283,7 @@ describe('every statement on claims and orders', () => {
     const { owned } = await anOwnersOrder(false);
     await stores.sagas.decideToCompensate(anInput(owned), [], 'order-cancelled', 'repair');
     await stores.orders.countByStatus();
+    await stores.orders.countByAttention();
     await stores.claims.purge(1);
   }
 
@@ -343,6 +346,7 @@ describe('statements on claims and orders', () => {
       'saga/postgres/records.ts',
       'saga/postgres/statements.ts',
       'saga/postgres/store.ts',
+      'store/attention.ts',
       'store/order-changes.ts',
       'store/order-evidence.ts',
       'store/order-lists.ts',
@@ -368,12 +372,12 @@ function storesOn(pool: pg.Pool) {
       ReturnType<typeof orderStore>,
       'pool' | 'records' | 'rowWrites' | 'requireTables'
     >,
-    orders: createOrderReader(pool),
-    changes: createOrderChanges(pool),
-    lists: createOrderLists(pool),
+    orders: createOrderReader(pool, LIMITS),
+    changes: createOrderChanges(pool, LIMITS),
+    lists: createOrderLists(pool, LIMITS),
     notes: createOrderNotes(pool),
     refunds: { lockOfOrder: createRefundStore(pool).lockOfOrder.bind(undefined, pool as never) },
-    evidence: createOrderEvidence(pool),
+    evidence: createOrderEvidence(pool, LIMITS),
   };
 }
 

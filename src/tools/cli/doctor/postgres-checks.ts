@@ -3,13 +3,11 @@ import type { Config } from '../../../platform/config.js';
 import { DatabaseClient } from '../../../platform/postgres/client.js';
 import { schemaVersions } from '../../../platform/postgres/migrate.js';
 import type { DatabaseName } from '../../../platform/postgres/migrate.js';
-import { createPool } from '../../../platform/postgres/pool.js';
 import {
   levelOf,
   NEWEST_LEVEL,
   workflowVersionAt,
 } from '../../../platform/postgres/upgrade-level.js';
-import { createRefundStore } from '../../../store/refunds.js';
 import { skewFound, skewOf } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Found } from './check.js';
@@ -59,31 +57,7 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
       );
     }),
   );
-  const refunds = check('refunds', 'See "schema of orders".', () =>
-    stuckRefunds(config.databaseUrl),
-  );
-  return [...schemas, version, refunds, clock];
-}
-
-async function stuckRefunds(url: string | undefined): Promise<Found> {
-  if (url === undefined) return NO_DATABASE;
-  const pool = createPool({
-    connectionString: url,
-    max: 1,
-    applicationName: 'order-saga doctor',
-    onIdleError: () => undefined,
-    connectTimeoutMs: ANSWER_LIMIT_MS,
-  });
-  try {
-    const count = await createRefundStore(pool).countNeedingAttention();
-    if (count === 0) return ok('none needs an operator');
-    return warn(
-      `${count} ${count === 1 ? 'needs' : 'need'} an operator`,
-      'See which, and why: npx order-saga ops list-refunds',
-    );
-  } finally {
-    await pool.end();
-  }
+  return [...schemas, version, clock];
 }
 
 function schema(name: DatabaseName, url: string | undefined): Promise<Found> {
