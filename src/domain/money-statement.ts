@@ -1,5 +1,5 @@
 import type { SagaStatus, StepRecord } from '../saga/common/index.js';
-import { formatMoney } from './money.js';
+import { formatMoney, isOnlyHeld } from './money.js';
 import type { RefundStatus } from './refund.js';
 
 type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown'>;
@@ -48,6 +48,7 @@ export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[
       // Without an outcome, the order does not say whether there was a charge to refund.
       return payment === 'authorized' ? 'Never charged' : 'No charge remains';
     case 'resolved':
+      if (payment !== 'charged') return `${toReturn(order.steps, amount)} resolved by an operator`;
       return step.outcomeUnknown
         ? `${amount} resolved by an operator, ${UNKNOWN}`
         : `${amount} settled by an operator`;
@@ -81,8 +82,10 @@ export function isHold(steps: readonly Step[]): boolean {
   const capture = steps.find(({ name }) => name === 'capture');
   const outcome = steps.find(({ name }) => name === 'payment')?.compensationOutcome;
   if (capture === undefined || outcome === 'refunded') return false;
-  return outcome === 'voided' || capture.state === 'pending' || capture.state === 'refused';
+  return outcome === 'voided' || isOnlyHeld(steps);
 }
+
+export const isKnownCharged = (steps: readonly Step[]): boolean => paymentOf(steps) === 'charged';
 
 const totalOf = (refunds: readonly RefundMoney[]): number =>
   refunds.reduce((sum, { amount }) => sum + amount, 0);

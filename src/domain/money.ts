@@ -23,7 +23,7 @@ export function formatMoney(
 }
 
 /** Whether the payment is a hold that no capture can have turned into a charge. */
-export const isOnlyHeld = (steps: readonly StepRecord[]): boolean =>
+export const isOnlyHeld = (steps: readonly Pick<StepRecord, 'name' | 'state'>[]): boolean =>
   steps.some(
     ({ name, state }) => name === 'capture' && (state === 'pending' || state === 'refused'),
   );

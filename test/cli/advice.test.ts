@@ -64,6 +64,26 @@ describe('the CLI’s advice after a resolve', () => {
     });
   }
 
+  for (const [what, steps] of Object.entries({
+    'a payment without a result': [
+      step('payment', { state: 'unknown', compensationState: 'resolved' }),
+    ],
+    'a hold': [
+      step('payment', { compensationState: 'resolved' }),
+      step('capture', { state: 'pending' }),
+    ],
+  })) {
+    it(`does not say to pay for ${what}`, () => {
+      const order = withSteps(...steps);
+      const shown = orderLines(TERMINAL, documentOf(order), []).join('\n');
+
+      for (const text of [shown, explained(order)]) {
+        assert.match(text, /not known to have been charged/);
+        assert.doesNotMatch(text, /return the money by hand|settled by an operator/);
+      }
+    });
+  }
+
   it('sends the operator to the provider for a refund whose result is lost', () => {
     const refund = documentOfRefund(UI, refundWith({ state: 'unknown' }));
 

@@ -193,7 +193,7 @@ describe('a stuck call of a library saga', () => {
     assert.equal((await trip.step()).compensationState, 'stuck');
   });
 
-  it('stores a large input no more often for each retry, and keeps every action', async () => {
+  it('stores a large input and large details no more often for each retry, and keeps every action', async () => {
     const trip = await stuck(rejectFlight, { note: 'x'.repeat(200_000) });
 
     for (let nth = 2; nth <= 26; nth += 1) {
@@ -207,7 +207,8 @@ describe('a stuck call of a library saga', () => {
 
     const { events } = await trip.handle.fetchHistory();
     const large = events!.filter((event) => JSON.stringify(event).length > 200_000);
-    assert.equal(large.length, 2);
+    // The start, the rejection, the abort's result, and the first write's input and result.
+    assert.ok(large.length <= 5, `${large.length} large events`);
     assert.equal((await trip.step()).interventions?.length, 26);
   });
 
@@ -253,6 +254,26 @@ describe('a stuck call of a library saga', () => {
 
       const { status, reason } = await trip.view();
       assert.deepEqual([status, reason], ['needs_attention', 'hotel-full']);
+    });
+
+    it('keeps a reason that no rejection explains', async () => {
+      const trip = await stuck(rejectFlight, { isHotelBroken: true });
+      await trip.loseRows();
+
+      await reconcileUntil(trip.id, 'needs_attention');
+
+      assert.equal((await trip.view()).reason, 'hotel-unavailable');
+    });
+
+    it('has an unknown outcome if Temporal has no history to compare the row with', async () => {
+      const trip = await stuck();
+      await deleteWorkflow(rig.client, trip.workflowId);
+      await until(async () => (await lookUp(rig.client, trip.workflowId)).kind === 'unknown');
+
+      await trip.act('resolve');
+
+      assert.equal((await trip.step()).outcomeUnknown, true);
+      await trip.repair.result();
     });
 
     it('cannot be resolved if it has succeeded since the backup', async () => {

@@ -36,16 +36,18 @@ export async function startTripRig() {
   const connection = await Connection.connect(await sharedTemporal());
   const native = await NativeConnection.connect(await sharedTemporal());
   const client = new Client({ connection });
-  const services = new Map<string, { unbook: Unbook; calls: string[] }>();
+  const services = new Map<string, { unbook: Unbook; calls: string[]; input: Omit<Trip, 'id'> }>();
   const bind = (options: Partial<SagaOptions<Trip>> = {}) =>
     bindSaga(tripSaga, { client, pool, taskQueue, isUpgraded: () => true, ...options });
   const trips = bind();
 
   const activities: TripActivities = {
-    book: ({ key, what }) =>
-      what === 'hotel'
-        ? Promise.reject(ApplicationFailure.nonRetryable('full', 'NoRoom', { town: 'Bern' }))
-        : Promise.resolve({ ticket: key }),
+    book: ({ id, key, what }) => {
+      if (what !== 'hotel') return Promise.resolve({ ticket: key });
+      const { isHotelBroken, note: town = 'Bern' } = services.get(id)!.input;
+      const type = isHotelBroken ? 'Broken' : 'NoRoom';
+      return Promise.reject(ApplicationFailure.nonRetryable('full', type, { town }));
+    },
     unbook: ({ id, what }) => {
       const { unbook, calls } = services.get(id)!;
       calls.push(what);
@@ -69,7 +71,7 @@ export async function startTripRig() {
     const result = await trips.start(
       { ...request, keyDigest: digestOf(key), requestHash: digestOf(key) },
       (id) => {
-        services.set(id, { unbook, calls });
+        services.set(id, { unbook, calls, input });
         return { id, ...input };
       },
     );

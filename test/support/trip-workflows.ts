@@ -14,6 +14,8 @@ export interface Trip {
   readonly note?: string;
   /** Between the two steps. */
   readonly pauseMs?: number;
+  /** Makes the hotel's booking fail without a rejection. */
+  readonly isHotelBroken?: boolean;
   /** Makes the hotel's `compensationInput` throw. */
   readonly isRoomLost?: boolean;
 }

@@ -11,18 +11,19 @@ export type HistoryEvent = NonNullable<
   Awaited<ReturnType<WorkflowHandle['fetchHistory']>>['events']
 >[number];
 
-/** @param activityId of the activity whose input this is. */
+/** @param activityId of the activity whose payload this is. */
 export async function decodePayload(
   client: Client,
   workflowId: string,
   payload: Payload | undefined,
   activityId?: string,
+  isLocal = false,
 ): Promise<unknown> {
   const { namespace, loadedDataConverter } = client.options;
   const context: SerializationContext =
     activityId === undefined
       ? { type: 'workflow', namespace, workflowId }
-      : { type: 'activity', namespace, workflowId, activityId, isLocal: false };
+      : { type: 'activity', namespace, workflowId, activityId, isLocal };
   let decoded = payload;
   for (const codec of loadedDataConverter.payloadCodecs.toReversed()) {
     decoded &&= (await codec.decode([decoded], context))[0];
@@ -43,12 +44,12 @@ export async function inputOf(client: Client, workflowId: string, runId: string)
   return decodePayload(client, workflowId, input.payloads[0]);
 }
 
-/** A run's events, page by page. They end early if Temporal has lost the rest. */
+/** A run's events, page by page. The last one is undefined if Temporal has lost the rest. */
 export async function* eventsOf(
   client: Client,
   workflowId: string,
   runId: string,
-): AsyncGenerator<HistoryEvent> {
+): AsyncGenerator<HistoryEvent | undefined> {
   const request = { namespace: client.options.namespace, execution: { workflowId, runId } };
   let nextPageToken: Uint8Array = new Uint8Array();
   do {
@@ -61,7 +62,7 @@ export async function* eventsOf(
     ).catch((error: unknown) => {
       if (!isDamaged(error) && !isUnknownToTemporal((error as Error).cause)) throw error;
     });
-    yield* page?.history?.events ?? [];
+    yield* page === undefined ? [undefined] : (page.history?.events ?? []);
     nextPageToken = page?.nextPageToken ?? new Uint8Array();
   } while (nextPageToken.length > 0);
 }

@@ -111,11 +111,13 @@ export function createOperatorActions<Input>(
       if (row === undefined) return false;
       if (command.step !== undefined) stepOf(definition, command.step);
       if (isFinal(row.status)) return false;
-      // The row may come from a backup, and a call that it has as stuck may have succeeded since.
-      const isVerified = await succeedsInTime(recall(row));
       const request = { ...readOperatorCommand(command), step: command.step, action };
-      const options = { leased: await leasedCalls(), isVerified };
-      const isStored = await store.stuckCalls.addAction(row, request, options);
+      const add = async (isVerified: boolean): Promise<boolean> =>
+        store.stuckCalls.addAction(row, request, { leased: await leasedCalls(), isVerified });
+      // The row may come from a backup. A retry is harmless, but a resolve must know of a call that has succeeded since.
+      const isStored =
+        (action === 'retry' && (await add(false))) ||
+        (await add(await succeedsInTime(recall(row))));
       // A terminated workflow takes no signal, so its repair starts now.
       if (isStored) await succeedsInTime(sendActions(row).then(() => recover(row)));
       return isStored;

@@ -69,7 +69,11 @@ export function createRecall<Input>(
     return {
       recalled: all.reduce<RunFacts['steps']>((known, { steps }) => mergeSteps(known, steps), []),
       actions: all.flatMap(({ actions, steps }) => [...actions, ...actionsIn(steps)]),
-      inDoubt: all.flatMap(({ inDoubt }) => inDoubt),
+      // Temporal has forgotten the saga's own workflow, and with it the first calls.
+      inDoubt:
+        own.length === 0 && !repairOnly
+          ? plannedSteps(saga).map(({ name }) => name)
+          : all.flatMap(({ inDoubt }) => inDoubt),
       reason: all.find(({ reason }) => reason !== undefined)?.reason,
     };
   }

@@ -11,6 +11,7 @@ import {
   mergeStep,
   OPERATOR_SIGNALS,
   persistentFieldOf,
+  RESOLVED_BY_OPERATOR,
   withAction,
 } from '../common/index.js';
 import type {
@@ -29,7 +30,7 @@ export interface RunFacts {
   readonly actions: readonly OperatorAction[];
   /** The steps with a call that has ended without a definite result, or has not ended. */
   readonly inDoubt: readonly string[];
-  /** The cancel reason, if a step was rejected. */
+  /** The cancel reason, if the run has aborted or a step was rejected. */
   readonly reason: string | undefined;
 }
 
@@ -42,6 +43,8 @@ interface Call {
 
 /** The writes whose input has the steps as they are. That of `abortSaga` has them as they would be after an abort. */
 const WRITES = ['recordStuckCompensation', 'recordSagaProgress', 'recordAttention'];
+
+const ABORTS = ['abortSaga', 'decideToUndo'];
 
 /**
  * @param planned the saga's steps before any call.
@@ -65,11 +68,16 @@ export async function readRunFacts(
     decodePayload(client, run.workflowId, payloads?.[index], activityId);
 
   for await (const event of eventsOf(client, run.workflowId, run.runId)) {
+    if (event === undefined) {
+      for (const { name } of planned) inDoubt.add(name);
+      break;
+    }
     const memo = event.workflowExecutionStartedEventAttributes?.memo?.fields?.['resourceId'];
     if (memo && (await decode([memo])) !== run.sagaId) return undefined;
     await onScheduled(event);
     await onEnded(event);
     await onSignal(event);
+    await onMarker(event);
   }
   for (const call of open.values()) doubt(call);
   return { steps: [...steps.values()], actions, inDoubt: [...inDoubt], reason };
@@ -98,6 +106,8 @@ export async function readRunFacts(
       for (const step of input.steps ?? []) update(step.name, step);
       open.set(String(event.eventId), { activityId });
     }
+    if (ABORTS.includes(scheduled.activityType?.name ?? ''))
+      open.set(String(event.eventId), { activityId });
     const step = planned.find((one) => [one.key, one.compensationKey].includes(String(input.key)));
     if (step === undefined) return;
     const field = step.key === input.key ? 'state' : 'compensationState';
@@ -118,6 +128,7 @@ export async function readRunFacts(
     const result = await decode(completed?.result?.payloads, call.activityId);
     if (!('field' in call)) {
       for (const step of Array.isArray(result) ? (result as StepRecord[]) : []) onStored(step);
+      onAborted(result);
     } else if (completed) {
       onResult(call, Object(result) as Partial<StepResult>, timeOf(event));
     } else {
@@ -125,6 +136,24 @@ export async function readRunFacts(
       if (nonRetryable !== true) doubt(call);
       await onFailure(call, type ?? '', details?.payloads);
     }
+  }
+
+  /** The result of a local activity. */
+  async function onMarker(event: HistoryEvent): Promise<void> {
+    const { data, result } = event.markerRecordedEventAttributes?.details ?? {};
+    const text = Buffer.from(data?.payloads?.[0]?.data ?? []).toString();
+    const [, id] = /"activity_id":"([^"]*)"/.exec(text) ?? [];
+    if (!ABORTS.some((type) => text.includes(`"activity_type":"${type}"`))) return;
+    onAborted(await decodePayload(client, run.workflowId, result?.payloads?.[0], id, true));
+  }
+
+  /** Version 1 nests the decision. */
+  function onAborted(result: unknown): void {
+    const { decision } = Object(result) as { decision?: unknown };
+    const { reason: decided } = Object(typeof decision === 'object' ? decision : result) as {
+      reason?: string;
+    };
+    if (decided !== undefined && decided !== RESOLVED_BY_OPERATOR) reason = decided;
   }
 
   /** A write returns how other runs and operators have settled the calls that this run has as stuck. */
@@ -148,7 +177,7 @@ export async function readRunFacts(
   async function onFailure(call: Call, type: string, payloads?: Payload[] | null): Promise<void> {
     const step = definition.steps[call.name];
     if (call.field !== 'state' || step?.rejections?.[type] === undefined) return;
-    reason = step.rejections[type];
+    reason ??= step.rejections[type];
     const details = detailsOf(await decode(payloads, call.activityId, 1), step.details);
     update(call.name, { state: 'refused', ...(details && { details }) });
   }

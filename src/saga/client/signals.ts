@@ -1,6 +1,6 @@
 /** Tells a saga's open runs about operator actions. The actions are stored, so a signal only saves a run from waiting. */
 import { WorkflowNotFoundError } from '@temporalio/client';
-import { interventionOf, OPERATOR_SIGNALS, repairWorkflowId } from '../common/index.js';
+import { interventionOf, NO_ACTION, OPERATOR_SIGNALS, repairWorkflowId } from '../common/index.js';
 import type { OperatorAction, SagaRef } from '../common/index.js';
 import { callEngine, lookUp } from './engine.js';
 import type { SagaOptions } from './options.js';
@@ -14,9 +14,9 @@ export function createSignals<Input>({ client, store }: SagaOptions<Input>) {
       const due = (await store.stuckCalls.actionsOf(saga)).filter(
         ({ action, isSignalled }) => !isSignalled || (repeatsResolves && action === 'resolve'),
       );
-      // Without an open run, the reconciler starts a repair and sends the actions to that.
+      // Without an open run there is nobody to tell. The repair reads the actions.
       const workflowIds = due.length === 0 ? [] : await openWorkflows(saga);
-      for (const action of workflowIds.length === 0 ? [] : due) {
+      for (const action of due) {
         await send(workflowIds, action);
         await store.stuckCalls.markSignalled(saga, action);
       }
@@ -29,10 +29,8 @@ export function createSignals<Input>({ client, store }: SagaOptions<Input>) {
       own: string,
     ): Promise<void> => {
       const others = (await openWorkflows(saga)).filter((workflowId) => workflowId !== own);
-      const why = 'Another run has ended the saga';
       const at = new Date().toISOString();
-      for (const step of steps)
-        await send(others, { action: 'retry', step, who: '', why, at, nth: 0 });
+      for (const step of steps) await send(others, { ...NO_ACTION, step, at });
     },
   };
 

@@ -45,7 +45,8 @@ export function mergeStep(
       merged[name] = first[name] ?? (isInherited ? second[name] : undefined);
     }
   }
-  if (reported.details) merged['details'] = { ...known.details, ...reported.details };
+  const details = { ...known.details, ...reported.details };
+  merged['details'] = Object.keys(details).length > 0 ? details : undefined;
   const defined = Object.entries(merged).filter(([, value]) => value !== undefined);
   return withoutStaleErrors(Object.fromEntries(defined) as unknown as StepRecord);
 }

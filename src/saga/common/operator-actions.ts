@@ -9,6 +9,14 @@ import type { Intervention, StepRecord } from './state.js';
 /** A history carries only the latest actions of a step, so that each further one costs the same. Postgres has all. */
 const MAX_CARRIED = 20;
 
+/** Makes a stuck run read the row. Released workflow code takes it for a retry, which is then not stored. */
+export const NO_ACTION = {
+  action: 'retry',
+  who: '',
+  why: 'Another run has ended the saga',
+  nth: 0,
+} as const;
+
 export const countOf = (action: Intervention, among: readonly Intervention[] = []): number =>
   among.filter(
     (one) =>

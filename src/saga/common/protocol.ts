@@ -136,7 +136,7 @@ export interface StoreActivities {
   /**
    * Stores that a call is stuck, or what operators have done about it. A resolve waits for the calls of other runs.
    *
-   * @returns the stored steps. Another run or an operator may have settled one.
+   * @returns the stored steps, or with `actions` the resolved one. Another run may have settled it.
    */
   recordStuckCompensation(
     write: SagaWrite & { readonly actions?: readonly OperatorAction[] },

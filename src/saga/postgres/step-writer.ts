@@ -6,6 +6,7 @@ import {
   countOf,
   isFinal,
   isSettled,
+  NO_ACTION,
   persistentFieldOf,
   withLatestActions,
 } from '../common/index.js';
@@ -145,7 +146,7 @@ function missingFrom(
   const all: OperatorAction[] = [...actions];
   for (const action of reported) {
     const ofStep = all.filter(({ step }) => step === action.step);
-    if (countOf(action, ofStep) < action.nth) all.push(action);
+    if (action.why !== NO_ACTION.why && countOf(action, ofStep) < action.nth) all.push(action);
   }
   return all.slice(actions.length).sort((a, b) => a.at.localeCompare(b.at));
 }

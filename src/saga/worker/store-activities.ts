@@ -29,7 +29,14 @@ export function createStoreActivities(sagaNamed: (name: string) => BoundSaga): S
         await saga.restoreRows(workflowId);
       // A signal sent through Temporal alone has not been checked against the histories.
       else if (actions?.some(({ action }) => action === 'resolve')) await saga.recall(start);
-      return store.recordStuck(start, steps, workflowId, actions).catch(retryIfInFlight);
+      const stored = await store
+        .recordStuck(start, steps, workflowId, actions)
+        .catch(retryIfInFlight);
+      // After an action, the run follows only a resolve. A retry must add little to its history.
+      return stored.filter(
+        ({ name }) =>
+          actions?.some(({ step, action }) => step === name && action === 'resolve') ?? true,
+      );
     },
     recordSagaProgress: ({ saga, start, steps }) =>
       sagaNamed(saga).options.store.recordProgress(start, steps, execution().workflowId),

@@ -80,7 +80,8 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
   };
 
   /**
-   * Stores operators' actions on a step. An operator may act any number of times, so this leaves the saga's input out.
+   * Stores operators' actions on a step. An operator may act any number of times, so this leaves out what can be
+   * large: the saga's input and the steps' details.
    *
    * @param change what the actions ask for. The run's own state follows the result.
    */
@@ -90,7 +91,11 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
     actions: readonly OperatorAction[],
     change: Partial<StepRecord>,
   ): Promise<readonly StepRecord[]> {
-    const steps = state().steps.map((step) => (step.name === name ? { ...step, ...change } : step));
+    const steps = state().steps.map((step) => ({
+      ...step,
+      details: {},
+      ...(step.name === name && change),
+    }));
     const write = { ...context, start: { ...start, input: undefined }, steps, actions };
     return durableStore(summary).recordStuckCompensation(write);
   }

@@ -1,5 +1,6 @@
 /** What the CLI and the console tell an operator to do. It follows the runbook in docs/operations.md. */
 import type { Attention } from '../../domain/attention.js';
+import { isKnownCharged } from '../../domain/money-statement.js';
 import type { PersistentField, StepRecord } from '../../saga/common/index.js';
 
 const ATTENTION_LABELS: Readonly<Record<string, string>> = {
@@ -15,11 +16,21 @@ export const overdueAdvice = (subject: 'order' | 'refund'): string =>
   `${subject === 'order' ? 'The order' : 'A refund'} is open past all its deadlines. Check that a worker is running, and look for a failing workflow task in the Temporal Web UI. Do not pay by hand: the workflow resumes once the cause is fixed.`;
 
 export const AFTER_RESOLVE =
-  'Wait until the step is no longer stuck. If it is done, the service has settled it. If it is resolved, settle it by hand, but check the provider first if its outcome is unknown.';
+  'Wait until the step is no longer stuck. If it is done, the service has settled it. If it is resolved, settle it by hand, but check the provider first if its outcome is unknown or if nothing may have been charged.';
 
 /** Once a resolve is stored, the API rejects any other action on the step. */
 export const hasResolve = ({ interventions = [] }: StepRecord): boolean =>
   interventions.some(({ action }) => action === 'resolve');
+
+/** As `adviceFor`. A payment's compensation also runs if nothing was charged, and then nothing is owed. */
+export function compensationAdvice(
+  step: StepRecord,
+  steps: readonly StepRecord[],
+): string | undefined {
+  return step.name === 'payment' && step.compensationState === 'resolved' && !isKnownCharged(steps)
+    ? 'The payment is not known to have been charged. Check the provider: cancel it if it is pending or only held, and pay by hand only if it was charged and not refunded.'
+    : adviceFor(step, 'compensationState');
+}
 
 /** @returns what to do about a call that was resolved or whose result is lost, or undefined for any other call. */
 export function adviceFor(step: StepRecord, field: PersistentField): string | undefined {

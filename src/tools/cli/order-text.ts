@@ -4,7 +4,7 @@ import type { RefundDocument, StepDocument } from '../../orders/documents.js';
 import { isWaiting } from '../../saga/common/index.js';
 import type { SagaStatus } from '../../saga/common/index.js';
 import { orderSaga } from '../../workflows/order-saga.js';
-import { adviceFor, overdueAdvice } from '../api-client/advice.js';
+import { compensationAdvice, overdueAdvice } from '../api-client/advice.js';
 import { actorOf, isOverdue, money, stateOf, STATUS_WORDS } from '../api-client/order.js';
 import type { OrderDocument } from '../api-client/order.js';
 import { refundLines } from './refund-text.js';
@@ -35,7 +35,7 @@ export function orderLines(
     table(factsOf(order)),
     table(order.steps.flatMap(stepRows).map((row) => row.map(plain))),
     order.steps.flatMap(errorLines),
-    order.steps.flatMap(adviceLines),
+    order.steps.flatMap((step) => adviceLines(step, order.steps)),
     refundLines(terminal, refunds),
     [moneyStatement(order, refunds)],
     nextLines(order),
@@ -99,8 +99,8 @@ const errorLines = ({ name, lastError, compensationLastError }: StepDocument): r
       : []),
   ].map(plain);
 
-function adviceLines(step: StepDocument): readonly string[] {
-  const advice = adviceFor(step, 'compensationState');
+function adviceLines(step: StepDocument, steps: readonly StepDocument[]): readonly string[] {
+  const advice = compensationAdvice(step, steps);
   return advice === undefined ? [] : [`${plain(step.name)} compensation: ${advice}`];
 }
 

@@ -2,7 +2,12 @@
 import { ORDER_LIMITS } from '../../domain/limits.js';
 import { formatMoney } from '../../domain/money.js';
 import type { Intervention } from '../../saga/common/index.js';
-import { adviceFor, AFTER_RESOLVE, overdueAdvice } from '../api-client/advice.js';
+import {
+  adviceFor,
+  compensationAdvice,
+  AFTER_RESOLVE,
+  overdueAdvice,
+} from '../api-client/advice.js';
 import { need } from './api.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
@@ -37,7 +42,7 @@ export function stuckCompensations(order: OrderDocument): Stuck[] {
       lastAction: step.interventions?.at(-1),
       path: `/orders/${order.orderId}/undo`,
       step: step.name,
-      advice: adviceFor(step, 'compensationState'),
+      advice: compensationAdvice(step, order.steps),
     };
   });
 }

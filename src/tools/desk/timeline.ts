@@ -2,7 +2,7 @@
 import { formatMoney } from '../../domain/money.js';
 import { isFinal } from '../../saga/common/index.js';
 import { labelsOf } from '../../workflows/order-saga.js';
-import { adviceFor } from '../api-client/advice.js';
+import { adviceFor, compensationAdvice } from '../api-client/advice.js';
 import { verbsOf } from '../api-client/order.js';
 import type { DeliveryDocument, OrderDocument, RefundDocument, StepDocument } from './documents.js';
 
@@ -125,7 +125,7 @@ function ofCompensation(order: OrderDocument, step: StepDocument): Entry[] {
     title: `${title} (compensation)`,
     tone,
     facts: {
-      'What to do': adviceFor(step, 'compensationState'),
+      'What to do': compensationAdvice(step, order.steps),
       'Last error': step.compensationLastError,
       Key: step.compensationKey,
     },

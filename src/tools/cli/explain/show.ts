@@ -1,9 +1,9 @@
 import { documentOfStep, refundStatusOf } from '../../../orders/documents.js';
 import { stepsOf } from '../../../orders/steps.js';
 import { stepKeys } from '../../../saga/common/index.js';
-import type { PersistentField, StepRecord } from '../../../saga/common/index.js';
+import type { StepRecord } from '../../../saga/common/index.js';
 import { orderSaga } from '../../../workflows/order-saga.js';
-import { adviceFor } from '../../api-client/advice.js';
+import { adviceFor, compensationAdvice } from '../../api-client/advice.js';
 import { actorOf, money, stateOf, verbsOf } from '../../api-client/order.js';
 import { paintedStatus } from '../order-text.js';
 import { paintedRefundStatus } from '../refund-text.js';
@@ -95,7 +95,7 @@ function stepLines({ order, ...services }: Evidence, name: BookedStep): readonly
       ...(capture ? [callRow(service, 'Capture', capture.state, capture.key)] : []),
       callRow(service, compensate, record?.compensationState ?? '', compensationKey),
     ]),
-    ...(record ? operatorLines(record, 'compensationState') : []),
+    ...(record ? operatorLines(record, compensationAdvice(record, steps)) : []),
     ...ledgerLines(service.ledger),
   ];
 }
@@ -108,8 +108,7 @@ const callRow = (
 ): readonly string[] => [label, state, key, callsInWords(service, key)];
 
 /** What operators did about a call, and what is left for them to do. */
-function operatorLines(step: StepRecord, field: PersistentField): readonly string[] {
-  const advice = adviceFor(step, field);
+function operatorLines(step: StepRecord, advice: string | undefined): readonly string[] {
   return [
     ...(step.interventions ?? []).map(
       (one) => `${one.action} at ${one.at} by ${actorOf(one)}: ${one.why}`,
@@ -158,7 +157,7 @@ function refundLines(
       callRow(payment, 'Refund', stateOf(repaid), repaid.key),
       ...(restock ? [callRow(inventory, 'Restock', restocked.state, restocked.key)] : []),
     ]),
-    ...[repaid, restocked].flatMap((step) => operatorLines(step, 'state')),
+    ...[repaid, restocked].flatMap((step) => operatorLines(step, adviceFor(step, 'state'))),
   ];
   return [
     `${refund.id}  ${money(amountMinor, currency)}  ${status}${later}`,
