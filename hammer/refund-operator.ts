@@ -39,6 +39,7 @@ export async function helpStuckRefunds(
         method: 'POST',
         headers: { authorization: `Bearer ${product.tokenOf('operator')}` },
         body: JSON.stringify({
+          step,
           who: 'hammer',
           why: isSettled ? 'done by hand' : 'the service is fixed',
         }),

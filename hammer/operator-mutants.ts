@@ -1,0 +1,3 @@
+import type { TestMutant } from './mutant.js';
+
+export const OPERATOR_MUTANTS: readonly TestMutant[] = [];

@@ -1,0 +1,129 @@
+import type { TestMutant, Tests } from './mutant.js';
+
+const GUARDS: Tests = { files: ['test/store/refund-guards.test.ts'] };
+const workflow = (grep: string): Tests => ({ files: ['test/workflows/refund.test.ts'], grep });
+const stack = (grep: string): Tests => ({
+  files: ['test/promises/interrupted/refunds.test.ts'],
+  grep,
+});
+
+const RULES = 'src/api/refund-rules.ts';
+const STORE = 'src/store/refunds.ts';
+const UPDATES = 'src/orders/payment-updates.ts';
+const BINDING = 'src/orders/bind-refunds.ts';
+const FORWARD = 'src/saga/workflow/forward.ts';
+
+/** One mistake for each guard of refunds and of forward-only sagas. */
+export const REFUND_MUTANTS: readonly TestMutant[] = [
+  {
+    name: 'a refund without a cap',
+    mistake: 'any amount may be refunded while something remains',
+    tests: GUARDS,
+    edits: [{ file: RULES, find: ' || amountMinor > refundable', replace: '' }],
+  },
+  {
+    name: 'a refund cap without pending refunds',
+    mistake: 'only money that has left counts',
+    tests: GUARDS,
+    edits: [{ file: RULES, find: "(refund) !== 'failed'", replace: "(refund) === 'succeeded'" }],
+  },
+  {
+    name: 'a refund of an unconfirmed order',
+    mistake: 'an order that is not cancelled has been paid',
+    tests: GUARDS,
+    edits: [{ file: RULES, find: "status !== 'confirmed'", replace: "status === 'cancelled'" }],
+  },
+  {
+    name: 'a refund before the upgrade',
+    mistake: 'every worker knows the refund workflow',
+    tests: GUARDS,
+    edits: [{ file: RULES, find: 'if (!isUpgraded)', replace: 'if (!isUpgraded && restock)' }],
+  },
+  {
+    name: 'a restock with a partial refund',
+    mistake: 'any refund may return all the goods',
+    tests: GUARDS,
+    edits: [{ file: RULES, find: 'amountMinor === refundable && ', replace: '' }],
+  },
+  {
+    name: 'a restock beside a pending refund',
+    mistake: 'a pending refund will succeed',
+    tests: GUARDS,
+    edits: [{ file: RULES, find: ' && !isAnyPending', replace: '' }],
+  },
+  {
+    name: 'a resolved refund that fails later',
+    mistake: 'a refund records its resolve where a compensation does',
+    tests: GUARDS,
+    edits: [
+      { file: STORE, find: '"state": "resolved"', replace: '"compensationState": "resolved"' },
+    ],
+  },
+  {
+    name: 'a pending refund that fails later',
+    mistake: 'a notification may end a refund that is still open',
+    tests: GUARDS,
+    edits: [
+      {
+        file: STORE,
+        find: "and status = 'confirmed' and failed_later_at is null",
+        replace: 'and failed_later_at is null',
+      },
+    ],
+  },
+  {
+    name: 'a failure notification that comes early',
+    mistake: 'the workflow of an open refund will see the failure itself',
+    tests: GUARDS,
+    edits: [{ file: UPDATES, find: 'isDone &&= refund.decision !== null;', replace: '' }],
+  },
+  {
+    name: 'one failure fails every refund',
+    mistake: 'an order has one refund',
+    tests: GUARDS,
+    edits: [{ file: UPDATES, find: 'if (!failed.has(key))', replace: 'if (failed.size === 0)' }],
+  },
+  {
+    name: 'a refund ID without the order',
+    mistake: 'a client uses a key for one order only',
+    tests: GUARDS,
+    edits: [{ file: BINDING, find: '`${scope}:${keyDigest}`', replace: 'keyDigest' }],
+  },
+  {
+    name: 'a random refund ID',
+    mistake: 'Postgres or Temporal always remembers the key',
+    tests: stack('is not doubled if both Postgres and Temporal have lost it'),
+    edits: [
+      {
+        file: BINDING,
+        find: 'deriveId: refundIdOf,',
+        replace:
+          'deriveId: ({ scope }) => refundIdOf({ scope, keyDigest: String(Math.random()) }),',
+      },
+    ],
+  },
+  {
+    name: 'a stale remainder',
+    mistake: 'the remainder does not change before the lock is taken',
+    tests: stack('refunds the new remainder if another refund gets the lock first'),
+    edits: [
+      {
+        file: 'src/api/refunds.ts',
+        find: 'earlier === undefined && amount === undefined;',
+        replace: 'earlier !== undefined && amount === 0;',
+      },
+    ],
+  },
+  {
+    name: 'a restock after a rejected refund',
+    mistake: 'the steps of a forward-only saga are independent',
+    tests: workflow('restocks nothing'),
+    edits: [{ file: FORWARD, find: 'if (isRejected) break;', replace: '' }],
+  },
+  {
+    name: 'a cancel stops a refund',
+    mistake: 'a forward-only saga can be cancelled like any other',
+    tests: workflow('ignores a cancel'),
+    edits: [{ file: FORWARD, find: 'Scope.nonCancellable(', replace: 'Scope.cancellable(' }],
+  },
+];
