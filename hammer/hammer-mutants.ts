@@ -141,8 +141,8 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
       },
       {
         file: 'src/saga/workflow/persistent-calls.ts',
-        find: 'if (error instanceof TemporalFailure) return error;',
-        replace: 'if (error instanceof TemporalFailure) return undefined;',
+        find: 'if (!(error instanceof TemporalFailure)) throw error;',
+        replace: 'if (!(error instanceof TemporalFailure)) throw error;\n      if ([error].length > 0) return undefined;',
       },
     ],
   },
@@ -211,19 +211,9 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
         replace: 'else excluded.decision end,',
       },
       {
-        file: 'src/saga/postgres/statements.ts',
-        find: "decision = coalesce(o.decision, 'undo'),",
-        replace: "decision = 'undo',",
-      },
-      {
-        file: 'src/saga/postgres/statements.ts',
-        find: 'case when o.decision is null then excluded.reason else o.reason end',
-        replace: 'excluded.reason',
-      },
-      {
-        file: 'src/saga/postgres/statements.ts',
-        find: "case when o.decision is null then 'compensating' else o.status end",
-        replace: "'compensating'",
+        file: 'src/saga/postgres/derived-state.ts',
+        find: 'if (isFinal(status)) return { status, decision };',
+        replace: "if (isAborting) return { status: 'compensating', decision: 'undo' };\n  if (isFinal(status)) return { status, decision };",
       },
     ],
   },

@@ -44,22 +44,30 @@ export async function judgeByHammer(
   return undefined;
 }
 
-/** Runs the tests on a copy without a mutant. @returns their full titles. @throws Error unless all pass. */
-export async function passingTests(tests: Tests, folder: string): Promise<ReadonlySet<string>> {
-  const { passes, failures } = await runTests(tests, folder);
+/**
+ * Runs judges with the same files together, on a copy without a mutant.
+ *
+ * @returns the full titles of their tests. @throws Error unless all pass.
+ */
+export async function passingTests(judges: readonly Tests[], folder: string): Promise<string[]> {
+  const { passes, failures } = await runTests(judges, folder);
   const [failure] = failures;
   if (failure !== undefined) {
     throw new Error(`"${failure.fullTitle}" fails without a mutant: ${failure.err.message ?? ''}`);
   }
-  if (passes.length === 0) throw new Error(`No test matches ${JSON.stringify(tests)}.`);
-  return new Set(passes.map(({ fullTitle }) => fullTitle));
+  return passes.map(({ fullTitle }) => fullTitle);
 }
 
-export const judgeByTests = async (
+/** @param passing what `passingTests` returned for these files. */
+export async function judgeByTests(
   tests: Tests,
   folder: string,
-  passing: ReadonlySet<string>,
-): Promise<string | undefined> => catcherIn(await runTests(tests, folder), passing);
+  passing: readonly string[],
+): Promise<string | undefined> {
+  const selected = new Set(passing.filter((title) => title.includes(tests.grep ?? '')));
+  if (selected.size === 0) throw new Error(`No test matches ${JSON.stringify(tests)}.`);
+  return catcherIn(await runTests([tests], folder), selected);
+}
 
 /** Only the failure of a test that passes without the mutant counts. A failed hook or an uncaught error is a crash. */
 export function catcherIn(
@@ -74,14 +82,12 @@ export function catcherIn(
   throw new Error(`The tests crashed in ${failure.fullTitle}: ${failure.err.message ?? ''}`);
 }
 
-async function runTests({ files, grep }: Tests, folder: string): Promise<MochaReport> {
+async function runTests(judges: readonly Tests[], folder: string): Promise<MochaReport> {
   const file = join(folder, 'report.json');
+  const files = new Set(judges.flatMap((tests) => tests.files));
+  const titles = judges.map(({ grep = '' }) => grep.replace(/[^\w ]/g, '\\$&'));
   const args = ['node_modules/mocha/bin/mocha.js', ...files, '--bail', '--reporter', 'json'];
-  args.push(
-    '--reporter-option',
-    `output=${file}`,
-    ...(grep === undefined ? [] : ['--fgrep', grep]),
-  );
+  args.push('--reporter-option', `output=${file}`, '--grep', `(?:${titles.join('|')})`);
   return (await runForReport<MochaReport>(args, folder, file)).report;
 }
 

@@ -1,3 +1,132 @@
-import type { TestMutant } from './mutant.js';
+import type { TestMutant, Tests } from './mutant.js';
 
-export const OPERATOR_MUTANTS: readonly TestMutant[] = [];
+const LEASES: Tests = { files: ['test/store/call-leases.test.ts'] };
+const CANCELS: Tests = { files: ['test/activities/cancelled-attempt.test.ts'] };
+const library = (grep: string): Tests => ({ files: ['test/saga/stuck-calls.test.ts'], grep });
+const model = (grep: string): Tests => ({
+  files: ['test/promises/interrupted/stuck-sagas.model.test.ts'],
+  grep,
+});
+
+const ATTEMPT = 'src/saga/worker/attempt.ts';
+const LEASED_CALL = 'src/saga/worker/leased-call.ts';
+const CALLS = 'src/saga/postgres/calls.ts';
+const DERIVED = 'src/saga/postgres/derived-state.ts';
+const ACTIONS = 'src/saga/postgres/stuck-calls.ts';
+const RECOVERY = 'src/saga/client/recovery.ts';
+
+/** One mistake for each guard that keeps an operator and a service from both paying. */
+export const OPERATOR_MUTANTS: readonly TestMutant[] = [
+  {
+    name: 'a resolve aborts a refund in flight',
+    mistake: 'a forward-only step can be aborted like any forward call',
+    tests: CANCELS,
+    edits: [{ file: ATTEMPT, find: ' || isForwardOnly === true', replace: '' }],
+  },
+  {
+    name: 'a terminate aborts a compensation in flight',
+    mistake: 'nobody needs the result of a run that has ended',
+    tests: CANCELS,
+    edits: [{ file: ATTEMPT, find: ' || context.cancellationDetails?.notFound === true', replace: '' }],
+  },
+  {
+    name: 'a lease after a resolve',
+    mistake: 'every run hears of a resolve before its next call',
+    tests: LEASES,
+    edits: [{ file: CALLS, find: 'not c.is_blocked and ', replace: '' }],
+  },
+  {
+    name: 'a lease that does not hold up a resolve',
+    mistake: 'no other run has a call in flight',
+    tests: LEASES,
+    edits: [{ file: DERIVED, find: ' && !call.isInFlight', replace: '' }],
+  },
+  {
+    name: 'a lease that forgets a lost response',
+    mistake: 'a call that failed had no effect',
+    tests: LEASES,
+    edits: [{ file: DERIVED, find: 'call.isInDoubt || call.isAbandoned', replace: 'call.isAbandoned' }],
+  },
+  {
+    name: 'a resolve beats a success',
+    mistake: 'the operator has the last word',
+    tests: LEASES,
+    edits: [
+      { file: DERIVED, find: 'call.result ?? {}', replace: 'call.isBlocked ? {} : (call.result ?? {})' },
+    ],
+  },
+  {
+    name: 'a resolve that trusts an unverified row',
+    mistake: 'a row is up to date even if Temporal cannot confirm it',
+    tests: LEASES,
+    edits: [{ file: ACTIONS, find: " === 'resolve' && !isVerified", replace: " === 'retry' && !isVerified" }],
+  },
+  {
+    name: 'an expired lease taken for a failure',
+    mistake: 'a worker that died made no call',
+    tests: library('has an unknown outcome once a lease expires'),
+    edits: [{ file: DERIVED, find: 'call.isInDoubt || call.isAbandoned', replace: 'call.isInDoubt' }],
+  },
+  {
+    name: 'a final resolve beside older workers',
+    mistake: 'every worker takes leases',
+    tests: library('is final only once the workflow confirms it'),
+    edits: [{ file: DERIVED, find: 'call.isBlocked && isLeased && ', replace: 'call.isBlocked && ' }],
+  },
+  {
+    name: 'a second resolve of one step',
+    mistake: 'two operators never resolve the same step',
+    tests: library('takes only a repeat of that resolve afterwards'),
+    edits: [{ file: ACTIONS, find: 'resolve === undefined || isRepeat(request, resolve)', replace: 'true' }],
+  },
+  {
+    name: 'a resolve that skips the histories',
+    mistake: 'a row that says stuck is not from a backup',
+    tests: library('cannot be resolved if it has succeeded since the backup'),
+    edits: [
+      { file: 'src/saga/client/operator.ts', find: 'await succeedsInTime(recall(row))', replace: 'true' },
+    ],
+  },
+  {
+    name: 'a later run that skips the histories',
+    mistake: 'Postgres has every resolve, also after a restore',
+    tests: library('is not made by a reset run if the repair had the resolve'),
+    edits: [
+      {
+        file: LEASED_CALL,
+        find: 'isLaterRun(context) || !context.isFirstStart',
+        replace: '!context.isFirstStart',
+      },
+    ],
+  },
+  {
+    name: 'a reconciler that skips the histories',
+    mistake: 'a running workflow keeps its row up to date',
+    tests: library('is stuck again if its row is from before the abort'),
+    edits: [{ file: RECOVERY, find: 'if (!isBusy && (', replace: 'if (isBusy && (' }],
+  },
+  {
+    name: 'an early signal counts as a resolve',
+    mistake: 'a workflow accepts every signal in its history',
+    tests: library('but no signal from before it was stuck'),
+    edits: [
+      {
+        file: 'src/saga/client/run-facts.ts',
+        find: " || (step[persistent] !== 'stuck' && !isStoredAction(payload))",
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'a repeated resolve takes the next step',
+    mistake: 'a request without a step always means the stuck one',
+    tests: model('does not write off the restock when a resolve is repeated'),
+    edits: [{ file: ACTIONS, find: 'request.step ?? earlier?.name', replace: 'request.step' }],
+  },
+  {
+    name: 'a restart beside a repair',
+    mistake: 'a saga without its workflow has never started',
+    tests: model('does not restart a deleted refund beside its repair'),
+    edits: [{ file: RECOVERY, find: " === 'undo' || isRepaired)", replace: " === 'undo')" }],
+  },
+];

@@ -13,6 +13,8 @@ const UPDATES = 'src/orders/payment-updates.ts';
 const BINDING = 'src/orders/bind-refunds.ts';
 const FORWARD = 'src/saga/workflow/forward.ts';
 
+const PAID_BY_SERVICE = `steps @> '[{"name": "refund", "state": "done"}]'`;
+
 /** One mistake for each guard of refunds and of forward-only sagas. */
 export const REFUND_MUTANTS: readonly TestMutant[] = [
   {
@@ -26,6 +28,12 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
     mistake: 'only money that has left counts',
     tests: GUARDS,
     edits: [{ file: RULES, find: "(refund) !== 'failed'", replace: "(refund) === 'succeeded'" }],
+  },
+  {
+    name: 'a refund cap at the default isolation',
+    mistake: 'every database defaults to read committed',
+    tests: { files: ['test/api/after-commit.test.ts'], grep: 'caps parallel refunds at the charge' },
+    edits: [{ file: 'src/saga/postgres/borrow.ts', find: ' isolation level read committed', replace: '' }],
   },
   {
     name: 'a refund of an unconfirmed order',
@@ -55,27 +63,19 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
     name: 'a resolved refund that fails later',
     mistake: 'a refund records its resolve where a compensation does',
     tests: GUARDS,
-    edits: [
-      { file: STORE, find: '"state": "resolved"', replace: '"compensationState": "resolved"' },
-    ],
+    edits: [{ file: STORE, find: PAID_BY_SERVICE, replace: `status = 'confirmed' and not steps @> '[{"name": "refund", "compensationState": "resolved"}]'` }],
   },
   {
     name: 'a pending refund that fails later',
     mistake: 'a notification may end a refund that is still open',
     tests: GUARDS,
-    edits: [
-      {
-        file: STORE,
-        find: "and status = 'confirmed' and failed_later_at is null",
-        replace: 'and failed_later_at is null',
-      },
-    ],
+    edits: [{ file: STORE, find: PAID_BY_SERVICE, replace: `not steps @> '[{"name": "refund", "state": "resolved"}]'` }],
   },
   {
     name: 'a failure notification that comes early',
     mistake: 'the workflow of an open refund will see the failure itself',
     tests: GUARDS,
-    edits: [{ file: UPDATES, find: 'isDone &&= refund.decision !== null;', replace: '' }],
+    edits: [{ file: UPDATES, find: 'return isDone;', replace: 'return true;' }],
   },
   {
     name: 'one failure fails every refund',
@@ -92,7 +92,7 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
   {
     name: 'a random refund ID',
     mistake: 'Postgres or Temporal always remembers the key',
-    tests: stack('is not doubled if both Postgres and Temporal have lost it'),
+    tests: GUARDS,
     edits: [
       {
         file: BINDING,

@@ -76,10 +76,11 @@ async function tryAll(mutants: readonly Mutant[]): Promise<number> {
   // If root runs this, Postgres runs as another user, who must reach its programs.
   await chmod(folder, 0o755);
   await copyProduct(ROOT, folder);
-  const passing = new Map<string, ReadonlySet<string>>();
-  for (const { tests } of mutants.filter((mutant) => 'tests' in mutant)) {
-    const key = JSON.stringify(tests);
-    if (!passing.has(key)) passing.set(key, await passingTests(tests, folder));
+  const judges = mutants.filter((mutant) => 'tests' in mutant).map(({ tests }) => tests);
+  const passing = new Map<string, readonly string[]>();
+  for (const key of new Set(judges.map(({ files }) => files.join()))) {
+    const ofFiles = judges.filter(({ files }) => files.join() === key);
+    passing.set(key, await passingTests(ofFiles, folder));
   }
   const results: Verdict['result'][] = [];
   for (const mutant of mutants) {
@@ -97,12 +98,12 @@ async function tryAll(mutants: readonly Mutant[]): Promise<number> {
 
 async function tryMutant(
   mutant: Mutant,
-  passing: ReadonlyMap<string, ReadonlySet<string>>,
+  passing: ReadonlyMap<string, readonly string[]>,
 ): Promise<Verdict> {
   try {
     const by = await withMutant(mutant, folder, () =>
       'tests' in mutant
-        ? judgeByTests(mutant.tests, folder, passing.get(JSON.stringify(mutant.tests)) ?? new Set())
+        ? judgeByTests(mutant.tests, folder, passing.get(mutant.tests.files.join()) ?? [])
         : judgeByHammer(mutant, folder, values.seed),
     );
     return by === undefined ? { result: 'survived' } : { result: 'caught', by };

@@ -1,16 +1,14 @@
 import type pg from 'pg';
 import { until } from '../support/until.js';
-import type { Runs } from './runs.js';
 import type { Subject } from './subject.js';
 
-/** Each table with rows of a saga, and the column that has the saga's ID or a run's ID. */
+/** Each table with rows of a saga, and the column that has the saga's ID. */
 const TABLES = {
   orders: 'order_id',
   order_refunds: 'refund_id',
   claims: 'resource_id',
   operator_actions: 'saga_id',
   persistent_calls: 'saga_id',
-  compared_histories: 'run_id',
 };
 
 const LOCK_NOT_AVAILABLE = '55P03';
@@ -25,32 +23,28 @@ export interface Backup {
 export const backupWithoutRows = (takenAt: Date): Backup => ({ takenAt, rows: {} });
 
 /** Reads all rows in one statement, so that they are consistent. */
-export async function takeBackup({ stack, id }: Subject, runs: Runs): Promise<Backup> {
+export async function takeBackup({ stack, id }: Subject): Promise<Backup> {
   const takenAt = new Date();
   const columns = (await tablesOf(stack.ordersPool)).map(
-    ([table, key]) => `(select jsonb_agg(t) from ${table} t where ${key} = any($1)) as ${table}`,
+    ([table, key]) => `(select jsonb_agg(t) from ${table} t where ${key} = $1) as ${table}`,
   );
-  const { rows } = await stack.ordersPool.query<Backup['rows']>(`select ${columns.join()}`, [
-    [id, ...(await runs.runIds())],
-  ]);
+  const { rows } = await stack.ordersPool.query<Backup['rows']>(`select ${columns.join()}`, [id]);
   return { takenAt, rows: rows[0]! };
 }
 
 /** Sets all rows of one saga back together, and leaves the other sagas alone. */
 export async function restoreBackup(
   { stack, id }: Subject,
-  runs: Runs,
   { takenAt, rows }: Backup,
 ): Promise<void> {
   const tables = await tablesOf(stack.ordersPool);
-  const keys = [id, ...(await runs.runIds())];
   const tx = await stack.ordersPool.connect();
   try {
     // No transaction of the product spans a real restore, and no trigger fires.
     await until(() => beginAlone(tx, [...tables.map(([table]) => table), 'compared_workflows']));
     await tx.query('set local session_replication_role = replica');
     for (const [table, key] of tables) {
-      await tx.query(`delete from ${table} where ${key} = any($1)`, [keys]);
+      await tx.query(`delete from ${table} where ${key} = $1`, [id]);
       await tx.query(
         `insert into ${table} overriding system value
          select * from jsonb_populate_recordset(null::${table}, $1)`,

@@ -42,11 +42,6 @@ export function runsOf({ stack: { temporal }, workflowId, id }: Subject) {
     open,
     exists: async (workflow: Workflow) => (await describe(workflow)) !== undefined,
 
-    async runIds(): Promise<string[]> {
-      await open();
-      return [...seen.keys()];
-    },
-
     /** Whether each text is in a payload of some run's history. */
     async haveRecorded(texts: readonly string[]): Promise<boolean> {
       await open();

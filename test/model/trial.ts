@@ -12,7 +12,7 @@ import { startSubject } from './subject.js';
 import type { Kind, Start, Subject, View } from './subject.js';
 
 /** A lost workflow task and an expired lease each take seconds, and a busy machine takes longer. */
-const PATIENCE_MS = 25_000;
+const PATIENCE_MS = 90_000;
 const LOOK_INTERVAL_MS = 300;
 
 /** After the services have healed, the operator retries a stuck step once in this many looks. */
@@ -63,10 +63,10 @@ export async function runTrial(
   const trial: Trial = {
     ...{ subject, operator, runs },
     checks: () => checks,
-    backUp: () => takeBackup(subject, runs),
+    backUp: () => takeBackup(subject),
     async restore(backup = beforeStart) {
       if (!(await runs.haveRecorded(operator.acceptedReasons()))) return false;
-      await restoreBackup(subject, runs, backup);
+      await restoreBackup(subject, backup);
       return true;
     },
     async watchUntil(what, holds) {

@@ -1,17 +1,20 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { Client, Connection } from '@temporalio/client';
 import { whyNotRefundable } from '../../src/api/refund-rules.js';
-import { refundIdOf, refundScopeOf } from '../../src/orders/bind-refunds.js';
+import { refundScopeOf } from '../../src/orders/bind-refunds.js';
 import { createPaymentUpdates } from '../../src/orders/payment-updates.js';
 import type { PaymentUpdateDependencies } from '../../src/orders/payment-updates.js';
 import { createLogger } from '../../src/platform/logger.js';
+import { digestOf } from '../../src/saga/client/index.js';
 import type { OrderRow } from '../../src/store/order-rows.js';
 import { createRefundStore } from '../../src/store/refunds.js';
 import type { RefundStore } from '../../src/store/refunds.js';
 import { startServer } from '../support/local-server.js';
-import { anOrder } from '../support/orders.js';
+import { anOrder, boundRefunds } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
+import { sharedTemporal } from '../support/temporal.js';
 
 /** A refund's status, its decision, and the state of its step `refund`. */
 const STATES = {
@@ -40,7 +43,7 @@ describe('the guards of a refund of an order of 1000', () => {
   async function addRefund(amount: number, is: keyof typeof STATES): Promise<string> {
     const id = `REF-${randomUUID()}`;
     const [status, decision, state] = STATES[is];
-    const steps = [{ name: 'refund', state, compensationState: 'none' }];
+    const steps = [{ name: 'refund', key: `${id}:refund`, state, compensationState: 'none' }];
     await database.pool.query(
       `insert into order_refunds
          (refund_id, workflow_id, order_id, tenant, amount_minor, currency, restock, plan, status, decision, steps)
@@ -127,7 +130,8 @@ describe('the guards of a refund of an order of 1000', () => {
     try {
       assert.equal(await refresh(order, true), false);
       await database.pool.query(
-        `update order_refunds set status = 'confirmed', decision = 'keep' where refund_id = $1`,
+        `update order_refunds set status = 'confirmed', decision = 'keep', steps = jsonb_set(steps, '{0,state}', '"done"')
+         where refund_id = $1`,
         [failed],
       );
 
@@ -138,11 +142,28 @@ describe('the guards of a refund of an order of 1000', () => {
     }
   });
 
-  it('derive its ID from the order and the key alone', () => {
-    const idOf = (orderId: string, keyDigest: string): string =>
-      refundIdOf({ scope: refundScopeOf(orderId), keyDigest });
+  it('derive its ID from the order and the key, so that it survives the loss of all else', async () => {
+    const connection = await Connection.connect(await sharedTemporal());
+    const refunds = boundRefunds(database.pool, new Client({ connection }), randomUUID());
+    // A new workflow ID and deleted rows stand for a Temporal and a Postgres that know nothing.
+    async function idOf(orderId: string, key: string): Promise<string> {
+      await database.pool.query('delete from claims; delete from order_refunds');
+      const request = { tenant: 'demo', scope: refundScopeOf(orderId), workflowId: randomUUID() };
+      const started = await refunds.start(
+        { ...request, key, keyDigest: digestOf(key), requestHash: digestOf(key) },
+        (refundId) => ({ refundId, orderId, amountMinor: 300, currency: 'JPY', restock: false }),
+      );
+      assert.ok('resourceId' in started);
+      return started.resourceId;
+    }
+    try {
+      const first = await idOf('ORD-1', 'a');
 
-    assert.equal(idOf('ORD-1', 'a'), idOf('ORD-1', 'a'));
-    assert.equal(new Set([idOf('ORD-1', 'a'), idOf('ORD-2', 'a'), idOf('ORD-1', 'b')]).size, 3);
+      assert.equal(await idOf('ORD-1', 'a'), first);
+      assert.notEqual(await idOf('ORD-2', 'a'), first);
+      assert.notEqual(await idOf('ORD-1', 'b'), first);
+    } finally {
+      await connection.close();
+    }
   });
 });

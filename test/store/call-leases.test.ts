@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { pendingSteps } from '../../src/saga/common/index.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
+import { anInput, orderStore, PLAN } from '../support/orders.js';
+import { createDatabase } from '../support/postgres.js';
+import type { TestDatabase } from '../support/postgres.js';
+
+describe('the lease of a stuck compensation', () => {
+  let database: TestDatabase;
+
+  before(async () => {
+    database = await createDatabase('orders');
+  });
+  after(() => database.drop());
+
+  /** An order with a stuck refund, and an attempt that holds a lease. */
+  async function inFlight() {
+    const store = orderStore(database.pool);
+    const order = anInput();
+    const planned = pendingSteps(orderSaga, order.id, PLAN);
+    const lease = (token: string) =>
+      store.stuckCalls.takeLease(order, 'payment', {
+        ...{ token, seconds: 600, isInDoubt: false, wasCalled: false },
+      });
+    await store.restore(order, order.record);
+    assert.equal(await lease('first'), true);
+    await store.recordFacts(order, { steps: [{ ...planned[0]!, compensationState: 'stuck' }] });
+    return {
+      lease,
+      resolve: (isVerified = true) =>
+        store.stuckCalls.addAction(
+          order,
+          { action: 'resolve', step: 'payment', who: 'ada', why: 'by bank transfer' },
+          { leased: 'all', isVerified },
+        ),
+      end: (end: { isInDoubt: boolean; result?: { compensationState: 'done' } }) =>
+        store.stuckCalls.releaseLease(order, 'payment', { token: 'first', ...end }, planned),
+      state: async () => {
+        const step = (await store.read(order.tenant, order.id))?.steps?.[0];
+        return [step?.compensationState, step?.outcomeUnknown];
+      },
+    };
+  }
+
+  const PAID = { isInDoubt: false, result: { compensationState: 'done' } } as const;
+
+  it('is refused once a resolve is stored, even before that is final', async () => {
+    const call = await inFlight();
+
+    assert.equal(await call.resolve(), true);
+
+    assert.deepEqual([await call.lease('second'), await call.state()], [false, ['stuck', undefined]]);
+  });
+
+  it('is refused once an attempt has succeeded', async () => {
+    const call = await inFlight();
+
+    await call.end(PAID);
+
+    assert.equal(await call.lease('second'), false);
+  });
+
+  for (const [how, end, state] of [
+    ['succeeded', PAID, ['done', undefined]],
+    ['was rejected', { isInDoubt: false }, ['resolved', undefined]],
+    ['had no response', { isInDoubt: true }, ['resolved', true]],
+  ] as const) {
+    it(`decides a resolve that waits for it, if its call ${how}`, async () => {
+      const call = await inFlight();
+      await call.resolve();
+
+      await call.end(end);
+
+      assert.deepEqual(await call.state(), state);
+    });
+  }
+
+  it('does not vouch for a rejection if the histories could not be read', async () => {
+    const call = await inFlight();
+    await call.end({ isInDoubt: false });
+
+    await call.resolve(false);
+
+    assert.deepEqual(await call.state(), ['resolved', true]);
+  });
+});
