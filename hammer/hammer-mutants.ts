@@ -142,7 +142,8 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
       {
         file: 'src/saga/workflow/persistent-calls.ts',
         find: 'if (!(error instanceof TemporalFailure)) throw error;',
-        replace: 'if (!(error instanceof TemporalFailure)) throw error;\n      if ([error].length > 0) return undefined;',
+        replace:
+          'if (!(error instanceof TemporalFailure)) throw error;\n      if ([error].length > 0) return undefined;',
       },
     ],
   },
@@ -213,7 +214,8 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
       {
         file: 'src/saga/postgres/derived-state.ts',
         find: 'if (isFinal(status)) return { status, decision };',
-        replace: "if (isAborting) return { status: 'compensating', decision: 'undo' };\n  if (isFinal(status)) return { status, decision };",
+        replace:
+          "if (isAborting) return { status: 'compensating', decision: 'undo' };\n  if (isFinal(status)) return { status, decision };",
       },
     ],
   },

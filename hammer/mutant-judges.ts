@@ -35,8 +35,9 @@ export async function judgeByHammer(
     const args = ['--import=tsx', script, '--product', folder, '--seed', seed, '--report', file];
     args.push('--faults', faults, '--minutes', String(minutes));
     args.push('--evidence', join(folder, 'evidence'));
-    const { code, report } = await runForReport<{ broken: string[] }>(args, folder, file);
-    if (code === HAMMER.broken) return report.broken.toSorted(byNumber).join(', ');
+    const { code, report } = await runForReport(args, folder, file);
+    if (code === HAMMER.broken)
+      return (report as { broken: string[] }).broken.toSorted(byNumber).join(', ');
     if (code !== HAMMER.held && code !== HAMMER.incomplete) {
       throw new Error(`The hammer ended with ${code}.`);
     }
@@ -88,14 +89,14 @@ async function runTests(judges: readonly Tests[], folder: string): Promise<Mocha
   const titles = judges.map(({ grep = '' }) => grep.replace(/[^\w ]/g, '\\$&'));
   const args = ['node_modules/mocha/bin/mocha.js', ...files, '--bail', '--reporter', 'json'];
   args.push('--reporter-option', `output=${file}`, '--grep', `(?:${titles.join('|')})`);
-  return (await runForReport<MochaReport>(args, folder, file)).report;
+  return (await runForReport(args, folder, file)).report as MochaReport;
 }
 
-async function runForReport<Report>(
+async function runForReport(
   args: readonly string[],
   cwd: string,
   file: string,
-): Promise<{ readonly code: number | null; readonly report: Report }> {
+): Promise<{ readonly code: number | null; readonly report: unknown }> {
   await rm(file, { force: true });
   // A test that fails on a mutant must not be recorded as a failure of the suite.
   const env = { ...process.env, TESTS_RAN_FILE: undefined };
@@ -106,7 +107,7 @@ async function runForReport<Report>(
   });
   const [code] = (await once(child, 'exit')) as [number | null];
   if (!existsSync(file)) throw new Error(`The judge ended with ${code}, and wrote no report.`);
-  return { code, report: JSON.parse(await readFile(file, 'utf8')) as Report };
+  return { code, report: JSON.parse(await readFile(file, 'utf8')) as unknown };
 }
 
 const byNumber = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });

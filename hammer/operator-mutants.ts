@@ -27,7 +27,9 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     name: 'a terminate aborts a compensation in flight',
     mistake: 'nobody needs the result of a run that has ended',
     tests: CANCELS,
-    edits: [{ file: ATTEMPT, find: ' || context.cancellationDetails?.notFound === true', replace: '' }],
+    edits: [
+      { file: ATTEMPT, find: ' || context.cancellationDetails?.notFound === true', replace: '' },
+    ],
   },
   {
     name: 'a lease after a resolve',
@@ -45,46 +47,72 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     name: 'a lease that forgets a lost response',
     mistake: 'a call that failed had no effect',
     tests: LEASES,
-    edits: [{ file: DERIVED, find: 'call.isInDoubt || call.isAbandoned', replace: 'call.isAbandoned' }],
+    edits: [
+      { file: DERIVED, find: 'call.isInDoubt || call.isAbandoned', replace: 'call.isAbandoned' },
+    ],
   },
   {
     name: 'a resolve beats a success',
     mistake: 'the operator has the last word',
     tests: LEASES,
     edits: [
-      { file: DERIVED, find: 'call.result ?? {}', replace: 'call.isBlocked ? {} : (call.result ?? {})' },
+      {
+        file: DERIVED,
+        find: 'call.result ?? {}',
+        replace: 'call.isBlocked ? {} : (call.result ?? {})',
+      },
     ],
   },
   {
     name: 'a resolve that trusts an unverified row',
     mistake: 'a row is up to date even if Temporal cannot confirm it',
     tests: LEASES,
-    edits: [{ file: ACTIONS, find: " === 'resolve' && !isVerified", replace: " === 'retry' && !isVerified" }],
+    edits: [
+      {
+        file: ACTIONS,
+        find: " === 'resolve' && !isVerified",
+        replace: " === 'retry' && !isVerified",
+      },
+    ],
   },
   {
     name: 'an expired lease taken for a failure',
     mistake: 'a worker that died made no call',
     tests: library('has an unknown outcome once a lease expires'),
-    edits: [{ file: DERIVED, find: 'call.isInDoubt || call.isAbandoned', replace: 'call.isInDoubt' }],
+    edits: [
+      { file: DERIVED, find: 'call.isInDoubt || call.isAbandoned', replace: 'call.isInDoubt' },
+    ],
   },
   {
     name: 'a final resolve beside older workers',
     mistake: 'every worker takes leases',
     tests: library('is final only once the workflow confirms it'),
-    edits: [{ file: DERIVED, find: 'call.isBlocked && isLeased && ', replace: 'call.isBlocked && ' }],
+    edits: [
+      { file: DERIVED, find: 'call.isBlocked && isLeased && ', replace: 'call.isBlocked && ' },
+    ],
   },
   {
     name: 'a second resolve of one step',
     mistake: 'two operators never resolve the same step',
     tests: library('takes only a repeat of that resolve afterwards'),
-    edits: [{ file: ACTIONS, find: 'resolve === undefined || isRepeat(request, resolve)', replace: 'true' }],
+    edits: [
+      {
+        file: ACTIONS,
+        find: 'resolve === undefined || isRepeat(request, resolve)',
+        replace: 'true',
+      },
+    ],
   },
   {
     name: 'a resolve that skips the histories',
     mistake: 'a row that says stuck is not from a backup',
     tests: library('cannot be resolved if it has succeeded since the backup'),
     edits: [
-      { file: 'src/saga/client/operator.ts', find: 'await succeedsInTime(recall(row))', replace: 'true' },
+      {
+        file: 'src/saga/client/operator.ts',
+        find: 'await succeedsInTime(recall(row))',
+        replace: 'true',
+      },
     ],
   },
   {
@@ -103,7 +131,9 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     name: 'a reconciler that skips the histories',
     mistake: 'a running workflow keeps its row up to date',
     tests: library('is stuck again if its row is from before the abort'),
-    edits: [{ file: RECOVERY, find: 'if (!isBusy && (', replace: 'if (isBusy && (' }],
+    edits: [
+      { file: 'src/saga/client/catch-up.ts', find: 'if (!isBusy && ', replace: 'if (isBusy && ' },
+    ],
   },
   {
     name: 'an early signal counts as a resolve',

@@ -32,8 +32,13 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
   {
     name: 'a refund cap at the default isolation',
     mistake: 'every database defaults to read committed',
-    tests: { files: ['test/api/after-commit.test.ts'], grep: 'caps parallel refunds at the charge' },
-    edits: [{ file: 'src/saga/postgres/borrow.ts', find: ' isolation level read committed', replace: '' }],
+    tests: {
+      files: ['test/api/after-commit.test.ts'],
+      grep: 'caps parallel refunds at the charge',
+    },
+    edits: [
+      { file: 'src/saga/postgres/borrow.ts', find: ' isolation level read committed', replace: '' },
+    ],
   },
   {
     name: 'a refund of an unconfirmed order',
@@ -63,13 +68,25 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
     name: 'a resolved refund that fails later',
     mistake: 'a refund records its resolve where a compensation does',
     tests: GUARDS,
-    edits: [{ file: STORE, find: PAID_BY_SERVICE, replace: `status = 'confirmed' and not steps @> '[{"name": "refund", "compensationState": "resolved"}]'` }],
+    edits: [
+      {
+        file: STORE,
+        find: PAID_BY_SERVICE,
+        replace: `status = 'confirmed' and not steps @> '[{"name": "refund", "compensationState": "resolved"}]'`,
+      },
+    ],
   },
   {
     name: 'a pending refund that fails later',
     mistake: 'a notification may end a refund that is still open',
     tests: GUARDS,
-    edits: [{ file: STORE, find: PAID_BY_SERVICE, replace: `not steps @> '[{"name": "refund", "state": "resolved"}]'` }],
+    edits: [
+      {
+        file: STORE,
+        find: PAID_BY_SERVICE,
+        replace: `not steps @> '[{"name": "refund", "state": "resolved"}]'`,
+      },
+    ],
   },
   {
     name: 'a failure notification that comes early',

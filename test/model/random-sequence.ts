@@ -60,7 +60,10 @@ export function runRandomTrial(
   onMove: (move: string) => void,
 ): Promise<void> {
   const kind = random.pick(KINDS);
-  const start = { refund: random.pick(FAULTS), release: random.pick([...FAULTS, 'works']) };
+  const start = {
+    refund: random.pick(FAULTS),
+    release: random.pick<Behavior>([...FAULTS, 'works']),
+  };
   // Nothing can remember an action if Postgres and the histories both lose it, so a saga loses only one of them.
   const loses = random.pick(['rows', 'rows', 'workflows']);
   const draws = Array.from({ length: random.between(6, 12) }, () => drawMove(random));

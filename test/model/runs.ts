@@ -1,13 +1,14 @@
 import { randomUUID } from 'node:crypto';
-import { isGrpcServiceError, WorkflowNotFoundError } from '@temporalio/client';
+import { WorkflowNotFoundError } from '@temporalio/client';
+import proto from '@temporalio/proto';
+import { isUnknownToTemporal } from '../../src/saga/client/index.js';
 import type { Subject } from './subject.js';
 
 export type Workflow = 'original' | 'repair';
 const WORKFLOWS: readonly Workflow[] = ['original', 'repair'];
 
-/** `RESET_REAPPLY_EXCLUDE_TYPE_SIGNAL` in Temporal's API. */
-const SIGNALS = 1;
-const GRPC_NOT_FOUND = 5;
+const SIGNALS =
+  proto.temporal.api.enums.v1.ResetReapplyExcludeType.RESET_REAPPLY_EXCLUDE_TYPE_SIGNAL;
 
 export type Runs = ReturnType<typeof runsOf>;
 
@@ -89,10 +90,7 @@ async function unlessGone<T>(call: Promise<T>): Promise<T | undefined> {
   try {
     return await call;
   } catch (error) {
-    const isGone = [error, (error as Error).cause].some(
-      (one) => isGrpcServiceError(one) && Number(one.code) === GRPC_NOT_FOUND,
-    );
-    if (isGone || error instanceof WorkflowNotFoundError) return undefined;
+    if (error instanceof WorkflowNotFoundError || isUnknownToTemporal(error)) return undefined;
     throw error;
   }
 }

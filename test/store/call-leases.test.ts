@@ -49,7 +49,10 @@ describe('the lease of a stuck compensation', () => {
 
     assert.equal(await call.resolve(), true);
 
-    assert.deepEqual([await call.lease('second'), await call.state()], [false, ['stuck', undefined]]);
+    assert.deepEqual(
+      [await call.lease('second'), await call.state()],
+      [false, ['stuck', undefined]],
+    );
   });
 
   it('is refused once an attempt has succeeded', async () => {
