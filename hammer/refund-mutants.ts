@@ -32,10 +32,7 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
   {
     name: 'a refund cap at the default isolation',
     mistake: 'every database defaults to read committed',
-    tests: {
-      files: ['test/api/after-commit.test.ts'],
-      grep: 'caps parallel refunds at the charge',
-    },
+    tests: GUARDS,
     edits: [
       { file: 'src/saga/postgres/borrow.ts', find: ' isolation level read committed', replace: '' },
     ],

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Client, Connection } from '@temporalio/client';
+import pg from 'pg';
 import { whyNotRefundable } from '../../src/api/refund-rules.js';
 import { refundScopeOf } from '../../src/orders/bind-refunds.js';
 import { createPaymentUpdates } from '../../src/orders/payment-updates.js';
@@ -140,6 +141,34 @@ describe('the guards of a refund of an order of 1000', () => {
     } finally {
       payment.close();
     }
+  });
+
+  it('see a refund that was added just before the lock, even if the default isolation is repeatable read', async () => {
+    // A bare pool, as behind a pooler, where the session cannot be configured.
+    const options = '-c default_transaction_isolation=repeatable\\ read';
+    const pool = new pg.Pool({ connectionString: database.url, options });
+    const connection = await Connection.connect(await sharedTemporal());
+    const refunds = boundRefunds(pool, new Client({ connection }), randomUUID());
+    const [key, orderId] = [randomUUID(), order.id];
+    const request = { tenant: 'demo', scope: refundScopeOf(orderId), key, workflowId: key };
+    let seen: number[] = [];
+    try {
+      await refunds.start(
+        { ...request, keyDigest: digestOf(key), requestHash: digestOf(key) },
+        (refundId) => ({ refundId, orderId, amountMinor: 300, currency: 'JPY', restock: false }),
+        {
+          admit: async (tx) => {
+            await addRefund(800, 'pending');
+            const all = await store.lockOfOrder(tx, 'demo', orderId);
+            seen = all.map(({ input }) => input.amountMinor);
+          },
+        },
+      );
+    } finally {
+      await Promise.all([connection.close(), pool.end()]);
+    }
+
+    assert.deepEqual(seen.toSorted(), [300, 800]);
   });
 
   it('derive its ID from the order and the key, so that it survives the loss of all else', async () => {
