@@ -76,9 +76,9 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     ],
   },
   {
-    name: 'an expired lease taken for a failure',
+    name: 'a lease that forgets a lost worker',
     mistake: 'a worker that died made no call',
-    tests: library('has an unknown outcome once a lease expires'),
+    tests: LEASES,
     edits: [
       { file: DERIVED, find: 'call.isInDoubt || call.isAbandoned', replace: 'call.isInDoubt' },
     ],

@@ -14,13 +14,13 @@ describe('the lease of a stuck compensation', () => {
   after(() => database.drop());
 
   /** An order with a stuck refund, and an attempt that holds a lease. */
-  async function inFlight() {
+  async function inFlight(seconds = 600) {
     const store = orderStore(database.pool);
     const order = anInput();
     const planned = pendingSteps(orderSaga, order.id, PLAN);
     const lease = (token: string) =>
       store.stuckCalls.takeLease(order, 'payment', {
-        ...{ token, seconds: 600, isInDoubt: false, wasCalled: false },
+        ...{ token, seconds, isInDoubt: false, wasCalled: false },
       });
     await store.restore(order, order.record);
     assert.equal(await lease('first'), true);
@@ -77,6 +77,14 @@ describe('the lease of a stuck compensation', () => {
       assert.deepEqual(await call.state(), state);
     });
   }
+
+  it('leaves the outcome of a resolve unknown if it has expired without a result', async () => {
+    const call = await inFlight(0);
+
+    await call.resolve();
+
+    assert.deepEqual(await call.state(), ['resolved', true]);
+  });
 
   it('does not vouch for a rejection if the histories could not be read', async () => {
     const call = await inFlight();
