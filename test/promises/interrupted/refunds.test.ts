@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { deleteWorkflow } from '../../../hammer/workflows.js';
 import type { RefundDocument } from '../../../src/orders/documents.js';
+import { lookUp } from '../../../src/saga/client/engine.js';
 import { heal } from '../../support/heal.js';
 import { held } from '../../support/money.js';
 import { resetToStart } from '../../support/reset.js';
@@ -200,6 +201,10 @@ describe('guarantee: a refund happens once', () => {
     const workflowId = await workflowIdOf(first);
     await stack.temporal.workflow.getHandle(workflowId).result();
     await deleteWorkflow(stack.temporal, workflowId);
+    await until(async () => (await lookUp(stack.temporal, workflowId)).kind === 'unknown');
+    await stack.ordersPool.query('delete from persistent_calls where saga_id = $1', [
+      first.json['refundId'],
+    ]);
     await loseRows();
 
     assert.deepEqual(
