@@ -33,7 +33,7 @@ create table saga_calls (
   is_in_doubt boolean not null,
   -- Null until an attempt has settled the call. Then the fields that it adds to the step's record.
   result      jsonb,
-  -- Null until an attempt has failed.
+  -- Null until an attempt has ended without settling the call.
   last_error  text,
   primary key (saga_id, step, saga, tenant)
 );

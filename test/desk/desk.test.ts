@@ -517,7 +517,8 @@ describe('support console', function () {
       await moneyIs('Never charged');
 
       await experiment('Lost response');
-      await sees(entries(), 'Payment succeeded', 'Attempts2', 'Last error');
+      await sees(entries(), 'Payment succeeded', 'Attempts2');
+      assert.equal(await entries().getByText('Last error').count(), 0);
       await sees(ledgers(), 'charge 4500');
       assert.equal(await ledgers().getByText('charge 4500').count(), 1);
     });

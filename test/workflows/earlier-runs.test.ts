@@ -132,6 +132,9 @@ describe('an order that an earlier run may have worked on', () => {
     async function restoreBackup(input: SagaStart<Order>, rows: 'lost' | 'open'): Promise<void> {
       await runs.world.pool.query('delete from orders where order_id = $1', [input.id]);
       await runs.world.pool.query('delete from claims where resource_id = $1', [input.id]);
+      for (const table of ['operator_actions', 'persistent_calls']) {
+        await runs.world.pool.query(`delete from ${table} where saga_id = $1`, [input.id]);
+      }
       if (rows === 'open') await runs.world.store.restore(input, input.record);
     }
 
@@ -200,6 +203,36 @@ describe('an order that an earlier run may have worked on', () => {
         ['confirmed', 'confirmed', 2],
       );
     });
+
+    for (const version of [1, 2]) {
+      for (const [inventory, rejected, states] of [
+        ['refused', 'refund', ['resolved', 'none']],
+        ['unknown-happened', 'release', ['done', 'resolved']],
+      ] as const) {
+        it(`says who paid, if an operator resolved its ${rejected}: version ${version}`, async () => {
+          const undoFails = ({ operation }: Call) => (operation === rejected ? 'never' : undefined);
+          const { input, handle } = await runs.start(
+            { ...DONE, inventory, undoFails },
+            anInput(),
+            version,
+          );
+          await untilStuck(handle);
+          const step = rejected === 'refund' ? 'payment' : 'inventory';
+          await handle.signal('resolveUndo', { step, who: 'ada', why: 'by hand' });
+          await handle.result();
+          await restoreBackup(input, 'lost');
+
+          await runs.orders.restoreRows(input.workflowId);
+
+          const { steps } = (await runs.world.store.read('demo', input.id))!;
+          assert.deepEqual(
+            steps?.map((one) => one.compensationState),
+            states,
+          );
+          assert.equal(steps.flatMap((one) => one.interventions ?? []).length, 1);
+        });
+      }
+    }
 
     it('stays resolved after a reset, though the goods are back in stock', async () => {
       const scenario = {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { Refunds } from '../../src/orders/bind-refunds.js';
 import { digestOf } from '../../src/saga/client/index.js';
-import { DONE, endOf, startOrderRuns } from '../support/order-runs.js';
+import { DONE, endOf, eventsOf, startOrderRuns } from '../support/order-runs.js';
 import type { OrderRuns } from '../support/order-runs.js';
 import { anInput, boundRefunds } from '../support/orders.js';
 import { resetToStart } from '../support/reset.js';
@@ -109,6 +109,32 @@ describe('the workflow of a refund', () => {
       [(await row()).steps?.[0]?.state, countOf(seen, 'partial refund')],
       ['resolved', 1],
     );
+  });
+
+  it('shows that a stuck call is pending once the service has accepted it', async () => {
+    let isPending = true;
+    const instead = ({ nth }: Call) => (nth === 1 ? 'never' : isPending ? 'pending' : undefined);
+    const { handle, ref, row, untilStatus } = await start({ instead });
+    await untilStatus('needs_attention');
+
+    await refunds.signalOperator(ref, 'retry', ADA);
+
+    await until(async () => (await row()).steps![0]!.lastError !== 'never');
+    assert.match((await row()).steps![0]!.lastError!, /still pending/);
+    isPending = false;
+    assert.equal(await endOf(handle), 'confirmed');
+  });
+
+  it('wakes a run that may still wait for the step that an operator has acted on', async () => {
+    const { handle, ref, untilStatus } = await start({ instead: () => 'never' });
+    await untilStatus('needs_attention');
+
+    await refunds.signalOperator(ref, 'retry', ADA);
+
+    const signals = (await eventsOf(handle)).flatMap(
+      (event) => event.workflowExecutionSignaledEventAttributes?.signalName ?? [],
+    );
+    assert.deepEqual(signals, ['retryUndo', 'wake']);
   });
 
   it('stays rejected after a reset', async () => {

@@ -43,7 +43,7 @@ export function bindSaga<Input>(
     throw new TypeError(`stepExecution must be "regular" or "local", not "${stepExecution}".`);
   }
   const histories = createRecall(definition, options);
-  const signals = createSignals(options);
+  const signals = createSignals(definition, options);
   const outcomes = createOutcomes(definition, options, histories);
   const recover = createRecovery(definition, options, outcomes, histories, signals);
   const startOrRecover = createStart(options, recover);

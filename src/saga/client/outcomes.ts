@@ -89,11 +89,17 @@ export function createOutcomes<Input>(
       planOf(saga),
       isExplained ? cancelled(reason) : outcome,
     );
-    return steps.map((step) =>
-      isExplained && (saga.plan !== null || resolved.includes(step.name))
-        ? { ...step, compensationState: 'none' }
-        : step,
-    );
+    if (!isExplained) return steps;
+    // Legacy code shows in the history only that a compensation was due. If nobody has resolved it, it has succeeded.
+    const due = recalled
+      .filter((step) => step.compensationState !== 'none')
+      .map(({ name }) => name);
+    const isDone = (name: string): boolean =>
+      saga.plan === null && !resolved.includes(name) && due.includes(name);
+    return steps.map((step) => ({
+      ...step,
+      compensationState: isDone(step.name) ? 'done' : 'none',
+    }));
   }
 
   /** A row with the input and the plan that its workflow's run has. */

@@ -1,13 +1,22 @@
 /** Tells a saga's open runs about operator actions. The actions are stored, so a signal only saves a run from waiting. */
 import { WorkflowNotFoundError } from '@temporalio/client';
-import { interventionOf, NO_ACTION, OPERATOR_SIGNALS, repairWorkflowId } from '../common/index.js';
-import type { OperatorAction, SagaRef } from '../common/index.js';
+import {
+  interventionOf,
+  NO_ACTION,
+  OPERATOR_SIGNALS,
+  repairWorkflowId,
+  WAKE_SIGNAL,
+} from '../common/index.js';
+import type { OperatorAction, SagaDefinition, SagaRef } from '../common/index.js';
 import { callEngine, lookUp } from './engine.js';
 import type { SagaOptions } from './options.js';
 
 export type Signals = ReturnType<typeof createSignals>;
 
-export function createSignals<Input>({ client, store }: SagaOptions<Input>) {
+export function createSignals<Input>(
+  definition: SagaDefinition<Input>,
+  { client, store }: SagaOptions<Input>,
+) {
   return {
     /** Sends the actions that no run has been told of. @param repeatsResolves for a run that has ignored one. */
     sendActions: async (saga: SagaRef, repeatsResolves = false): Promise<void> => {
@@ -47,13 +56,16 @@ export function createSignals<Input>({ client, store }: SagaOptions<Input>) {
   async function send(workflowIds: readonly string[], sent: OperatorAction): Promise<void> {
     const { action, ...fields } = interventionOf(sent);
     const payload = { step: sent.step, ...fields, nth: sent.nth };
+    // A run that follows a reset may still wait for the step, and ignores actions until the step is stuck.
+    const mayWait = definition.isForwardOnly && definition.steps[sent.step]?.wait !== undefined;
     for (const workflowId of workflowIds) {
       const handle = client.workflow.getHandle(workflowId);
-      await callEngine(client, () => handle.signal(OPERATOR_SIGNALS[action], payload)).catch(
-        (error: unknown) => {
-          if (!(error instanceof WorkflowNotFoundError)) throw error;
-        },
-      );
+      await callEngine(client, async () => {
+        await handle.signal(OPERATOR_SIGNALS[action], payload);
+        if (mayWait) await handle.signal(WAKE_SIGNAL);
+      }).catch((error: unknown) => {
+        if (!(error instanceof WorkflowNotFoundError)) throw error;
+      });
     }
   }
 }

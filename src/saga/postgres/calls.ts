@@ -46,8 +46,7 @@ export interface AttemptEnd {
   readonly isInDoubt: boolean;
   /** The fields of the step's record, if the attempt has settled the call. */
   readonly result?: Partial<StepRecord>;
-  /** Null if the service has accepted the call. Undefined if there was no call. */
-  readonly error?: string | null;
+  readonly error?: string;
 }
 
 export type Calls = ReturnType<typeof createCalls>;
@@ -92,8 +91,8 @@ export function createCalls(tables: Required<SupportTables>, saga: string) {
     },
 
     async releaseLease(tx: Db, ref: Ref, step: string, end: AttemptEnd): Promise<void> {
-      const { token, isInDoubt, result = null, error } = end;
-      const values = [step, token, isInDoubt, result, error !== undefined, error ?? null];
+      const { token, isInDoubt, result = null, error = null } = end;
+      const values = [step, token, isInDoubt, result, error];
       await run(tx, sql.releaseLease, ref, ...values);
     },
   };
@@ -140,7 +139,7 @@ const statementsOn = ({ actions, calls }: Required<SupportTables>) => ({
   /** A restore may have lost the lease, and with it what was known of other attempts. */
   releaseLease: `
     insert into ${calls} as c (saga, tenant, saga_id, step, is_in_doubt, result, last_error)
-    values ($1, $2, $3, $4, true, $7, $9)
+    values ($1, $2, $3, $4, true, $7, $8)
     on conflict ${KEY} do update set leases = c.leases - $5::text, is_in_doubt = c.is_in_doubt or $6,
-      result = coalesce(c.result, excluded.result), last_error = case when $8 then $9 else c.last_error end`,
+      result = coalesce(c.result, excluded.result), last_error = coalesce($8, c.last_error)`,
 });

@@ -25,6 +25,9 @@ const LEASE_MARGIN_MS = 2_000;
 /** The attempt's result must reach Temporal in time. A slower release goes on by itself. */
 const RELEASE_WAIT_MS = REPORT_MARGIN_MS / 2;
 
+/** Shown only if the call is stuck. */
+const STILL_PENDING = 'The service has accepted the call, and its result is still pending';
+
 export interface Ending {
   readonly result?: unknown;
   readonly error?: Error;
@@ -105,8 +108,8 @@ function attemptEndOf(
   };
   if (error === undefined) {
     if (!isCalled) return { isInDoubt: false };
-    if (isPending(result)) return { isInDoubt: true, error: null };
-    return { isInDoubt: false, error: null, result: settled('done', result) };
+    if (isPending(result)) return { isInDoubt: true, error: STILL_PENDING };
+    return { isInDoubt: false, result: settled('done', result) };
   }
   const failure = error instanceof ApplicationFailure ? error : undefined;
   const lastError = errorText(error.message);
