@@ -39,7 +39,7 @@ describe('GET /orders/{orderId}', () => {
       status: 'confirmed',
       tenant: 'tenant-a',
       userId: 'u1',
-      ...{ reference: null, metadata: {}, amountRefunded: 0, paymentId: null },
+      ...{ reference: null, metadata: {}, amountRefunded: 0, paymentId: null, attention: [] },
       ...{ nextAction: null, failure: null, cancelRequest: null },
       amount: 1000,
       currency: 'EUR',

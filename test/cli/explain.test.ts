@@ -84,7 +84,9 @@ describe('explain and doctor', () => {
       );
       assert.match(
         said.out,
-        action === 'retry' ? /compensation is retried now/ : /only after .*resolved/,
+        action === 'retry'
+          ? /compensation is retried now/
+          : /Wait until the step is no longer stuck/,
       );
       await ended(stack, orderId);
 
@@ -212,7 +214,7 @@ describe('explain and doctor', () => {
     const json = await run('doctor', '--json');
 
     assert.equal(text.exitCode, 0, text.out);
-    assert.match(text.out, /\n17 ok, 0 to look at, 0 failed\n$/);
+    assert.match(text.out, /\n18 ok, 0 to look at, 0 failed\n$/);
     const { isSound, checks } = jsonOf(json) as {
       isSound: boolean;
       checks: { name: string; state: string }[];

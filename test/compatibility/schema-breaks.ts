@@ -84,7 +84,9 @@ function* variantBreaks(
   }
   const values = 'const' in old ? [old['const']] : old.enum;
   for (const value of values ?? []) {
-    if (!ajv.validate(now, value)) yield `${at}: value ${JSON.stringify(value)} was removed`;
+    // The variants of a nullable enum each list all values.
+    if (ajv.validate(old, value) && !ajv.validate(now, value))
+      yield `${at}: value ${JSON.stringify(value)} was removed`;
   }
   if (direction === 'request' && values === undefined) {
     for (const keyword of Object.keys(now)) {

@@ -55,8 +55,8 @@ const MEANT_FOR: Readonly<Partial<Record<Mark, readonly string[]>>> = {
     'workflows',
   ],
   paymentMethod: ['histories', 'orders.orders.payment_method', 'payment.idempotency_keys.request'],
-  who: ['histories', 'orders.orders.steps'],
-  why: ['histories', 'orders.orders.steps'],
+  who: ['histories', 'orders.operator_actions.who', 'orders.orders.steps'],
+  why: ['histories', 'orders.operator_actions.why', 'orders.orders.steps'],
   callKey: ['payment.charges.charge_key', 'payment.idempotency_keys.key'],
 };
 
