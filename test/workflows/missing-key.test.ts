@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Client, Connection } from '@temporalio/client';
+import type { DataConverter, PayloadCodec } from '@temporalio/common';
 import type { WorkerOptions } from '@temporalio/worker';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { parseConfig } from '../../src/platform/config.js';
@@ -17,6 +18,26 @@ import type { Scenario, World } from '../support/world.js';
 const converterOf = (keys: string) =>
   dataConverterOf(parseConfig({ PAYLOAD_ENCRYPTION_KEYS: keys }).encryptionKeys);
 const WITH_KEY = converterOf(`k1:${Buffer.alloc(32, 1).toString('base64')}`);
+
+/**
+ * Asks for a delay past the deadline, so that the first failure is the last. Real retries would race the deadline's
+ * timer, and Temporal may then report a timeout without the failure.
+ */
+function withoutKeyUntilDeadline(): DataConverter {
+  const converter = converterOf('');
+  const [codec] = converter.payloadCodecs!;
+  const decode: PayloadCodec['decode'] = async (payloads) => {
+    try {
+      return await codec!.decode(payloads);
+    } catch (error) {
+      throw Object.assign(error as Error, { nextRetryDelay: '1 hour' });
+    }
+  };
+  return {
+    ...converter,
+    payloadCodecs: [{ encode: (payloads) => codec!.encode(payloads), decode }],
+  };
+}
 
 describe('an encrypted order', () => {
   let world: World;
@@ -35,7 +56,7 @@ describe('an encrypted order', () => {
 
   async function place(scenario: Scenario = DONE) {
     const taskQueue = randomUUID();
-    const input = anInput(anOrder(), { stepTimeoutMs: 500, stepDeadlineMs: 2_000 });
+    const input = anInput(anOrder());
     const seen = await world.prepare(input, scenario);
     const { workflowId } = input;
     await client.workflow.start('placeOrder', {
@@ -89,7 +110,7 @@ describe('an encrypted order', () => {
       has('activityTaskScheduledEventAttributes'),
     );
     await runUntil(
-      { dataConverter: converterOf('') },
+      { dataConverter: withoutKeyUntilDeadline() },
       has('activityTaskFailedEventAttributes', 'activityTaskTimedOutEventAttributes'),
     );
 

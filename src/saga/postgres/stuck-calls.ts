@@ -50,6 +50,8 @@ export function createStuckCalls(
       request: ActionRequest,
       { leased, isVerified }: Required<Pick<Report, 'leased'>> & { readonly isVerified: boolean },
     ): Promise<boolean> {
+      // The actions that a released worker has kept in the row alone come first.
+      await amend(ref, {});
       let isAccepted = false;
       await amend(ref, { leased }, async (tx, row) => {
         const steps = row === undefined || isFinal(row.status) ? [] : (row.steps ?? []);
