@@ -131,10 +131,13 @@ describe('the workflow of a refund', () => {
 
     await refunds.signalOperator(ref, 'retry', ADA);
 
-    const signals = (await eventsOf(handle)).flatMap(
-      (event) => event.workflowExecutionSignaledEventAttributes?.signalName ?? [],
-    );
-    assert.deepEqual(signals, ['retryUndo', 'wake']);
+    const signals = async () =>
+      (await eventsOf(handle)).flatMap(
+        (event) => event.workflowExecutionSignaledEventAttributes?.signalName ?? [],
+      );
+    // A signal that arrives during a workflow task enters the history only after that task.
+    await until(async () => (await signals()).length >= 2);
+    assert.deepEqual(await signals(), ['retryUndo', 'wake']);
   });
 
   it('stays rejected after a reset', async () => {
