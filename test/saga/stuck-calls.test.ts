@@ -3,13 +3,15 @@ import { Client } from '@temporalio/client';
 import { deleteWorkflow } from '../../hammer/workflows.js';
 import { lookUp } from '../../src/saga/client/engine.js';
 import { TemporalTimeout } from '../../src/saga/client/index.js';
-import type { SagaProgress } from '../../src/saga/common/index.js';
+import type { SagaProgress, StepRecord } from '../../src/saga/common/index.js';
 import { resetToStart } from '../support/reset.js';
 import { fail, reject, startTripRig } from '../support/trip-rig.js';
 import type { TripRig, Unbook } from '../support/trip-rig.js';
 import { until } from '../support/until.js';
 
 const rejectFlight: Unbook = (_nth, what) => (what === 'flight' ? reject() : Promise.resolve());
+
+const actionsOn = ({ interventions }: StepRecord) => interventions?.map(({ action }) => action);
 
 describe('a stuck call of a library saga', () => {
   let rig: TripRig;
@@ -25,16 +27,24 @@ describe('a stuck call of a library saga', () => {
     return trip;
   }
 
-  /** A stuck trip whose retried call is held until `end` is called. */
-  async function inFlight() {
+  /** A stuck trip in which one later call is held until `end` is called. */
+  async function stuckAndHolding(heldNth: number, heldWhat: string) {
     let end: (how: Promise<void>) => void = () => undefined;
     const held = new Promise<void>((resolve) => (end = resolve));
     const trip = await stuck((nth, what) =>
-      nth === 2 && what === 'flight' ? held : rejectFlight(nth, what),
+      nth === heldNth && what === heldWhat ? held : rejectFlight(nth, what),
     );
+    const untilHeld = () =>
+      until(() => trip.calls.filter((what) => what === heldWhat).length === heldNth);
+    return { ...trip, end, untilHeld };
+  }
+
+  /** A stuck trip whose retried call is held. */
+  async function inFlight() {
+    const trip = await stuckAndHolding(2, 'flight');
     await trip.act('retry');
-    await until(() => trip.calls.length === 2);
-    return { ...trip, end };
+    await trip.untilHeld();
+    return trip;
   }
 
   /** Visibility lags, so one round may not see the workflow. */
@@ -150,10 +160,7 @@ describe('a stuck call of a library saga', () => {
       await trip.handle.result();
 
       assert.deepEqual(accepted, [true, true, false, false]);
-      assert.deepEqual(
-        (await trip.step()).interventions?.map(({ action }) => action),
-        ['retry', 'resolve'],
-      );
+      assert.deepEqual(actionsOn(await trip.step()), ['retry', 'resolve']);
     });
   });
 
@@ -306,6 +313,72 @@ describe('a stuck call of a library saga', () => {
 
       assert.deepEqual(trip.calls.filter((what) => what === 'flight').length, 2);
       assert.equal((await trip.step()).compensationState, 'resolved');
+    });
+
+    it('is not made by a repair that was told of the resolve only when it aborted', async () => {
+      const trip = await stuckAndHolding(1, 'hotel');
+      const restore = await trip.backUp();
+      await trip.handle.terminate();
+      await trip.act('resolve', 'by phone', withoutTemporal(true));
+      await trip.recover();
+      await trip.untilHeld();
+      await restore();
+
+      trip.end(Promise.resolve());
+
+      await until(async () => trip.calls.length > 2 || (await trip.view()).status === 'cancelled');
+      assert.deepEqual(trip.calls, ['flight', 'hotel']);
+      assert.equal((await trip.step()).compensationState, 'resolved');
+    });
+
+    it('keeps the resolve of a terminated saga whose repair no worker has run yet', async () => {
+      const trip = await stuck();
+      const restore = await trip.backUp();
+      await trip.handle.terminate();
+      await trip.act('resolve', 'by phone', rig.bind({ taskQueue: 'without-workers' }));
+      await until(async () => {
+        const { events } = await trip.repair.fetchHistory();
+        return events!.some((event) => event.workflowExecutionSignaledEventAttributes);
+      });
+      await trip.repair.terminate();
+      await restore();
+
+      await trip.recover();
+      await trip.repair.result();
+
+      assert.deepEqual(trip.calls, ['flight', 'hotel']);
+      assert.equal((await trip.step()).compensationState, 'resolved');
+    });
+
+    it('keeps an action of an earlier run, if a reset run finds every call settled', async () => {
+      const trip = await stuckAndHolding(2, 'flight');
+      await resetToStart(rig.client, trip.workflowId);
+      await trip.untilHeld();
+      const restore = await trip.backUp();
+      await trip.act('retry');
+      await trip.handle.terminate();
+      await restore();
+      trip.end(Promise.resolve());
+      await until(async () => (await trip.step()).compensationState === 'done');
+
+      await resetToStart(rig.client, trip.workflowId, { dropsSignals: true });
+      await trip.handle.result();
+
+      assert.deepEqual(actionsOn(await trip.step()), ['retry']);
+    });
+
+    it('keeps an action that reached a reset run before its own call was stuck', async () => {
+      const trip = await stuckAndHolding(2, 'flight');
+      await resetToStart(rig.client, trip.workflowId);
+      await trip.untilHeld();
+      const restore = await trip.backUp();
+      await trip.act('retry');
+      await restore();
+
+      trip.end(Promise.resolve());
+      await trip.handle.result();
+
+      assert.deepEqual(actionsOn(await trip.step()), ['retry']);
     });
 
     it('is found through its repair, if its own workflow was deleted', async () => {

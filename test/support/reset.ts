@@ -1,9 +1,22 @@
 import { randomUUID } from 'node:crypto';
 import type { Client } from '@temporalio/client';
+import proto from '@temporalio/proto';
+
+const SIGNALS =
+  proto.temporal.api.enums.v1.ResetReapplyExcludeType.RESET_REAPPLY_EXCLUDE_TYPE_SIGNAL;
+
+interface ResetOptions {
+  /** By default the new run gets the signals of the old one again. */
+  readonly dropsSignals?: boolean;
+}
 
 /** Resets a workflow to its first task, as `temporal workflow reset` does: it goes on in another run. */
-export function resetToStart(client: Client, workflowId: string): Promise<void> {
-  return resetTo(client, workflowId, ([first]) => first);
+export function resetToStart(
+  client: Client,
+  workflowId: string,
+  options?: ResetOptions,
+): Promise<void> {
+  return resetTo(client, workflowId, ([first]) => first, options);
 }
 
 /**
@@ -15,6 +28,7 @@ export async function resetTo(
   client: Client,
   workflowId: string,
   pick: (points: readonly number[]) => number | undefined,
+  { dropsSignals = false }: ResetOptions = {},
 ): Promise<void> {
   const { events } = await client.workflow.getHandle(workflowId).fetchHistory();
   const last = Number(events?.at(-1)?.eventId);
@@ -29,5 +43,6 @@ export async function resetTo(
     requestId: randomUUID(),
     // An int64 as a number: protobuf takes both, its types know only Long.
     workflowTaskFinishEventId: pick(points) as never,
+    resetReapplyExcludeTypes: dropsSignals ? [SIGNALS] : [],
   });
 }

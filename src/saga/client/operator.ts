@@ -21,6 +21,7 @@ import type { OpenSaga, SagaRow } from '../postgres/index.js';
 import { callEngine, isEngineUnavailable } from './engine.js';
 import type { SagaOptions } from './options.js';
 import type { Recall } from './recall.js';
+import type { Recovered } from './recovery.js';
 import type { Signals } from './signals.js';
 
 /** An operator's action does not depend on Temporal, so it does not wait long for it. */
@@ -40,7 +41,7 @@ export interface SagaView<Input> extends SagaProgress {
 export function createOperatorActions<Input>(
   definition: SagaDefinition<Input>,
   { client, store }: SagaOptions<Input>,
-  recover: (saga: OpenSaga<Input>) => Promise<unknown>,
+  recover: (saga: OpenSaga<Input>) => Promise<Recovered>,
   { recall, leasedCalls }: Recall,
   { sendActions }: Signals,
 ) {
@@ -118,11 +119,16 @@ export function createOperatorActions<Input>(
       const isStored =
         (action === 'retry' && (await add(false))) ||
         (await add(await succeedsInTime(recall(row))));
-      // A terminated workflow takes no signal, so its repair starts now.
-      if (isStored) await succeedsInTime(sendActions(row).then(() => recover(row)));
+      if (isStored) await succeedsInTime(deliver(row, action));
       return isStored;
     },
   };
+
+  /** A terminated workflow takes no signal, so its repair starts now. Its history has a resolve before a worker runs it. */
+  async function deliver(row: OpenSaga<Input>, action: Intervention['action']): Promise<void> {
+    await sendActions(row);
+    if ((await recover(row)) === 'repairing' && action === 'resolve') await sendActions(row, true);
+  }
 
   /** @returns undefined unless a step waits for an outside event. */
   async function waitingRow(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {

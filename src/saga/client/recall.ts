@@ -1,7 +1,7 @@
 /** Brings a saga's row up to date with the histories of all its runs, which a restore of Postgres leaves behind. */
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import { actionsIn, mergeSteps, pendingSteps, repairWorkflowId } from '../common/index.js';
+import { mergeSteps, pendingSteps, repairWorkflowId } from '../common/index.js';
 import type { SagaDefinition, SagaInstance, StepRecord } from '../common/index.js';
 import type { Changed, Report, SagaRow } from '../postgres/index.js';
 import { callEngine } from './engine.js';
@@ -68,7 +68,7 @@ export function createRecall<Input>(
     }
     return {
       recalled: all.reduce<RunFacts['steps']>((known, { steps }) => mergeSteps(known, steps), []),
-      actions: all.flatMap(({ actions, steps }) => [...actions, ...actionsIn(steps)]),
+      actions: all.flatMap(({ actions }) => actions),
       // Temporal has forgotten the saga's own workflow, and with it the first calls.
       inDoubt:
         own.length === 0 && !repairOnly

@@ -3,6 +3,7 @@ import type { Client } from '@temporalio/client';
 import type { Payload } from '@temporalio/common';
 import {
   actionOfSignal,
+  actionsIn,
   detailsOf,
   END_FIELDS,
   isPending,
@@ -27,6 +28,7 @@ import type { HistoryEvent } from './history.js';
 
 export interface RunFacts {
   readonly steps: readonly StepRecord[];
+  /** Each action that a signal, an activity's input or its result has carried. */
   readonly actions: readonly OperatorAction[];
   /** The steps with a call that has ended without a definite result, or has not ended. */
   readonly inDoubt: readonly string[];
@@ -60,7 +62,7 @@ export async function readRunFacts(
   const steps = new Map(planned.map((step) => [step.name, step]));
   /** By step. As far as this run knows them, so they may begin later than those in Postgres. */
   const known = new Map<string, readonly Intervention[]>();
-  const actions: OperatorAction[] = [];
+  const actions = new Map<string, OperatorAction>();
   const open = new Map<string, Call | { readonly activityId: string }>();
   const inDoubt = new Set<string>();
   let reason: string | undefined;
@@ -80,14 +82,34 @@ export async function readRunFacts(
     await onMarker(event);
   }
   for (const call of open.values()) doubt(call);
-  return { steps: [...steps.values()], actions, inDoubt: [...inDoubt], reason };
+  return {
+    steps: [...steps.values()],
+    actions: [...actions.values()],
+    inDoubt: [...inDoubt],
+    reason,
+  };
 
   function update(name: string, change: Partial<StepRecord>): void {
     const step = steps.get(name);
     if (step === undefined) return;
     const { interventions } = change;
-    steps.set(name, { ...mergeStep(step, change, true), ...(interventions && { interventions }) });
-    if (interventions && !known.has(name)) known.set(name, interventions);
+    steps.set(name, mergeStep(step, change, true));
+    if (interventions === undefined) return;
+    if (!known.has(name)) known.set(name, interventions);
+    actionsIn([{ ...step, interventions }]).forEach(collect);
+  }
+
+  /** Each write repeats the latest actions. */
+  function collect(action: OperatorAction): void {
+    const identity = JSON.stringify([
+      action.step,
+      action.action,
+      action.who,
+      action.operator,
+      action.why,
+      action.nth,
+    ]);
+    if (!actions.has(identity)) actions.set(identity, action);
   }
 
   function doubt(call: Call | object | undefined): void {
@@ -147,12 +169,16 @@ export async function readRunFacts(
     onAborted(await decodePayload(client, run.workflowId, result?.payloads?.[0], id, true));
   }
 
-  /** Version 1 nests the decision. */
+  /** A repair learns here of the actions from before its start. Version 1 nests the decision. */
   function onAborted(result: unknown): void {
     const { decision } = Object(result) as { decision?: unknown };
-    const { reason: decided } = Object(typeof decision === 'object' ? decision : result) as {
+    const { reason: decided, dealtWith = [] } = Object(
+      typeof decision === 'object' ? decision : result,
+    ) as {
       reason?: string;
+      dealtWith?: readonly StepRecord[];
     };
+    actionsIn(dealtWith).forEach(collect);
     if (decided !== undefined && decided !== RESOLVED_BY_OPERATOR) reason = decided;
   }
 
@@ -194,6 +220,6 @@ export async function readRunFacts(
     // The workflow ignores a signal for a call that is not stuck. A stored action was accepted by the row.
     if (step === undefined || (step[persistent] !== 'stuck' && !isStoredAction(payload))) return;
     known.set(action.step, withAction(known.get(action.step) ?? [], action));
-    actions.push(action);
+    collect(action);
   }
 }

@@ -18,7 +18,7 @@ export function createSignals<Input>(
   { client, store }: SagaOptions<Input>,
 ) {
   return {
-    /** Sends the actions that no run has been told of. @param repeatsResolves for a run that has ignored one. */
+    /** Sends the actions that no run has been told of. @param repeatsResolves for a run that has missed one. */
     sendActions: async (saga: SagaRef, repeatsResolves = false): Promise<void> => {
       const due = (await store.stuckCalls.actionsOf(saga)).filter(
         ({ action, isSignalled }) => !isSignalled || (repeatsResolves && action === 'resolve'),

@@ -2,7 +2,7 @@
 import type { WorkerPlugin } from '@temporalio/worker';
 import { reconcileOnce, withinTimeLimit } from '../client/index.js';
 import type { BoundSaga, MaintenanceOptions } from '../client/index.js';
-import { leaseCall } from './leased-call.js';
+import { leaseCall, recallRow } from './leased-call.js';
 import { keepLeasedRounds } from './leased-rounds.js';
 import { createMaintenance } from './maintenance-activities.js';
 import { createNoteWriter } from './note-writer.js';
@@ -67,7 +67,10 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
       definition,
       options: saga.options,
       readAfterReset,
-      lease: (...args) => leaseCall(saga, ...args),
+      leasing: {
+        recall: (...args) => recallRow(saga, ...args),
+        lease: (...args) => leaseCall(saga, ...args),
+      },
     };
   };
   return {

@@ -39,16 +39,14 @@ export type Leased =
   /** @returns the step, if an operator or another run has settled it meanwhile. */
   | { readonly release: (ending: Ending) => Promise<StepRecord | undefined> };
 
-type Row = Partial<OpenSaga> | undefined;
+export type Row = (Pick<OpenSaga, 'decision' | 'steps'> & Partial<OpenSaga>) | undefined;
 
 /** @throws a retryable failure if the call is resolved, and another run's attempt is still in flight. */
-export async function leaseCall(saga: BoundSaga, context: StepContext, read: Row): Promise<Leased> {
+export async function leaseCall(saga: BoundSaga, context: StepContext, row: Row): Promise<Leased> {
   const { store } = saga.options;
   const { id, step: name, timeoutMs } = context;
   const field = persistentFieldOf(context);
-  const row = await afterRestore(saga, context, read);
   const stored = row?.steps?.find((step) => step.name === name);
-  if (stored !== undefined && isSettled(stored, field)) return { settled: stored };
   const planned = saga.plannedSteps({ id, plan: row === undefined ? [name] : (row.plan ?? null) });
   const settledIn = (state: Pick<OpenSaga, 'status' | 'steps'>): StepRecord | undefined =>
     stepsForRun(state, field).find((step) => step.name === name && isSettled(step, field));
@@ -80,7 +78,7 @@ export async function leaseCall(saga: BoundSaga, context: StepContext, read: Row
 }
 
 /** Postgres may come from a backup, while another run's history has a resolve. @returns the row with what they say. */
-async function afterRestore(saga: BoundSaga, context: StepContext, row: Row): Promise<Row> {
+export async function recallRow(saga: BoundSaga, context: StepContext, row: Row): Promise<Row> {
   const { workflowId, runId } = execution();
   if (row === undefined) await saga.restoreRows(workflowId);
   else if (isLaterRun(context) || !context.isFirstStart) {

@@ -21,11 +21,10 @@ import type {
   StepRecord,
   StepResult,
 } from '../common/index.js';
-import type { SagaRow } from '../postgres/index.js';
 import { noteOfError, noteOfResult, noteOfStart } from './attempt-notes.js';
 import { runAttempt } from './attempt.js';
 import { isReset } from './execution.js';
-import type { Ending, Leased } from './leased-call.js';
+import type { Ending, Leased, Row } from './leased-call.js';
 
 export interface AttemptReport extends Pick<
   StepContext,
@@ -38,15 +37,16 @@ export interface AttemptReport extends Pick<
 
 export type AttemptListener = (report: AttemptReport) => void;
 
-type Row = (Pick<SagaRow, 'decision' | 'steps'> & Partial<SagaRow>) | undefined;
-
 /** A saga's definition, and the way to its rows. */
 interface SagaRows {
   readonly definition: SagaDefinition;
   readonly options: { readonly store: { read(tenant: string, id: string): Promise<Row> } };
   readonly readAfterReset: (saga: SagaRef) => Promise<Row>;
   /** Absent if there are no operators, as in the test kit. */
-  readonly lease?: (context: StepContext, row: Row) => Promise<Leased>;
+  readonly leasing?: {
+    readonly recall: (context: StepContext, row: Row) => Promise<Row>;
+    readonly lease: (context: StepContext, row: Row) => Promise<Leased>;
+  };
 }
 
 /** Wraps each step and compensation in the row check, heartbeats and the step timeout. Other activities pass through. */
@@ -98,6 +98,7 @@ function runStep(
 
   const field = persistentFieldOf(context);
   const isPersistent = direction === 'compensation' || context.isForwardOnly === true;
+  const leasing = isPersistent ? saga.leasing : undefined;
 
   return runAttempt(context, async (begin, toFailure) => {
     const row = await readRow();
@@ -105,9 +106,10 @@ function runStep(
     if (context.isCancelled !== undefined && (context.isCancelled || row?.cancelRequestedAt)) {
       throw expected(SAGA_FAILURES.stepVoided, 'Not called: the saga was cancelled');
     }
-    const before = settledIn(row);
+    const current = leasing ? await leasing.recall(context, row) : row;
+    const before = settledIn(current);
     if (before !== undefined) return skipped(before);
-    const leased = isPersistent ? await saga.lease?.(context, row) : undefined;
+    const leased = await leasing?.lease(context, current);
     if (leased !== undefined && 'settled' in leased) return skipped(leased.settled);
     const ending = await callOnce(begin, toFailure);
     const settled = await leased?.release(ending);
@@ -161,7 +163,7 @@ function runStep(
   function readRow(): Promise<Row> {
     if (isReset(context)) return saga.readAfterReset(context);
     const reading = saga.options.store.read(context.tenant, context.id);
-    return isFirstRun && !(isPersistent && saga.lease)
+    return isFirstRun && leasing === undefined
       ? within(ROW_CHECK_MS, reading).catch(() => undefined)
       : reading;
   }

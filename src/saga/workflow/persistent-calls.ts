@@ -11,6 +11,7 @@ import {
   actionOfSignal,
   actionsIn,
   isSettled,
+  isStoredAction,
   OPERATOR_SIGNALS,
   persistentFieldOf,
   withAction,
@@ -51,13 +52,12 @@ export function openPersistentCalls(
       const received = actionOfSignal(action, payload, new Date(), (name) =>
         inbox.has(name) ? progress.of(name).interventions : undefined,
       );
-      const { step, nth } = received;
-      if (inbox.has(step) && progress.of(step)[field] === 'stuck') {
-        inbox.get(step)?.push(received);
-        remember(step, [received]);
-      } else if (nth > 0) {
-        log.warn('ignored an operator action: the call is not stuck', { ...ids, step, action });
-      }
+      const { step } = received;
+      const isStuck = inbox.has(step) && progress.of(step)[field] === 'stuck';
+      if (isStuck) inbox.get(step)?.push(received);
+      // A stored action was accepted for another run's stuck call. This run's writes keep it through a restore.
+      if (isStuck || (inbox.has(step) && isStoredAction(payload))) remember(step, [received]);
+      else log.warn('ignored an operator action: the call is not stuck', { ...ids, step, action });
     });
   }
 
