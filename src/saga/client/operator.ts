@@ -143,6 +143,7 @@ export function createOperatorActions<Input>(
   }
 }
 
+/** The reconciler repeats the same work, and logs an error that lasts. */
 const succeedsInTime = (work: Promise<unknown>): Promise<boolean> =>
   within(TEMPORAL_WAIT_MS, work).then(
     () => true,

@@ -1,11 +1,7 @@
 import {
   ActivityCancellationType,
-  ActivityFailure,
   ApplicationFailure,
-  CancellationScope,
   log,
-  proxyActivities,
-  proxyLocalActivities,
   scheduleActivity,
   TemporalFailure,
   workflowInfo,
@@ -22,31 +18,17 @@ import {
   ROW_CHECK_MS,
   SAGA_FAILURES,
   stepOf,
-  withLatestActions,
 } from '../common/index.js';
-import type {
-  OperatorAction,
-  RejectionDetails,
-  SagaDefinition,
-  SagaStart,
-  SagaWrite,
-  StepContext,
-  StepDefinition,
-  StepRecord,
-  StepResult,
-  StoreActivities,
-} from '../common/index.js';
-import { ifShown, labelsOf } from './display.js';
+import type { SagaDefinition, SagaStart, StepContext, StepResult } from '../common/index.js';
+import { ifShown, labelsOf, shorten } from './display.js';
 import { runLocally } from './local-step.js';
 import type { StepCall } from './local-step.js';
 import type { Progress } from './progress.js';
+import { storeWrites } from './store-writes.js';
 
 /** A long outage leaves thousands of stuck compensations. They retry rarely, behind all other activities. */
 const STUCK_RETRY = { initialInterval: FIRST_BACKOFF_MS, maximumInterval: 600_000 };
 const LOWEST_PRIORITY = { priorityKey: 5 };
-
-/** Temporal allows 400 bytes, including the JSON encoding. */
-const MAX_SUMMARY_BYTES = 300;
 
 export type SagaCalls = ReturnType<typeof sagaCalls>;
 
@@ -56,49 +38,11 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
   const { firstExecutionRunId: firstRunId, startTime } = workflowInfo();
   const context = { saga: definition.workflow, tenant, id, workflowId, firstRunId };
   const isFirstStart = start.isFirstStart && Date.now() - startTime.getTime() < RESTORED_AFTER_MS;
-  const state = (): SagaWrite => ({
-    ...context,
-    start,
-    steps: progress.steps().map(withLatestActions),
-  });
-
   return {
     runStep,
     runPersistent,
-    commit: (isCancelled: boolean) =>
-      write('Commit', (store) => store.commitSaga({ ...state(), isCancelled })),
-    abort: (reason: string) =>
-      write(`Abort: ${reason}`, (store) => store.abortSaga({ ...state(), reason })),
-    finish: (reason: string) =>
-      write(`Cancelled: ${reason}`, (store) => store.finishSaga({ ...state(), reason })),
-    /** Never local: an operator may act on the row, so the history must already have the stuck compensation. */
-    recordStuck: (summary: string) => durableStore(summary).recordStuckCompensation(state()),
-    recordActions,
-    /** Never local: after a local activity, a replay may see a cancel or a signal earlier than the run did. */
-    recordProgress: (summary: string) =>
-      CancellationScope.nonCancellable(() => durableStore(summary).recordSagaProgress(state())),
+    ...storeWrites(context, start, progress),
   };
-
-  /**
-   * Stores operators' actions on a step. An operator may act any number of times, so this leaves out what can be
-   * large: the saga's input and the steps' details.
-   *
-   * @param change what the actions ask for. The run's own state follows the result.
-   */
-  function recordActions(
-    summary: string,
-    name: string,
-    actions: readonly OperatorAction[],
-    change: Partial<StepRecord>,
-  ): Promise<readonly StepRecord[]> {
-    const steps = state().steps.map((step) => ({
-      ...step,
-      details: {},
-      ...(step.name === name && change),
-    }));
-    const write = { ...context, start: { ...start, input: undefined }, steps, actions };
-    return durableStore(summary).recordStuckCompensation(write);
-  }
 
   /** @param isRepeat true for a waiting step's later calls. Their rejection is never that of the only call. */
   function runStep(name: string, stepInput: object, isRepeat: boolean): Promise<StepResult> {
@@ -230,54 +174,4 @@ function retryUntil(deadlineMs: number): Pick<ActivityOptions, 'scheduleToCloseT
   const maximumInterval = maxBackoffMs(deadlineMs);
   const initialInterval = Math.min(FIRST_BACKOFF_MS, maximumInterval);
   return { scheduleToCloseTimeout: deadlineMs, retry: { initialInterval, maximumInterval } };
-}
-
-/** Tries a write once as a local activity. If that fails, a regular activity shows the retries in the Web UI. */
-function write<T>(summary: string, act: (store: StoreActivities) => Promise<T>): Promise<T> {
-  const local = { summary, startToCloseTimeout: 2_000, retry: { maximumAttempts: 1 } };
-  return CancellationScope.nonCancellable(async () => {
-    try {
-      return await act(proxyLocalActivities<StoreActivities>(local));
-    } catch (error) {
-      if (!(error instanceof TemporalFailure)) throw error;
-      return act(durableStore(summary));
-    }
-  });
-}
-
-const durableStore = (summary: string): StoreActivities =>
-  proxyActivities<StoreActivities>({
-    summary: shorten(summary),
-    // Above the statement timeout, so that Postgres gives up first.
-    startToCloseTimeout: 15_000,
-    retry: { initialInterval: FIRST_BACKOFF_MS, maximumInterval: maxBackoffMs() },
-  });
-
-/** Counts each character as JSON encodes it, where a control character takes six bytes. */
-function shorten(summary: string): string {
-  let text = summary.slice(0, MAX_SUMMARY_BYTES);
-  const encoder = new TextEncoder();
-  while (encoder.encode(JSON.stringify(text)).length > MAX_SUMMARY_BYTES) text = text.slice(0, -8);
-  return text.toWellFormed();
-}
-
-/** What the activity itself threw. Undefined after a timeout or a cancel. */
-export function applicationFailureOf(error: unknown): ApplicationFailure | undefined {
-  // A local activity's failure may come without the wrapper.
-  const cause = error instanceof ActivityFailure ? error.cause : error;
-  return cause instanceof ApplicationFailure ? cause : undefined;
-}
-
-export interface Rejection extends Partial<RejectionDetails> {
-  readonly reason: string;
-  /** The activity's own first detail. */
-  readonly reported: unknown;
-}
-
-/** @returns undefined unless the error is one of the step's declared rejections. */
-export function rejectionOf(step: StepDefinition<unknown>, error: unknown): Rejection | undefined {
-  const failure = applicationFailureOf(error);
-  const reason = step.rejections?.[failure?.type ?? ''];
-  const [details, reported] = failure?.details ?? [];
-  return reason === undefined ? undefined : { ...(details as RejectionDetails), reason, reported };
 }

@@ -1,7 +1,8 @@
 import { CancellationScope } from '@temporalio/workflow';
 import { cancelled, CONFIRMED, stepOf } from '../common/index.js';
 import type { SagaDefinition, SagaOutcome, SagaStart, StepResult } from '../common/index.js';
-import { rejectionOf, sagaCalls } from './calls.js';
+import { sagaCalls } from './calls.js';
+import { rejectionOf } from './failures.js';
 import { openPersistentCalls } from './persistent-calls.js';
 import { trackProgress } from './progress.js';
 import { openWaits } from './waits.js';

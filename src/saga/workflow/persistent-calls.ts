@@ -23,9 +23,9 @@ import type {
   StepRecord,
   StepResult,
 } from '../common/index.js';
-import { applicationFailureOf } from './calls.js';
 import type { SagaCalls } from './calls.js';
 import { ifShown } from './display.js';
+import { applicationFailureOf } from './failures.js';
 import { messageOf } from './progress.js';
 import type { Progress } from './progress.js';
 

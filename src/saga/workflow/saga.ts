@@ -22,7 +22,8 @@ import type {
   SagaStart,
   TypedSaga,
 } from '../common/index.js';
-import { applicationFailureOf, rejectionOf, sagaCalls } from './calls.js';
+import { sagaCalls } from './calls.js';
+import { applicationFailureOf, rejectionOf } from './failures.js';
 import { openPersistentCalls } from './persistent-calls.js';
 import { trackProgress } from './progress.js';
 import type { Progress } from './progress.js';

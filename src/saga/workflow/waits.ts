@@ -17,8 +17,8 @@ import {
   WAKE_SIGNAL,
 } from '../common/index.js';
 import type { SagaDefinition, SagaStart, StepResult } from '../common/index.js';
-import { applicationFailureOf } from './calls.js';
 import type { SagaCalls } from './calls.js';
+import { applicationFailureOf } from './failures.js';
 import type { Progress } from './progress.js';
 
 /** @param isRepeat whether the step has been called before in this run. */

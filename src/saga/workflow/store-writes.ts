@@ -1,0 +1,83 @@
+import {
+  CancellationScope,
+  proxyActivities,
+  proxyLocalActivities,
+  TemporalFailure,
+} from '@temporalio/workflow';
+import { FIRST_BACKOFF_MS, maxBackoffMs, withLatestActions } from '../common/index.js';
+import type {
+  OperatorAction,
+  RunContext,
+  SagaStart,
+  SagaWrite,
+  StepRecord,
+  StoreActivities,
+} from '../common/index.js';
+import { shorten } from './display.js';
+import type { Progress } from './progress.js';
+
+/** Schedules the library's own activities, which write a run's state to Postgres. */
+export function storeWrites(context: RunContext, start: SagaStart, progress: Progress) {
+  const state = (): SagaWrite => ({
+    ...context,
+    start,
+    steps: progress.steps().map(withLatestActions),
+  });
+
+  return {
+    commit: (isCancelled: boolean) =>
+      write('Commit', (store) => store.commitSaga({ ...state(), isCancelled })),
+    abort: (reason: string) =>
+      write(`Abort: ${reason}`, (store) => store.abortSaga({ ...state(), reason })),
+    finish: (reason: string) =>
+      write(`Cancelled: ${reason}`, (store) => store.finishSaga({ ...state(), reason })),
+    /** Never local: an operator may act on the row, so the history must already have the stuck compensation. */
+    recordStuck: (summary: string) => durableStore(summary).recordStuckCompensation(state()),
+    recordActions,
+    /** Never local: after a local activity, a replay may see a cancel or a signal earlier than the run did. */
+    recordProgress: (summary: string) =>
+      CancellationScope.nonCancellable(() => durableStore(summary).recordSagaProgress(state())),
+  };
+
+  /**
+   * Stores operators' actions on a step. An operator may act any number of times, so this leaves out what can be
+   * large: the saga's input and the steps' details.
+   *
+   * @param change what the actions ask for. The run's own state follows the result.
+   */
+  function recordActions(
+    summary: string,
+    name: string,
+    actions: readonly OperatorAction[],
+    change: Partial<StepRecord>,
+  ): Promise<readonly StepRecord[]> {
+    const steps = state().steps.map((step) => ({
+      ...step,
+      details: {},
+      ...(step.name === name && change),
+    }));
+    const write = { ...context, start: { ...start, input: undefined }, steps, actions };
+    return durableStore(summary).recordStuckCompensation(write);
+  }
+}
+
+/** Tries a write once as a local activity. If that fails, a regular activity shows the retries in the Web UI. */
+function write<T>(summary: string, act: (store: StoreActivities) => Promise<T>): Promise<T> {
+  const local = { summary, startToCloseTimeout: 2_000, retry: { maximumAttempts: 1 } };
+  return CancellationScope.nonCancellable(async () => {
+    try {
+      return await act(proxyLocalActivities<StoreActivities>(local));
+    } catch (error) {
+      if (!(error instanceof TemporalFailure)) throw error;
+      return act(durableStore(summary));
+    }
+  });
+}
+
+const durableStore = (summary: string): StoreActivities =>
+  proxyActivities<StoreActivities>({
+    summary: shorten(summary),
+    // Above the statement timeout, so that Postgres gives up first.
+    startToCloseTimeout: 15_000,
+    retry: { initialInterval: FIRST_BACKOFF_MS, maximumInterval: maxBackoffMs() },
+  });
