@@ -128,6 +128,18 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     ],
   },
   {
+    name: 'a resolve that only an abort has seen',
+    mistake: 'every action reaches a history as a signal',
+    tests: library('was told of the resolve only when it aborted'),
+    edits: [
+      {
+        file: 'src/saga/client/run-facts.ts',
+        find: 'actionsIn(dealtWith)',
+        replace: 'actionsIn(dealtWith.slice(0, 0))',
+      },
+    ],
+  },
+  {
     name: 'a reconciler that skips the histories',
     mistake: 'a running workflow keeps its row up to date',
     tests: library('is stuck again if its row is from before the abort'),
