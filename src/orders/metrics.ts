@@ -58,6 +58,15 @@ ordersEnded.inc({ outcome: 'confirmed', reason: 'none' }, 0);
 for (const reason of Object.keys(OUTCOME_PROBLEMS)) {
   ordersEnded.inc({ outcome: 'cancelled', reason }, 0);
 }
-for (const what of ['saved', 'repairing', 'started', 'unused', 'orphaned', 'restored', 'failed']) {
+for (const what of [
+  'saved',
+  'repairing',
+  'started',
+  'unused',
+  'orphaned',
+  'restored',
+  'released',
+  'failed',
+]) {
   healedOrders.inc({ what }, 0);
 }

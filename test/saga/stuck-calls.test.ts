@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { Client } from '@temporalio/client';
 import { deleteWorkflow } from '../../hammer/workflows.js';
-import { lookUp } from '../../src/saga/client/engine.js';
+import { isIdle, lookUp } from '../../src/saga/client/engine.js';
 import { TemporalTimeout } from '../../src/saga/client/index.js';
 import type { SagaProgress, StepRecord } from '../../src/saga/common/index.js';
-import { resetToStart } from '../support/reset.js';
+import { resetTo, resetToStart } from '../support/reset.js';
 import { fail, reject, startTripRig } from '../support/trip-rig.js';
 import type { TripRig, Unbook } from '../support/trip-rig.js';
 import { until } from '../support/until.js';
@@ -26,6 +26,8 @@ describe('a stuck call of a library saga', () => {
     await trip.untilStatus('needs_attention');
     return trip;
   }
+
+  type StuckTrip = Awaited<ReturnType<typeof stuck>>;
 
   /** A stuck trip in which one later call is held until `end` is called. */
   async function stuckAndHolding(heldNth: number, heldWhat: string) {
@@ -184,6 +186,48 @@ describe('a stuck call of a library saga', () => {
 
     const outcome = { answerVersion: 1, status: 'cancelled', reason: 'hotel-full' };
     assert.deepEqual(await trip.handle.result(), outcome);
+  });
+
+  describe('that a reset takes a run back to', () => {
+    /** The run must wait for nothing but an operator before the action, so that the reset can return to that state. */
+    async function actWhenIdle(trip: StuckTrip, act: () => Promise<unknown>) {
+      await until(async () => {
+        const run = await lookUp(rig.client, trip.workflowId);
+        return run.kind === 'running' && isIdle(run);
+      });
+      const { historyLength } = await trip.handle.describe();
+      await act();
+      const lastIdle = (points: readonly number[]) =>
+        points.findLast((one) => one <= historyLength);
+      return () => resetTo(rig.client, trip.workflowId, lastIdle, { dropsSignals: true });
+    }
+
+    it('does not keep the workflow of an ended saga open', async () => {
+      const trip = await stuck();
+      const reset = await actWhenIdle(trip, () => trip.act('resolve'));
+      const outcome: unknown = await trip.handle.result();
+      await reset();
+
+      await until(async () => (await rig.reconcile())['released'] === 1);
+
+      assert.deepEqual([await trip.handle.result(), trip.calls], [outcome, ['flight']]);
+      assert.deepEqual(actionsOn(await trip.step()), ['resolve']);
+    });
+
+    it('does not hold up the saga if a retry has settled it', async () => {
+      const trip = await stuck((nth) => (nth === 1 ? reject() : Promise.resolve()), {
+        isHotelBroken: true,
+      });
+      await until(async () => (await trip.step()).compensationState === 'stuck');
+      const reset = await actWhenIdle(trip, () => trip.act('retry'));
+      await until(async () => (await trip.step()).compensationState === 'done');
+      await reset();
+      await trip.handle.signal('retryUndo', { step: 'hotel', who: 'ada', why: 'fixed' });
+
+      await until(async () => (await trip.recover()) === 'ended');
+
+      assert.deepEqual(trip.calls, ['hotel', 'flight', 'flight', 'hotel']);
+    });
   });
 
   it('keeps its details and its state through a repair', async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import type { Order } from '../../src/domain/order.js';
-import { cancelled, CONFIRMED } from '../../src/saga/common/index.js';
+import { cancelled, CONFIRMED, SAGA_STATUSES } from '../../src/saga/common/index.js';
 import type { KeyedRequest, RowWrites } from '../../src/saga/postgres/index.js';
 import { createRecords } from '../../src/saga/postgres/records.js';
 import { createOrderChanges } from '../../src/store/order-changes.js';
@@ -105,6 +105,9 @@ const NOTHING: {
     },
     missing: async ({ sagas }, { owned: { orderId } }) => {
       assert.deepEqual([...(await sagas.missing([{ tenant: INTRUDER, id: orderId }]))], [orderId]);
+    },
+    withStatus: async ({ sagas }, { owned: { orderId: id } }) => {
+      assert.equal((await sagas.withStatus([{ tenant: INTRUDER, id }], SAGA_STATUSES)).size, 0);
     },
     restore: ({ sagas }, { wanted, intent }) => sagas.restore(anInput(wanted), intent),
     deleteUnused: ({ sagas }, { owned }) => sagas.deleteUnused(INTRUDER, owned.orderId),

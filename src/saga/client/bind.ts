@@ -57,6 +57,7 @@ export function bindSaga<Input>(
     recall: histories.recall,
     plannedSteps: histories.plannedSteps,
     releaseOtherRuns: signals.releaseOtherRuns,
+    releaseIfWaiting: signals.releaseIfWaiting,
 
     /** Starts the saga of a key at most once, or says what became of it. `reply.startOnce` calls it. */
     async start(

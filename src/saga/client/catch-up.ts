@@ -1,7 +1,8 @@
 /** A restore of Postgres leaves a row behind its run, and an outage of Temporal leaves a run behind its row. */
-import { isWaiting, persistentFieldOf } from '../common/index.js';
+import { isSettled, isWaiting, persistentFieldOf } from '../common/index.js';
 import type { SagaDefinition, StepRecord } from '../common/index.js';
 import type { SagaRow } from '../postgres/index.js';
+import { isIdle } from './engine.js';
 import type { RunningRun } from './engine.js';
 import type { Recall } from './recall.js';
 import type { Signals } from './signals.js';
@@ -10,13 +11,14 @@ import type { Signals } from './signals.js';
 export function createCatchUp(
   definition: SagaDefinition,
   { recall }: Recall,
-  { sendActions }: Signals,
-): (saga: SagaRow, run: RunningRun) => Promise<void> {
+  { sendActions, releaseIfWaiting }: Signals,
+): (saga: SagaRow, workflowId: string, run: RunningRun) => Promise<void> {
   const field = persistentFieldOf(definition);
   const needsOperator = (step: StepRecord): boolean =>
     step[field] === 'stuck' && !step.interventions?.some(({ action }) => action === 'resolve');
 
-  return async (saga, { taskAttempt, activities = [], searchAttributes = {} }) => {
+  return async (saga, workflowId, run) => {
+    const { activities = [], searchAttributes = {} } = run;
     const steps = saga.steps ?? [];
     const waits = steps.some((step) => isWaiting(step) && step.state === 'running');
     // A run in an ordinary call writes its state afterwards. A waiting run's history grows with each poll.
@@ -25,9 +27,15 @@ export function createCatchUp(
       waits && searchAttributes[definition.searchAttributes?.status ?? ''] === saga.status;
     if (!isBusy && !isKnownToWait) await recall(saga);
 
+    // Only a repair or a reset run can be behind what another run has settled.
+    const isLaterRun = workflowId !== saga.workflowId || run.runId !== run.firstRunId;
+    const settled = steps.filter((step) => isSettled(step, field)).map(({ name }) => name);
+    if (isLaterRun && isIdle(run) && settled.length > 0) {
+      if (await releaseIfWaiting({ ...saga, workflowId }, settled)) return;
+    }
+
     if (steps.every(({ interventions }) => interventions === undefined)) return;
     // A run that does nothing, although no call needs an operator, has missed a resolve.
-    const isIdle = taskAttempt === 0 && activities.length === 0 && !waits;
-    await sendActions(saga, isIdle && !steps.some(needsOperator));
+    await sendActions(saga, isIdle(run) && !waits && !steps.some(needsOperator));
   };
 }

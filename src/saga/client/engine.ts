@@ -61,6 +61,10 @@ export type CompletedRun = Extract<Found, { readonly kind: 'completed' }>;
 export type RunningRun = Extract<Found, { readonly kind: 'running' }>;
 export type LookUp = Found | { readonly kind: 'unknown' };
 
+/** Whether a run waits only for a timer or a signal. */
+export const isIdle = ({ taskAttempt, activities = [] }: RunningRun): boolean =>
+  taskAttempt === 0 && activities.length === 0;
+
 /** Temporal is down or too slow. The same call may succeed later. */
 export class EngineUnavailable extends Error {
   constructor(cause: unknown) {

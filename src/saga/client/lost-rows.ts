@@ -1,6 +1,7 @@
 /** Finds the workflows that have no row, as after a restore of Postgres. Visibility may list them in any order. */
 import type { Client } from '@temporalio/client';
 import { repairWorkflowId } from '../common/index.js';
+import type { SagaRef } from '../common/index.js';
 import type { BoundSaga } from './bind.js';
 import { decodePayload } from './history.js';
 import { withinTimeLimit } from './time-limit.js';
@@ -37,14 +38,18 @@ export interface LostSaga {
 interface Listed extends LostSaga {
   readonly tenant: string | undefined;
   readonly atMs: number;
+  readonly isOpen: boolean;
 }
 
-/** @param restore gets them oldest first. An interrupted round leaves the newest, which the next round sees. */
+/**
+ * @param restore gets them oldest first. An interrupted round leaves the newest, which the next round sees.
+ * @returns the open workflows that it has seen.
+ */
 export async function restoreLostRows(
   { definition, options }: Pick<BoundSaga, 'definition' | 'options'>,
   checkIn: (() => void) | undefined,
   restore: (lost: LostSaga[]) => Promise<void>,
-): Promise<void> {
+): Promise<SagaRef[]> {
   const { client, store, taskQueue } = options;
   const queue = `${client.options.namespace}/${taskQueue}/${definition.workflow}`;
   const comparedUntil = await store.comparedUntil(queue);
@@ -54,19 +59,21 @@ export async function restoreLostRows(
   const types = [definition.workflow, definition.repair].map((type) => JSON.stringify(type));
   const ours = `WorkflowType in (${types.join(', ')}) and TaskQueue = ${JSON.stringify(taskQueue)}`;
   const lost: Listed[] = [];
+  const open: SagaRef[] = [];
   let newestMs = 0;
   for (const [status, time] of LISTS) {
     const query = `${ours} and ExecutionStatus ${status} and ${time}`;
     await compare(`${query} >= '${since}'`, Infinity);
     await compare(`${query} < '${since}'`, comparedUntil === undefined ? FIRST_SAMPLE : SAMPLE);
   }
-  if (newestMs === 0) return;
+  if (newestMs === 0) return open;
   // More lost rows may be listed late, or may fail now. A time in the future would hide new workflows.
   const until = new Date(Math.min(newestMs, Date.now()) - (lost.length > 0 ? LONG_MS : 0));
   const withOwn = new Set(lost.filter((one) => !isRepair(one)).map(({ id }) => id));
   const once = lost.filter((one) => !isRepair(one) || !withOwn.has(one.id));
   await restore(once.sort((a, b) => a.atMs - b.atMs));
   await store.setComparedUntil(queue, until, comparedUntil);
+  return open;
 
   async function compare(query: string, enough: number): Promise<void> {
     let inARow = 0;
@@ -74,6 +81,7 @@ export async function restoreLostRows(
       checkIn?.();
       const missing = await missingAmong(page);
       lost.push(...missing);
+      open.push(...identified(page.filter(({ isOpen }) => isOpen)));
       newestMs = Math.max(newestMs, ...page.map(({ atMs }) => atMs));
       inARow = missing.length === 0 ? inARow + page.length : 0;
       if (inARow >= enough) return;
@@ -82,11 +90,7 @@ export async function restoreLostRows(
 
   /** A workflow whose memo cannot be decoded is found by its ID. Its repair is left out. */
   async function missingAmong(page: readonly Listed[]): Promise<Listed[]> {
-    const ids = await store.missing(
-      page.flatMap(({ tenant, id }) =>
-        tenant === undefined || id === undefined ? [] : { tenant, id },
-      ),
-    );
+    const ids = await store.missing(identified(page));
     const unreadable = page
       .filter(
         ({ id, workflowId }) => id === undefined && !workflowId.startsWith(repairWorkflowId('')),
@@ -98,6 +102,11 @@ export async function restoreLostRows(
     );
   }
 }
+
+const identified = (page: readonly Listed[]): SagaRef[] =>
+  page.flatMap(({ tenant, id, workflowId }) =>
+    tenant === undefined || id === undefined ? [] : { tenant, id, workflowId },
+  );
 
 const isRepair = ({ id, workflowId }: LostSaga): boolean =>
   workflowId === repairWorkflowId(id ?? '');
@@ -123,7 +132,7 @@ async function* pagesOf(client: Client, query: string): AsyncGenerator<Listed[]>
       const { seconds, nanos } = closeTime ?? startTime ?? {};
       const atMs = Number(seconds ?? 0) * 1_000 + (nanos ?? 0) / 1e6;
       if (fields?.every((field) => typeof field === 'string') ?? true) {
-        sagas.push({ workflowId, tenant, id, atMs });
+        sagas.push({ workflowId, tenant, id, atMs, isOpen: !closeTime });
       }
     }
     if (sagas.length > 0) yield sagas;

@@ -1,4 +1,5 @@
 import pLimit from 'p-limit';
+import type { SagaRef, SagaStatus } from '../common/index.js';
 import type { OpenSaga } from '../postgres/index.js';
 import { Overloaded } from '../runtime/index.js';
 import type { BoundWorkflow } from './bind-workflow.js';
@@ -57,13 +58,14 @@ export async function reconcileOnce(
     );
     await pLimit(IN_FLIGHT).map(rows, async (row) => count(await recoverOne(saga, row)));
     if (!('restoreRows' in saga)) continue;
-    await restoreLostRows(saga, checkIn, async (lost) => {
+    const open = await restoreLostRows(saga, checkIn, async (lost) => {
       while (lost.length > 0) {
         checkIn?.();
         const batch = lost.splice(0, IN_FLIGHT);
         await Promise.all(batch.map(async (one) => count(await restoreOne(saga, one))));
       }
     });
+    await releaseEnded(saga, open);
   }
   return counts;
 
@@ -86,6 +88,30 @@ export async function reconcileOnce(
       log.warn('could not recover a saga; the next round tries again', { ...ids, error });
       return 'failed';
     }
+  }
+
+  /** A reset can take the workflow of an ended saga back to where it waits for an operator, who can no longer act. */
+  async function releaseEnded(saga: BoundSaga, open: readonly SagaRef[]): Promise<void> {
+    if (open.length === 0) return;
+    // A committed saga has had no stuck call, and its workflow may have more to do.
+    const statuses: SagaStatus[] = saga.definition.isForwardOnly
+      ? ['confirmed', 'cancelled']
+      : ['cancelled'];
+    const ended = await saga.options.store.withStatus(open, statuses);
+    await pLimit(IN_FLIGHT).map(
+      open.filter(({ id }) => ended.has(id)),
+      async (workflow) => {
+        checkIn?.();
+        const ids = { [saga.definition.idField]: workflow.id };
+        try {
+          if (!(await saga.releaseIfWaiting(workflow))) return;
+          log.warn('told a waiting workflow that its saga has ended', ids);
+          count('released');
+        } catch (error) {
+          log.warn('could not check the open workflow of an ended saga', { ...ids, error });
+        }
+      },
+    );
   }
 
   /** @throws only if a server is down. One unreadable workflow does not hold up the others. */

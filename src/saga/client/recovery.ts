@@ -47,8 +47,9 @@ export function createRecovery<Input>(
     const found = await lookUp(client, saga.workflowId);
     const recovered = await follow(saga, found);
     if (!isRound || recovered !== 'running') return recovered;
-    const run = found.kind === 'running' ? found : await lookUp(client, repairWorkflowId(saga.id));
-    if (run.kind === 'running') await catchUp(saga, run);
+    const workflowId = found.kind === 'running' ? saga.workflowId : repairWorkflowId(saga.id);
+    const run = found.kind === 'running' ? found : await lookUp(client, workflowId);
+    if (run.kind === 'running') await catchUp(saga, workflowId, run);
     return recovered;
   };
 

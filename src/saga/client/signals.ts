@@ -4,11 +4,12 @@ import {
   interventionOf,
   NO_ACTION,
   OPERATOR_SIGNALS,
+  persistentFieldOf,
   repairWorkflowId,
   WAKE_SIGNAL,
 } from '../common/index.js';
-import type { OperatorAction, SagaDefinition, SagaRef } from '../common/index.js';
-import { callEngine, lookUp } from './engine.js';
+import type { OperatorAction, SagaDefinition, SagaProgress, SagaRef } from '../common/index.js';
+import { callEngine, isIdle, lookUp } from './engine.js';
 import type { SagaOptions } from './options.js';
 
 export type Signals = ReturnType<typeof createSignals>;
@@ -38,10 +39,38 @@ export function createSignals<Input>(
       own: string,
     ): Promise<void> => {
       const others = (await openWorkflows(saga)).filter((workflowId) => workflowId !== own);
-      const at = new Date().toISOString();
-      for (const step of steps) await send(others, { ...NO_ACTION, step, at });
+      await release(others, steps);
+    },
+
+    /**
+     * Makes a workflow read the row if it waits for an operator at a call that needs none, as it can after a reset.
+     *
+     * @param settled the names of those calls. Default: all, for a saga that has ended.
+     * @returns whether it was waiting.
+     */
+    releaseIfWaiting: async (
+      { id, workflowId }: SagaRef,
+      settled?: readonly string[],
+    ): Promise<boolean> => {
+      const run = await lookUp(client, workflowId);
+      if (run.kind !== 'running' || run.memo.resourceId !== id || !isIdle(run)) return false;
+      const handle = client.workflow.getHandle(workflowId, run.runId);
+      const { steps } = await callEngine(client, () =>
+        handle.query<SagaProgress>(definition.progressQuery),
+      );
+      const waiting = steps
+        .filter((step) => step[persistentFieldOf(definition)] === 'stuck')
+        .map(({ name }) => name)
+        .filter((name) => settled?.includes(name) ?? true);
+      await release([workflowId], waiting);
+      return waiting.length > 0;
     },
   };
+
+  async function release(workflowIds: readonly string[], steps: readonly string[]): Promise<void> {
+    const at = new Date().toISOString();
+    for (const step of steps) await send(workflowIds, { ...NO_ACTION, step, at });
+  }
 
   /** A later saga under the same idempotency key has the same workflow ID. */
   async function openWorkflows({ id, workflowId }: SagaRef): Promise<string[]> {

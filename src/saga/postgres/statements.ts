@@ -175,6 +175,10 @@ export function statementsFor(table: SagaTable<unknown>) {
       select seen.id from unnest($1::text[], $2::text[]) as seen (tenant, id)
       where not exists (select from ${name} o where o.tenant = seen.tenant and o.${id} = seen.id)`,
 
+    withStatus: `
+      select seen.id from unnest($1::text[], $2::text[]) as seen (tenant, id)
+      where exists (select from ${name} o where o.tenant = seen.tenant and o.${id} = seen.id and o.status = any($3))`,
+
     withoutRow: `
       select seen.id from unnest($1::text[]) as seen (id)
       where not exists (select from ${name} o where o.workflow_id = seen.id)`,

@@ -8,6 +8,7 @@ import type {
   StepNotes,
 } from '../common/index.js';
 import { batchedRead } from './batched-read.js';
+import type { Ref } from './calls.js';
 import { createLeases } from './leases.js';
 import { explainMissingTable, NotMigrated } from './migrate.js';
 import { createRecords } from './records.js';
@@ -134,11 +135,13 @@ export function sagaStore<Input>(
     },
 
     /** @returns the ids that have no row. */
-    async missing(sagas: readonly Omit<SagaRef, 'workflowId'>[]): Promise<ReadonlySet<string>> {
-      const values = [sagas.map(({ tenant }) => tenant), sagas.map(({ id }) => id)];
-      const { rows } = await pool.query<{ id: string }>(sql.missing, values);
-      return new Set(rows.map(({ id }) => id));
-    },
+    missing: (sagas: readonly Ref[]): Promise<ReadonlySet<string>> => idsAmong(sagas, sql.missing),
+
+    /** @returns the ids whose row has one of the statuses. */
+    withStatus: (
+      sagas: readonly Ref[],
+      statuses: readonly SagaStatus[],
+    ): Promise<ReadonlySet<string>> => idsAmong(sagas, sql.withStatus, statuses),
 
     /** @returns the workflow IDs that no row has. */
     async withoutRow(workflowIds: readonly string[]): Promise<readonly string[]> {
@@ -179,6 +182,16 @@ export function sagaStore<Input>(
   async function read(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
     const row = await readRow({ tenant, id });
     return row && toOpenSaga(table, row);
+  }
+
+  async function idsAmong(
+    sagas: readonly Ref[],
+    text: string,
+    ...more: unknown[]
+  ): Promise<ReadonlySet<string>> {
+    const values = [sagas.map(({ tenant }) => tenant), sagas.map(({ id }) => id), ...more];
+    const { rows } = await pool.query<{ id: string }>(text, values);
+    return new Set(rows.map(({ id }) => id));
   }
 
   function decoded(row: JoinedRow, onError?: (id: string, error: unknown) => void) {
