@@ -55,6 +55,31 @@ describe('the lease of a stuck compensation', () => {
     );
   });
 
+  it('is refused after a resolve from a history, which the run gets even if the row is lost', async () => {
+    const store = orderStore(database.pool);
+    const order = anInput();
+    const resolve = {
+      action: 'resolve',
+      who: 'ada',
+      why: 'by phone',
+      at: '2026-01-01T00:00:00.000Z',
+    } as const;
+    const recalled = pendingSteps(orderSaga, order.id, PLAN);
+
+    const { steps } = await store.recordFacts(order, {
+      recalled,
+      actions: [{ ...resolve, step: 'payment', nth: 1 }],
+      leased: 'all',
+    });
+
+    assert.deepEqual(
+      [steps[0]?.compensationState, steps[0]?.interventions],
+      ['resolved', [resolve]],
+    );
+    const lease = { token: 'first', seconds: 600, isInDoubt: false, wasCalled: false };
+    assert.equal(await store.stuckCalls.takeLease(order, 'payment', lease), false);
+  });
+
   it('is refused once an attempt has succeeded', async () => {
     const call = await inFlight();
 

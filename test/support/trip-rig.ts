@@ -2,8 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { Client, Connection } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection, Worker } from '@temporalio/worker';
-import { bindSaga, digestOf, reconcileOnce } from '../../src/saga/client/index.js';
+import { bindSaga, digestOf, reconcileOnce, TemporalTimeout } from '../../src/saga/client/index.js';
 import type { SagaOptions } from '../../src/saga/client/index.js';
+import type { StepRecord } from '../../src/saga/common/index.js';
 import { migrate } from '../../src/saga/postgres/index.js';
 import { sagaPlugin } from '../../src/saga/worker/index.js';
 import { createDatabase } from './postgres.js';
@@ -24,6 +25,12 @@ export const fail = (message = 'down') => Promise.reject(new Error(message));
 
 /** What the service does with the nth call that cancels a booking. */
 export type Unbook = (nth: number, what: string) => Promise<void>;
+
+export const rejectFlight: Unbook = (_nth, what) =>
+  what === 'flight' ? reject() : Promise.resolve();
+
+export const actionsOn = ({ interventions }: StepRecord) =>
+  interventions?.map(({ action }) => action);
 
 export type TripRig = Awaited<ReturnType<typeof startTripRig>>;
 
@@ -96,6 +103,30 @@ export async function startTripRig() {
     };
   }
 
+  async function stuck(...[unbook = rejectFlight, ...rest]: Partial<Parameters<typeof start>>) {
+    const trip = await start(unbook, ...rest);
+    await trip.untilStatus('needs_attention');
+    return trip;
+  }
+
+  /** A stuck trip in which one later call is held until `end` is called. */
+  async function stuckAndHolding(heldNth: number, heldWhat: string) {
+    let end: (how: Promise<void>) => void = () => undefined;
+    const held = new Promise<void>((resolve) => (end = resolve));
+    const trip = await stuck((nth, what) =>
+      nth === heldNth && what === heldWhat ? held : rejectFlight(nth, what),
+    );
+    const untilHeld = () =>
+      until(() => trip.calls.filter((what) => what === heldWhat).length === heldNth);
+    return { ...trip, end, untilHeld };
+  }
+
+  const withoutTemporal = (isUpgraded: boolean) => {
+    const down = Object.create(connection) as Client['connection'];
+    down.withDeadline = () => Promise.reject(new TemporalTimeout(0));
+    return bind({ client: new Client({ connection: down }), isUpgraded: () => isUpgraded });
+  };
+
   async function backUp(table: Table, id: string): Promise<string> {
     const { rows } = await pool.query<{ rows: string }>(
       `select quote_literal(coalesce(json_agg(t), '[]')) as rows from ${table[0]} t where ${table[1]} = $1`,
@@ -106,7 +137,7 @@ export async function startTripRig() {
   }
 
   return {
-    ...{ pool, client, trips, bind, start },
+    ...{ pool, client, trips, bind, start, stuck, stuckAndHolding, withoutTemporal },
     reconcile: () => reconcileOnce([trips], QUIET),
     stop: async () => {
       worker.shutdown();

@@ -21,8 +21,8 @@ type Saga = Omit<SagaInstance, 'input'>;
 interface Run {
   readonly workflowId: string;
   readonly runId: string;
-  /** The length of its history. Undefined once it is closed. */
-  readonly events: number | undefined;
+  /** The length of its history while it is open. Undefined if that is not known. */
+  readonly events: number | 'closed' | undefined;
 }
 
 export interface RecallOptions {
@@ -100,7 +100,7 @@ export function createRecall<Input>(
     const key = `${runId}/${saga.id}`;
     const cached = cache.get(key);
     const facts =
-      cached !== undefined && cached.events === events
+      events !== undefined && cached?.events === events
         ? cached.facts
         : readRunFacts(
             client,
@@ -125,24 +125,23 @@ async function runsOf(client: Client, workflowId: string, isRestartable: boolean
   });
   if (latest === undefined) return [];
   // Visibility lags, so the first run and the latest one do not depend on it.
-  const earlier = new Set([latest.raw.workflowExecutionInfo?.firstRunId ?? '']);
-  if (isRestartable || !earlier.has(latest.runId)) {
+  const firstRunId = latest.raw.workflowExecutionInfo?.firstRunId ?? '';
+  const runs = new Map<string, Run['events']>([[firstRunId, 'closed']]);
+  if (isRestartable || firstRunId !== latest.runId) {
     const query = `WorkflowId = ${JSON.stringify(workflowId)}`;
     await callEngine(client, async () => {
       try {
-        for await (const { runId } of client.workflow.list({ query })) earlier.add(runId);
+        for await (const { runId, closeTime } of client.workflow.list({ query })) {
+          // A run that is listed as open may have started since the describe.
+          if (!runs.has(runId)) runs.set(runId, closeTime && 'closed');
+        }
       } catch (error) {
         if (grpcErrorOf(error)?.code !== UNIMPLEMENTED) throw error;
       }
     });
   }
-  const closed = [...earlier].filter((runId) => runId !== '' && runId !== latest.runId);
-  return [
-    ...closed.map((runId) => ({ workflowId, runId, events: undefined })),
-    {
-      workflowId,
-      runId: latest.runId,
-      events: latest.closeTime ? undefined : latest.historyLength,
-    },
-  ];
+  runs.delete('');
+  runs.delete(latest.runId);
+  runs.set(latest.runId, latest.closeTime ? 'closed' : latest.historyLength);
+  return [...runs].map(([runId, events]) => ({ workflowId, runId, events }));
 }

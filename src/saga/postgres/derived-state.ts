@@ -9,7 +9,7 @@ import {
   mergeSteps,
 } from '../common/index.js';
 import type { OperatorAction, PersistentField, StepRecord } from '../common/index.js';
-import type { CallFacts, StoredCall } from './calls.js';
+import type { StoredCall } from './calls.js';
 import type { SagaRow } from './table.js';
 
 export type RowState = Pick<SagaRow, 'status' | 'decision' | 'reason' | 'steps' | 'stepNotes'>;
@@ -39,7 +39,8 @@ export const resolvedIn = ({ steps = [], recalled = [] }: Report, field: Persist
 export function deriveSteps(
   row: RowState,
   report: Report,
-  { calls, actions }: CallFacts,
+  calls: readonly StoredCall[],
+  actions: readonly OperatorAction[],
   field: PersistentField,
 ): readonly StepRecord[] {
   const { leased = [] } = report;

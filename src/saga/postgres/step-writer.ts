@@ -93,7 +93,8 @@ export function createStepWriter(
     );
     const reported = [...listed, ...(report.actions ?? [])];
     // Without the row's lock, two writers could both add an action. The reconciler adds it with the row.
-    const added = row === undefined ? [] : missingFrom(known, reported);
+    const missing = missingFrom(known, reported);
+    const added = row === undefined ? [] : missing;
     for (const action of added) await calls.addAction(tx, ref, action, true);
 
     const resolves = [...known.actions, ...reported].filter(({ action }) => action === 'resolve');
@@ -109,7 +110,9 @@ export function createStepWriter(
     }
     // Read after the block, which waits for a lease that is being taken and excludes all later ones.
     const facts = isChanged ? await calls.read(tx, ref) : known;
-    return deriveSteps(row ?? NO_ROW, report, facts, field);
+    // The run keeps the actions that could not be added, and its next write has them.
+    const actions = row === undefined ? [...facts.actions, ...missing] : facts.actions;
+    return deriveSteps(row ?? NO_ROW, report, facts.calls, actions, field);
   }
 
   /** `updated_at` moves only if the state does, because deadlines count from it. */
