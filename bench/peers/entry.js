@@ -66,7 +66,7 @@ export async function serve({ port, token }, place, close) {
     const placed = await place(id, { order, hash });
     if (placed.hash !== hash)
       return reply.code(409).send({ type: '/problems/idempotency-key-reused' });
-    const answer = responseOf(placed.outcome, placed.order.orderId, id);
+    const answer = responseOf(placed.outcome, placed.order.orderId, id, placed.order);
     // Another order id than the one minted here: an earlier request made it.
     if (placed.order.orderId !== order.orderId) void reply.header('idempotent-replayed', 'true');
     return reply.code(answer.status).headers(answer.headers).send(answer.body);

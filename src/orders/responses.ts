@@ -128,7 +128,7 @@ export function responseOf(
   outcome: SagaOutcome,
   orderId: string,
   workflowId: string,
-  { capture, responseVersion }: Pick<Order, 'capture' | 'responseVersion'> = {},
+  { capture, responseVersion }: Pick<Order, 'capture' | 'responseVersion'>,
 ): StoredResponse {
   const location = `/orders/${orderId}`;
   if (outcome.status === 'confirmed') {

@@ -43,7 +43,7 @@ export const SOLD_OUT: SagaOutcome = {
 /** Records that agree with each other, of an order that has ended so. */
 export function evidenceOf(outcome: SagaOutcome): Evidence {
   const isKept = outcome.status === 'confirmed';
-  const answer = responseOf(outcome, orderId, WORKFLOW);
+  const answer = responseOf(outcome, orderId, WORKFLOW, ORDER);
   return {
     order: {
       ...{ input: ORDER, id: orderId, tenant: ORDER.tenant, plan: PLAN },

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { responseOf } from '../../src/orders/responses.js';
 import { pendingSteps } from '../../src/saga/common/index.js';
 import type { SagaOutcome, StepRecord } from '../../src/saga/common/index.js';
 import { contradictionsIn } from '../../src/tools/cli/explain/contradictions.js';
@@ -48,6 +49,12 @@ function manual(
 const captured = (...ledger: LedgerLine[]) => manual(CONFIRMED, ['done', 'done', 'done'], ledger);
 const soldOut = (...ledger: LedgerLine[]) =>
   manual(SOLD_OUT, ['done', 'refused', 'pending'], ledger);
+
+function withResponseVersion2({ order, claims, ...rest }: Evidence): Evidence {
+  const input = { ...order.input, responseVersion: 2 } as const;
+  const { body: answerBody } = responseOf(SOLD_OUT, orderId, order.workflowId, input);
+  return { ...rest, order: { ...order, input }, claims: [{ ...claims[0]!, answerBody }] };
+}
 
 /** @param states of the step `refund`, and of `restock` if the refund has it. */
 function refund(
@@ -112,6 +119,7 @@ const OUTSIDE = [[entry('re_1', 300)], reported('re_1', 300)] as const;
 const SOUND: Readonly<Record<string, Evidence>> = {
   'a hold and its capture': called(captured(HOLD, CHARGE), 'capture', `${orderId}:cap`),
   'a voided hold': soldOut(HOLD, BARRED),
+  'a voided hold whose response says so': withResponseVersion2(soldOut(HOLD, BARRED)),
   'a capture that was refunded': released(
     manual(SOLD_OUT, ['done', 'done', 'unknown'], [HOLD, CHARGE, REFUND]),
     `${orderId}:comp:inv`,

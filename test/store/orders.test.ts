@@ -81,7 +81,7 @@ describe('order store', () => {
 
       await save(order, CONFIRMED, 3_600);
 
-      const answer = responseOf(CONFIRMED, order.orderId, workflowIdOf(order));
+      const answer = responseOf(CONFIRMED, order.orderId, workflowIdOf(order), order);
       const claim = await claimOf(order);
       assert.equal(claim.status, 'completed');
       assert.equal(claim.answer_status, 201);
@@ -122,7 +122,10 @@ describe('order store', () => {
       const wordFor = (one: Order): string =>
         JSON.stringify({
           workflowId: workflowIdOf(one),
-          said: { answer: responseOf(CONFIRMED, one.orderId, workflowIdOf(one)), runId: 'run' },
+          said: {
+            answer: responseOf(CONFIRMED, one.orderId, workflowIdOf(one), one),
+            runId: 'run',
+          },
         });
       const words = [wordFor(order), wordFor(next)];
       const heard: string[] = [];
@@ -412,7 +415,7 @@ describe('order store', () => {
     store = orders,
     record = anInput(order).record,
   ) {
-    const response = responseOf(outcome, order.orderId, workflowIdOf(order));
+    const response = responseOf(outcome, order.orderId, workflowIdOf(order), order);
     const write = { steps: stepsOf(order, 'done'), record, ttlSeconds, outcome, response };
     return bare(
       await store.saveOutcome(anInput(order), { ...write, runId: hasEnded ? undefined : 'run' }),

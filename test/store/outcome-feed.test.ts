@@ -11,7 +11,7 @@ import type { TestDatabase } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
 import { until } from '../support/until.js';
 
-const ANSWER = responseOf({ answerVersion: 1, status: 'confirmed' }, 'ORD-1', 'w');
+const ANSWER = responseOf({ answerVersion: 1, status: 'confirmed' }, 'ORD-1', 'w', {});
 
 describe('the feed of outcomes', () => {
   let database: TestDatabase;

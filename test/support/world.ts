@@ -180,7 +180,7 @@ export async function createWorld() {
       await store.restore(start, record);
       const steps = scenario.storedSteps ?? pendingSteps(orderSaga, id, ['payment', 'inventory']);
       if (scenario.decided === 'keep') {
-        const response = responseOf(CONFIRMED, id, workflowId);
+        const response = responseOf(CONFIRMED, id, workflowId, start.input);
         await store.saveOutcome(start, {
           outcome: CONFIRMED,
           steps,

@@ -52,7 +52,7 @@ export const problemExamples = (): Record<string, OpenAPIV3_1.ExampleObject> =>
 
 function exampleOf(type: ProblemType): string {
   if (isOutcome(type.slug)) {
-    return responseOf(cancelled(type.slug), EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID).body;
+    return responseOf(cancelled(type.slug), EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID, {}).body;
   }
   if (type === REFUND_FAILED) {
     const refund = {

@@ -49,7 +49,7 @@ function claimContradictions({ order, others, claims }: Evidence): readonly stri
       continue;
     }
     if (outcome === undefined) continue;
-    const answer = responseOf(outcome, order.id, order.workflowId);
+    const answer = responseOf(outcome, order.id, order.workflowId, order.input);
     if (claim.answerStatus !== answer.status || claim.answerBody !== answer.body) {
       found.push(
         `the stored response, ${claim.answerStatus ?? 'none'}, is not that of the order’s outcome, ${answer.status}`,
