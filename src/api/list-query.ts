@@ -46,12 +46,6 @@ export const ListQuery = Type.Object(
         description: 'The status of the orders.',
       }),
     ),
-    attention: Type.Optional(
-      Type.String({
-        pattern: '^(true|false)?$',
-        description: '`true` lists the orders that need an operator, and `false` all others.',
-      }),
-    ),
     userId: text(ORDER_LIMITS.userIdLength, 'Your ID of the customer.'),
     reference: text(ORDER_LIMITS.referenceLength, 'Your own order number.'),
     createdFrom: moment('The earliest createdAt, inclusive.'),
@@ -67,6 +61,13 @@ export const ListQuery = Type.Object(
       Type.String({
         pattern: '^([1-9][0-9]?|100)?$',
         description: `How many orders, 1–100. Default ${DEFAULT_PAGE_SIZE}.`,
+      }),
+    ),
+    // New parameters go last, because generated clients take them by position.
+    attention: Type.Optional(
+      Type.String({
+        pattern: '^(true|false)?$',
+        description: '`true` lists the orders that need an operator, and `false` all others.',
       }),
     ),
   },

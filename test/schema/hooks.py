@@ -1,5 +1,7 @@
 """What JSON Schema can't say of a good order, and its description does."""
 
+import calendar
+
 import schemathesis
 
 
@@ -16,6 +18,15 @@ def before_call(context, case, kwargs):
         body = {name: member for name, member in body.items() if name != "amount"}
     if body != case.body or repr(body) != repr(case.body):
         case.body = body
+    for name in ("createdFrom", "createdTo"):
+        if case.query and case.query.get(name):
+            case.query[name] = on_a_real_day(case.query[name])
+
+
+def on_a_real_day(moment):
+    """The pattern allows 31 days in every month."""
+    last = calendar.monthrange(int(moment[:4]), int(moment[5:7]))[1]
+    return moment if int(moment[8:10]) <= last else f"{moment[:8]}{last}{moment[10:]}"
 
 
 def written_plainly(value):
