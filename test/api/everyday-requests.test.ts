@@ -132,7 +132,7 @@ describe('requests as real clients send them', () => {
 
     for (const [query, detail] of [
       ['userId=', /^querystring\/userId must not be empty/],
-      ['user=u1', /unknown field user\. It may have q, status, attention, userId/],
+      ['user=u1', /unknown field user\. It may have q, status, userId/],
       ['limit=1&limit=2', /^querystring\/limit must be given only once/],
       ['limit=500', /^querystring\/limit is not valid.*1–100/],
     ] as const) {
