@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { claims } from '../../src/orders/metrics.js';
 import { randomUUID } from 'node:crypto';
 import type { TcpProxy } from '../../hammer/tcp-proxy.js';
 import { digestOf } from '../../src/saga/client/index.js';
@@ -153,8 +154,12 @@ describe('when Temporal goes away while a request waits', () => {
       config: { waitSeconds: 3 },
     });
     try {
+      const counted = async () =>
+        (await claims.get()).values.reduce((sum, { value }) => sum + value, 0);
+      const before = await counted();
       const waiting = api.post();
-      await until(async () => (await api.workflows()) === 1);
+      // Temporal has the workflow before the API has its response. The API counts the request after that.
+      await until(async () => (await counted()) > before);
 
       await line.close();
 

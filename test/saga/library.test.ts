@@ -327,6 +327,9 @@ describe('the library with its defaults', () => {
       const send = () =>
         Promise.all(requests.map(async ([url, key, body]) => (await post(url, key, body)).body));
       const first = await send();
+      // The response is stored before the workflow closes, and a real record outlives that moment by hours.
+      const trip = await trips.read('me', (JSON.parse(first[0]!) as { id: string }).id);
+      await trips.options.client.workflow.getHandle(trip!.workflowId).result();
       await database.pool.query(
         "update saga_requests set expires_at = now() where idempotency_key like 'old%'",
       );
