@@ -10,6 +10,7 @@ COPY --chmod=u=rwX,go=rX package.json package-lock.json ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY --chmod=u=rwX,go=rX tsconfig.json tsconfig.build.json ./
 COPY --chmod=u=rwX,go=rX src ./src
+COPY --chmod=u=rwX,go=rX scripts ./scripts
 RUN npm run build
 # The embedded Postgres and the binaries for other platforms would double the image's size.
 RUN npm prune --omit=dev --ignore-scripts --no-audit --no-fund \

@@ -22,16 +22,18 @@ const LAYERS = {
   domain: ['saga/common'],
   platform: ['saga/common', 'saga/runtime', 'saga/postgres', 'saga/client', 'domain'],
   services: ['saga/runtime', 'saga/postgres', 'saga/participant', 'domain', 'platform'],
-  store: ['saga/common', 'saga/postgres', 'domain', 'platform', ...SAGAS],
   activities: ['saga/common', 'domain', 'platform'],
   workflows: ['saga/common', 'saga/workflow', 'domain', 'activities'],
   'workflows/legacy': [],
-  orders: ['saga', 'domain', 'platform', 'store', ...SAGAS],
-  webhooks: ['saga', 'domain', 'platform', 'store', 'workflows/deliver-webhook.ts', 'orders'],
-  api: ['saga', 'domain', 'platform', 'store', ...SAGAS, 'orders', 'webhooks'],
+  orders: ['saga', 'domain', 'platform', ...SAGAS],
+  webhooks: ['saga', 'domain', 'platform', 'workflows/deliver-webhook.ts', 'orders'],
+  api: ['saga', 'domain', 'platform', ...SAGAS, 'orders', 'webhooks'],
   worker: ['saga', 'domain', 'platform', 'activities', ...SAGAS, 'orders', 'webhooks'],
-  app: ['platform', 'api', 'worker'],
-  tools: ['saga', 'domain', 'platform', 'services', 'store', ...SAGAS, 'orders', 'api'],
+  'app.ts': ['platform', 'api', 'worker'],
+  client: ['saga/common', 'domain', ...SAGAS, 'orders/documents.ts'],
+  console: ['saga/common', 'domain', ...SAGAS, 'orders/documents.ts', 'client'],
+  launcher: ['saga', 'platform', 'services'],
+  cli: ['saga', 'domain', 'platform', 'services', ...SAGAS, 'orders', 'client', 'launcher'],
 };
 
 const LIBRARY = Object.keys(LAYERS).filter((folder) => folder.startsWith('saga/'));
@@ -99,7 +101,7 @@ export default tseslint.config(
     },
   },
   {
-    files: ['src/tools/embedded/**', 'bench/**', 'src/tools/migrate/main.ts'],
+    files: ['src/launcher/**', 'bench/**', 'src/cli/migrate.ts'],
     rules: { 'no-console': 'off' },
   },
   {
@@ -122,9 +124,9 @@ export default tseslint.config(
     'Workflow code runs in a sandbox.',
   ),
   typesOnly(
-    ['src/tools/desk/**', 'src/tools/api-client/**'],
-    '^node:|/(api|orders|store|services|platform|embedded)/|/saga/(?!common/)',
-    'The order desk runs in a browser, and reaches the API over HTTP.',
+    ['src/console/**', 'src/client/**'],
+    '^node:|/(orders|platform)/|/saga/(?!common/)',
+    'This code runs in a browser, and reaches the API over HTTP.',
   ),
   {
     // Types neither: a type that is wrong in both would hide what it is to find.

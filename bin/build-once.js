@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs';
 const root = new URL('..', import.meta.url);
 const has = (path) => existsSync(new URL(path, root));
 
-if (has('src') && !has('dist/tools/cli/main.js')) {
+if (has('src') && !has('dist/cli/main.js')) {
   if (has('node_modules/typescript')) build();
   // npm sets this while it prepares a git dependency. Under --global it fails to install the compiler for that.
   else if (process.env._PACOTE_NO_PREPARE_ !== undefined) {

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import './build-once.js';
 
-const main = new URL('../dist/tools/cli/main.js', import.meta.url);
+const main = new URL('../dist/cli/main.js', import.meta.url);
 
 if (!existsSync(main)) {
   process.stderr.write(

@@ -263,7 +263,7 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
     minutes: 1,
     edits: [
       {
-        file: 'src/store/refunds.ts',
+        file: 'src/orders/store/refunds.ts',
         find: ' for no key update`',
         replace: '`',
       },

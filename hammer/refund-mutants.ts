@@ -8,7 +8,7 @@ const stack = (grep: string): Tests => ({
 });
 
 const RULES = 'src/api/refund-rules.ts';
-const STORE = 'src/store/refunds.ts';
+const STORE = 'src/orders/store/refunds.ts';
 const UPDATES = 'src/orders/payment-updates.ts';
 const BINDING = 'src/orders/bind-refunds.ts';
 const FORWARD = 'src/saga/workflow/forward.ts';
@@ -122,7 +122,7 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
     tests: stack('refunds the new remainder if another refund gets the lock first'),
     edits: [
       {
-        file: 'src/api/refunds.ts',
+        file: 'src/api/routes/refunds.ts',
         find: 'earlier === undefined && amount === undefined;',
         replace: 'earlier !== undefined && amount === 0;',
       },

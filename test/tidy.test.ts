@@ -47,7 +47,7 @@ describe('the house is tidy:', () => {
 
   it('only the configuration and the launcher read the environment', () => {
     const others = within('src/', 'bench/').filter(
-      (file) => file !== 'src/platform/config.ts' && !file.startsWith('src/tools/embedded/'),
+      (file) => file !== 'src/platform/config.ts' && !file.startsWith('src/launcher/'),
     );
 
     assert.ok(others.length > 50);

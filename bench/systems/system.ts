@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { processEnvironment } from '../../src/platform/config.js';
-import { startChild } from '../../src/tools/embedded/child.js';
-import type { Child } from '../../src/tools/embedded/child.js';
-import { cacheFolder, findTemporalCli } from '../../src/tools/embedded/temporal-cli.js';
+import { startChild } from '../../src/launcher/child.js';
+import type { Child } from '../../src/launcher/child.js';
+import { cacheFolder, findTemporalCli } from '../../src/launcher/temporal-cli.js';
 import type { Services } from '../services.js';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));

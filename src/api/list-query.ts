@@ -6,7 +6,7 @@ import { Problem } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import { SAGA_STATUSES } from '../saga/common/index.js';
 import type { SagaStatus } from '../saga/common/index.js';
-import type { ListFilter } from '../store/order-lists.js';
+import type { ListFilter } from '../orders/store/order-lists.js';
 import { CURSOR_PATTERN } from './list-cursor.js';
 
 export const DEFAULT_PAGE_SIZE = 20;

@@ -1,6 +1,6 @@
 import { Gauge, Registry } from 'prom-client';
 import { ATTENTION_VALUES } from '../domain/attention.js';
-import type { OpenOrderCount, OrderReader } from '../store/orders.js';
+import type { OpenOrderCount, OrderReader } from '../orders/store/orders.js';
 
 /** 5 s: scrapers come each 15 s or so; however many come, Postgres is asked once in this time. */
 const MAX_AGE_MS = 5_000;

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import type { FastifyBaseLogger } from 'fastify';
 import { isFinal } from '../saga/common/index.js';
 import type { OutcomeFeed } from '../saga/postgres/index.js';
-import type { OrderChanges } from '../store/order-changes.js';
-import type { OrderRow } from '../store/order-rows.js';
+import type { OrderChanges } from '../orders/store/order-changes.js';
+import type { OrderRow } from '../orders/store/order-rows.js';
 import { documentOfRow } from '../orders/documents.js';
 import type { TemporalUi } from '../orders/documents.js';
 

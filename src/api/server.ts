@@ -1,5 +1,5 @@
 /** Process: the API. */
-import { runRole } from '../platform/run-role.js';
-import { serveApi } from './api-role.js';
+import { runRole } from '../platform/run-process.js';
+import { serveApi } from './serve-api.js';
 
 await runRole('api', serveApi);

@@ -1,3 +1,3 @@
-/** Why an order needs an operator. `src/store/attention.ts` defines when each value applies. */
+/** Why an order needs an operator. `src/orders/store/attention.ts` defines when each value applies. */
 export const ATTENTION_VALUES = ['compensation-stuck', 'refund-stuck', 'overdue'] as const;
 export type Attention = (typeof ATTENTION_VALUES)[number];

@@ -11,7 +11,7 @@ import { addFacts, inSpan, ORDER_ID_FACT } from '../platform/tracing/tracing.js'
 import { bindSaga } from '../saga/client/index.js';
 import type { BoundSaga } from '../saga/client/index.js';
 import { sagaStore } from '../saga/postgres/index.js';
-import { ORDERS_TABLE } from '../store/order-rows.js';
+import { ORDERS_TABLE } from './store/order-rows.js';
 import { orderSaga } from '../workflows/order-saga.js';
 import { version1Workflows } from './legacy/input.js';
 import { claims, requestLabel } from './metrics.js';

@@ -12,7 +12,7 @@ import type { BoundSaga } from '../saga/client/index.js';
 import type { RecordRef } from '../saga/common/index.js';
 import { sagaStore } from '../saga/postgres/index.js';
 import type { StoreListener } from '../saga/postgres/index.js';
-import { REFUNDS_TABLE } from '../store/refund-rows.js';
+import { REFUNDS_TABLE } from './store/refund-rows.js';
 import { refundSaga } from '../workflows/refund-saga.js';
 import { refundsEnded } from './metrics.js';
 import { pendingRefundResponse, refundResponseOf } from './refund-responses.js';

@@ -4,8 +4,8 @@ import type { NextAction } from '../domain/payment.js';
 import type { RefundStatus } from '../domain/refund.js';
 import { pendingSteps, withNotes } from '../saga/common/index.js';
 import type { StepRecord } from '../saga/common/index.js';
-import type { OrderRow } from '../store/order-rows.js';
-import type { RefundRow } from '../store/refund-rows.js';
+import type { OrderRow } from './store/order-rows.js';
+import type { RefundRow } from './store/refund-rows.js';
 import { refundSaga } from '../workflows/refund-saga.js';
 import { stepsOf } from './steps.js';
 

@@ -3,7 +3,7 @@ import type { HttpApp } from '../platform/http/app.js';
 import { isLoopback } from '../platform/http/local-host.js';
 import { serve } from '../platform/http/serve.js';
 import { createPool } from '../platform/postgres/pool.js';
-import { runRole } from '../platform/run-role.js';
+import { runRole } from '../platform/run-process.js';
 import { createNotifier } from './notify.js';
 import type { ServiceDeps } from './service-app.js';
 

@@ -2,8 +2,8 @@ import { documentOfRefund, documentOfRow } from '../orders/documents.js';
 import type { TemporalUi } from '../orders/documents.js';
 import type { Limits } from '../saga/common/index.js';
 import type { Columns } from '../saga/postgres/index.js';
-import { snapshotColumns, toOrderRow } from '../store/order-rows.js';
-import { REFUND_COLUMNS, toRefundRow } from '../store/refund-rows.js';
+import { snapshotColumns, toOrderRow } from '../orders/store/order-rows.js';
+import { REFUND_COLUMNS, toRefundRow } from '../orders/store/refund-rows.js';
 import type { PendingDelivery, Query } from './queue.js';
 
 const readSnapshot = (table: string, columns: string): string => `

@@ -1,6 +1,6 @@
 /** Process: the worker. */
 import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.js';
-import { runRole } from '../platform/run-role.js';
+import { runRole } from '../platform/run-process.js';
 import { buildWorkerApp } from './probes.js';
 import { createWorkerRole } from './worker.js';
 

@@ -14,7 +14,7 @@ import { createActivities } from '../../src/activities/index.js';
 import { version1Steps } from '../../src/orders/legacy/activities.js';
 import type { StepContext, StepRecord } from '../../src/saga/common/index.js';
 import { stepInterceptor } from '../../src/saga/worker/step-interceptor.js';
-import type { OrderRow } from '../../src/store/order-rows.js';
+import type { OrderRow } from '../../src/orders/store/order-rows.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 
 const CHARGE = {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { pino } from 'pino';
-import { createAuthentication } from '../../src/api/auth.js';
-import type { RateLimits } from '../../src/api/rate-limits.js';
-import type { StoredTokens } from '../../src/api/stored-tokens.js';
+import { createAuthentication } from '../../src/api/hooks/auth.js';
+import type { RateLimits } from '../../src/api/hooks/rate-limits.js';
+import type { StoredTokens } from '../../src/api/hooks/stored-tokens.js';
 import { ConfigError } from '../../src/platform/config.js';
 import { createHttpApp } from '../../src/platform/http/app.js';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createClientStore } from '../../src/store/clients.js';
-import type { Client, ClientStore } from '../../src/store/clients.js';
-import { digestOfToken, mintToken } from '../../src/tools/clients/token.js';
+import { createClientStore } from '../../src/platform/client-store.js';
+import type { Client, ClientStore } from '../../src/platform/client-store.js';
+import { digestOfToken, mintToken } from '../../src/platform/tokens.js';
 import { until } from '../support/until.js';
 import { startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { InjectOptions, LightMyRequestResponse } from 'fastify';
-import { urlCleaner } from '../../src/api/clean-url.js';
+import { urlCleaner } from '../../src/api/hooks/clean-url.js';
 import { built } from '../support/build.js';
 import { A_BODY, startApi } from './stack.js';
 import type { ApiStack } from './stack.js';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createCounter } from '../../src/api/rate-limits.js';
+import { createCounter } from '../../src/api/hooks/rate-limits.js';
 import { Problem } from '../../src/platform/http/problem.js';
-import { createClientStore } from '../../src/store/clients.js';
-import { digestOfToken, mintToken } from '../../src/tools/clients/token.js';
+import { createClientStore } from '../../src/platform/client-store.js';
+import { digestOfToken, mintToken } from '../../src/platform/tokens.js';
 import { until } from '../support/until.js';
 import { A_BODY, startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { createClientStore } from '../../src/store/clients.js';
+import { createClientStore } from '../../src/platform/client-store.js';
 import { built } from '../support/build.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';

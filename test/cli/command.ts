@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Environment } from '../../src/platform/config.js';
-import { runCommandLine } from '../../src/tools/cli/run.js';
+import { runCommandLine } from '../../src/cli/run.js';
 
 /** What a command has said, and how it ended. */
 export interface Ran {

@@ -2,7 +2,7 @@
 import { responseOf } from '../../src/orders/responses.js';
 import { stepKeys, stepsAfter } from '../../src/saga/common/index.js';
 import type { SagaOutcome } from '../../src/saga/common/index.js';
-import type { Evidence, LedgerLine } from '../../src/tools/cli/explain/evidence.js';
+import type { Evidence, LedgerLine } from '../../src/cli/explain/evidence.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anOrder, PLAN, workflowIdOf } from '../support/orders.js';
 

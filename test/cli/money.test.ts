@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { money } from '../../src/tools/api-client/order.js';
+import { money } from '../../src/client/order.js';
 
 describe('money', () => {
   for (const [currency, text] of [

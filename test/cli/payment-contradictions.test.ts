@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { responseOf } from '../../src/orders/responses.js';
 import { pendingSteps } from '../../src/saga/common/index.js';
 import type { SagaOutcome, StepRecord } from '../../src/saga/common/index.js';
-import { contradictionsIn } from '../../src/tools/cli/explain/contradictions.js';
+import { contradictionsIn } from '../../src/cli/explain/contradictions.js';
 import type {
   Evidence,
   LedgerLine,
   RefundEvidence,
   ReportedRefund,
-} from '../../src/tools/cli/explain/evidence.js';
+} from '../../src/cli/explain/evidence.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { refundSaga } from '../../src/workflows/refund-saga.js';
 import {

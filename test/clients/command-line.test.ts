@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { HELP, parseCommand, UsageError } from '../../src/tools/clients/command-line.js';
+import { HELP, parseCommand, UsageError } from '../../src/cli/clients/command-line.js';
 
 describe('the command line of clients', () => {
   for (const [line, expected] of [

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createClientStore } from '../../src/store/clients.js';
-import type { ClientStore } from '../../src/store/clients.js';
-import { parseCommand } from '../../src/tools/clients/command-line.js';
-import { runCommand } from '../../src/tools/clients/run-command.js';
-import { digestOfToken } from '../../src/tools/clients/token.js';
+import { createClientStore } from '../../src/platform/client-store.js';
+import type { ClientStore } from '../../src/platform/client-store.js';
+import { parseCommand } from '../../src/cli/clients/command-line.js';
+import { runCommand } from '../../src/cli/clients/run-command.js';
+import { digestOfToken } from '../../src/platform/tokens.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { until } from '../support/until.js';

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
-import { exists } from '../../src/tools/embedded/exists.js';
-import { cacheFolder } from '../../src/tools/embedded/temporal-cli.js';
+import { exists } from '../../src/launcher/exists.js';
+import { cacheFolder } from '../../src/launcher/temporal-cli.js';
 
 /** A program that is built from a Go module, pinned to one version of it. */
 export interface GoProgram {

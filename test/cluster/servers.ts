@@ -4,9 +4,9 @@ import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseEnv } from 'node:util';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { startChild } from '../../src/tools/embedded/child.js';
-import { answers } from '../../src/tools/embedded/ports.js';
-import { startPostgres } from '../../src/tools/embedded/postgres.js';
+import { startChild } from '../../src/launcher/child.js';
+import { answers } from '../../src/launcher/ports.js';
+import { startPostgres } from '../../src/launcher/postgres.js';
 import { ROOT, runStep } from './deploy-step.js';
 import { goProgram } from './go-program.js';
 

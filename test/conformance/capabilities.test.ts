@@ -5,15 +5,15 @@ import { PAYMENT_CAPABILITIES } from '../../src/platform/payment-config.js';
 import { createDemoLedger } from '../../src/services/payment/demo/ledger.js';
 import type { Payments } from '../../src/services/payment/payments.js';
 import { createPaymentApp } from '../../src/services/payment/routes.js';
-import { capabilityChecksOf } from '../../src/tools/conformance/capability-checks.js';
+import { capabilityChecksOf } from '../../src/cli/conformance/capability-checks.js';
 import {
   capabilitiesToCheck,
   parseCommand,
   serviceToCheck,
-} from '../../src/tools/conformance/command-line.js';
-import { CONTRACTS } from '../../src/tools/conformance/contract.js';
-import { runChecks } from '../../src/tools/conformance/run-checks.js';
-import { callerOf } from '../../src/tools/conformance/service.js';
+} from '../../src/cli/conformance/command-line.js';
+import { CONTRACTS } from '../../src/cli/conformance/contract.js';
+import { runChecks } from '../../src/cli/conformance/run-checks.js';
+import { callerOf } from '../../src/cli/conformance/service.js';
 import { startService } from '../services/service-harness.js';
 import type { ServiceUnderTest } from '../services/service-harness.js';
 

@@ -9,13 +9,13 @@ import { Problem } from '../../src/platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../src/platform/http/protocol-problems.js';
 import { buildInventoryApp } from '../../src/services/inventory/app.js';
 import { buildPaymentApp } from '../../src/services/payment/app.js';
-import { checksOf } from '../../src/tools/conformance/checks.js';
-import { HELP, parseCommand, UsageError } from '../../src/tools/conformance/command-line.js';
-import { CONTRACTS } from '../../src/tools/conformance/contract.js';
-import type { Contract } from '../../src/tools/conformance/contract.js';
-import { runChecks } from '../../src/tools/conformance/run-checks.js';
-import type { Finding } from '../../src/tools/conformance/run-checks.js';
-import { callerOf } from '../../src/tools/conformance/service.js';
+import { checksOf } from '../../src/cli/conformance/checks.js';
+import { HELP, parseCommand, UsageError } from '../../src/cli/conformance/command-line.js';
+import { CONTRACTS } from '../../src/cli/conformance/contract.js';
+import type { Contract } from '../../src/cli/conformance/contract.js';
+import { runChecks } from '../../src/cli/conformance/run-checks.js';
+import type { Finding } from '../../src/cli/conformance/run-checks.js';
+import { callerOf } from '../../src/cli/conformance/service.js';
 import { startService } from '../services/service-harness.js';
 
 /** A service that forgets nothing, but for the flaws that a test gives it. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { toMajorUnits, toMinorUnits } from '../../src/tools/desk/amount.js';
+import { toMajorUnits, toMinorUnits } from '../../src/console/amount.js';
 
 describe('amounts typed in the console', () => {
   it('convert exactly, with the decimals of their currency', () => {

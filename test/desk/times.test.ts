@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { timeOf } from '../../src/tools/api-client/order.js';
+import { timeOf } from '../../src/client/order.js';
 
 describe('times for people', () => {
   it('have a date where they are of another day', () => {

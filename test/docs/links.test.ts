@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { ENTRY_POINTS } from '../../src/tools/build/entry-points.js';
+import { ENTRY_POINTS } from '../../scripts/entry-points.js';
 
 /** 160 kB: a page of pictures is still read on a train. */
 const MAX_PICTURE_BYTES = 160_000;

@@ -7,9 +7,9 @@ import type { Environment } from '../../src/platform/config.js';
 import { callService } from '../../src/platform/downstream/client.js';
 import { summaryOf } from '../../src/platform/downstream/meaning.js';
 import type { ServiceResponse } from '../../src/platform/downstream/response.js';
-import { httpChecks } from '../../src/tools/cli/doctor/api-checks.js';
-import { readService } from '../../src/tools/cli/explain/evidence.js';
-import { parseCommand, serviceToCheck } from '../../src/tools/conformance/command-line.js';
+import { httpChecks } from '../../src/cli/doctor/api-checks.js';
+import { readService } from '../../src/cli/explain/evidence.js';
+import { parseCommand, serviceToCheck } from '../../src/cli/conformance/command-line.js';
 import { startServer } from '../support/local-server.js';
 import type { LocalServer } from '../support/local-server.js';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { joiningEnvironment, stackSettings } from '../../src/tools/embedded/environment.js';
+import { joiningEnvironment, stackSettings } from '../../src/launcher/environment.js';
 
 describe('what the roles of npm start are told', () => {
   const tokensWith = (env: Record<string, string>) => {

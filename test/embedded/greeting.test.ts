@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { stackSettings } from '../../src/tools/embedded/environment.js';
-import { greeting } from '../../src/tools/embedded/greeting.js';
+import { stackSettings } from '../../src/launcher/environment.js';
+import { greeting } from '../../src/launcher/greeting.js';
 
 describe('the greeting of npm start', () => {
   const shown = (env: Record<string, string>): string => {

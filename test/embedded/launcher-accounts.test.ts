@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { access, chmod, chown, copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { canReach } from '../../src/tools/embedded/postgres-account.js';
-import { folderElsewhere, placeCluster } from '../../src/tools/embedded/postgres-place.js';
+import { canReach } from '../../src/launcher/postgres-account.js';
+import { folderElsewhere, placeCluster } from '../../src/launcher/postgres-place.js';
 import {
   folderOf,
   launchStack,

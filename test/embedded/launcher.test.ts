@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { access, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import pg from 'pg';
-import type { RoleName, Stack } from '../../src/tools/embedded/stack-file.js';
+import type { RoleName, Stack } from '../../src/launcher/stack-file.js';
 import {
   folderOf,
   launchStack,

@@ -4,9 +4,9 @@ import type { ChildProcess } from 'node:child_process';
 import { access, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { livingLauncher, releaseLock, takeLock } from '../../src/tools/embedded/launcher-lock.js';
-import { stopOrphans } from '../../src/tools/embedded/orphans.js';
-import { stackFile, writeStack } from '../../src/tools/embedded/stack-file.js';
+import { livingLauncher, releaseLock, takeLock } from '../../src/launcher/launcher-lock.js';
+import { stopOrphans } from '../../src/launcher/orphans.js';
+import { stackFile, writeStack } from '../../src/launcher/stack-file.js';
 import { living } from '../support/launched-stack.js';
 
 describe('what a killed launcher leaves', () => {

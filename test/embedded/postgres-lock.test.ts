@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { removeStaleLock } from '../../src/tools/embedded/postgres-lock.js';
+import { removeStaleLock } from '../../src/launcher/postgres-lock.js';
 
 describe('the lock file of a Postgres that is gone', () => {
   let folder: string;

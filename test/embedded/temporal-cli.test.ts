@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { chmod, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { TemporalCliOptions } from '../../src/tools/embedded/temporal-cli-options.js';
-import { findTemporalCli } from '../../src/tools/embedded/temporal-cli.js';
+import type { TemporalCliOptions } from '../../src/launcher/temporal-cli-options.js';
+import { findTemporalCli } from '../../src/launcher/temporal-cli.js';
 
 describe('where the Temporal CLI comes from', () => {
   let folder: string;

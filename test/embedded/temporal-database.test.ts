@@ -3,7 +3,7 @@ import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promise
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { startTemporal } from '../../src/tools/embedded/temporal.js';
+import { startTemporal } from '../../src/launcher/temporal.js';
 import { temporalCli } from '../support/temporal.js';
 
 describe("the database of Temporal's server", () => {

@@ -22,6 +22,7 @@ export async function changedBuild(rig: Pick<Rig, 'folder'>, change: Change): Pr
   await mkdir(folder);
   await cp(join(ROOT, 'dist'), join(folder, 'dist'), { recursive: true });
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  await cp(join(ROOT, 'scripts'), join(folder, 'scripts'), { recursive: true });
   await cp(join(ROOT, 'package.json'), join(folder, 'package.json'));
   const file = join(folder, 'dist/workflows/place-order.js');
   const text = await readFile(file, 'utf8');
@@ -29,8 +30,8 @@ export async function changedBuild(rig: Pick<Rig, 'folder'>, change: Change): Pr
   const imports = `import { patched as patchedAs, sleep as pause } from '@temporalio/workflow';\n`;
   await writeFile(file, imports + text.replaceAll(STEP, PAUSE[change]));
   await rm(join(folder, 'dist/workflow-bundle.js'));
-  await promisify(execFile)(process.execPath, [
-    join(folder, 'dist/tools/build/workflow-bundle.js'),
-  ]);
+  await promisify(execFile)(process.execPath, ['--import=tsx', 'scripts/workflow-bundle.ts'], {
+    cwd: folder,
+  });
   return folder;
 }

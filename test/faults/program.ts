@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
-import { startChild } from '../../src/tools/embedded/child.js';
-import type { Child, Exit } from '../../src/tools/embedded/child.js';
+import { startChild } from '../../src/launcher/child.js';
+import type { Child, Exit } from '../../src/launcher/child.js';
 import { until } from '../support/until.js';
 
 /** A minute: above the roles' own hard exit, which says what kept them. */

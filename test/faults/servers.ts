@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import pg from 'pg';
 import { freePort } from '../../src/platform/http/free-port.js';
 import type { DatabaseName } from '../../src/platform/postgres/migrate.js';
-import { startChild } from '../../src/tools/embedded/child.js';
-import type { Child } from '../../src/tools/embedded/child.js';
-import { createDatabases, startPostgres } from '../../src/tools/embedded/postgres.js';
-import type { PostgresServer } from '../../src/tools/embedded/postgres.js';
-import { startTemporal } from '../../src/tools/embedded/temporal.js';
-import type { TemporalServer } from '../../src/tools/embedded/temporal.js';
+import { startChild } from '../../src/launcher/child.js';
+import type { Child } from '../../src/launcher/child.js';
+import { createDatabases, startPostgres } from '../../src/launcher/postgres.js';
+import type { PostgresServer } from '../../src/launcher/postgres.js';
+import { startTemporal } from '../../src/launcher/temporal.js';
+import type { TemporalServer } from '../../src/launcher/temporal.js';
 import { temporalCli } from '../support/temporal.js';
 import { until } from '../support/until.js';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createOpenOrderMetrics } from '../../src/api/open-order-metrics.js';
-import { createOrderReader } from '../../src/store/orders.js';
+import { createOrderReader } from '../../src/orders/store/orders.js';
 import { anInput, anOrder, LIMITS, orderStore } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { freeStackPorts } from '../../src/tools/embedded/ports.js';
+import { freeStackPorts } from '../../src/launcher/ports.js';
 import packageJson from '../../package.json' with { type: 'json' };
 import { launchPayment } from '../cli/lone-service.js';
 import { launchProgram, living, pidsOf, stackOf } from '../support/launched-stack.js';

@@ -3,7 +3,7 @@ import pg from 'pg';
 import { parseConfig } from '../../src/platform/config.js';
 import { connectionName, levelOf } from '../../src/platform/postgres/upgrade-level.js';
 import { listenForOutcomes } from '../../src/saga/postgres/index.js';
-import { postgresChecks } from '../../src/tools/cli/doctor/postgres-checks.js';
+import { postgresChecks } from '../../src/cli/doctor/postgres-checks.js';
 import { command, jsonOf } from '../cli/command.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';

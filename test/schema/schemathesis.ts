@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { cacheFolder } from '../../src/tools/embedded/temporal-cli.js';
+import { cacheFolder } from '../../src/launcher/temporal-cli.js';
 
 const FOLDER = fileURLToPath(new URL('.', import.meta.url));
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { createOpenOrderMetrics } from '../../src/api/open-order-metrics.js';
-import { createOrderChanges } from '../../src/store/order-changes.js';
-import { createOrderLists } from '../../src/store/order-lists.js';
-import type { ListFilter } from '../../src/store/order-lists.js';
-import { createOrderReader } from '../../src/store/orders.js';
-import { createRefundStore } from '../../src/store/refunds.js';
+import { createOrderChanges } from '../../src/orders/store/order-changes.js';
+import { createOrderLists } from '../../src/orders/store/order-lists.js';
+import type { ListFilter } from '../../src/orders/store/order-lists.js';
+import { createOrderReader } from '../../src/orders/store/orders.js';
+import { createRefundStore } from '../../src/orders/store/refunds.js';
 import { anOrder, LIMITS } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';

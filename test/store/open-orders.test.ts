@@ -3,7 +3,7 @@ import type pg from 'pg';
 import type { Order } from '../../src/domain/order.js';
 import type { SagaStatus } from '../../src/saga/common/index.js';
 import type { SagaStore } from '../../src/saga/postgres/index.js';
-import { createOrderReader } from '../../src/store/orders.js';
+import { createOrderReader } from '../../src/orders/store/orders.js';
 import { anInput, anOrder, LIMITS, orderStore } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';

@@ -5,7 +5,7 @@ import { cancelled, CONFIRMED, isCompensated, pendingSteps } from '../../src/sag
 import type { Decision, SagaOutcome, StepRecord, StepState } from '../../src/saga/common/index.js';
 import type { SagaStore } from '../../src/saga/postgres/index.js';
 import { OUTCOME_CHANNEL } from '../../src/saga/postgres/outcome-feed.js';
-import { createOrderReader } from '../../src/store/orders.js';
+import { createOrderReader } from '../../src/orders/store/orders.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anInput, anOrder, LIMITS, orderStore, PLAN, workflowIdOf } from '../support/orders.js';
 import { createDatabase, openPool } from '../support/postgres.js';

@@ -14,7 +14,7 @@ describe('order-saga stripe-check', () => {
   /** Presses Enter at each prompt. */
   async function check(key: string, ...args: string[]) {
     const env = { STRIPE_API_URL: stripe.url, STRIPE_SECRET_KEY: key };
-    const command = ['--import=tsx', 'src/tools/cli/main.ts', 'stripe-check', ...args];
+    const command = ['--import=tsx', 'src/cli/main.ts', 'stripe-check', ...args];
     const child = spawn(process.execPath, command, { cwd: ROOT, env });
     let output = '';
     for (const stream of [child.stdout, child.stderr]) {

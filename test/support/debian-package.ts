@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { cacheFolder } from '../../src/tools/embedded/temporal-cli.js';
+import { cacheFolder } from '../../src/launcher/temporal-cli.js';
 
 const execute = promisify(execFile);
 

@@ -1,7 +1,7 @@
 /** Process: the launcher as `npm start` runs it, with real servers and fake roles. */
 import { fileURLToPath } from 'node:url';
-import { launch } from '../../src/tools/embedded/launcher.js';
-import { stopOnSignal } from '../../src/tools/embedded/stop-on-signal.js';
+import { launch } from '../../src/launcher/launcher.js';
+import { stopOnSignal } from '../../src/launcher/stop-on-signal.js';
 
 const PORT_VARIABLES = {
   app: 'PORT',

@@ -4,10 +4,10 @@ import { chmod, mkdtemp, readFile, realpath, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { freeStackPorts } from '../../src/tools/embedded/ports.js';
-import { folderElsewhere } from '../../src/tools/embedded/postgres-place.js';
-import { startOf } from '../../src/tools/embedded/process-identity.js';
-import type { Stack } from '../../src/tools/embedded/stack-file.js';
+import { freeStackPorts } from '../../src/launcher/ports.js';
+import { folderElsewhere } from '../../src/launcher/postgres-place.js';
+import { startOf } from '../../src/launcher/process-identity.js';
+import type { Stack } from '../../src/launcher/stack-file.js';
 import { temporalCli } from './temporal.js';
 import { until } from './until.js';
 

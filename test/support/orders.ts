@@ -12,7 +12,7 @@ import { planFor } from '../../src/saga/common/index.js';
 import type { Limits, SagaStart } from '../../src/saga/common/index.js';
 import { sagaStore } from '../../src/saga/postgres/index.js';
 import type { SagaStore, StoreListener } from '../../src/saga/postgres/index.js';
-import { ORDERS_TABLE } from '../../src/store/order-rows.js';
+import { ORDERS_TABLE } from '../../src/orders/store/order-rows.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 
 export const LIMITS: Limits = {

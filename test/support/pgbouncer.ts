@@ -5,7 +5,7 @@ import { chmod, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { answers } from '../../src/tools/embedded/ports.js';
+import { answers } from '../../src/launcher/ports.js';
 import { fileOfPackage } from './debian-package.js';
 import { until } from './until.js';
 

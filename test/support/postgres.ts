@@ -8,7 +8,7 @@ import { migrate } from '../../src/platform/postgres/migrate.js';
 import type { DatabaseName } from '../../src/platform/postgres/migrate.js';
 import { createPool } from '../../src/platform/postgres/pool.js';
 import type { PoolOptions } from '../../src/platform/postgres/pool.js';
-import { startPostgres } from '../../src/tools/embedded/postgres.js';
+import { startPostgres } from '../../src/launcher/postgres.js';
 
 interface Server {
   readonly url: (database: string) => string;

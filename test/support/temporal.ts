@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/worker';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { cacheFolder, findTemporalCli } from '../../src/tools/embedded/temporal-cli.js';
-import type { TemporalCli } from '../../src/tools/embedded/temporal-cli.js';
-import { startTemporal } from '../../src/tools/embedded/temporal.js';
-import type { TemporalServer } from '../../src/tools/embedded/temporal.js';
+import { cacheFolder, findTemporalCli } from '../../src/launcher/temporal-cli.js';
+import type { TemporalCli } from '../../src/launcher/temporal-cli.js';
+import { startTemporal } from '../../src/launcher/temporal.js';
+import type { TemporalServer } from '../../src/launcher/temporal.js';
 
 /** Makes the dev server skip time, for the workflows that are started with it: see `time-skipping.ts`. */
 const TIME_SKIPPING = [

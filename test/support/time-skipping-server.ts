@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { answers } from '../../src/tools/embedded/ports.js';
+import { answers } from '../../src/launcher/ports.js';
 import { classPathOf } from './class-path.js';
 import { until } from './until.js';
 

@@ -12,7 +12,7 @@ import {
   missingSearchAttributes,
   SEARCH_ATTRIBUTES,
 } from '../../src/platform/temporal/search-attributes.js';
-import { temporalChecks } from '../../src/tools/cli/doctor/temporal-checks.js';
+import { temporalChecks } from '../../src/cli/doctor/temporal-checks.js';
 import { startApi } from '../api/stack.js';
 import type { ApiStack } from '../api/stack.js';
 import { built } from '../support/build.js';

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { temporalConfig } from '../../src/platform/temporal/connect.js';
-import { writeTemporalProfile } from '../../src/tools/embedded/data-folder.js';
+import { writeTemporalProfile } from '../../src/launcher/data-folder.js';
 
 describe('the way to Temporal', () => {
   it('is that of the other variables where some are set to nothing', async () => {

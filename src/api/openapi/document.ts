@@ -3,7 +3,7 @@ import swaggerUi from '@fastify/swagger-ui';
 import type { OpenAPIV3_1 } from 'openapi-types';
 import type { HttpApp } from '../../platform/http/app.js';
 import { VERSION } from '../../platform/version.js';
-import type { AddressOf } from '../public-url.js';
+import type { AddressOf } from '../hooks/public-url.js';
 import { RESPONSE_SCHEMAS } from './components.js';
 import { LOCATION_PATTERN, REFUND_LOCATION_PATTERN } from './headers.js';
 import type { Operation } from './operation.js';

@@ -1,0 +1,21 @@
+import { readFile, stat, writeFile } from 'node:fs/promises';
+
+/** The modules that the types of `order-saga/payment-adapter` consist of. */
+const MODULES = [
+  'services/payment/adapter/index',
+  'services/payment/adapter/provider',
+  'domain/payment',
+];
+
+/** Writes their declarations. The rest of the app is no library, and has none. */
+export async function writeAdapterTypes(): Promise<void> {
+  for (const name of MODULES) {
+    const source = new URL(`../src/${name}.ts`, import.meta.url);
+    const target = new URL(`../dist/${name}.d.ts`, import.meta.url);
+    const written = await stat(target).catch(() => undefined);
+    if (written !== undefined && written.mtimeMs > (await stat(source)).mtimeMs) continue;
+    // Loading the compiler takes longer than the rest of a build that has nothing to do.
+    const { default: ts } = await import('typescript');
+    await writeFile(target, ts.transpileDeclaration(await readFile(source, 'utf8'), {}).outputText);
+  }
+}

@@ -1,0 +1,109 @@
+import { Type } from 'typebox';
+import type { Config, Service } from '../../platform/config.js';
+import { callService } from '../../platform/downstream/client.js';
+import type { ServiceCall } from '../../platform/downstream/client.js';
+import { unavailable } from '../../platform/http/app.js';
+import type { HttpApp } from '../../platform/http/app.js';
+import { Problem } from '../../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
+import type { Authentication } from '../hooks/auth.js';
+import type { ReadOrder } from '../read-order.js';
+import { NoQuery } from '../schemas.js';
+
+/** 5 s: a page that waits longer for a ledger looks broken itself. */
+const CALL_TIMEOUT_MS = 5_000;
+
+const LedgerQuery = Type.Object({ orderId: Type.String() }, { additionalProperties: false });
+const Faults = Type.Array(Type.Object({}), { maxItems: 1_000 });
+
+interface Fault {
+  readonly operation: string;
+}
+
+interface FaultyService extends Service {
+  /** What it does, and what a fault of its own befalls. */
+  readonly operations: readonly string[];
+}
+
+export interface DeskServiceDependencies {
+  readonly authentication: Authentication;
+  readonly readOrder: ReadOrder;
+  readonly config: Pick<Config, 'payment' | 'inventory'>;
+}
+
+/**
+ * Lets the console's playground read the services' ledgers and inject faults. Add these routes only with `FAULTS=on`.
+ * No order depends on them.
+ */
+export function addDeskServiceRoutes(app: HttpApp, dependencies: DeskServiceDependencies): void {
+  const { authentication, readOrder, config } = dependencies;
+  const both: readonly FaultyService[] = [
+    { ...config.payment, operations: ['charge', 'capture', 'refund'] },
+    { ...config.inventory, operations: ['reserve', 'release'] },
+  ];
+  const forOperators = { onRequest: authentication.requireOperator };
+
+  app.get(
+    '/desk/ledgers',
+    {
+      schema: { querystring: LedgerQuery, hide: true },
+      onRequest: authentication.requireAnyone,
+    },
+    async (request) => {
+      const { input: order } = await readOrder(request, request.query.orderId);
+      const path = `/ledger?orderId=${order.orderId}`;
+      const [paid, reserved] = await Promise.all(both.map((service) => call(service, 'GET', path)));
+      return { payment: paid, inventory: reserved };
+    },
+  );
+
+  app.get(
+    '/desk/faults',
+    { ...forOperators, schema: { querystring: NoQuery, hide: true } },
+    // Both are sent the same list, and each knows what is left of its own.
+    async () => {
+      const lists = await Promise.all(
+        both.map(async (service) => {
+          const faults = (await call(service, 'GET', '/faults')) as readonly Fault[];
+          return faults.filter(({ operation }) => service.operations.includes(operation));
+        }),
+      );
+      return lists.flat();
+    },
+  );
+
+  app.put(
+    '/desk/faults',
+    { ...forOperators, schema: { querystring: NoQuery, body: Faults, hide: true } },
+    async ({ body }) => {
+      await Promise.all(both.map((service) => call(service, 'PUT', '/faults', body)));
+      return body;
+    },
+  );
+
+  app.post(
+    '/desk/faults/release',
+    { ...forOperators, schema: { querystring: NoQuery, hide: true } },
+    async () => {
+      await Promise.all(both.map((service) => call(service, 'POST', '/faults/release')));
+      return {};
+    },
+  );
+}
+
+async function call(
+  service: Service,
+  method: ServiceCall['method'],
+  path: string,
+  body?: unknown,
+): Promise<unknown> {
+  const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
+  const { status, json } = await callService(service, { method, path, body }, signal).catch(
+    (cause: unknown) => {
+      throw unavailable('overloaded', cause);
+    },
+  );
+  if (status === 400) throw new Problem(PROTOCOL_PROBLEMS['validation-failed']);
+  if (status < 300 && json !== undefined) return json;
+  throw unavailable('overloaded', `${service.url}${path} returned ${status}`);
+}

@@ -1,0 +1,66 @@
+import { createHash } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { HttpApp } from '../../platform/http/app.js';
+import { Problem } from '../../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
+import type { AddressOf } from '../hooks/public-url.js';
+
+/** Where `npm run build` puts the page, seen from the sources as well as from what is built of them. */
+const FOLDER = new URL('../../../dist/desk/', import.meta.url);
+
+/** All that there is: no path of a request ever becomes a path of a file. */
+const FILES: Readonly<Record<string, { readonly file: string; readonly type: string }>> = {
+  '/': { file: 'index.html', type: 'text/html; charset=utf-8' },
+  '/desk/desk.js': { file: 'desk.js', type: 'text/javascript; charset=utf-8' },
+  '/desk/desk.css': { file: 'desk.css', type: 'text/css; charset=utf-8' },
+  '/desk/icon.svg': { file: 'icon.svg', type: 'image/svg+xml' },
+};
+
+interface Asset {
+  readonly body: Buffer;
+  readonly digest: string;
+}
+
+/** The support console, a page at `/`. It holds no data and no token: it calls the API as any client does. */
+export function addDeskRoutes(app: HttpApp, addressOf: AddressOf): void {
+  // The playground needs the fault routes, which exist only with FAULTS=on.
+  app.get('/desk/settings', { schema: { hide: true } }, (_request, reply) =>
+    reply
+      .header('cache-control', 'no-store')
+      .send({ playground: app.hasRoute({ method: 'GET', url: '/desk/faults' }) }),
+  );
+
+  for (const [url, { file, type }] of Object.entries(FILES)) {
+    let reading: Promise<Asset> | undefined;
+    app.get(url, { schema: { hide: true } }, async (request, reply) => {
+      reading ??= readAsset(file);
+      const asset = await reading.catch((cause: unknown) => {
+        reading = undefined;
+        throw new Problem(PROTOCOL_PROBLEMS['not-found'], {
+          detail: 'The support console is not built: run npm run build.',
+          cause,
+        });
+      });
+      // The page's links depend on the prefix.
+      const etag = `"${asset.digest}${addressOf(request).prefix}"`;
+      return sendAsset(request, reply, { body: asset.body, etag, type });
+    });
+  }
+}
+
+async function readAsset(file: string): Promise<Asset> {
+  const body = await readFile(new URL(file, FOLDER));
+  return { body, digest: createHash('sha256').update(body).digest('base64url') };
+}
+
+function sendAsset(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  { body, etag, type }: { readonly body: Buffer; readonly etag: string; readonly type: string },
+): FastifyReply {
+  // Asked each time, and answered 304 where nothing changed: a page and its script are of one release.
+  void reply.headers({ 'cache-control': 'no-cache', etag });
+  const isKnown = request.headers['if-none-match']?.includes(etag) === true;
+  return isKnown ? reply.code(304).send() : reply.type(type).send(body);
+}

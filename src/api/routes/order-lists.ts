@@ -1,0 +1,75 @@
+import type { FastifyRequest } from 'fastify';
+import { documentOfRow } from '../../orders/documents.js';
+import type { TemporalUi } from '../../orders/documents.js';
+import type { HttpApp } from '../../platform/http/app.js';
+import { Problem } from '../../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
+import { workflowIdFor } from '../../saga/client/index.js';
+import { keyIn } from '../../saga/common/index.js';
+import type { OrderLists, Search } from '../../orders/store/order-lists.js';
+import type { Authentication } from '../hooks/auth.js';
+import { readCursor, writeCursor } from '../list-cursor.js';
+import { DEFAULT_PAGE_SIZE, ListQuery, periodOf } from '../list-query.js';
+
+export interface OrderListDependencies {
+  readonly authentication: Authentication;
+  readonly lists: OrderLists;
+  readonly documents: TemporalUi;
+}
+
+/** `GET /orders`: lists and searches a tenant's own orders, or those of all tenants for an operator. */
+export function addOrderListRoutes(app: HttpApp, dependencies: OrderListDependencies): void {
+  const { authentication, lists, documents } = dependencies;
+
+  app.get(
+    '/orders',
+    { schema: { querystring: ListQuery }, onRequest: authentication.requireAnyone },
+    async (request) => {
+      const { q, status, attention, userId, reference, tenant, cursor, limit } = request.query;
+      const filter = {
+        tenant: tenantToList(authentication, request, tenant),
+        search: q === undefined ? undefined : searchFor(q),
+        status,
+        attention: attention === undefined ? undefined : attention === 'true',
+        userId,
+        reference,
+        ...periodOf(request.query),
+      };
+      const after = cursor === undefined ? undefined : readCursor(cursor);
+      const page = await lists.page(filter, after, Number(limit ?? DEFAULT_PAGE_SIZE));
+      return {
+        // From the rows alone: a list must not ask a workflow for each of its orders.
+        orders: page.orders.map((row) => documentOfRow(documents, row)),
+        nextCursor: page.next === undefined ? null : writeCursor(page.next),
+      };
+    },
+  );
+}
+
+/** @returns undefined for the orders of all tenants. @throws Problem `forbidden`. */
+function tenantToList(
+  { operatorOf, tenantOf }: Authentication,
+  request: FastifyRequest,
+  wanted: string | undefined,
+): string | undefined {
+  if (operatorOf(request) !== undefined) return wanted;
+  const own = tenantOf(request);
+  if (wanted === undefined || wanted === own) return own;
+  throw new Problem(PROTOCOL_PROBLEMS.forbidden, {
+    detail: 'A tenant’s token lists only its own orders. Remove the parameter tenant.',
+  });
+}
+
+/** A key is found through its workflow ID, which the order keeps after the idempotency record is purged. */
+function searchFor(text: string): Search {
+  const key = keyIn(text);
+  return {
+    text,
+    // Like an order's URL, its id may come in any case.
+    orderId: text.toLowerCase().replace(/^ord-/, 'ORD-'),
+    workflowIdOf:
+      key === undefined
+        ? undefined
+        : (tenant) => workflowIdFor('order-', { tenant, scope: 'POST:/orders', key }),
+  };
+}

@@ -1,0 +1,36 @@
+import { InvalidArgumentError } from 'commander';
+import { ORDER_LIMITS } from '../domain/limits.js';
+import { keyIn } from '../saga/common/index.js';
+
+/** Digits only: what looks like a number in another notation is a mistake. */
+export function integer(min: number, max: number): (value: string) => number {
+  return (value) => {
+    const number = Number(value);
+    if (/^[0-9]+$/.test(value) && number >= min && number <= max) return number;
+    throw new InvalidArgumentError(`It must be an integer from ${min} to ${max}.`);
+  };
+}
+
+/** A SKU that can be a URL path segment, which "." and ".." cannot. */
+export function sku(value: string): string {
+  const { skuLength } = ORDER_LIMITS;
+  if (!/^\.{0,2}$/.test(value) && Array.from(value).length <= skuLength) return value;
+  throw new InvalidArgumentError(`It must be 1 to ${skuLength} characters, and not "." or "..".`);
+}
+
+export function idempotencyKey(value: string): string {
+  if (keyIn(value) !== undefined) return value;
+  throw new InvalidArgumentError('It must be 1 to 255 visible ASCII characters.');
+}
+
+/** Adds one `key=value` to the earlier pairs. The value may be empty, and may contain "=". */
+export function collectMetadata(
+  pair: string,
+  earlier: Readonly<Record<string, string>> = {},
+): Readonly<Record<string, string>> {
+  const at = pair.indexOf('=');
+  if (at < 1) throw new InvalidArgumentError('It must be key=value.');
+  const key = pair.slice(0, at);
+  if (Object.hasOwn(earlier, key)) throw new InvalidArgumentError('Its key is given twice.');
+  return { ...earlier, [key]: pair.slice(at + 1) };
+}

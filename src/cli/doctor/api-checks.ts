@@ -1,0 +1,129 @@
+import { callService } from '../../platform/downstream/client.js';
+import { summaryOf } from '../../platform/downstream/meaning.js';
+import type { ServiceResponse } from '../../platform/downstream/response.js';
+import { withoutSecrets } from '../../platform/downstream/service.js';
+import type { Service } from '../../platform/downstream/service.js';
+import { reasonOf } from '../../saga/common/index.js';
+import { CommandFailure } from '../exit-codes.js';
+import { credentialOf } from '../surroundings.js';
+import type { Surroundings } from '../surroundings.js';
+import { check, fail, ok, warn } from './check.js';
+import type { Check, Found } from './check.js';
+
+/** 5 s: `/readyz` bounds its own checks at two. */
+export const ANSWER_LIMIT_MS = 5_000;
+
+/** 2 s: an HTTP date has whole seconds only. */
+const MAX_SKEW_MS = 2_000;
+
+interface ReadyCheck {
+  readonly name: string;
+  readonly ok: boolean;
+  readonly detail: string;
+}
+
+/** The API, its token, and the two services: what they say of themselves. */
+export function httpChecks(surroundings: Surroundings): readonly Promise<Check>[] {
+  const { payment, inventory } = surroundings.config;
+  const api = { url: surroundings.api, token: undefined };
+  return [
+    check('API', 'Start it: npx order-saga start, or start api.', async () =>
+      readiness(api, await get(api, '/readyz')),
+    ),
+    check('token', 'See ORDER_SAGA_TOKEN.', () => token(surroundings)),
+    check('payment', 'Start it, or set PAYMENT_URL.', () => downstream(payment, 'PAYMENT')),
+    check('inventory', 'Start it, or set INVENTORY_URL.', () => downstream(inventory, 'INVENTORY')),
+    check('clock of the API', 'See "API".', () => skew(api)),
+  ];
+}
+
+function readiness(service: Service, { status, body }: ServiceResponse): Found {
+  const url = `${service.url}/readyz`;
+  if (status === 200) return ok(`${url} returns 200`);
+  const checks = Array.isArray(body?.['checks']) ? (body['checks'] as readonly ReadyCheck[]) : [];
+  const unmet = checks.filter((one) => !one.ok).map((one) => `${one.name}: ${one.detail}`);
+  const why = unmet.length === 0 ? '' : ` (${withoutSecrets(service, unmet.join('; '))})`;
+  return fail(
+    `${url} returns ${status}${why}`,
+    'Fix what it names. The checks below give details.',
+  );
+}
+
+/** `/readyz` may be open to all, so the ledger shows whether the worker's calls would get through. */
+async function downstream(service: Service, name: string): Promise<Found> {
+  const ready = await get(service, '/readyz');
+  const found = obstacle(service, name, ready) ?? readiness(service, ready);
+  if (found.state !== 'ok') return found;
+  return obstacle(service, name, await get(service, '/ledger?orderId=none')) ?? found;
+}
+
+/** A response that would stop every call of the worker. */
+function obstacle(service: Service, name: string, response: ServiceResponse): Found | undefined {
+  const { url, login } = service;
+  const { status } = response;
+  if (status === 401 || status === 403) {
+    const credentials = login === undefined ? `${name}_TOKEN` : `the credentials in ${name}_URL`;
+    return fail(
+      `${url} returns ${status} to ${credentials}`,
+      `Set ${credentials} as the service has it, at the workers too. If that is right, check its firewall.`,
+    );
+  }
+  if (status < 300 || status >= 400) return undefined;
+  return fail(
+    `${url} returns ${summaryOf(response)}`,
+    `The worker does not follow it. Set ${name}_URL to the service's final address.`,
+  );
+}
+
+async function token(surroundings: Surroundings): Promise<Found> {
+  try {
+    const { name, token: secret } = credentialOf(surroundings, 'tenant');
+    const { status } = await get({ url: surroundings.api, token: secret }, '/orders?limit=1');
+    if (status === 200) return ok(`accepted by the API${name === '' ? '' : `, tenant ${name}`}`);
+    if (status === 401) {
+      return fail(
+        'not known to the API',
+        'Make one with "npx order-saga clients add", and set ORDER_SAGA_TOKEN.',
+      );
+    }
+    return warn(`could not be checked: ${status}`, 'See "API".');
+  } catch (error) {
+    if (!(error instanceof CommandFailure)) throw error;
+    return warn('none is set', error.todo ?? '');
+  }
+}
+
+async function skew(api: Service): Promise<Found> {
+  const sentAt = Date.now();
+  const { dateMs } = await get(api, '/healthz');
+  if (Number.isNaN(dateMs))
+    return warn('its responses have no Date header', 'A proxy may be removing it.');
+  // A date is cut to its second: half a second is what it lacks on average.
+  return skewFound('the API', skewOf(dateMs + 500, sentAt, Date.now()), MAX_SKEW_MS);
+}
+
+/**
+ * How far another clock is off for certain, in milliseconds, ahead of ours above 0: it was read between our two times,
+ * and nobody knows when.
+ */
+export function skewOf(theirsMs: number, sentAtMs: number, receivedAtMs: number): number {
+  return Math.max(0, theirsMs - receivedAtMs) + Math.min(0, theirsMs - sentAtMs);
+}
+
+/** Keys expire by the clock of Postgres alone, so clocks that differ mislead people only: in logs and in the Web UI. */
+export function skewFound(whose: string, skewMs: number, maxMs: number): Found {
+  const seconds = (Math.abs(skewMs) / 1_000).toFixed(1);
+  if (Math.abs(skewMs) <= maxMs)
+    return ok(`within ${(maxMs / 1_000).toFixed(0)} s of this machine`);
+  return warn(
+    `${seconds} s ${skewMs > 0 ? 'ahead of' : 'behind'} this machine`,
+    `Synchronize the clocks of this machine and of ${whose} (NTP), or their timestamps will not match.`,
+  );
+}
+
+export function get(service: Service, path: string): Promise<ServiceResponse> {
+  const signal = AbortSignal.timeout(ANSWER_LIMIT_MS);
+  return callService(service, { method: 'GET', path }, signal).catch((cause: unknown) => {
+    throw new Error(`${service.url}${path} can not be reached: ${reasonOf(cause)}`, { cause });
+  });
+}

@@ -1,0 +1,56 @@
+import { limitsOf } from '../../platform/config.js';
+import type { Config } from '../../platform/config.js';
+import { createPool } from '../../platform/postgres/pool.js';
+import { createOrderReader } from '../../orders/store/orders.js';
+import type { AttentionCount } from '../../orders/store/orders.js';
+import { ANSWER_LIMIT_MS } from './api-checks.js';
+import { check, ok, warn } from './check.js';
+import type { Check, Found } from './check.js';
+
+const NONE = ok('none needs an operator');
+
+/** Reports the orders and the stuck refunds that need an operator. */
+export function attentionChecks(config: Config): readonly Promise<Check>[] {
+  const { databaseUrl } = config;
+  const counts = databaseUrl === undefined ? undefined : countByAttention(databaseUrl, config);
+  return Object.entries({ orders: ofOrders, refunds: ofRefunds }).map(([name, judge]) =>
+    check(name, 'See "schema of orders".', async () =>
+      counts === undefined
+        ? warn('DATABASE_URL is not set: not checked', 'Set DATABASE_URL.')
+        : judge(await counts),
+    ),
+  );
+}
+
+function ofOrders(counts: readonly AttentionCount[]): Found {
+  if (counts.length === 0) return NONE;
+  const found = counts.map(({ attention, orders }) => `${orders} ${attention}`);
+  return warn(
+    `some need an operator: ${found.join(', ')}`,
+    'See which: npx order-saga list --operator',
+  );
+}
+
+function ofRefunds(counts: readonly AttentionCount[]): Found {
+  const count = counts.find(({ attention }) => attention === 'refund-stuck')?.sagas;
+  if (count === undefined) return NONE;
+  return warn(
+    `${count} ${count === 1 ? 'needs' : 'need'} an operator`,
+    'See which, and why: npx order-saga ops list-refunds',
+  );
+}
+
+async function countByAttention(url: string, config: Config): Promise<readonly AttentionCount[]> {
+  const pool = createPool({
+    connectionString: url,
+    max: 1,
+    applicationName: 'order-saga doctor',
+    onIdleError: () => undefined,
+    connectTimeoutMs: ANSWER_LIMIT_MS,
+  });
+  try {
+    return await createOrderReader(pool, limitsOf(config)).countByAttention();
+  } finally {
+    await pool.end();
+  }
+}

@@ -1,0 +1,77 @@
+import { callService } from '../../platform/downstream/client.js';
+import { summaryOf } from '../../platform/downstream/meaning.js';
+import type { Body } from '../../platform/downstream/response.js';
+import type { Service } from '../../platform/downstream/service.js';
+import type { PaymentConfig } from '../../platform/payment-config.js';
+import type { Surroundings } from '../surroundings.js';
+import { plain } from '../terminal.js';
+import { ANSWER_LIMIT_MS, get } from './api-checks.js';
+import { check, fail, ok, warn } from './check.js';
+import type { Check, Found } from './check.js';
+
+/** The payment settings, and the provider if the settings or the payment service name one. */
+export async function paymentChecks({ config, api }: Surroundings): Promise<readonly Check[]> {
+  const { payment, payments } = config;
+  const asking = readProvider(payment);
+  // The check "payment" reports a service that is down.
+  const reported = (await asking.catch(() => undefined))?.['provider'];
+  const settings = { name: 'payment settings', ...settingsFound(payments, reported !== undefined) };
+  if (reported === undefined && payments.provider !== 'stripe') return [settings];
+  const isStripe = reported === undefined || reported === 'stripe';
+  const checks = await Promise.all([
+    check('payment provider', 'See "payment".', async () => providerFound(payment, await asking)),
+    ...(isStripe ? [check('Stripe webhooks', 'See "API".', () => webhooks(api))] : []),
+  ]);
+  return [settings, ...checks];
+}
+
+function settingsFound({ capabilities, capture }: PaymentConfig, hasProvider: boolean): Found {
+  const detail = `capabilities: ${capabilities.join(', ') || 'none'}; capture: ${capture}`;
+  if (!hasProvider || capabilities.includes('pending')) return ok(detail);
+  return warn(
+    detail,
+    'The payment service offers more. Set PAYMENT_CAPABILITIES=pending,capture,refunds here, at the API and at the workers.',
+  );
+}
+
+/** @returns undefined for a service without a provider. */
+async function readProvider(payment: Service): Promise<Body | undefined> {
+  const response = await get(payment, '/provider');
+  if (response.status === 404) return undefined;
+  if (response.status !== 200)
+    throw new Error(`${payment.url}/provider returned ${summaryOf(response)}`);
+  return typeof response.body?.['provider'] === 'string' ? response.body : undefined;
+}
+
+function providerFound({ url }: Service, report: Body | undefined): Found {
+  if (report === undefined) {
+    return fail(
+      `PAYMENT_PROVIDER is stripe, but ${url} does not charge through Stripe`,
+      'Start the payment service with PAYMENT_PROVIDER=stripe, or correct PAYMENT_URL.',
+    );
+  }
+  const { provider, livemode, problem } = report;
+  const name = `${plain(String(provider))}, ${livemode === true ? 'live' : 'test'} mode`;
+  if (report['ok'] === true) return ok(`${name}: the key is accepted`);
+  // A provider's error may quote the key.
+  const why =
+    typeof problem === 'string' ? plain(problem).replaceAll(/\b[sr]k_\S+/g, '[key]') : 'unknown';
+  return fail(
+    `${name}: a call with the key failed: ${why}`,
+    `Check ${provider === 'stripe' ? 'STRIPE_SECRET_KEY' : 'the key'} at the payment service, and that it can reach the provider.`,
+  );
+}
+
+/** Only the API knows whether it has the secret. It then rejects an unsigned event, and otherwise has no such route. */
+async function webhooks(api: string): Promise<Found> {
+  const call = { method: 'POST', path: '/stripe/webhook', body: {} } as const;
+  const signal = AbortSignal.timeout(ANSWER_LIMIT_MS);
+  const response = await callService({ url: api, token: undefined }, call, signal);
+  if (response.status === 400) return ok(`the API verifies them at ${api}${call.path}`);
+  if (response.status !== 404)
+    return warn(`could not be checked: ${summaryOf(response)}`, 'See "API".');
+  return warn(
+    'off, because the API has no STRIPE_WEBHOOK_SECRET',
+    'Set it. Without webhooks, a pending payment is polled once a minute, and a refund that fails later goes unnoticed.',
+  );
+}

@@ -1,0 +1,100 @@
+import type pg from 'pg';
+import type { Config } from '../../platform/config.js';
+import { DatabaseClient } from '../../platform/postgres/client.js';
+import { schemaVersions } from '../../platform/postgres/migrate.js';
+import type { DatabaseName } from '../../platform/postgres/migrate.js';
+import { levelOf, NEWEST_LEVEL, workflowVersionAt } from '../../platform/postgres/upgrade-level.js';
+import { skewFound, skewOf } from './api-checks.js';
+import { check, fail, ok, warn } from './check.js';
+import type { Check, Found } from './check.js';
+
+const ANSWER_LIMIT_MS = 5_000;
+
+/** 1 s: what is less misleads nobody who reads a log. */
+const MAX_SKEW_MS = 1_000;
+
+const NO_DATABASE = warn('DATABASE_URL is not set: not checked', 'Set DATABASE_URL.');
+
+/** The databases that the environment names: there, migrated, and by which clock. */
+export function postgresChecks(config: Config): readonly Promise<Check>[] {
+  const databases: readonly (readonly [DatabaseName, string | undefined])[] = [
+    ['orders', config.databaseUrl],
+    ['payment', config.paymentDatabaseUrl],
+    ['inventory', config.inventoryDatabaseUrl],
+  ];
+  const schemas = databases.flatMap(([name, url]) =>
+    // The services are other teams' and keep their databases to themselves.
+    url === undefined && name !== 'orders'
+      ? []
+      : [
+          check(
+            `schema of ${name}`,
+            'Check that Postgres is running and that the URL is correct.',
+            () => schema(name, url),
+          ),
+        ],
+  );
+  const clock = check('clock of Postgres', 'See "schema of orders".', () =>
+    withClient(config.databaseUrl, async (client) => {
+      const sentAt = Date.now();
+      const { rows } = await client.query<{ now: Date }>('select clock_timestamp() as now');
+      const skewMs = skewOf(rows[0]?.now.getTime() ?? Number.NaN, sentAt, Date.now());
+      return skewFound('Postgres', skewMs, MAX_SKEW_MS);
+    }),
+  );
+  const version = check('workflow version', 'See "schema of orders".', () =>
+    withClient(config.databaseUrl, async (client) => {
+      const level = await levelOf(client);
+      const detail = `new orders start on version ${workflowVersionAt(level)}, at upgrade level ${level}`;
+      if (level >= NEWEST_LEVEL) return ok(detail);
+      return warn(
+        `${detail} of ${NEWEST_LEVEL}`,
+        'Once every API and worker runs this release: npx order-saga upgrade.',
+      );
+    }),
+  );
+  return [...schemas, version, clock];
+}
+
+function schema(name: DatabaseName, url: string | undefined): Promise<Found> {
+  return withClient(url, async (client) => {
+    const { has, newest } = await schemaVersions(name, client);
+    const { rows } = await client.query<{ isReadOnly: boolean }>(
+      `select current_setting('transaction_read_only')::boolean as "isReadOnly"`,
+    );
+    if (rows[0]?.isReadOnly === true) {
+      return fail(
+        'is read-only',
+        'Check whether the URL points to a standby, or default_transaction_read_only is on.',
+      );
+    }
+    if (has === newest) return ok(`at version ${has}, the newest`);
+    if (has < newest) {
+      return fail(`at version ${has} of ${newest}`, 'Migrate it: npx order-saga migrate.');
+    }
+    return warn(
+      `at version ${has}, this release knows ${newest}`,
+      'A newer release migrated this database. Use that release’s CLI.',
+    );
+  });
+}
+
+async function withClient(
+  url: string | undefined,
+  look: (client: pg.Client) => Promise<Found>,
+): Promise<Found> {
+  if (url === undefined) return NO_DATABASE;
+  const client = new DatabaseClient({
+    connectionString: url,
+    application_name: 'order-saga doctor',
+    connectionTimeoutMillis: ANSWER_LIMIT_MS,
+    query_timeout: ANSWER_LIMIT_MS,
+  });
+  client.on('error', () => undefined);
+  await client.connect();
+  try {
+    return await look(client);
+  } finally {
+    await client.end();
+  }
+}

@@ -1,0 +1,109 @@
+import { ScheduleNotFoundError, WorkflowNotFoundError } from '@temporalio/client';
+import type { Client, ScheduleExecutionResult } from '@temporalio/client';
+import type { Config } from '../../platform/config.js';
+import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../platform/temporal/pollers.js';
+import {
+  missingSearchAttributes,
+  registerCommand,
+} from '../../platform/temporal/search-attributes.js';
+import { withinTimeLimit } from '../../saga/client/index.js';
+import { check, fail, ok, warn } from './check.js';
+import type { Check, Found } from './check.js';
+
+const ANSWER_LIMIT_MS = 5_000;
+
+const UNREACHABLE =
+  'Check that Temporal is running, and check TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE and the credentials.';
+
+/** Temporal: the namespace and how long it remembers, what we search by, who works, and what runs by itself. */
+export function temporalChecks(
+  client: Client,
+  namespace: string,
+  config: Config,
+): readonly Promise<Check>[] {
+  const ask = <T>(call: () => Promise<T>): Promise<T> =>
+    withinTimeLimit(client.connection, ANSWER_LIMIT_MS, call);
+  const { taskQueue, idempotencyTtlSeconds } = config;
+
+  return [
+    check('retention', UNREACHABLE, async () => {
+      const { config: kept } = await ask(() =>
+        client.workflowService.describeNamespace({ namespace }),
+      );
+      const seconds = Number(kept?.workflowExecutionRetentionTtl?.seconds ?? 0);
+      const compared = `namespace ${namespace} retains workflows for ${seconds} s; IDEMPOTENCY_TTL_SECONDS is ${idempotencyTtlSeconds}`;
+      if (seconds >= idempotencyTtlSeconds) return ok(compared);
+      return warn(
+        compared,
+        `temporal operator namespace update --namespace ${namespace} --retention ${idempotencyTtlSeconds}s`,
+      );
+    }),
+    check('search attributes', UNREACHABLE, async () => {
+      const missing = await ask(() => missingSearchAttributes(client.connection, namespace));
+      if (missing.length === 0) return ok('registered');
+      return fail(`not registered: ${missing.join(', ')}`, registerCommand(namespace));
+    }),
+    check('worker', UNREACHABLE, async () => {
+      const pollers = await ask(() => pollersOf(client, namespace, taskQueue));
+      const recent = pollers.filter(({ polledAtMs }) => Date.now() - polledAtMs <= POLLER_AGE_MS);
+      const given = recent.filter(({ isGivenOrders }) => isGivenOrders);
+      if (given.length > 0)
+        return ok(`${given.length} polled ${taskQueue} within ${POLLER_AGE_MS / 1_000} s`);
+      if (recent.length > 0)
+        return fail(
+          noneIsCurrent(taskQueue),
+          'Make their build the current one: temporal worker deployment set-current-version.',
+        );
+      // Temporal lists who polled within five minutes, by its own clock: ours alone must not call them dead.
+      if (pollers.length > 0)
+        return warn(
+          `the last to poll ${taskQueue} did so more than ${POLLER_AGE_MS / 1_000} s ago by this machine's clock`,
+          'Run "npx order-saga start worker". If the API is ready and a clock check warns, fix the clock instead.',
+        );
+      return fail(
+        `none polled ${taskQueue} within ${POLLER_AGE_MS / 1_000} s`,
+        'Run "npx order-saga start worker", or set TASK_QUEUE to the worker’s. Until then, orders are accepted and wait.',
+      );
+    }),
+    ...['reconcileOrders', 'purgeClaims'].map((type) =>
+      check(`schedule ${type}`, UNREACHABLE, () => ask(() => schedule(client, type, taskQueue))),
+    ),
+  ];
+}
+
+async function schedule(client: Client, type: string, taskQueue: string): Promise<Found> {
+  const scheduleId = `${type}-${taskQueue}`;
+  try {
+    const { state, info, spec } = await client.schedule.getHandle(scheduleId).describe();
+    const everyMs = spec.intervals?.[0]?.every ?? 0;
+    if (state.paused) {
+      return warn(
+        `${scheduleId} is paused`,
+        `temporal schedule toggle --unpause -s ${scheduleId} --reason …`,
+      );
+    }
+    const last = info.recentActions.at(-1)?.takenAt.toISOString() ?? 'not yet';
+    const runs = `runs every ${everyMs / 1_000} s, last ${last}`;
+    const end = await lastEnd(client, info.recentActions);
+    if (end === undefined || end === 'COMPLETED') return ok(runs);
+    return warn(`${runs}; the last finished run is ${end}`, 'The Temporal Web UI says why.');
+  } catch (error) {
+    if (!(error instanceof ScheduleNotFoundError)) throw error;
+    return fail(`${scheduleId} is missing`, 'Start a worker. It creates the schedule within 20 s.');
+  }
+}
+
+/** How the newest finished run ended. Undefined if there is none, or if Temporal has deleted it. */
+async function lastEnd(
+  client: Client,
+  actions: readonly ScheduleExecutionResult[],
+): Promise<string | undefined> {
+  for (const { action } of actions.toReversed()) {
+    const handle = client.workflow.getHandle(action.workflow.workflowId);
+    const run = await handle.describe().catch((error: unknown) => {
+      if (!(error instanceof WorkflowNotFoundError)) throw error;
+    });
+    if (run?.status.name !== 'RUNNING') return run?.status.name;
+  }
+  return undefined;
+}

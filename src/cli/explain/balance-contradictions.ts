@@ -1,0 +1,87 @@
+import { stepKeys } from '../../saga/common/index.js';
+import type { StepRecord } from '../../saga/common/index.js';
+import { orderSaga } from '../../workflows/order-saga.js';
+import { entriesOf, totalOf } from './evidence.js';
+import type { BookedStep, Evidence } from './evidence.js';
+
+/** The ledger entries of each step, and what people call them. */
+const WORDS = {
+  payment: { kind: 'charge', done: 'charge', undone: 'refund' },
+  inventory: { kind: 'reserve', done: 'reservation', undone: 'release' },
+} as const satisfies Record<BookedStep, object>;
+
+const STEPS = ['payment', 'inventory'] as const;
+
+/** Once an order has ended, the services hold what its outcome says, and nothing else. */
+export function balanceContradictions(evidence: Evidence): readonly string[] {
+  const { status } = evidence.order;
+  if (status === 'confirmed') {
+    return [...STEPS.flatMap((name) => ofConfirmed(evidence, name)), ...ofKeptPayment(evidence)];
+  }
+  if (status !== 'cancelled') return [];
+  return [...STEPS.flatMap((name) => ofCancelled(evidence, name)), ...ofReturnedPayment(evidence)];
+}
+
+function ofConfirmed(evidence: Evidence, name: BookedStep): readonly string[] {
+  const { kind, done, undone } = WORDS[name];
+  const { compensationKey } = stepKeys(orderSaga, evidence.order.id, name);
+  const count = entriesOf(evidence[name], kind).length;
+  const found: string[] = [];
+  if (count !== 1) found.push(`the order is confirmed with ${count} ${done}s`);
+  if (entriesOf(evidence[name], undone).some(({ key }) => key === compensationKey)) {
+    found.push(`the order is confirmed and has a ${undone} by its compensation`);
+  }
+  return found;
+}
+
+function ofKeptPayment({ charge: { state = '' } }: Evidence): readonly string[] {
+  // The ledger tells whether `refunded` is right.
+  const isUnpaid = ['pending', 'authorized', 'declined', 'voided'].includes(state);
+  return isUnpaid ? [`the order is confirmed, and its payment is ${state}`] : [];
+}
+
+function ofCancelled(evidence: Evidence, name: BookedStep): readonly string[] {
+  const { kind, done, undone } = WORDS[name];
+  // With manual capture, the step `payment` only places the hold.
+  const maker = (name === 'payment' && stepOf(evidence, 'capture')) || stepOf(evidence, name);
+  const isThere = entriesOf(evidence[name], kind).length > 0;
+  const found: string[] = [];
+  if (maker?.state === 'done' && !isThere)
+    found.push(`the ${done} is recorded as done, but is not in the ledger`);
+  if (maker?.state === 'refused' && isThere)
+    found.push(`the ${done} is recorded as rejected, but is in the ledger`);
+  if (isThere && entriesOf(evidence[name], undone).length === 0 && !isResolved(evidence, name)) {
+    found.push(`the order is cancelled and its ${done} has no ${undone}`);
+  }
+  return found;
+}
+
+function ofReturnedPayment(evidence: Evidence): readonly string[] {
+  const { order, payment, charge } = evidence;
+  const has = (kind: 'authorize' | 'charge' | 'void'): boolean =>
+    entriesOf(payment, kind).length > 0;
+  if (order.input.capture && stepOf(evidence, 'payment')?.state === 'done' && !has('authorize')) {
+    return ['the hold is recorded as placed, but is not in the ledger'];
+  }
+  if (isResolved(evidence, 'payment')) return [];
+  const found: string[] = [];
+  if (has('authorize') && !has('charge') && !has('void')) {
+    found.push('the order is cancelled and its hold was not voided');
+  }
+  const [refunded, { amountMinor }] = [totalOf(entriesOf(payment, 'refund')), order.input];
+  if (refunded > 0 && refunded < amountMinor) {
+    found.push(`the order is cancelled and only ${refunded} of ${amountMinor} was refunded`);
+  }
+  const { state = '' } = charge;
+  if (['pending', 'authorized', 'charged'].includes(state)) {
+    found.push(`the order is cancelled, and its payment is still ${state}`);
+  }
+  return found;
+}
+
+const stepOf = ({ order }: Evidence, name: string): StepRecord | undefined =>
+  order.steps?.find((step) => step.name === name);
+
+/** An operator has settled this compensation by other means, so the ledger may keep the effect. */
+const isResolved = (evidence: Evidence, name: BookedStep): boolean =>
+  stepOf(evidence, name)?.compensationState === 'resolved';

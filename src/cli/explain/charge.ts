@@ -1,0 +1,43 @@
+import type { Service } from '../../platform/config.js';
+import type { Body } from '../../platform/downstream/response.js';
+import { reasonOf } from '../../saga/common/index.js';
+import { keyOf } from '../../workflows/order-saga.js';
+import { read } from './evidence.js';
+import type { ChargeEvidence, ReportedRefund } from './evidence.js';
+
+/** The route is optional for a service, so an error is part of the evidence and is not thrown. */
+export async function readChargeEvidence(
+  payment: Service,
+  orderId: string,
+): Promise<ChargeEvidence> {
+  const path = `/charges/${encodeURIComponent(keyOf(orderId, 'payment'))}`;
+  try {
+    const { state, paymentId, declineCode, nextAction, refunds } = fieldsOf(
+      await read(payment, path),
+    );
+    return {
+      state: textOf(state),
+      paymentId: textOf(paymentId),
+      declineCode: textOf(declineCode),
+      nextActionType: textOf(fieldsOf(nextAction)['type']),
+      refunds: Array.isArray(refunds) ? refunds.map(toRefund) : [],
+    };
+  } catch (error) {
+    return { refunds: [], error: reasonOf(error) };
+  }
+}
+
+function toRefund(value: unknown): ReportedRefund {
+  const { refundKey, amount, status, failureCode } = fieldsOf(value);
+  return {
+    refundKey: textOf(refundKey) ?? '?',
+    amount: Number(amount),
+    status: textOf(status) ?? '?',
+    failureCode: textOf(failureCode),
+  };
+}
+
+const fieldsOf = (value: unknown): Body => Object(value) as Body;
+
+const textOf = (value: unknown): string | undefined =>
+  typeof value === 'string' ? value : undefined;

@@ -1,0 +1,175 @@
+import { WorkflowNotFoundError } from '@temporalio/client';
+import type { Client } from '@temporalio/client';
+import type { OrderItem } from '../../domain/order.js';
+import type { Service } from '../../platform/config.js';
+import { callService } from '../../platform/downstream/client.js';
+import { summaryOf } from '../../platform/downstream/meaning.js';
+import { withinTimeLimit } from '../../saga/client/index.js';
+import type { ClaimEvidence } from '../../orders/store/order-evidence.js';
+import type { OrderRow } from '../../orders/store/order-rows.js';
+import type { RefundRow } from '../../orders/store/refund-rows.js';
+
+/** What Temporal knows of a workflow. */
+export interface WorkflowEvidence {
+  readonly workflowId: string;
+  readonly type: string;
+  /** As in the Web UI: RUNNING, COMPLETED, TERMINATED, … */
+  readonly status: string;
+  /** More than one where it was reset. */
+  readonly runs: number;
+  readonly events: number;
+  readonly startedAt: Date;
+  readonly closedAt: Date | null;
+  /** What it was started for; outranks the claim's row. */
+  readonly memo: Readonly<Record<string, unknown>>;
+  /** Its outcome, where it completed. */
+  readonly result: unknown;
+}
+
+export interface LedgerLine {
+  readonly kind: 'authorize' | 'charge' | 'refund' | 'reserve' | 'release' | 'void';
+  readonly key: string;
+  readonly orderId: string;
+  /** Of the payment service, in minor units. */
+  readonly amount?: number;
+  readonly currency?: string | null;
+  /** Of the inventory service. */
+  readonly items?: readonly OrderItem[];
+  readonly createdAt?: string;
+}
+
+export interface SeenCall {
+  readonly operation: 'charge' | 'capture' | 'refund' | 'reserve' | 'release';
+  readonly key: string;
+  readonly effect: boolean;
+  readonly status: number | null;
+  readonly at: string;
+}
+
+/** What a downstream service has on record for an order. */
+export interface ServiceEvidence {
+  readonly ledger: readonly LedgerLine[];
+  /** Since it was started; undefined where it keeps no such list. */
+  readonly calls: readonly SeenCall[] | undefined;
+}
+
+export interface ReportedRefund {
+  readonly refundKey: string;
+  readonly amount: number;
+  readonly status: string;
+  readonly failureCode?: string | undefined;
+}
+
+/** What `GET /charges/{key}` reports. It lists its fields one by one, so that no client secret is copied. */
+export interface ChargeEvidence {
+  /** Undefined if the service has no such payment, or no such route. */
+  readonly state?: string | undefined;
+  readonly paymentId?: string | undefined;
+  readonly declineCode?: string | undefined;
+  readonly nextActionType?: string | undefined;
+  /** All but the compensation's, including those made at the provider directly. */
+  readonly refunds: readonly ReportedRefund[];
+  /** Why the payment could not be read. */
+  readonly error?: string;
+}
+
+/** The steps whose service's books can be read: those that come with the product. */
+export type BookedStep = 'payment' | 'inventory';
+
+export interface RefundEvidence extends RefundRow {
+  readonly workflow: WorkflowEvidence | undefined;
+}
+
+/** All that is on record about one order. */
+export interface Evidence {
+  readonly order: OrderRow;
+  /** Other orders of the same key, newest first. */
+  readonly others: readonly OrderRow[];
+  readonly claims: readonly ClaimEvidence[];
+  /** Undefined where Temporal knows none: not yet, or no longer. */
+  readonly workflow: WorkflowEvidence | undefined;
+  readonly repair: WorkflowEvidence | undefined;
+  /** Oldest first. */
+  readonly refunds: readonly RefundEvidence[];
+  readonly charge: ChargeEvidence;
+  readonly payment: ServiceEvidence;
+  readonly inventory: ServiceEvidence;
+}
+
+export const entriesOf = (
+  { ledger }: ServiceEvidence,
+  kind: LedgerLine['kind'],
+): readonly LedgerLine[] => ledger.filter((entry) => entry.kind === kind);
+
+export const totalOf = (entries: readonly { readonly amount?: number }[]): number =>
+  entries.reduce((sum, { amount = 0 }) => sum + amount, 0);
+
+/** 10 s a call: a person who asks for a proof would rather wait than ask again. */
+export const CALL_TIMEOUT_MS = 10_000;
+
+/** Asks without a run ID, so that the run of a reset is seen. */
+export async function readWorkflow(
+  client: Client,
+  workflowId: string,
+): Promise<WorkflowEvidence | undefined> {
+  return withinTimeLimit(client.connection, CALL_TIMEOUT_MS, async () => {
+    try {
+      const handle = client.workflow.getHandle(workflowId);
+      const described = await handle.describe();
+      const { count } = await client.workflow.count(`WorkflowId = '${workflowId}'`);
+      const hasResult = described.status.name === 'COMPLETED';
+      const result: unknown = hasResult
+        ? await client.workflow.result(workflowId, described.runId)
+        : null;
+      return {
+        workflowId,
+        type: described.type,
+        status: described.status.name,
+        // Lists lag behind: the run that was described is there in any case.
+        runs: Math.max(1, count),
+        events: described.historyLength,
+        startedAt: described.startTime,
+        closedAt: described.closeTime ?? null,
+        memo: described.memo ?? {},
+        result,
+      };
+    } catch (error) {
+      if (error instanceof WorkflowNotFoundError) return undefined;
+      throw error;
+    }
+  });
+}
+
+/** @throws Error where the service does not show its ledger. */
+export async function readService(service: Service, orderId: string): Promise<ServiceEvidence> {
+  const query = `?orderId=${encodeURIComponent(orderId)}`;
+  const [ledger, calls] = await Promise.all([
+    read(service, `/ledger${query}`),
+    read(service, `/calls${query}`),
+  ]);
+  if (ledger === undefined) throw new Error(`${service.url} shows no ledger.`);
+  if (!isLedger(ledger)) {
+    throw new Error(
+      `${service.url}/ledger did not return a list of entries with a kind and a key.`,
+    );
+  }
+  return {
+    ledger,
+    calls: Array.isArray(calls) ? (calls as readonly SeenCall[]) : undefined,
+  };
+}
+
+const isLedger = (value: unknown): value is readonly LedgerLine[] =>
+  Array.isArray(value) &&
+  value.every((line: Partial<LedgerLine> | null) => [line?.kind, line?.key].every(isText));
+
+const isText = (value: unknown): boolean => typeof value === 'string';
+
+/** @returns undefined where the service has no such address. */
+export async function read(service: Service, path: string): Promise<unknown> {
+  const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
+  const response = await callService(service, { method: 'GET', path }, signal);
+  if (response.status === 404) return undefined;
+  if (response.status < 300) return response.json ?? null;
+  throw new Error(`${service.url}${path} returned ${summaryOf(response)}.`);
+}

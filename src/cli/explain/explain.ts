@@ -1,0 +1,191 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isOrderId } from '../../domain/order-id.js';
+import { ConfigError, limitsOf, required } from '../../platform/config.js';
+import { createPool, isDatabaseUnavailable, isNotMigrated } from '../../platform/postgres/pool.js';
+import { connectTemporal, temporalConfig } from '../../platform/temporal/connect.js';
+import { digestOf, workflowIdFor } from '../../saga/client/index.js';
+import { reasonOf, repairWorkflowId } from '../../saga/common/index.js';
+import { createClientStore } from '../../platform/client-store.js';
+import { createOrderEvidence } from '../../orders/store/order-evidence.js';
+import type { OrderRow } from '../../orders/store/order-rows.js';
+import { createOrderReader } from '../../orders/store/orders.js';
+import { createRefundStore } from '../../orders/store/refunds.js';
+import { digestOfToken } from '../../platform/tokens.js';
+import type { Context } from '../api.js';
+import { CommandFailure, EXIT } from '../exit-codes.js';
+import type { ExitCode } from '../exit-codes.js';
+import { credentialOf, findSurroundings, unnamedServers } from '../surroundings.js';
+import type { Surroundings } from '../surroundings.js';
+import { plain } from '../terminal.js';
+import { readChargeEvidence } from './charge.js';
+import { contradictionsIn } from './contradictions.js';
+import { countsInWords, countsOf } from './counts.js';
+import { CALL_TIMEOUT_MS, readService, readWorkflow } from './evidence.js';
+import type { Evidence, RefundEvidence } from './evidence.js';
+import { evidenceLines } from './show.js';
+
+/** The operation that the keys of orders belong to. */
+const SCOPE = 'POST:/orders';
+
+/** An order that ends while its records are read shows them torn: three looks, half a second apart. */
+const MAX_LOOKS = 3;
+const NEXT_LOOK_MS = 500;
+
+export interface ExplainOptions {
+  /** Whose key it is; left out, that of the token. */
+  readonly tenant?: string;
+}
+
+/** What all records together say of an order. */
+export interface Proof {
+  readonly evidence: Evidence;
+  readonly contradictions: readonly string[];
+}
+
+/** `explain`: what was done for one order or under one key, by every record there is of it. */
+export async function explain(
+  { env, terminal }: Context,
+  orderOrKey: string,
+  options: ExplainOptions,
+): Promise<ExitCode> {
+  const surroundings = await findSurroundings(env);
+  if (surroundings.stackFolder !== undefined) {
+    terminal.note(`Using the stack on ${surroundings.stackFolder}.`);
+  }
+  terminal.note('Reading the idempotency record, the workflow and both ledgers …');
+  const proof = await prove(surroundings, orderOrKey, options);
+  const { evidence, contradictions } = proof;
+  const isSound = contradictions.length === 0;
+  if (terminal.json) {
+    const counts = countsOf(evidence);
+    const rows = { order: rowJson(evidence.order), others: evidence.others.map(rowJson) };
+    terminal.out(JSON.stringify({ ...evidence, ...rows, counts, contradictions, isSound }));
+  } else {
+    const { out, paint } = terminal;
+    for (const line of evidenceLines(terminal, evidence)) out(line);
+    for (const line of contradictions) out(paint('red', `CONTRADICTION: ${plain(line)}.`));
+    out('');
+    const counts = countsInWords(countsOf(evidence));
+    out(
+      isSound
+        ? paint('green', counts)
+        : paint('red', `${counts}: ${contradictions.length} contradictions`),
+    );
+  }
+  return isSound ? EXIT.done : EXIT.unsound;
+}
+
+/** A row under the field names that `--json` was released with. */
+function rowJson({ input: order, compensatedBy: undoneBy, ...rest }: OrderRow): object {
+  return { order, undoneBy, ...rest };
+}
+
+/** @throws ConfigError, CommandFailure where a server is not named or away, or there is no such order. */
+export async function prove(
+  surroundings: Surroundings,
+  orderOrKey: string,
+  options: ExplainOptions,
+): Promise<Proof> {
+  const { config, env } = surroundings;
+  const unnamed = unnamedServers(surroundings);
+  if (unnamed.length > 0) {
+    throw new ConfigError([
+      `${unnamed.join(', ')} must be set too, as the worker has them. For a stack on this machine, set only DATA_DIR, or run this in its folder.`,
+    ]);
+  }
+  const pool = createPool({
+    connectionString: required('DATABASE_URL', config.databaseUrl),
+    max: 2,
+    applicationName: 'order-saga explain',
+    onIdleError: () => undefined,
+    connectTimeoutMs: CALL_TIMEOUT_MS,
+  });
+  const store = createOrderEvidence(pool, limitsOf(config));
+  const temporal = connectTemporal(temporalConfig(env));
+  const look = async (): Promise<Proof> => {
+    const evidence = await readEvidence();
+    return { evidence, contradictions: contradictionsIn(evidence) };
+  };
+  try {
+    let proof = await look();
+    for (let looks = 1; looks < MAX_LOOKS && proof.contradictions.length > 0; looks += 1) {
+      await sleep(NEXT_LOOK_MS);
+      proof = await look();
+    }
+    return proof;
+  } finally {
+    await Promise.all([pool.end(), temporal.close()]);
+  }
+
+  async function readEvidence(): Promise<Evidence> {
+    const order = await reach('Postgres', findOrder());
+    const { orderId, tenant } = order.input;
+    // Before the ledger, which the service brings up to date when it reads from its provider.
+    const charge = await readChargeEvidence(config.payment, orderId);
+    const [orders, claims, workflow, repair, payment, inventory] = await Promise.all([
+      reach('Postgres', store.ordersOf(tenant, order.workflowId)),
+      reach('Postgres', store.claimsOf(tenant, orderId)),
+      reach('Temporal', readWorkflow(temporal.client, order.workflowId)),
+      reach('Temporal', readWorkflow(temporal.client, repairWorkflowId(orderId))),
+      reach('payment', readService(config.payment, orderId)),
+      reach('inventory', readService(config.inventory, orderId)),
+    ]);
+    const others = orders.filter((other) => other.id !== orderId);
+    // After the ledgers: a refund's row is older than its entries, so none of them looks unknown.
+    const refunds = await readRefunds(order);
+    return { order, others, claims, workflow, repair, refunds, charge, payment, inventory };
+  }
+
+  async function readRefunds({ tenant, id }: OrderRow): Promise<readonly RefundEvidence[]> {
+    const refunds: RefundEvidence[] = [];
+    for (const row of await reach('Postgres', createRefundStore(pool).ofOrder(tenant, id))) {
+      const workflow = await reach('Temporal', readWorkflow(temporal.client, row.workflowId));
+      refunds.push({ ...row, workflow });
+    }
+    return refunds;
+  }
+
+  /** One of the environment is named there; any other is found by its digest. */
+  async function tenantOfToken(): Promise<string> {
+    const { name, token } = credentialOf(surroundings, 'tenant');
+    if (name !== '') return name;
+    const client = await createClientStore(pool).find(digestOfToken(token));
+    if (client?.kind === 'tenant') return client.name;
+    throw new CommandFailure(EXIT.usage, 'The token’s tenant is not known.', {
+      todo: 'Add --tenant <name>.',
+    });
+  }
+
+  async function findOrder(): Promise<OrderRow> {
+    if (isOrderId(orderOrKey)) {
+      const order = await createOrderReader(pool, limitsOf(config)).readOfAnyTenant(orderOrKey);
+      if (order !== undefined) return order;
+    }
+    const tenant = options.tenant ?? (await tenantOfToken());
+    const workflowId = workflowIdFor('order-', { tenant, scope: SCOPE, key: orderOrKey });
+    const [newest] = await store.ordersOf(tenant, workflowId);
+    if (newest !== undefined) return newest;
+    throw new CommandFailure(
+      EXIT.refused,
+      `There is no order ${orderOrKey}, and tenant "${tenant}" has used no such key.`,
+      {
+        todo: `The key's digest is ${digestOf(orderOrKey)}. For the key of another tenant add --tenant <name>.`,
+      },
+    );
+  }
+}
+
+/** A server that can't be asked is named, as there is no proof without it. */
+async function reach<T>(source: string, asking: Promise<T>): Promise<T> {
+  try {
+    return await asking;
+  } catch (error) {
+    if (error instanceof CommandFailure) throw error;
+    const reason = reasonOf(error);
+    if (source === 'Postgres' && !isDatabaseUnavailable(error) && !isNotMigrated(error))
+      throw error;
+    throw new CommandFailure(EXIT.unreachable, `Cannot read from ${source}: ${reason}`, {
+      todo: 'See what is wrong with "npx order-saga doctor".',
+    });
+  }
+}

@@ -1,0 +1,113 @@
+import { refundStatusOf } from '../../orders/documents.js';
+import { stepKeys } from '../../saga/common/index.js';
+import type { StepRecord } from '../../saga/common/index.js';
+import type { RefundRow } from '../../orders/store/refund-rows.js';
+import { refundSaga } from '../../workflows/refund-saga.js';
+import { entriesOf, totalOf } from './evidence.js';
+import type { BookedStep, Evidence } from './evidence.js';
+
+/** A refund's row has no steps until it waits, gets stuck or ends. */
+export const refundStep = ({ id, steps }: RefundRow, name: 'refund' | 'restock'): StepRecord =>
+  steps?.find((step) => step.name === name) ?? {
+    name,
+    ...stepKeys(refundSaga, id, name),
+    state: 'pending',
+    compensationState: 'none',
+  };
+
+/** The keys under which an order's refunds may call a service. */
+export const refundKeysOf = ({ refunds }: Evidence, service: BookedStep): readonly string[] =>
+  service === 'payment'
+    ? refunds.map((refund) => refundStep(refund, 'refund').key)
+    : refunds.filter(({ input }) => input.restock).map((one) => refundStep(one, 'restock').key);
+
+/** Compares an order's refunds with the ledgers and with what the payment service reports. */
+export function refundContradictions(evidence: Evidence): readonly string[] {
+  return [
+    ...evidence.refunds.flatMap((refund) => [
+      ...moneyContradictions(evidence, refund),
+      ...restockContradictions(evidence, refund),
+    ]),
+    ...totalContradictions(evidence),
+    ...outsideContradictions(evidence),
+  ];
+}
+
+function moneyContradictions({ payment, charge }: Evidence, refund: RefundRow): readonly string[] {
+  const { key, state } = refundStep(refund, 'refund');
+  const { amountMinor } = refund.input;
+  const status = refundStatusOf(refund);
+  const entry = entriesOf(payment, 'refund').find((one) => one.key === key);
+  const reported = charge.refunds.find(({ refundKey }) => refundKey === key);
+  const subject = `the refund ${refund.id}`;
+  if (entry !== undefined && entry.amount !== amountMinor) {
+    return [`${subject} is of ${amountMinor}, and its ledger entry of ${entry.amount ?? '?'}`];
+  }
+  if (status === 'failed') {
+    if (entry !== undefined) return [`${subject} has failed and has a ledger entry`];
+    if (reported === undefined || reported.status === 'failed') return [];
+    return [`${subject} has failed, and the payment service reports it as ${reported.status}`];
+  }
+  // An operator returns a resolved refund by other means, and may have done so for one whose result is lost.
+  if (state === 'resolved' || state === 'unknown') return [];
+  if (status === 'pending' && state !== 'done') return [];
+  if (reported?.status === 'failed') {
+    const code = reported.failureCode === undefined ? '' : ` (${reported.failureCode})`;
+    return [`${subject} has succeeded, and the payment service reports it as failed${code}`];
+  }
+  return entry === undefined ? [`${subject} has succeeded and has no ledger entry`] : [];
+}
+
+function restockContradictions({ inventory }: Evidence, refund: RefundRow): readonly string[] {
+  if (!refund.input.restock) return [];
+  const { key, state } = refundStep(refund, 'restock');
+  const releases = entriesOf(inventory, 'release');
+  if (refund.status === 'cancelled' && releases.some((entry) => entry.key === key)) {
+    return [`the refund ${refund.id} was rejected and has released the reservation`];
+  }
+  // The release may be that of an earlier refund, which failed after its restock.
+  const isMissing =
+    refund.status === 'confirmed' &&
+    !['resolved', 'unknown'].includes(state) &&
+    releases.length === 0;
+  return isMissing ? [`the refund ${refund.id} has restocked, and there is no release`] : [];
+}
+
+function totalContradictions({ order, refunds, payment }: Evidence): readonly string[] {
+  const { amountMinor } = order.input;
+  const booked = totalOf(entriesOf(payment, 'refund'));
+  const accepted = amountOf(refunds.filter((refund) => refundStatusOf(refund) !== 'failed'));
+  const found: string[] = [];
+  if (booked > amountMinor)
+    found.push(`the ledger has refunds of ${booked}, more than the charge of ${amountMinor}`);
+  if (accepted > amountMinor)
+    found.push(`the order has refunds of ${accepted}, more than its amount of ${amountMinor}`);
+  if (refunds.length > 0 && order.status !== 'confirmed')
+    found.push(`the order is ${order.status} and has refunds`);
+  return found;
+}
+
+/** A compensation refunds whatever remains, so a refund made at the provider only matters to a confirmed order. */
+function outsideContradictions(evidence: Evidence): readonly string[] {
+  const { order, refunds, charge } = evidence;
+  if (order.status !== 'confirmed') return [];
+  const keys = refundKeysOf(evidence, 'payment');
+  const live = charge.refunds.filter(({ status }) => status !== 'failed');
+  const outside = live.filter(({ refundKey }) => !keys.includes(refundKey));
+  // The operator may have made a resolved refund at the provider.
+  const resolved = refunds.filter((refund) => {
+    const { key, state } = refundStep(refund, 'refund');
+    return (
+      (state === 'resolved' || state === 'unknown') &&
+      !live.some((one) => one.refundKey === key && one.status === 'succeeded')
+    );
+  });
+  if (totalOf(outside) <= amountOf(resolved)) return [];
+  return outside.map(
+    ({ refundKey, amount }) =>
+      `the payment service has a refund of ${amount} that the order does not know, ${refundKey}`,
+  );
+}
+
+const amountOf = (refunds: readonly RefundRow[]): number =>
+  refunds.reduce((sum, { input }) => sum + input.amountMinor, 0);

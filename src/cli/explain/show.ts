@@ -1,0 +1,197 @@
+import { documentOfStep, refundStatusOf } from '../../orders/documents.js';
+import { stepsOf } from '../../orders/steps.js';
+import { stepKeys } from '../../saga/common/index.js';
+import type { StepRecord } from '../../saga/common/index.js';
+import { orderSaga } from '../../workflows/order-saga.js';
+import { adviceFor, compensationAdvice } from '../../client/advice.js';
+import { actorOf, money, stateOf, verbsOf } from '../../client/order.js';
+import { paintedStatus } from '../order-text.js';
+import { paintedRefundStatus } from '../refund-text.js';
+import { indented, plain, table } from '../terminal.js';
+import type { Terminal } from '../terminal.js';
+import type {
+  BookedStep,
+  Evidence,
+  LedgerLine,
+  RefundEvidence,
+  SeenCall,
+  ServiceEvidence,
+  WorkflowEvidence,
+} from './evidence.js';
+import { refundStep } from './refund-contradictions.js';
+
+/** The records of an order, from its claim to its ledger lines; what was found in them comes after it. */
+export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly string[] {
+  const { paint } = terminal;
+  const { order, others, refunds } = evidence;
+  const head = (title: string): string => paint('bold', title);
+  return [
+    head('Idempotency record'),
+    ...indented(claimLines(evidence)),
+    head('Order'),
+    ...indented(
+      table([
+        [order.id, paintedStatus(terminal, order), order.reason ?? ''],
+        ...(order.attention.length > 0 ? [['attention', order.attention.join(', '), '']] : []),
+        ['decision', order.decision ?? 'none yet', ''],
+        ['amount', money(order.input.amountMinor, order.input.currency), ''],
+      ]),
+    ),
+    ...indented(others.map((other) => `another order of this key: ${other.id}, ${other.status}`)),
+    head('Workflow'),
+    ...indented(workflowLines(evidence)),
+    head('Payment'),
+    ...indented([...stepLines(evidence, 'payment'), ...chargeLines(evidence)].map(plain)),
+    head('Inventory'),
+    ...indented(stepLines(evidence, 'inventory').map(plain)),
+    ...(refunds.length > 0 ? [head('Refunds')] : []),
+    ...indented(refunds.flatMap((refund) => refundLines(terminal, evidence, refund))),
+  ];
+}
+
+function claimLines({ order, claims }: Evidence): readonly string[] {
+  if (claims.length === 0) return ['none: the key has expired and was purged'];
+  return claims.flatMap((claim) => {
+    const expiry = claim.expiresAt === null ? 'not while the order is open' : time(claim.expiresAt);
+    const answer =
+      claim.answerStatus === null
+        ? 'none yet'
+        : `${claim.answerStatus}, ${claim.answerBody?.length ?? 0} characters`;
+    return table([
+      ['key', `sha256 ${claim.keyDigest}`],
+      ['request', `sha256 ${claim.requestHash}`],
+      ['scope', `tenant ${order.input.tenant}, ${claim.scope}`],
+      ['state', claim.status],
+      ['response', answer],
+      [claim.isExpired ? 'expired' : 'expires', expiry],
+    ]);
+  });
+}
+
+function workflowLines({ order, workflow, repair }: Evidence): readonly string[] {
+  return [
+    workflowLine(order.workflowId, workflow),
+    ...(repair === undefined ? [] : [workflowLine(repair.workflowId, repair)]),
+  ];
+}
+
+function workflowLine(workflowId: string, one: WorkflowEvidence | undefined): string {
+  if (one === undefined) return `${workflowId}  unknown to Temporal: not started yet, or deleted`;
+  const runs = `${one.runs} ${one.runs === 1 ? 'run' : 'runs'}`;
+  return `${workflowId}  ${one.type} ${one.status.toLowerCase()}, ${runs}, ${one.events} events`;
+}
+
+/** A step and its undo: state, key, calls, and the lines that these left. */
+function stepLines({ order, ...services }: Evidence, name: BookedStep): readonly string[] {
+  const steps = stepsOf(order);
+  const record = steps.find((step) => step.name === name);
+  const capture = name === 'payment' ? steps.find((step) => step.name === 'capture') : undefined;
+  const { key, compensationKey } = stepKeys(orderSaga, order.id, name);
+  const { run, compensate } = verbsOf(steps.map(documentOfStep), name);
+  const service = services[name];
+  return [
+    ...table([
+      callRow(service, run, stateOf(record), key),
+      ...(capture ? [callRow(service, 'Capture', capture.state, capture.key)] : []),
+      callRow(service, compensate, record?.compensationState ?? '', compensationKey),
+    ]),
+    ...(record ? operatorLines(record, compensationAdvice(record, steps)) : []),
+    ...ledgerLines(service.ledger),
+  ];
+}
+
+const callRow = (
+  service: ServiceEvidence,
+  label: string,
+  state: string,
+  key: string,
+): readonly string[] => [label, state, key, callsInWords(service, key)];
+
+/** What operators did about a call, and what is left for them to do. */
+function operatorLines(step: StepRecord, advice: string | undefined): readonly string[] {
+  return [
+    ...(step.interventions ?? []).map(
+      (one) => `${one.action} at ${one.at} by ${actorOf(one)}: ${one.why}`,
+    ),
+    ...(advice === undefined ? [] : [`${step.name}: ${advice}`]),
+  ];
+}
+
+/** The payment as the service reports it now. */
+function chargeLines({ charge, order }: Evidence): readonly string[] {
+  const { state, paymentId, declineCode, nextActionType, refunds, error } = charge;
+  if (error !== undefined) return [`state: not known, so not compared: ${error}`];
+  if (state === undefined) return [];
+  const facts = [
+    state,
+    paymentId && `payment id ${paymentId}`,
+    declineCode && `decline code ${declineCode}`,
+    nextActionType && `waits for the customer (${nextActionType})`,
+  ];
+  // The ledger has those that succeeded.
+  const unpaid = refunds.filter(({ status }) => status !== 'succeeded');
+  return [
+    `state: ${facts.filter(Boolean).join(', ')}`,
+    ...unpaid.map(({ refundKey, amount, status, failureCode }) => {
+      const code = failureCode === undefined ? '' : `, ${failureCode}`;
+      return `state: refund ${refundKey} of ${money(amount, order.input.currency)} ${status}${code}`;
+    }),
+  ];
+}
+
+function refundLines(
+  terminal: Terminal,
+  { payment, inventory }: Evidence,
+  refund: RefundEvidence,
+): readonly string[] {
+  const { amountMinor, currency, restock } = refund.input;
+  const status = paintedRefundStatus(terminal, {
+    status: refundStatusOf(refund),
+    needsAttention: refund.status === 'needs_attention',
+  });
+  const later = refund.hasFailedLater ? ' after it had succeeded' : '';
+  const [repaid, restocked] = [refundStep(refund, 'refund'), refundStep(refund, 'restock')];
+  const details = [
+    workflowLine(refund.workflowId, refund.workflow),
+    ...table([
+      callRow(payment, 'Refund', stateOf(repaid), repaid.key),
+      ...(restock ? [callRow(inventory, 'Restock', restocked.state, restocked.key)] : []),
+    ]),
+    ...[repaid, restocked].flatMap((step) => operatorLines(step, adviceFor(step, 'state'))),
+  ];
+  return [
+    `${refund.id}  ${money(amountMinor, currency)}  ${status}${later}`,
+    ...indented(details.map(plain)),
+  ];
+}
+
+/** Ledger lines as they are shown wherever they are evidence. */
+export function ledgerLines(ledger: readonly LedgerLine[], label = 'ledger'): readonly string[] {
+  if (ledger.length === 0) return [`${label}: no entries`];
+  return table(
+    ledger.map((line) => [`${label}:`, line.kind, line.key, sizeOf(line), line.createdAt ?? '-']),
+  );
+}
+
+function sizeOf({ amount, currency, items }: LedgerLine): string {
+  if (items !== undefined)
+    return items.map(({ sku, quantity }) => `${quantity} × ${sku}`).join(', ') || '-';
+  return amount === undefined || currency === undefined || currency === null
+    ? '-'
+    : money(amount, currency);
+}
+
+function callsInWords({ calls }: ServiceEvidence, key: string): string {
+  if (calls === undefined) return 'calls not known';
+  const own = calls.filter((call) => call.key === key);
+  const effects = own.filter(({ effect }) => effect).length;
+  const of = own.length === 1 ? 'call' : 'calls';
+  return own.length === 0
+    ? 'never called'
+    : `${own.length} ${of} (${own.map(statusOf).join(', ')}), ${effects} with effect`;
+}
+
+const statusOf = ({ status }: SeenCall): string =>
+  status === null ? 'no response' : String(status);
+
+const time = (moment: Date): string => moment.toISOString();

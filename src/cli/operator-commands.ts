@@ -1,0 +1,153 @@
+import { Argument, Option } from 'commander';
+import type { Command } from 'commander';
+import { STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
+import type { StepName } from '../workflows/order-saga.js';
+import { AFTER_RESOLVE } from '../client/advice.js';
+import type { OperatorsWord } from './api.js';
+import { integer, sku } from './arguments.js';
+import { withJson } from './command.js';
+import type { Run } from './command.js';
+import { doctor } from './doctor/doctor.js';
+import { EXIT_CODES_HELP } from './exit-codes.js';
+import { explain } from './explain/explain.js';
+import type { ExplainOptions } from './explain/explain.js';
+import { retry, settle } from './ops.js';
+import type { RetryOptions } from './ops.js';
+import { addStuckRefundCommands } from './refund-commands.js';
+import { stock } from './stock.js';
+import { upgrade } from './upgrade.js';
+import type { UpgradeOptions } from './upgrade.js';
+
+/** What operators run, beside the servers: they see the orders of all tenants. */
+export function addOperatorCommands(program: Command, run: Run): void {
+  withJson(program.command('explain'))
+    .argument('<order|key>', 'an order id, ORD-…, or an Idempotency-Key')
+    .description('Show every record of an order or a key, and check that the records agree.')
+    .option('-t, --tenant <name>', 'the tenant that used the key; default: the token’s tenant')
+    .addHelpText(
+      'after',
+      `
+Compares the idempotency record, the order and its refunds in Postgres, the workflows in Temporal, the ledgers and
+calls of both services, and the payment's current state. It names each contradiction, and then exits with 5.
+It needs the worker's DATABASE_URL, TEMPORAL_… variables, PAYMENT_URL, PAYMENT_TOKEN, INVENTORY_URL and
+INVENTORY_TOKEN. By default it uses the stack on DATA_DIR.
+
+Examples:
+  npx order-saga explain ORD-0190…
+  npx order-saga explain k1 --tenant acme
+  npx order-saga explain k1 --json | jq .counts
+${EXIT_CODES_HELP}`,
+    )
+    .action((orderOrKey: string, options: ExplainOptions) =>
+      run(options, (context) => explain(context, orderOrKey, options)),
+    );
+
+  withJson(program.command('doctor'))
+    .description(
+      'Check the servers, schema, worker, schedules, clocks, Stripe, orders and refunds, and say what to do.',
+    )
+    .addHelpText(
+      'after',
+      `
+Changes nothing. Takes the same variables as explain, and TASK_QUEUE and IDEMPOTENCY_TTL_SECONDS, as the worker has them.
+It also takes PAYMENT_PROVIDER, PAYMENT_CAPABILITIES and PAYMENT_CAPTURE, as the API has them.
+To find overdue orders it needs the API's STEP_TIMEOUT_MS, STEP_DEADLINE_MS, ATTENTION_AFTER_SECONDS and
+PAYMENT_ACTION_TIMEOUT_SECONDS.
+It exits with 5 if a check fails. Warnings do not change the exit code.
+${EXIT_CODES_HELP}`,
+    )
+    .action((options: object) => run(options, doctor));
+
+  withJson(program.command('upgrade'))
+    .description('Turn on the features that older releases cannot handle. It takes DATABASE_URL.')
+    .option('--force', 'switch even if an older API or worker seems to be connected')
+    .addHelpText(
+      'after',
+      `
+Run it after "npx order-saga migrate", once every API and worker runs this release. It exits with 3 and changes
+nothing while an older one is connected to the database. The switch is permanent. Open orders finish on their own
+workflow version. "npx order-saga start" switches by itself.`,
+    )
+    .action((options: UpgradeOptions) => run(options, (context) => upgrade(context, options)));
+
+  const stocks = program
+    .command('stock')
+    .description('Read or set the stock of a SKU in the bundled inventory service.')
+    .addHelpText(
+      'after',
+      `
+It takes INVENTORY_URL and INVENTORY_TOKEN, or else the stack on DATA_DIR.
+
+Examples:
+  npx order-saga stock set BOOK 25
+  npx order-saga stock get BOOK`,
+    );
+  withJson(stocks.command('get'))
+    .description('Show how many units are on hand, reserved and available.')
+    .argument('<sku>', 'as orders name it', sku)
+    .action((name: string, options: object) => run(options, (context) => stock(context, name)));
+  withJson(stocks.command('set'))
+    .description('Set the units on hand, and create the SKU if it is new.')
+    .argument('<sku>', 'as orders name it', sku)
+    .argument('<on-hand>', 'includes the units that orders have reserved', integer(0, 1e9))
+    .action((name: string, onHand: number, options: object) =>
+      run(options, (context) => stock(context, name, onHand)),
+    );
+
+  const ops = program
+    .command('ops')
+    .description('Retry or resolve stuck compensations and refunds, with an operator’s token.');
+  const word = (action: 'retry' | 'resolve', description: string, examples: string): Command =>
+    withJson(ops.command(action))
+      .description(description)
+      .requiredOption('--why <text>', 'the reason, stored with the order')
+      .option('--who <name>', 'stored beside the name of the token')
+      .addHelpText('after', `\n${examples}`);
+
+  word(
+    'retry',
+    'Retry a stuck compensation now, or all stuck compensations of a step. Fix the cause first.',
+    `Examples:
+  npx order-saga ops retry ORD-0190… payment --who ada --why "the payment service is repaired"
+  npx order-saga ops retry --all payment --who ada --why "the payment service is repaired"
+
+With --all, a rejected retry does not stop the others. The last rejection sets the exit code, 3 or 4.
+After ctrl-c, run the same command to retry those that are still stuck.`,
+  )
+    .argument('[order]', 'an order id, ORD-…')
+    .addArgument(
+      new Argument('[step]', 'the step whose compensation is stuck').choices(
+        STEPS_WITH_COMPENSATION,
+      ),
+    )
+    .addOption(
+      new Option(
+        '--all <step>',
+        'retry every stuck compensation of this step, for all tenants',
+      ).choices(STEPS_WITH_COMPENSATION),
+    )
+    .option('-u, --user <id>', 'with --all: only orders of this user')
+    .action((order: string | undefined, step: StepName | undefined, options: RetryOptions) =>
+      run(options, (context) => retry(context, order, step, options)),
+    );
+
+  word(
+    'resolve',
+    'Stop retrying a stuck compensation, to settle it by other means.',
+    `${AFTER_RESOLVE}
+
+Example:
+  npx order-saga ops resolve ORD-0190… payment --who ada --why "to be refunded by bank transfer"`,
+  )
+    .argument('<order>', 'an order id, ORD-…')
+    .addArgument(
+      new Argument('<step>', 'the step whose compensation is stuck').choices(
+        STEPS_WITH_COMPENSATION,
+      ),
+    )
+    .action((order: string, step: StepName, options: OperatorsWord) =>
+      run(options, (context) => settle(context, 'resolve', order, step, options)),
+    );
+
+  addStuckRefundCommands(ops, run);
+}

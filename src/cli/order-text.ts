@@ -1,0 +1,163 @@
+import { moneyStatement } from '../domain/money-statement.js';
+import type { NextAction } from '../domain/payment.js';
+import type { RefundDocument, StepDocument } from '../orders/documents.js';
+import { isWaiting } from '../saga/common/index.js';
+import type { SagaStatus } from '../saga/common/index.js';
+import { orderSaga } from '../workflows/order-saga.js';
+import { compensationAdvice, overdueAdvice } from '../client/advice.js';
+import { actorOf, isOverdue, money, stateOf, STATUS_WORDS } from '../client/order.js';
+import type { OrderDocument } from '../client/order.js';
+import { refundLines } from './refund-text.js';
+import { indented, plain, table } from './terminal.js';
+import type { Style, Terminal } from './terminal.js';
+
+const COLOURS: Readonly<Record<SagaStatus, Style>> = {
+  processing: 'cyan',
+  compensating: 'yellow',
+  needs_attention: 'red',
+  confirmed: 'green',
+  cancelled: 'yellow',
+};
+
+export const paintedStatus = (
+  { paint }: Terminal,
+  { status, attention = [] }: Pick<OrderDocument, 'status' | 'attention'>,
+): string => paint(attention.length > 0 ? 'red' : COLOURS[status], STATUS_WORDS[status]);
+
+/** An order as `status` shows it. */
+export function orderLines(
+  terminal: Terminal,
+  order: OrderDocument,
+  refunds: readonly RefundDocument[],
+): readonly string[] {
+  const reason = order.reason === null ? '' : `, ${order.reason}`;
+  const sections = [
+    table(factsOf(order)),
+    table(order.steps.flatMap(stepRows).map((row) => row.map(plain))),
+    order.steps.flatMap(errorLines),
+    order.steps.flatMap((step) => adviceLines(step, order.steps)),
+    refundLines(terminal, refunds),
+    [moneyStatement(order, refunds)],
+    nextLines(order),
+  ].filter((lines) => lines.length > 0);
+  return [
+    `${terminal.paint('bold', order.orderId)}  ${paintedStatus(terminal, order)}${reason}`,
+    ...sections.flatMap((lines, index) => [...(index === 0 ? [] : ['']), ...indented(lines)]),
+  ];
+}
+
+function factsOf(order: OrderDocument): readonly (readonly string[])[] {
+  const { amountRefunded = 0, currency, failure, metadata = {}, cancelRequest } = order;
+  const canceller = cancelRequest?.who ?? cancelRequest?.operator;
+  const by = canceller === undefined ? '' : ` by ${actorOf({ ...cancelRequest, who: canceller })}`;
+  const facts: readonly (readonly [string, string | null | undefined])[] = [
+    ['attention', order.attention?.join(', ')],
+    ['amount', money(order.amount, currency)],
+    ['refunded', amountRefunded > 0 ? money(amountRefunded, currency) : null],
+    ['tenant', order.tenant],
+    ['user', order.userId],
+    ['reference', order.reference],
+    ['items', order.items.map(({ sku, quantity }) => `${quantity} × ${sku}`).join(', ')],
+    ...Object.entries(metadata).map(
+      ([key, value], index) => [index === 0 ? 'metadata' : '', `${key}=${value}`] as const,
+    ),
+    ['payment id', order.paymentId],
+    ['decline code', failure?.declineCode],
+    ['unavailable', failure?.skus?.join(', ')],
+    ['cancel', cancelRequest && `requested at ${cancelRequest.at}${by}`],
+    ['workflow', order.sagaId],
+    ['created', order.createdAt],
+    ['updated', order.updatedAt],
+    ['Web UI', order.temporalUi],
+  ];
+  return facts.flatMap(([name, value]) => (value ? [[name, plain(value)]] : []));
+}
+
+function stepRows(step: StepDocument): readonly (readonly string[])[] {
+  const { name, compensationState, compensationKey, compensationOutcome = '' } = step;
+  // A step that this release does not know may have a compensation.
+  const hasCompensation = !(name in orderSaga.steps) || orderSaga.steps[name]?.compensate;
+  return [
+    [name, stateOf(step), step.key, callsOf(step.attempts)],
+    ...(hasCompensation
+      ? [['  compensation', compensationState, compensationKey, compensationOutcome]]
+      : []),
+    ...(step.interventions ?? []).map((one) => [
+      '',
+      one.action,
+      `${actorOf(one)}: ${one.why}`,
+      one.at,
+    ]),
+  ];
+}
+
+const errorLines = ({ name, lastError, compensationLastError }: StepDocument): readonly string[] =>
+  [
+    ...(lastError ? [`last error of ${name}: ${lastError}`] : []),
+    ...(compensationLastError
+      ? [`last error of the ${name} compensation: ${compensationLastError}`]
+      : []),
+  ].map(plain);
+
+function adviceLines(step: StepDocument, steps: readonly StepDocument[]): readonly string[] {
+  const advice = compensationAdvice(step, steps);
+  return advice === undefined ? [] : [`${plain(step.name)} compensation: ${advice}`];
+}
+
+/** The row of an overdue order may still show a wait that the customer has finished. */
+function nextLines(order: OrderDocument): readonly string[] {
+  if (isOverdue(order)) {
+    return [overdueAdvice(order.status === 'confirmed' ? 'refund' : 'order')];
+  }
+  return isPaymentPending(order) ? pendingPaymentLines(order.orderId, order.nextAction) : [];
+}
+
+export const isPaymentPending = ({ status, steps }: OrderDocument): boolean =>
+  status === 'processing' && steps.some(isWaiting);
+
+/** What to do about a pending payment. Whoever has a client secret can pay or read the payment, so it is not shown. */
+export function pendingPaymentLines(
+  orderId: string,
+  action: NextAction | null | undefined,
+): readonly string[] {
+  switch (action?.type) {
+    case 'redirect':
+      return ['The payment is pending. Send the customer to:', `  ${plain(action.url)}`];
+    case 'client_secret':
+      return [
+        'The payment is pending. Your checkout page must complete it with the client secret:',
+        `  npx order-saga status ${orderId} --json | jq -r .nextAction.clientSecret`,
+        'To get a redirect URL instead, place orders with --return-url.',
+      ];
+    default:
+      return ['The payment is pending. It waits for the customer or the payment provider.'];
+  }
+}
+
+/** Orders one a line, as `list` shows them. New columns go last, for scripts that count them. */
+export function listLines(
+  terminal: Terminal,
+  orders: readonly OrderDocument[],
+  withTenant: boolean,
+): readonly string[] {
+  const head = ['ORDER', 'STATUS', 'AMOUNT', 'USER', 'CREATED', 'REASON', 'REFERENCE'];
+  return table([
+    [...head, ...(withTenant ? ['TENANT'] : []), 'ATTENTION'].map((name) =>
+      terminal.paint('bold', name),
+    ),
+    ...orders.map((order) => [
+      order.orderId,
+      paintedStatus(terminal, order),
+      money(order.amount, order.currency),
+      plain(order.userId ?? '-'),
+      order.createdAt,
+      order.reason ?? '-',
+      plain(order.reference ?? '-'),
+      ...(withTenant ? [order.tenant ?? '-'] : []),
+      plain(order.attention?.join() || '-'),
+    ]),
+  ]);
+}
+
+const callsOf = (attempts: number | undefined): string =>
+  attempts === undefined ? '' : `${attempts} ${attempts === 1 ? 'call' : 'calls'}`;

@@ -1,0 +1,191 @@
+import { isFinal } from '../saga/common/index.js';
+import { hasResolve } from '../client/advice.js';
+import { CallError } from '../client/http.js';
+import { changes, timeOf } from '../client/order.js';
+import type { OrderDocument } from '../client/order.js';
+import { watchOrder } from '../client/watch-order.js';
+import { apiFor, callerOf, demand, demandOperator, orderPath } from './api.js';
+import type { AsOperator, Context } from './api.js';
+import { CommandFailure, EXIT } from './exit-codes.js';
+import type { ExitCode } from './exit-codes.js';
+import {
+  isPaymentPending,
+  listLines,
+  orderLines,
+  paintedStatus,
+  pendingPaymentLines,
+} from './order-text.js';
+import { retryRefundHints } from './refund-text.js';
+import { refundsOf } from './refunds.js';
+import { plain } from './terminal.js';
+
+/** `status`: where an order stands. */
+export async function status(
+  context: Context,
+  orderId: string,
+  options: AsOperator,
+): Promise<ExitCode> {
+  const { terminal } = context;
+  const api = await apiFor(context, callerOf(options));
+  const order = (await demand(api, orderPath(orderId))) as unknown as OrderDocument;
+  if (terminal.json) terminal.out(JSON.stringify(order));
+  else {
+    const refunds = order.status === 'confirmed' ? await refundsOf(api, orderId) : [];
+    for (const line of orderLines(terminal, order, refunds)) terminal.out(line);
+    for (const hint of refunds.flatMap(retryRefundHints)) terminal.note(hint);
+  }
+  for (const step of order.steps) {
+    if (step.compensationState !== 'stuck' || hasResolve(step)) continue;
+    terminal.note(
+      `Once the cause is fixed: npx order-saga ops retry ${orderId} ${step.name} --why "…"`,
+    );
+  }
+  return EXIT.done;
+}
+
+/** `watch`: follows an order to its end, over as many connections as that takes. */
+export async function watch(
+  context: Context,
+  orderId: string,
+  options: AsOperator,
+): Promise<ExitCode> {
+  const { terminal, interrupted } = context;
+  const api = await apiFor(context, callerOf(options));
+  // Asked for first: an unknown order is told as a problem, and an API that is away is not waited for.
+  let last = (await demand(api, orderPath(orderId))) as unknown as OrderDocument;
+  show(undefined, last);
+  if (!isFinal(last.status)) await follow();
+  if (!isFinal(last.status))
+    throw new CommandFailure(EXIT.interrupted, 'Ended by ctrl-c; the order keeps running.');
+  return last.status === 'confirmed' ? EXIT.done : EXIT.notThrough;
+
+  function show(before: OrderDocument | undefined, after: OrderDocument): void {
+    if (terminal.json) {
+      if (before?.updatedAt !== after.updatedAt || changes(before, after).length > 0) {
+        terminal.out(JSON.stringify(after));
+      }
+      return;
+    }
+    if (before === undefined) {
+      terminal.out(`${terminal.paint('bold', orderId)}  ${paintedStatus(terminal, after)}`);
+    }
+    // What had happened before has no time, unless the order says when.
+    for (const { text, at = before && after.updatedAt } of changes(before, after)) {
+      terminal.out(`  ${at === undefined ? ' '.repeat(8) : timeOf(at)}  ${plain(text)}`);
+    }
+    if (isPaymentPending(after) && !(before && isPaymentPending(before))) {
+      for (const line of pendingPaymentLines(orderId, after.nextAction)) terminal.note(line);
+      // An event stream never carries the action.
+      if (before) terminal.note(`For the customer's next step: npx order-saga status ${orderId}`);
+    }
+  }
+
+  async function follow(): Promise<void> {
+    terminal.note('Watching until the order has ended. Ctrl-c does not cancel it.');
+    await watchOrder(
+      { orderId, token: api.token, base: api.base },
+      {
+        onDocument: (document) => {
+          show(last, document);
+          last = document;
+        },
+        onLink: (link) => {
+          if (link === 'lost') terminal.note('The connection is lost; trying again …');
+        },
+      },
+      interrupted,
+    ).catch((error: unknown) => {
+      if (!(error instanceof CallError)) throw error;
+      throw new CommandFailure(EXIT.refused, error.message);
+    });
+  }
+}
+
+export interface CancelOptions extends AsOperator {
+  readonly who?: string;
+}
+
+/** `cancel`: asks for an order to be undone. */
+export async function cancel(
+  context: Context,
+  orderId: string,
+  options: CancelOptions,
+): Promise<ExitCode> {
+  const { terminal } = context;
+  const { who, operator } = options;
+  const api = await apiFor(context, callerOf(options));
+  const answer = await demand(api, `${orderPath(orderId)}/cancel`, {
+    method: 'POST',
+    ...(who !== undefined && { body: { who } }),
+  });
+  if (terminal.json) {
+    terminal.out(JSON.stringify(answer));
+    return EXIT.done;
+  }
+  const hasEnded = answer['status'] === 'cancelled';
+  terminal.out(
+    hasEnded
+      ? `${orderId} is cancelled.`
+      : `${orderId}: the cancel was accepted. The order will be cancelled, unless its workflow has already ended.`,
+  );
+  if (!hasEnded)
+    terminal.note(`Next: npx order-saga watch ${orderId}${operator ? ' --operator' : ''}`);
+  return EXIT.done;
+}
+
+export interface ListOptions extends AsOperator {
+  readonly status?: string;
+  readonly attention?: boolean;
+  readonly user?: string;
+  /** An order id, a reference, a user id or an idempotency key. */
+  readonly search?: string;
+  readonly reference?: string;
+  readonly createdFrom?: string;
+  readonly createdTo?: string;
+  readonly tenant?: string;
+  readonly limit?: number;
+  readonly cursor?: string;
+}
+
+/** A part of a list, newest first. */
+export interface OrderPage {
+  readonly orders: readonly OrderDocument[];
+  /** Null on the last one. */
+  readonly nextCursor: string | null;
+}
+
+/** `list`: a tenant's orders, or for an operator those of all tenants, newest first. */
+export async function list(context: Context, options: ListOptions): Promise<ExitCode> {
+  const { terminal } = context;
+  const { operator = false, search, reference, createdFrom, createdTo, tenant } = options;
+  const api = await apiFor(context, callerOf(options));
+  if (operator) await demandOperator(api);
+  const filters = { q: search, reference, createdFrom, createdTo, tenant };
+  // An operator who is not searching gets the orders that need one.
+  const { status } = options;
+  const isQueue =
+    operator && [status, ...Object.values(filters)].every((value) => value === undefined);
+  const query = new URLSearchParams();
+  const wanted = {
+    ...filters,
+    status: status === 'all' ? undefined : status,
+    attention: isQueue || options.attention ? 'true' : undefined,
+    userId: options.user,
+    limit: options.limit?.toString(),
+    cursor: options.cursor,
+  };
+  for (const [name, value] of Object.entries(wanted)) {
+    if (value !== undefined) query.set(name, value);
+  }
+  const page = (await demand(api, `/orders?${query.toString()}`)) as unknown as OrderPage;
+  if (terminal.json) {
+    terminal.out(JSON.stringify(page));
+    return EXIT.done;
+  }
+  if (page.orders.length === 0) terminal.note('There are no such orders.');
+  else for (const line of listLines(terminal, page.orders, operator)) terminal.out(line);
+  if (page.nextCursor !== null) {
+    terminal.note(`For the next page, run the same command with --cursor ${page.nextCursor}`);
+  }
+  return EXIT.done;
+}

@@ -1,0 +1,162 @@
+import { Command, InvalidArgumentError, Option } from 'commander';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../domain/limits.js';
+import { VERSION } from '../platform/version.js';
+import { SAGA_STATUSES } from '../saga/common/index.js';
+import { collectMetadata, integer } from './arguments.js';
+import { operatorOption, withJson, withKey } from './command.js';
+import type { Run } from './command.js';
+import { addEnvFileOption } from './env-file.js';
+import { EXIT_CODES_HELP } from './exit-codes.js';
+import { addOperatorCommands } from './operator-commands.js';
+import { cancel, list, status, watch } from './orders.js';
+import type { CancelOptions, ListOptions } from './orders.js';
+import { addProcessCommands } from './process-commands.js';
+import { addRefundCommands } from './refund-commands.js';
+import { submit } from './submit.js';
+import type { Submission } from './submit.js';
+
+const SERVERS_HELP = `
+Set ORDER_SAGA_URL to the API's address, ORDER_SAGA_TOKEN to a tenant token, and for operator commands
+ORDER_SAGA_OPERATOR_TOKEN. Commands use the stack that runs on DATA_DIR (default .data) and its first tokens,
+unless DATABASE_URL or TEMPORAL_ADDRESS is set, or ORDER_SAGA_URL names another API.
+Results go to standard output, everything else to standard error. NO_COLOR is respected.`;
+
+/** The whole command line, with the words that teach it. */
+export function createProgram(run: Run): Command {
+  const program = new Command('order-saga')
+    .description('Run Order Saga, and place, refund and inspect orders.')
+    .usage('<command> [options]')
+    .version(VERSION, '--version', 'show the version')
+    .helpOption('-h, --help', 'show help')
+    .helpCommand('help [command]', 'show the help of a command')
+    .addHelpText(
+      'after',
+      `
+Examples:
+  npx order-saga start                                     the whole stack, with its data in .data
+  npx order-saga submit --user ada --amount 1000           an order of 1000 JPY, under a new key
+  npx order-saga submit --user ada --amount 1000 --key k1  run it again to replay the response
+  npx order-saga explain k1                                the records and ledger entries of this key
+  npx order-saga refund ORD-0190… --amount 300             a partial refund
+  npx order-saga list --attention                          the orders that need an operator
+  npx order-saga doctor
+${SERVERS_HELP}
+${EXIT_CODES_HELP}`,
+    );
+  addEnvFileOption(program);
+  addProcessCommands(program, run);
+
+  withKey(withJson(program.command('submit')))
+    .description('Place an order. Repeat it with the same key to get the same order’s outcome.')
+    .requiredOption('-u, --user <id>', 'the user who places the order')
+    .requiredOption(
+      '-a, --amount <n>',
+      'in minor units: 1999 is 19.99 EUR, 1000 is 1000 JPY',
+      integer(1, LARGEST_AMOUNT),
+    )
+    .option('-c, --currency <code>', 'ISO 4217; the API’s default is JPY')
+    .option('-i, --item <sku[=n]>', 'a SKU and its quantity; may be repeated', collectItems)
+    .option(
+      '-p, --payment-method <token>',
+      'a token of the payment provider; the API’s default is pm_ok',
+    )
+    .option('--payment-customer <id>', 'the provider’s customer who owns a saved payment method')
+    .option('--return-url <url>', 'where the customer goes after approving a pending payment')
+    .option('--reference <text>', 'your own order number; it is searchable')
+    .option('-m, --metadata <key=value>', 'stored with the order; may be repeated', collectMetadata)
+    .addHelpText(
+      'after',
+      `
+Examples:
+  npx order-saga submit -u ada -a 1999 -c EUR -i BOOK=2 -i PEN
+  npx order-saga submit -u ada -a 1000 -i SOLD-OUT       charged, out of stock, refunded: exit code 1
+  npx order-saga submit -u ada -a 1000 -p pm_declined    nothing is charged: exit code 1
+  npx order-saga submit -u ada -a 1000 --reference A-17 -m channel=web
+  npx order-saga submit -u ada -a 1000 -p pm_requires_action   pending, with a URL to approve it: exit code 6
+  npx order-saga submit -u ada -a 1000 -k k1 --wait 0    does not wait; repeat it later for the outcome
+
+With ORDER_DEFAULTS=off, as with Stripe, --currency, --item and --payment-method are required.
+If no response came, run the same command with the same key. The order is placed only once.
+The same key with a different order is rejected with 409 idempotency-key-reused and exit code 3.
+${EXIT_CODES_HELP}`,
+    )
+    .action((options: Submission) => run(options, (context) => submit(context, options)));
+
+  withJson(program.command('status'))
+    .argument('<order>', 'an order id, ORD-…')
+    .description('Show an order: its details, steps, errors and refunds, and where the money is.')
+    .addOption(operatorOption())
+    .addHelpText('after', '\nExample:\n  npx order-saga status ORD-0190… --json | jq -r .status')
+    .action((order: string, options: ListOptions) =>
+      run(options, (context) => status(context, order, options)),
+    );
+
+  withJson(program.command('watch'))
+    .argument('<order>', 'an order id, ORD-…')
+    .description('Follow an order until it ends. It reconnects if the connection is lost.')
+    .addOption(operatorOption())
+    .addHelpText('after', EXIT_CODES_HELP)
+    .action((order: string, options: ListOptions) =>
+      run(options, (context) => watch(context, order, options)),
+    );
+
+  withJson(program.command('cancel'))
+    .argument('<order>', 'an order id, ORD-…')
+    .description(
+      'Cancel an open order and compensate its steps. For a confirmed order, use refund.',
+    )
+    .addOption(operatorOption())
+    .option('--who <name>', 'stored with the order')
+    .action((order: string, options: CancelOptions) =>
+      run(options, (context) => cancel(context, order, options)),
+    );
+
+  withJson(program.command('list'))
+    .description(
+      'List or search orders, newest first. --operator alone lists those that need an operator.',
+    )
+    .addOption(
+      new Option('-s, --status <status>', 'only orders with this status').choices([
+        ...SAGA_STATUSES,
+        'all',
+      ]),
+    )
+    .option('--attention', 'only orders that need an operator')
+    .option('-u, --user <id>', 'only orders of this user')
+    .option('-q, --search <text>', 'an exact order id, reference, user id or idempotency key')
+    .option('--reference <text>', 'your own order number')
+    .option('--created-from <time>', 'inclusive: 2026-01-31 (UTC) or 2026-01-31T09:30:00Z')
+    .option('--created-to <time>', 'inclusive, in the same form')
+    .addOption(
+      new Option('-t, --tenant <name>', 'only orders of this tenant; implies --operator').implies({
+        operator: true,
+      }),
+    )
+    .option('-l, --limit <n>', 'the page size', integer(1, 100), 20)
+    .option('--cursor <cursor>', 'the previous page’s nextCursor, with the same filters')
+    .addOption(operatorOption())
+    .addHelpText(
+      'after',
+      `
+Examples:
+  npx order-saga list --status cancelled --user ada --limit 5
+  npx order-saga list --operator --search A-17
+  npx order-saga list --tenant acme --created-from 2026-01-01 --created-to 2026-01-31`,
+    )
+    .action((options: ListOptions) => run(options, (context) => list(context, options)));
+
+  addRefundCommands(program, run);
+  addOperatorCommands(program, run);
+  return program;
+}
+
+/** `SKU` or `SKU=2`, each time one more. */
+function collectItems(
+  value: string,
+  items: Submission['item'] = [],
+): NonNullable<Submission['item']> {
+  const [, sku = '', quantity = '1'] = /^(.+?)(?:=([0-9]+))?$/.exec(value) ?? [];
+  if (sku === '' || sku.endsWith('='))
+    throw new InvalidArgumentError('It must be a SKU with an optional quantity, as in SKU=2.');
+  return [...items, { sku, quantity: integer(1, ORDER_LIMITS.quantity)(quantity) }];
+}

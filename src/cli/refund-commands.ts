@@ -1,0 +1,86 @@
+import { Option } from 'commander';
+import type { Command } from 'commander';
+import { LARGEST_AMOUNT } from '../domain/limits.js';
+import { refundSaga } from '../workflows/refund-saga.js';
+import { AFTER_RESOLVE } from '../client/advice.js';
+import type { AsOperator } from './api.js';
+import { integer } from './arguments.js';
+import { operatorOption, withJson, withKey } from './command.js';
+import type { Run } from './command.js';
+import { EXIT_CODES_HELP } from './exit-codes.js';
+import { listRefunds, listStuckRefunds, refund, settleRefund } from './refunds.js';
+import type { RefundActionOptions, RefundOptions } from './refunds.js';
+
+/** The list is not called `refunds`, because one lost letter would then refund the order. */
+export function addRefundCommands(program: Command, run: Run): void {
+  withKey(withJson(program.command('refund')))
+    .argument('<order>', 'an order id, ORD-…')
+    .description('Refund a confirmed order, fully or partly. The same key is the same refund.')
+    .option(
+      '-a, --amount <n>',
+      'in minor units; default: all that remains',
+      integer(1, LARGEST_AMOUNT),
+    )
+    .option('-r, --reason <text>', 'stored with the refund')
+    .option('--restock', 'release the items; only if nothing remains charged afterwards')
+    .option('--who <name>', 'stored with the refund')
+    .addOption(operatorOption())
+    .addHelpText(
+      'after',
+      `
+Examples:
+  npx order-saga refund ORD-0190… --amount 300 --reason "damaged" --key return-17
+  npx order-saga refund ORD-0190… --restock --operator --who ada
+
+If no response came, run the same command with the same key. A new key makes a second refund.
+${EXIT_CODES_HELP}`,
+    )
+    .action((order: string, options: RefundOptions) =>
+      run(options, (context) => refund(context, order, options)),
+    );
+
+  withJson(program.command('list-refunds'))
+    .argument('<order>', 'an order id, ORD-…')
+    .description('List the refunds of an order, oldest first.')
+    .addOption(operatorOption())
+    .addHelpText('after', '\nExample:\n  npx order-saga list-refunds ORD-0190…')
+    .action((order: string, options: AsOperator) =>
+      run(options, (context) => listRefunds(context, order, options)),
+    );
+}
+
+/** The subcommands of `ops`. */
+export function addStuckRefundCommands(ops: Command, run: Run): void {
+  withJson(ops.command('list-refunds'))
+    .description('List the refunds of all tenants that need an operator, oldest first.')
+    .action((options: object) => run(options, listStuckRefunds));
+
+  const actions = [
+    ['retry', 'Repeat a stuck refund now, under the same key.', 'the payment service is repaired'],
+    [
+      'resolve',
+      `Stop retrying a stuck refund or restock, to settle it by other means. ${AFTER_RESOLVE}`,
+      'to be refunded by bank transfer',
+    ],
+  ] as const;
+  for (const [action, description, why] of actions) {
+    withJson(ops.command(`${action}-refund`))
+      .description(description)
+      .argument('<order>', 'an order id, ORD-…')
+      .argument('<refund>', 'a refund id, REF-…')
+      .addOption(
+        new Option('--step <step>', 'default: the stuck step').choices(
+          Object.keys(refundSaga.steps),
+        ),
+      )
+      .requiredOption('--why <text>', 'the reason, stored with the refund')
+      .option('--who <name>', 'stored beside the name of the token')
+      .addHelpText(
+        'after',
+        `\nExample:\n  npx order-saga ops ${action}-refund ORD-0190… REF-5c1e… --step refund --who ada --why "${why}"`,
+      )
+      .action((orderId: string, refundId: string, options: RefundActionOptions) =>
+        run(options, (context) => settleRefund(context, action, { orderId, refundId }, options)),
+      );
+  }
+}

@@ -1,0 +1,64 @@
+import type { RefundDocument, StepDocument } from '../orders/documents.js';
+import { adviceFor, hasResolve } from '../client/advice.js';
+import { actorOf, money } from '../client/order.js';
+import { plain, table } from './terminal.js';
+import type { Terminal } from './terminal.js';
+
+const COLOURS = { pending: 'cyan', succeeded: 'green', failed: 'red' } as const;
+
+export const paintedRefundStatus = (
+  { paint }: Terminal,
+  { status, needsAttention }: Pick<RefundDocument, 'status' | 'needsAttention'>,
+): string => (needsAttention ? paint('red', 'needs an operator') : paint(COLOURS[status], status));
+
+/** One line for each refund, with its details indented below it. */
+export function refundLines(
+  terminal: Terminal,
+  refunds: readonly RefundDocument[],
+  withOrder = false,
+): readonly string[] {
+  const heads = table(
+    refunds.map((refund) => [
+      ...(withOrder ? [refund.orderId] : []),
+      refund.refundId,
+      paintedRefundStatus(terminal, refund),
+      money(refund.amount, refund.currency),
+      refund.createdAt,
+    ]),
+  );
+  return refunds.flatMap((refund, index) => [
+    heads[index] ?? '',
+    ...detailsOf(refund).map((line) => `  ${plain(line)}`),
+  ]);
+}
+
+function detailsOf({ reason, failureCode, who, operator, steps }: RefundDocument): string[] {
+  const actor = who ?? operator;
+  return [
+    reason && `reason: ${reason}`,
+    actor && `requested by ${actorOf({ who: actor, operator: operator ?? actor })}`,
+    failureCode && `failure code: ${failureCode}`,
+    ...steps.flatMap(stepDetailsOf),
+  ].filter((line): line is string => Boolean(line));
+}
+
+function stepDetailsOf(step: StepDocument): (string | undefined)[] {
+  const { name, state, lastError, interventions = [] } = step;
+  const advice = adviceFor(step, 'state');
+  const isNotable = name === 'restock' || interventions.length > 0 || advice !== undefined;
+  return [
+    isNotable ? `${name}: ${state}` : undefined,
+    lastError && `last error of ${name}: ${lastError}`,
+    ...interventions.map((one) => `${one.action} at ${one.at} by ${actorOf(one)}: ${one.why}`),
+    advice,
+  ];
+}
+
+/** The command that an operator runs next, if the refund has a stuck step that can be retried. */
+export const retryRefundHints = ({ orderId, refundId, steps }: RefundDocument): string[] =>
+  steps
+    .filter((step) => step.state === 'stuck' && !hasResolve(step))
+    .map(
+      ({ name }) =>
+        `Once the cause is fixed: npx order-saga ops retry-refund ${orderId} ${refundId} --step ${name} --why "…"`,
+    );

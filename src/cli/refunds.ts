@@ -1,0 +1,162 @@
+import type { RefundDocument } from '../orders/documents.js';
+import { REFUND_FAILED } from '../orders/refund-responses.js';
+import { AFTER_RESOLVE } from '../client/advice.js';
+import { slugOf } from '../client/http.js';
+import { money } from '../client/order.js';
+import { apiFor, ask, callerOf, demand, demandOperator, orderPath, refused } from './api.js';
+import type { Api, AsOperator, Context, OperatorsWord } from './api.js';
+import { CommandFailure, EXIT } from './exit-codes.js';
+import type { ExitCode } from './exit-codes.js';
+import { keyedJson, postOnce } from './keyed-request.js';
+import type { KeyedOptions, KeyedResponse } from './keyed-request.js';
+import { paintedRefundStatus, refundLines, retryRefundHints } from './refund-text.js';
+import { plain } from './terminal.js';
+import type { Terminal } from './terminal.js';
+
+export interface RefundOptions extends KeyedOptions, AsOperator {
+  /** Minor units. Default: all that remains. */
+  readonly amount?: number;
+  readonly reason?: string;
+  readonly restock?: boolean;
+  readonly who?: string;
+}
+
+/** The most that `GET /refunds/needing-attention` returns. */
+const MAX_STUCK_REFUNDS = 100;
+
+const refundPath = (orderId: string, refundId: string): string =>
+  `${orderPath(orderId)}/refunds/${encodeURIComponent(refundId)}`;
+
+/** `refund`: refunds a confirmed order, or reports the refund that the key has already made. */
+export async function refund(
+  context: Context,
+  orderId: string,
+  options: RefundOptions,
+): Promise<ExitCode> {
+  const { terminal } = context;
+  const { amount, reason, restock, who, wait } = options;
+  const api = await apiFor(context, callerOf(options));
+  const request = { path: `${orderPath(orderId)}/refunds`, body: { amount, reason, restock, who } };
+  const response = await postOnce(api, terminal, request, options);
+  const isRejected = slugOf(response.json) === REFUND_FAILED.slug;
+  if (response.status >= 400 && !isRejected) throw refused(api, response);
+
+  // A stored response never changes, but a refund can fail after it has succeeded.
+  const current = await readRefund(api, orderId, String(response.json['refundId']));
+  const reported = isRejected ? 'failed' : response.status === 201 ? 'succeeded' : 'pending';
+  const status = current?.status ?? reported;
+  if (terminal.json) terminal.out(JSON.stringify({ ...keyedJson(response), refund: current }));
+  else show(terminal, response, status, current);
+  if (status === 'failed') return EXIT.notThrough;
+  return status === 'pending' && wait > 0 ? EXIT.unfinished : EXIT.done;
+}
+
+/** @returns null if it cannot be read. The command has its response already, and must not fail now. */
+async function readRefund(
+  api: Api,
+  orderId: string,
+  refundId: string,
+): Promise<RefundDocument | null> {
+  try {
+    return (await demand(api, refundPath(orderId, refundId))) as RefundDocument;
+  } catch (error) {
+    if (error instanceof CommandFailure) return null;
+    throw error;
+  }
+}
+
+function show(
+  terminal: Terminal,
+  { key, json, isReplayed }: KeyedResponse,
+  status: RefundDocument['status'],
+  current: RefundDocument | null,
+): void {
+  const { out, note, paint } = terminal;
+  const { amount, currency } = current ?? json;
+  const word = paintedRefundStatus(terminal, current ?? { status, needsAttention: false });
+  const code = current?.failureCode ? `, ${plain(current.failureCode)}` : '';
+  out(`${paint('bold', String(json['refundId']))}  ${word}${code}`);
+  out(`  order     ${String(json['orderId'])}`);
+  if (typeof amount === 'number') out(`  amount    ${money(amount, String(currency))}`);
+  out(`  key       ${key}`);
+  if (isReplayed) out('  replayed  the key was used before, so no second refund was made');
+  if (status === 'failed') note('The money was not returned. To try again, use a new key.');
+  if (status === 'pending') note(`For its outcome, run the same command with --key ${key}`);
+  if (current !== null) for (const hint of retryRefundHints(current)) note(hint);
+}
+
+/** An order's refunds, oldest first. An API of an earlier release has none. */
+export async function refundsOf(api: Api, orderId: string): Promise<readonly RefundDocument[]> {
+  const response = await ask(api, `${orderPath(orderId)}/refunds`);
+  if (response.status === 404) return [];
+  if (response.status >= 400) throw refused(api, response);
+  return response.json['refunds'] as readonly RefundDocument[];
+}
+
+/** `list-refunds`: the refunds of one order. */
+export async function listRefunds(
+  context: Context,
+  orderId: string,
+  options: AsOperator,
+): Promise<ExitCode> {
+  const api = await apiFor(context, callerOf(options));
+  const { refunds } = await demand(api, `${orderPath(orderId)}/refunds`);
+  return showList(context.terminal, refunds as RefundDocument[], false);
+}
+
+/** `ops list-refunds`: the refunds of all tenants that need an operator. */
+export async function listStuckRefunds(context: Context): Promise<ExitCode> {
+  const api = await apiFor(context, 'operator');
+  await demandOperator(api);
+  const refunds = (await demand(api, '/refunds/needing-attention'))['refunds'] as RefundDocument[];
+  if (refunds.length >= MAX_STUCK_REFUNDS) {
+    context.terminal.note(`These are the oldest ${refunds.length}. There may be more.`);
+  }
+  return showList(context.terminal, refunds, true);
+}
+
+function showList(
+  terminal: Terminal,
+  refunds: readonly RefundDocument[],
+  withOrder: boolean,
+): ExitCode {
+  if (terminal.json) {
+    terminal.out(JSON.stringify({ refunds }));
+    return EXIT.done;
+  }
+  if (refunds.length === 0) terminal.note('There are no such refunds.');
+  for (const line of refundLines(terminal, refunds, withOrder)) terminal.out(line);
+  const [hint] = refunds.flatMap(retryRefundHints);
+  if (hint !== undefined) terminal.note(hint);
+  return EXIT.done;
+}
+
+export interface RefundActionOptions extends OperatorsWord {
+  /** Default: the stuck step. */
+  readonly step?: string;
+}
+
+/** `ops retry-refund` and `ops resolve-refund`. */
+export async function settleRefund(
+  context: Context,
+  action: 'retry' | 'resolve',
+  { orderId, refundId }: Pick<RefundDocument, 'orderId' | 'refundId'>,
+  { who, why, step }: RefundActionOptions,
+): Promise<ExitCode> {
+  const { terminal } = context;
+  const api = await apiFor(context, 'operator');
+  const path = `${refundPath(orderId, refundId)}/${action}`;
+  const response = await ask(api, path, { method: 'POST', body: { who, why, step } });
+  if (response.status >= 400) throw refused(api, response, 'order or refund');
+  if (terminal.json) {
+    terminal.out(JSON.stringify(response.json));
+    return EXIT.done;
+  }
+  terminal.out(
+    action === 'retry'
+      ? `${refundId}: the stuck call is repeated now, under the same key.`
+      : `${refundId}: the resolve is stored. ${AFTER_RESOLVE}`,
+  );
+  terminal.note(`Next: npx order-saga list-refunds ${orderId} --operator`);
+  return EXIT.done;
+}

@@ -1,0 +1,98 @@
+import { parseConfig } from '../platform/config.js';
+import type { Config, Credential, Environment } from '../platform/config.js';
+import { temporalConfig } from '../platform/temporal/connect.js';
+import { roleEnvironment } from '../launcher/environment.js';
+import { findStack } from '../launcher/stack-file.js';
+import { CommandFailure, EXIT } from './exit-codes.js';
+
+/** Where the servers are that a command is about. */
+export interface Surroundings {
+  readonly config: Config;
+  /** The environment of a role there, for libraries that read it themselves. */
+  readonly env: Environment;
+  /** Base address of the API. */
+  readonly api: string;
+  /** The data folder of the stack that was found; undefined where the environment says where all is. */
+  readonly stackFolder: string | undefined;
+}
+
+/** An environment with one of these is about servers elsewhere, whatever runs on DATA_DIR. */
+const SERVERS = ['DATABASE_URL', 'TEMPORAL_ADDRESS'];
+
+export const isSet = (env: Environment, name: string): boolean => (env[name] ?? '').trim() !== '';
+
+/**
+ * The local stack, or else the servers that the environment names.
+ *
+ * @throws ConfigError, CommandFailure if neither knows an API.
+ */
+export async function findSurroundings(env: Environment): Promise<Surroundings> {
+  const local = await findLocalStack(env);
+  if (local !== undefined) return local;
+  const config = parseConfig(env);
+  if (!['ORDER_SAGA_URL', ...SERVERS].some((name) => isSet(env, name))) {
+    throw new CommandFailure(EXIT.usage, `No stack runs on ${config.dataDir}.`, {
+      todo: 'Start one here with "npx order-saga start", or set ORDER_SAGA_URL and ORDER_SAGA_TOKEN.',
+    });
+  }
+  const api = config.orderSagaUrl ?? `http://127.0.0.1:${config.port}`;
+  return { config, env, api, stackFolder: undefined };
+}
+
+/** The stack on DATA_DIR, unless the environment names other servers or another API. @throws ConfigError */
+export async function findLocalStack(env: Environment): Promise<Surroundings | undefined> {
+  if (SERVERS.some((name) => isSet(env, name))) return undefined;
+  const { dataDir, orderSagaUrl } = parseConfig(env);
+  const stack = await findStack(dataDir);
+  const api = stack?.roles.api?.url;
+  if (stack === undefined || api === undefined) return undefined;
+  if (orderSagaUrl !== undefined && canonical(orderSagaUrl) !== canonical(api)) return undefined;
+  const joined = roleEnvironment(env, stack.env);
+  // Its own address, not ORDER_SAGA_URL: "localhost" may resolve to another server, which must not get its tokens.
+  return { config: parseConfig(joined), env: joined, api, stackFolder: stack.dataDir };
+}
+
+function canonical(address: string): string {
+  const url = new URL(address);
+  if (['localhost', '0.0.0.0'].includes(url.hostname)) url.hostname = '127.0.0.1';
+  return url.href;
+}
+
+/**
+ * The servers behind the API that an environment leaves out though it says where others are. They would be looked for
+ * on this machine, whose books are those of other orders.
+ */
+export function unnamedServers({ env, stackFolder }: Surroundings): readonly string[] {
+  if (stackFolder !== undefined) return [];
+  // A profile may name it, too.
+  const { address } = temporalConfig(env).connectionOptions;
+  const services = ['PAYMENT_URL', 'INVENTORY_URL'].filter((name) => !isSet(env, name));
+  return address === undefined ? ['TEMPORAL_ADDRESS', ...services] : services;
+}
+
+/** Whose token a call shows. */
+export type Caller = 'tenant' | 'operator';
+
+/**
+ * The token for a call: the one that is set, or else the first of the stack on this machine.
+ *
+ * @throws CommandFailure where there is none.
+ */
+export function credentialOf({ config, stackFolder }: Surroundings, caller: Caller): Credential {
+  const isTenant = caller === 'tenant';
+  const token = isTenant ? config.orderSagaToken : config.orderSagaOperatorToken;
+  const keys = isTenant ? config.apiKeys : config.operatorKeys;
+  if (token !== undefined) {
+    return { token, name: keys.find((key) => key.token === token)?.name ?? '' };
+  }
+  const [first] = stackFolder === undefined ? [] : keys;
+  if (first !== undefined) return first;
+  const variable = isTenant ? 'ORDER_SAGA_TOKEN' : 'ORDER_SAGA_OPERATOR_TOKEN';
+  throw new CommandFailure(
+    EXIT.usage,
+    `No token of ${isTenant ? 'a tenant' : 'an operator'} is known.`,
+    {
+      todo: `Set ${variable}. An operator of the API makes one with "npx order-saga clients add NAME${isTenant ? '' : ' --operator'}".`,
+    },
+  );
+}

@@ -1,0 +1,68 @@
+import type pg from 'pg';
+import { required } from '../platform/config.js';
+import { createPool, isNotMigrated } from '../platform/postgres/pool.js';
+import {
+  levelOf,
+  NEWEST_LEVEL,
+  olderConnections,
+  raiseLevel,
+  workflowVersionAt,
+} from '../platform/postgres/upgrade-level.js';
+import { reasonOf } from '../saga/common/index.js';
+import type { Context } from './api.js';
+import { CommandFailure, EXIT } from './exit-codes.js';
+import type { ExitCode } from './exit-codes.js';
+import { findSurroundings } from './surroundings.js';
+
+export interface UpgradeOptions {
+  readonly force?: boolean;
+}
+
+/** `upgrade`: raises the deployment to the newest level. */
+export async function upgrade(
+  { env, terminal }: Context,
+  { force = false }: UpgradeOptions,
+): Promise<ExitCode> {
+  const { config } = await findSurroundings(env);
+  const pool = createPool({
+    connectionString: required('DATABASE_URL', config.databaseUrl),
+    max: 1,
+    applicationName: 'order-saga upgrade',
+    onIdleError: () => undefined,
+  });
+  try {
+    const before = await levelOf(pool);
+    if (before < NEWEST_LEVEL && !force) await requireNoOlderProcess(pool, before);
+    const isChanged = await raiseLevel(pool);
+    const level = Math.max(before, NEWEST_LEVEL);
+    const workflowVersion = workflowVersionAt(level);
+    const text = `The deployment is ${isChanged ? 'now' : 'already'} at level ${level}. New orders start on workflow version ${workflowVersion}.`;
+    terminal.out(terminal.json ? JSON.stringify({ workflowVersion, level, isChanged }) : text);
+    return EXIT.done;
+  } catch (error) {
+    if (error instanceof CommandFailure) throw error;
+    const todo = isNotMigrated(error)
+      ? 'Run "npx order-saga migrate" first.'
+      : 'Check DATABASE_URL.';
+    throw new CommandFailure(EXIT.unreachable, `The level is unchanged: ${reasonOf(error)}`, {
+      todo,
+    });
+  } finally {
+    await pool.end();
+  }
+}
+
+async function requireNoOlderProcess(pool: pg.Pool, level: number): Promise<void> {
+  const found = (await olderConnections(pool)).map(
+    ({ name, address, count }) =>
+      `"${name}" (${count} ${count === 1 ? 'connection' : 'connections'}${address === null ? '' : ` from ${address}`})`,
+  );
+  if (found.length === 0) return;
+  throw new CommandFailure(
+    EXIT.refused,
+    `The level stays at ${level}, because an older API or worker is connected to the database: ${found.join(', ')}.`,
+    {
+      todo: 'Replace every API and worker with this release, and try again. If none is left, pass --force.',
+    },
+  );
+}

@@ -1,0 +1,51 @@
+/** What the CLI and the console tell an operator to do. It follows the runbook in docs/operations.md. */
+import type { Attention } from '../domain/attention.js';
+import { isKnownCharged } from '../domain/money-statement.js';
+import type { PersistentField, StepRecord } from '../saga/common/index.js';
+
+const ATTENTION_LABELS: Readonly<Record<string, string>> = {
+  'compensation-stuck': 'Compensation stuck',
+  'refund-stuck': 'Refund stuck',
+  overdue: 'Overdue',
+} satisfies Record<Attention, string>;
+
+/** A newer API may send a value that this release does not know. */
+export const attentionLabel = (value: string): string => ATTENTION_LABELS[value] ?? value;
+
+export const overdueAdvice = (subject: 'order' | 'refund'): string =>
+  `${subject === 'order' ? 'The order' : 'A refund'} is open past all its deadlines. Check that a worker is running, and look for a failing workflow task in the Temporal Web UI. Do not pay by hand: the workflow resumes once the cause is fixed.`;
+
+export const AFTER_RESOLVE =
+  'Wait until the step is no longer stuck. If it is done, the service has settled it. If it is resolved, settle it by hand, but check the provider first if its outcome is unknown or if nothing may have been charged.';
+
+/** Once a resolve is stored, the API rejects any other action on the step. */
+export const hasResolve = ({ interventions = [] }: StepRecord): boolean =>
+  interventions.some(({ action }) => action === 'resolve');
+
+/** As `adviceFor`. A payment's compensation also runs if nothing was charged, and then nothing is owed. */
+export function compensationAdvice(
+  step: StepRecord,
+  steps: readonly StepRecord[],
+): string | undefined {
+  return step.name === 'payment' && step.compensationState === 'resolved' && !isKnownCharged(steps)
+    ? 'The payment is not known to have been charged. Check the provider: cancel it if it is pending or only held, and pay by hand only if it was charged and not refunded.'
+    : adviceFor(step, 'compensationState');
+}
+
+/** @returns what to do about a call that was resolved or whose result is lost, or undefined for any other call. */
+export function adviceFor(step: StepRecord, field: PersistentField): string | undefined {
+  const isMoney = step.name === 'payment' || step.name === 'refund';
+  const state = step[field];
+  if (state === 'unknown' || (state === 'resolved' && step.outcomeUnknown)) {
+    return isMoney
+      ? 'The outcome is unknown. Check the provider once calls in flight have ended, and pay by hand only if it has not returned the money.'
+      : 'The outcome is unknown. Check the service once calls in flight have ended, and settle it by hand only if no call took effect.';
+  }
+  const act = isMoney ? 'return the money by hand' : 'settle it by hand';
+  if (state === 'resolved') return `Unless someone already has, ${act}.`;
+  if (!hasResolve(step)) return undefined;
+  if (state === 'done') return `The service succeeded before the resolve. Do not ${act}.`;
+  return state === 'stuck'
+    ? `A resolve is stored, but a call may be in flight. Do not ${act} while the step is stuck.`
+    : undefined;
+}

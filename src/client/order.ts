@@ -1,0 +1,113 @@
+import { isHold } from '../domain/money-statement.js';
+import { formatMoney } from '../domain/money.js';
+import type { OrderDocument as CurrentDocument, StepDocument } from '../orders/documents.js';
+import { isFinal, isWaiting } from '../saga/common/index.js';
+import type { Intervention, SagaStatus, StepRecord } from '../saga/common/index.js';
+import { labelsOf } from '../workflows/order-saga.js';
+
+/** The fields that an API of the first release does not send. */
+type LaterField =
+  | 'attention'
+  | 'tenant'
+  | 'reference'
+  | 'metadata'
+  | 'amountRefunded'
+  | 'paymentId'
+  | 'nextAction'
+  | 'failure'
+  | 'cancelRequest';
+
+/** An order as `GET /orders/{orderId}` shows it. */
+export type OrderDocument = Omit<CurrentDocument, LaterField> &
+  Partial<Pick<CurrentDocument, LaterField>>;
+
+export const STATUS_WORDS: Readonly<Record<SagaStatus, string>> = {
+  processing: 'processing',
+  compensating: 'undoing',
+  needs_attention: 'needs a person',
+  confirmed: 'confirmed',
+  cancelled: 'cancelled',
+};
+
+/** 1999 EUR in minor units → "€19.99", as the reader writes money. */
+export const money = (amountMinor: number, currency: string): string =>
+  formatMoney(amountMinor, currency, []);
+
+/** Who acted, with the token's name if they gave another one. */
+export const actorOf = ({ who, operator = who }: Pick<Intervention, 'who' | 'operator'>): string =>
+  operator === who ? who : `${who} (token ${operator})`;
+
+/** A step's state, or `waiting` while it waits for an outside event. */
+export const stateOf = (step: StepRecord | undefined): string =>
+  step?.state === 'running' && isWaiting(step) ? 'waiting' : (step?.state ?? 'pending');
+
+/** A step's verbs in this order. With manual capture the payment is a hold, until the capture may have charged it. */
+export function verbsOf(steps: readonly StepDocument[], name: string): ReturnType<typeof labelsOf> {
+  const capture = steps.find((step) => step.name === 'capture');
+  if (name !== 'payment' || capture === undefined) return labelsOf(name);
+  if (isHold(steps)) return { run: 'Authorize', compensate: 'Release hold' };
+  const isCharged =
+    capture.state === 'done' || steps.some((step) => step.compensationOutcome === 'refunded');
+  return { run: 'Authorize', compensate: isCharged ? 'Refund' : 'Release hold or refund' };
+}
+
+export const isOverdue = (order: OrderDocument | undefined): boolean =>
+  order?.attention?.includes('overdue') === true;
+
+export interface Change {
+  readonly text: string;
+  /** ISO 8601, where the order says when; most changes were when they were seen. */
+  readonly at?: string;
+}
+
+/** What has changed between two states of an order, in words; all that has happened, where there is no first. */
+export function changes(
+  before: OrderDocument | undefined,
+  after: OrderDocument,
+): readonly Change[] {
+  const earlier = ({ name }: StepRecord): StepRecord | undefined =>
+    before?.steps.find((step) => step.name === name);
+  const status = after.status === (before?.status ?? 'processing') ? [] : [endOf(after)];
+  const forward = after.steps.flatMap((step) =>
+    stateOf(step) === stateOf(earlier(step))
+      ? []
+      : [{ text: `${verbsOf(after.steps, step.name).run} ${stateOf(step)}, key ${step.key}` }],
+  );
+  // Undos run newest first.
+  const back = [...after.steps].reverse().flatMap((step) => {
+    const undo = verbsOf(after.steps, step.name).compensate;
+    const said = step.interventions?.slice(earlier(step)?.interventions?.length ?? 0) ?? [];
+    const isChanged = step.compensationState !== (earlier(step)?.compensationState ?? 'none');
+    const doubt = step.outcomeUnknown ? ' (outcome unknown)' : '';
+    return [
+      ...said.map((one) => ({
+        text: `${actorOf(one)} asked to ${one.action} the ${undo}: ${one.why}`,
+        at: one.at,
+      })),
+      ...(isChanged
+        ? [{ text: `${undo} ${step.compensationState}${doubt}, key ${step.compensationKey}` }]
+        : []),
+    ];
+  });
+  const overdue = isOverdue(after) && !isOverdue(before) ? [{ text: 'Order overdue' }] : [];
+  return after.status === 'compensating'
+    ? [...forward, ...status, ...back, ...overdue]
+    : [...forward, ...back, ...status, ...overdue];
+}
+
+function endOf(order: OrderDocument): Change {
+  const { status, reason, updatedAt } = order;
+  const text = `Order ${STATUS_WORDS[status]}${reason === null ? '' : `, ${reason}`}`;
+  return isFinal(status) ? { text, at: updatedAt } : { text };
+}
+
+/** The time of day, with the date where that is another day's. */
+export function timeOf(moment: string | Date): string {
+  const date = new Date(moment);
+  const isToday = date.toDateString() === new Date().toDateString();
+  return date.toLocaleString(undefined, {
+    ...(isToday ? {} : { dateStyle: 'short' }),
+    timeStyle: 'medium',
+    hourCycle: 'h23',
+  });
+}

@@ -1,0 +1,122 @@
+/** The orders and refunds that need an operator. */
+import { attentionLabel } from '../client/advice.js';
+import { need } from './api.js';
+import type { RefundDocument } from './documents.js';
+import { Failure, Time } from './labels.js';
+import { OrderLink } from './order-list.js';
+import type { ListedOrders } from './order-list.js';
+import { LINKS } from './route.js';
+import { stuckCompensations, stuckRefundSteps } from './stuck.js';
+import type { Stuck } from './stuck.js';
+import { usePolled } from './use-polled.js';
+import type { Polled } from './use-polled.js';
+
+const REFRESH_MS = 5_000;
+/** The most that the API returns of each kind. */
+const LIMIT = 100;
+const ORDERS = `/orders?attention=true&limit=${LIMIT}`;
+
+interface Case {
+  readonly orderId: string;
+  readonly createdAt: string;
+  readonly attention: readonly string[];
+  readonly stuck: readonly Stuck[];
+}
+
+export interface Attention {
+  /** Oldest first. */
+  readonly cases: readonly Case[];
+  readonly hasMore: boolean;
+}
+
+export function useAttention(token: string): Polled<Attention> {
+  const load = async (signal: AbortSignal): Promise<Attention> => {
+    const [{ orders, nextCursor }, { refunds }] = await Promise.all([
+      need<ListedOrders>(ORDERS, { token, signal }),
+      need<{ refunds: readonly RefundDocument[] }>('/refunds/needing-attention', { token, signal }),
+    ]);
+    const byOrder = new Map<string, Case>(
+      orders.map((order) => [order.orderId, { ...order, stuck: stuckCompensations(order) }]),
+    );
+    for (const refund of refunds) {
+      // After a restore, a refund's order may be missing for a while.
+      const known = byOrder.get(refund.orderId) ?? {
+        ...refund,
+        attention: ['refund-stuck'],
+        stuck: [],
+      };
+      byOrder.set(refund.orderId, {
+        ...known,
+        stuck: [...known.stuck, ...stuckRefundSteps(refund)],
+      });
+    }
+    const cases = [...byOrder.values()];
+    cases.sort((one, other) => one.createdAt.localeCompare(other.createdAt));
+    return { cases, hasMore: nextCursor !== null || refunds.length === LIMIT };
+  };
+  return usePolled(token, load, () => REFRESH_MS);
+}
+
+/** The number for the tab. A failed load must not look like zero. */
+export function AttentionCount({ data, failure }: Polled<Attention>) {
+  if (failure !== '') return <span class="badge calm">unknown</span>;
+  if (data === undefined) return null;
+  return (
+    <span class={`badge ${data.cases.length > 0 ? 'bad' : 'calm'}`}>
+      {data.cases.length}
+      {data.hasMore && '+'}
+    </span>
+  );
+}
+
+export function AttentionPage({ data, failure }: Polled<Attention>) {
+  return (
+    <>
+      <h1>Needs an operator</h1>
+      <p class="quiet">
+        Orders that are overdue, or whose compensation or refund is stuck, oldest first. Open one to
+        see what to do.
+      </p>
+      <Failure text={failure} />
+      {data?.cases.length === 0 && failure === '' && (
+        <p class="card quiet">Nothing needs an operator.</p>
+      )}
+      {data !== undefined && data.cases.length > 0 && (
+        <table class="list">
+          <thead>
+            <tr>
+              <th>Order</th>
+              <th>Why</th>
+              <th>What is stuck</th>
+              <th>Last error</th>
+              <th>Created</th>
+            </tr>
+          </thead>
+          <tbody>
+            {data.cases.map(({ orderId, createdAt, attention, stuck }) => (
+              <tr key={orderId}>
+                <td>
+                  <OrderLink orderId={orderId} />
+                </td>
+                <td>
+                  <span class="badge bad">{attention.map(attentionLabel).join(' · ')}</span>
+                </td>
+                <td class="main">{stuck.map(({ name }) => name).join(', ')}</td>
+                <td>{stuck.flatMap(({ lastError }) => lastError ?? []).join('; ')}</td>
+                <td>
+                  <Time at={createdAt} />
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+      {data?.hasMore === true && (
+        <p>
+          This page has at most {LIMIT} orders and {LIMIT} refunds.{' '}
+          <a href={LINKS.orders({ attention: 'true' })}>List all these orders</a>.
+        </p>
+      )}
+    </>
+  );
+}

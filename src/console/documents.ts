@@ -1,0 +1,14 @@
+/** What the API returns. */
+export type { OrderDocument, RefundDocument, StepDocument } from '../orders/documents.js';
+
+/** The fields of a webhook delivery that the console shows. */
+export interface DeliveryDocument {
+  readonly type: string;
+  readonly url: string;
+  readonly status: 'pending' | 'succeeded' | 'failed';
+  readonly attempts: number;
+  readonly lastStatusCode: number | null;
+  readonly lastError: string | null;
+  readonly createdAt: string;
+  readonly lastAttemptAt: string | null;
+}

@@ -1,0 +1,214 @@
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { moneyStatement } from '../domain/money-statement.js';
+import { need } from './api.js';
+import type { OrderDocument } from './documents.js';
+import { Failure, Status, STATUSES, Time } from './labels.js';
+import { LINKS, queryString } from './route.js';
+import { tokenOf } from './tokens.js';
+import type { Tokens } from './tokens.js';
+import { usePolled } from './use-polled.js';
+
+const REFRESH_MS = 5_000;
+
+export interface ListedOrders {
+  readonly orders: readonly OrderDocument[];
+  readonly nextCursor: string | null;
+}
+
+interface OrderListProps {
+  readonly tokens: Tokens;
+  /** The search, the filters and the cursor, from the page's URL. */
+  readonly query: URLSearchParams;
+}
+
+export function OrderList({ tokens, query }: OrderListProps) {
+  const token = tokenOf(tokens);
+  const isOperator = tokens.operator !== '';
+  const value = (name: string): string => query.get(name) ?? '';
+  const filters = {
+    q: value('q'),
+    status: value('status'),
+    attention: value('attention'),
+    from: value('from'),
+    to: value('to'),
+    tenant: isOperator ? value('tenant') : '',
+  };
+  const { from, to, ...others } = filters;
+  const cursor = value('cursor');
+  const path = `/orders${queryString({
+    ...others,
+    createdFrom: localTime(from, '00:00:00.000'),
+    createdTo: localTime(to, '23:59:59.999'),
+    cursor,
+  })}`;
+  const { data, failure, reload } = usePolled(
+    `${token} ${path}`,
+    (signal) => need<ListedOrders>(path, { token, signal }),
+    () => REFRESH_MS,
+  );
+
+  const form = useFilledForm(filters);
+  const apply = (): void => {
+    const fields = [...new FormData(form.current ?? undefined)] as [string, string][];
+    location.hash = LINKS.orders(
+      Object.fromEntries(fields.map(([name, text]) => [name, text.trim()])),
+    );
+  };
+  const isFiltered = queryString(filters) !== '';
+  return (
+    <>
+      <h1>Orders</h1>
+      <form
+        role="search"
+        ref={form}
+        onSubmit={(event) => {
+          event.preventDefault();
+          apply();
+          reload();
+        }}
+      >
+        <div class="search">
+          <input
+            type="search"
+            name="q"
+            aria-label="Search"
+            placeholder="Order ID, reference, user or idempotency key"
+          />
+          <button type="submit" class="primary">
+            Search
+          </button>
+        </div>
+        <div class="fields filters">
+          <label>
+            Status
+            <select name="status" onChange={apply}>
+              <option value="">Any</option>
+              {Object.entries(STATUSES).map(([status, [label]]) => (
+                <option key={status} value={status}>
+                  {label}
+                </option>
+              ))}
+            </select>
+          </label>
+          <label>
+            Needs an operator
+            <select name="attention" onChange={apply}>
+              <option value="">Any</option>
+              <option value="true">Yes</option>
+              <option value="false">No</option>
+            </select>
+          </label>
+          {isOperator && (
+            <label>
+              Tenant
+              <input name="tenant" placeholder="All" onChange={apply} />
+            </label>
+          )}
+          <label>
+            Created from
+            <input type="date" name="from" max="9999-12-31" onChange={apply} />
+          </label>
+          <label>
+            Created to
+            <input type="date" name="to" max="9999-12-31" onChange={apply} />
+          </label>
+          {isFiltered && <a href={LINKS.orders()}>Clear filters</a>}
+        </div>
+      </form>
+      <Failure text={failure} />
+      {data === undefined && failure === '' && <p class="quiet">Loading…</p>}
+      {data?.orders.length === 0 && (
+        <p class="card quiet">
+          {isFiltered ? 'No orders match.' : 'No orders yet.'}
+          {filters.q !== '' && ' The search needs the whole value, exactly as it was sent.'}
+        </p>
+      )}
+      {data !== undefined && data.orders.length > 0 && (
+        <OrderTable orders={data.orders} hasTenants={isOperator} />
+      )}
+      <div class="buttons end">
+        {cursor !== '' && (
+          <a class="button" href={LINKS.orders(filters)}>
+            Newest
+          </a>
+        )}
+        {typeof data?.nextCursor === 'string' && (
+          <a class="button" href={LINKS.orders({ ...filters, cursor: data.nextCursor })}>
+            Older
+          </a>
+        )}
+      </div>
+    </>
+  );
+}
+
+interface OrderTableProps {
+  readonly orders: readonly OrderDocument[];
+  readonly hasTenants: boolean;
+}
+
+function OrderTable({ orders, hasTenants }: OrderTableProps) {
+  return (
+    <table class="list">
+      <thead>
+        <tr>
+          <th>Order</th>
+          <th>Status</th>
+          <th>Payment</th>
+          <th>Reference</th>
+          <th>User</th>
+          {hasTenants && <th>Tenant</th>}
+          <th>Created</th>
+        </tr>
+      </thead>
+      <tbody>
+        {orders.map((order) => (
+          <tr key={order.orderId}>
+            <td>
+              <OrderLink orderId={order.orderId} />
+            </td>
+            <td>
+              <Status order={order} />
+            </td>
+            <td class="main">{moneyStatement(order)}</td>
+            <td data-label="Reference">
+              {order.reference !== null && <bdi>{order.reference}</bdi>}
+            </td>
+            <td data-label="User">{order.userId !== null && <bdi>{order.userId}</bdi>}</td>
+            {hasTenants && <td data-label="Tenant">{order.tenant}</td>}
+            <td>
+              <Time at={order.createdAt} />
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+/** The start of an id is a timestamp, so its end tells orders apart. */
+export function OrderLink({ orderId }: { readonly orderId: string }) {
+  return (
+    <a class="order-link" href={LINKS.order(orderId)} title={orderId}>
+      <code>ORD-…{orderId.slice(-8)}</code>
+    </a>
+  );
+}
+
+/** Fills a form whenever the values change. Its fields stay uncontrolled, so a refresh of the list keeps what is typed. */
+function useFilledForm(values: Readonly<Record<string, string>>) {
+  const form = useRef<HTMLFormElement>(null);
+  useLayoutEffect(() => {
+    for (const [name, value] of Object.entries(values)) {
+      const field = form.current?.elements.namedItem(name) as HTMLInputElement | null;
+      if (field !== null && field.value !== value) field.value = value;
+    }
+  }, Object.values(values));
+  return form;
+}
+
+/** The list shows local times, so a date means the reader's own day. The API explains what is wrong with any other text. */
+function localTime(date: string, time: string): string {
+  const moment = new Date(`${date}T${time}`);
+  return Number.isNaN(moment.getTime()) ? date : moment.toISOString();
+}

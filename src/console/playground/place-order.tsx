@@ -1,0 +1,203 @@
+import type { TargetedEvent } from 'preact';
+import { useRef, useState } from 'preact/hooks';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
+import { reasonOf } from '../../saga/common/index.js';
+import { newKey } from '../../client/http.js';
+import { useKept } from '../kept.js';
+import { Failure } from '../labels.js';
+import { LINKS } from '../route.js';
+import { pressOnce, SendButton } from '../send-button.js';
+import type { Tokens } from '../tokens.js';
+import { EXPERIMENTS, setFault } from './experiments.js';
+import type { Experiment } from './experiments.js';
+import { isOpenAfter, isSame, placeOrder, placingOf, post, postAll } from './placing.js';
+import type { Attempt, Placing, Result, Sent } from './placing.js';
+import { Responses } from './responses.js';
+
+const MAX_ATTEMPTS = 30;
+const AT_ONCE = 20;
+/** With `ORDER_DEFAULTS=off`, the API does not fill these in. */
+const DEFAULTS = { items: [{ sku: 'DEFAULT', quantity: 1 }], paymentMethod: 'pm_ok' };
+const FIRST_ORDER = { userId: 'user-1', amount: 4_500, currency: 'USD' };
+
+export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
+  const form = useRef<HTMLFormElement>(null);
+  const [last, keep] = useKept<Sent | undefined>('order-desk-sent', undefined);
+  const [first] = useState({ ...FIRST_ORDER, ...last?.body });
+  const [experiment, setExperiment] = useState<Experiment>(
+    () => EXPERIMENTS.find(({ id }) => id === last?.experiment.id) ?? EXPERIMENTS[0],
+  );
+  const [attempts, setAttempts] = useState<readonly Attempt[]>([]);
+  const [isBusy, setBusy] = useState(false);
+  const [failure, setFailure] = useState('');
+  const isOpen = last?.isOpen === true;
+  const canSetFaults = tokens.operator !== '';
+
+  const order = (): Readonly<Record<string, unknown>> => {
+    const fields = new FormData(form.current ?? undefined);
+    const text = (name: string): string => fields.get(name) as string;
+    return {
+      ...DEFAULTS,
+      userId: text('userId'),
+      amount: Number(text('amount')),
+      currency: text('currency'),
+    };
+  };
+  const run = async (what: string, send: () => Promise<readonly Result[]>): Promise<void> => {
+    setBusy(true);
+    setFailure('');
+    const begin = performance.now();
+    const shown = location.hash;
+    try {
+      const results = await send();
+      const tookMs = Math.round(performance.now() - begin);
+      const attempt = { id: newKey(), at: new Date().toISOString(), what, results, tookMs };
+      setAttempts((earlier) => [attempt, ...earlier].slice(0, MAX_ATTEMPTS));
+      const orderId = results.find((result) => result.orderId !== undefined)?.orderId;
+      // A late response must not take the user away from another page or an open dialog.
+      const isElsewhere =
+        location.hash !== shown || document.querySelector('dialog[open]') !== null;
+      if (orderId !== undefined && !isElsewhere) location.hash = LINKS.playground(orderId);
+    } catch (error) {
+      setFailure(reasonOf(error));
+    } finally {
+      setBusy(false);
+    }
+  };
+  /** Stores the key first, so that the next press repeats it if the response is lost. */
+  const sendKept = async (
+    placing: Placing,
+    send: () => Promise<readonly Result[]>,
+  ): Promise<readonly Result[]> => {
+    keep({ ...placing, isOpen: true });
+    const results = await send();
+    keep({ ...placing, isOpen: isOpenAfter(results, isOpen) });
+    return results;
+  };
+  /** A new key before a definite response could place the order twice. */
+  const mayBegin = (): boolean => {
+    if (isOpen) setFailure('It is not known yet whether the last order was placed. Send it again.');
+    return !isOpen;
+  };
+  const again = (placing: Placing): void => {
+    const ask = async () => [await placeOrder(tokens.operator, placing)];
+    const repeat = async () => [await post(placing)];
+    void run('Same key, same body', isOpen ? () => sendKept(placing, ask) : repeat);
+  };
+  const submit = (event: TargetedEvent<HTMLFormElement>): void => {
+    event.preventDefault();
+    const placing = placingOf(tokens.tenant, experiment, order());
+    if (isOpen && isSame(placing, last)) {
+      again(last);
+      return;
+    }
+    if (!mayBegin()) return;
+    void run(`New key · ${experiment.label}`, async () => {
+      if (experiment.fault !== undefined) await setFault(tokens.operator, experiment.fault);
+      return sendKept(placing, async () => [await placeOrder(tokens.operator, placing)]);
+    });
+  };
+  const otherAmount = ({ body, ...placing }: Placing): void => {
+    const other = { ...placing, body: { ...body, amount: Number(body['amount']) + 1 } };
+    void run('Same key, other body', async () => [await post(other)]);
+  };
+  const many = (what: string, keyOf: (one: Placing) => string): void => {
+    if (form.current?.reportValidity() !== true || !mayBegin()) return;
+    const one = placingOf(
+      tokens.tenant,
+      experiment.fault === undefined ? experiment : EXPERIMENTS[0],
+      order(),
+    );
+    const others = Array.from({ length: AT_ONCE - 1 }, () => ({ ...one, key: keyOf(one) }));
+    void run(what, () => sendKept(one, () => postAll([one, ...others])));
+  };
+
+  return (
+    <section class="card" aria-labelledby="place-title">
+      <h2 id="place-title">Place an order</h2>
+      <form ref={form} onSubmit={submit} onKeyDown={pressOnce}>
+        <div class="fields">
+          <label>
+            User
+            <input
+              name="userId"
+              required
+              maxLength={ORDER_LIMITS.userIdLength}
+              defaultValue={first.userId}
+            />
+          </label>
+          <label>
+            Amount (minor units)
+            <input
+              name="amount"
+              type="number"
+              inputMode="numeric"
+              required
+              min={1}
+              max={LARGEST_AMOUNT}
+              defaultValue={first.amount}
+            />
+          </label>
+          <label>
+            Currency
+            <input name="currency" required pattern="[A-Za-z]{3}" defaultValue={first.currency} />
+          </label>
+        </div>
+        <fieldset class="choices">
+          <legend>Scenario</legend>
+          {EXPERIMENTS.filter(({ fault }) => canSetFaults || fault === undefined).map((one) => (
+            <label key={one.id} class="choice">
+              <input
+                type="radio"
+                name="experiment"
+                value={one.id}
+                checked={one.id === experiment.id}
+                onChange={() => setExperiment(one)}
+              />
+              {one.label}
+            </label>
+          ))}
+        </fieldset>
+        <p class="quiet" aria-live="polite">
+          {experiment.description}
+        </p>
+        {!canSetFaults && (
+          <p class="quiet">The scenarios that inject faults need an operator token.</p>
+        )}
+        <div class="buttons">
+          <SendButton type="submit" class="primary" isOff={isBusy}>
+            Place order
+          </SendButton>
+          <SendButton
+            isOff={isBusy || last === undefined}
+            onPress={() => last !== undefined && again(last)}
+          >
+            Send it again
+          </SendButton>
+          <SendButton
+            isOff={isBusy || last === undefined}
+            onPress={() => last !== undefined && otherAmount(last)}
+          >
+            Same key, other amount
+          </SendButton>
+          <SendButton
+            isOff={isBusy}
+            onPress={() => many(`One key, ${AT_ONCE} at once`, ({ key }) => key)}
+          >
+            One key, twenty at once
+          </SendButton>
+          <SendButton isOff={isBusy} onPress={() => many(`${AT_ONCE} keys at once`, newKey)}>
+            Twenty orders at once
+          </SendButton>
+        </div>
+        {last !== undefined && (
+          <p class="quiet">
+            Idempotency-Key <code>{last.key}</code>
+          </p>
+        )}
+      </form>
+      <Failure text={failure} />
+      <Responses attempts={attempts} isBusy={isBusy} isOpen={isOpen} />
+    </section>
+  );
+}

@@ -1,0 +1,132 @@
+import { CallError, newKey, problemText, slugOf } from '../../client/http.js';
+import { call } from '../api.js';
+import { keepFor } from './experiments.js';
+import type { Experiment } from './experiments.js';
+
+/** The API's default. An order that takes longer is followed on its page. */
+const WAIT_SECONDS = 10;
+
+/** A request to place an order, to be sent once or more. */
+export interface Placing {
+  /** The tenant's token. A repeat uses it, also if the user has entered another one since. */
+  readonly tenant: string;
+  readonly key: string;
+  readonly body: Readonly<Record<string, unknown>>;
+  readonly experiment: Experiment;
+}
+
+/** One press of a button. Equal responses are counted together. */
+export interface Attempt {
+  readonly id: string;
+  readonly at: string;
+  readonly what: string;
+  readonly results: readonly Result[];
+  readonly tookMs: number;
+}
+
+export interface Result {
+  readonly count: number;
+  readonly status: number;
+  readonly text: string;
+  readonly isReplayed: boolean;
+  /** From the first of these responses, if it names an order. */
+  readonly orderId: string | undefined;
+  readonly isProblem: boolean;
+  /** Whether the response says if an order was placed. */
+  readonly isDefinite: boolean;
+}
+
+/** The last request. */
+export interface Sent extends Placing {
+  /** Whether it may have placed an order that no response has named. Only its key may be sent then. */
+  readonly isOpen: boolean;
+}
+
+/** These come before the API looks at the key, so they say nothing about an earlier attempt. */
+const NOT_ADMITTED: readonly number[] = [401, 403, 408, 429];
+
+/** Whether a placing is open after these responses. */
+export const isOpenAfter = (results: readonly Result[], wasOpen: boolean): boolean =>
+  !results.some(
+    ({ isDefinite, status }) => isDefinite && !(wasOpen && NOT_ADMITTED.includes(status)),
+  );
+
+/** Whether two requests differ in nothing but their keys. */
+export const isSame = (one: Placing, other: Placing): boolean => textOf(one) === textOf(other);
+
+const textOf = ({ tenant, body, experiment }: Placing): string =>
+  JSON.stringify([tenant, body, experiment]);
+
+/** Posts an order, then narrows its experiment's fault, which is set already, to that order. */
+export async function placeOrder(operator: string, placing: Placing): Promise<Result> {
+  const { fault } = placing.experiment;
+  const lasts = fault !== undefined && fault.times === undefined;
+  // An order with a lasting fault does not end by itself, so the request must not wait for it.
+  const prefer = lasts ? 'respond-async' : `wait=${WAIT_SECONDS}`;
+  const result = await post(placing, { prefer });
+  if (fault !== undefined) await keepFor(operator, fault, result.orderId);
+  return result;
+}
+
+/** Posts many at once, and counts equal responses together. */
+export async function postAll(placings: readonly Placing[]): Promise<Result[]> {
+  const results = await Promise.all(placings.map((placing) => post(placing)));
+  const groups = new Map<string, Result>();
+  for (const result of results) {
+    const kind = `${result.status} ${result.text} ${result.isReplayed}`;
+    const group = groups.get(kind);
+    groups.set(kind, { ...(group ?? result), count: (group?.count ?? 0) + 1 });
+  }
+  return [...groups.values()].sort((one, other) => one.status - other.status);
+}
+
+export const placingOf = (
+  tenant: string,
+  experiment: Experiment,
+  order: Readonly<Record<string, unknown>>,
+): Placing => ({ tenant, key: newKey(), body: { ...order, ...experiment.body }, experiment });
+
+export async function post(
+  { tenant, key, body }: Placing,
+  headers: Readonly<Record<string, string>> = {},
+): Promise<Result> {
+  try {
+    const response = await call('/orders', {
+      method: 'POST',
+      token: tenant,
+      body,
+      headers: { 'idempotency-key': key, ...headers },
+    });
+    const { json, status } = response;
+    const id = json['orderId'] ?? response.headers.get('location')?.split('/').at(-1);
+    const orderId = typeof id === 'string' ? id : undefined;
+    const slug = slugOf(json);
+    // A proxy's error or sign-in page says nothing about what the API has done.
+    const isUnknown = slug === '' && (status >= 400 || orderId === undefined);
+    const isProblem = status >= 400 || isUnknown;
+    const problem = `${slug}: ${problemText(response)}`;
+    return {
+      count: 1,
+      status,
+      text: isUnknown ? NOT_KNOWN : isProblem ? problem : String(json['status']),
+      isReplayed: response.headers.get('idempotent-replayed') === 'true',
+      orderId,
+      isProblem,
+      isDefinite:
+        !isUnknown && (status < 500 || json['final'] === true) && slug !== 'request-in-progress',
+    };
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error;
+    return {
+      count: 1,
+      status: 0,
+      text: error.message,
+      isReplayed: false,
+      orderId: undefined,
+      isProblem: true,
+      isDefinite: false,
+    };
+  }
+}
+
+const NOT_KNOWN = 'not known whether it was placed: send it again, with the same key.';

@@ -1,0 +1,164 @@
+import { useState } from 'preact/hooks';
+import { ORDER_LIMITS } from '../domain/limits.js';
+import { formatMoney } from '../domain/money.js';
+import { newKey, problemText, slugOf } from '../client/http.js';
+import { toMajorUnits, toMinorUnits } from './amount.js';
+import { call } from './api.js';
+import { ConfirmDialog, WhoField } from './confirm-dialog.js';
+import type { DialogProps, Field } from './confirm-dialog.js';
+import type { OrderDocument } from './documents.js';
+import { useKept } from './kept.js';
+
+/** A refund that takes longer is followed on the order's page. */
+const WAIT_SECONDS = 3;
+
+/** These come before the API looks at the key, so they say nothing about an earlier attempt. */
+const NOT_ADMITTED: readonly number[] = [401, 403, 404, 408, 429];
+
+const UNKNOWN =
+  'It is not known whether this refund was made. Send it again: it keeps its idempotency key, so it cannot be made twice.';
+
+interface RefundRequest {
+  readonly key: string;
+  readonly body: {
+    readonly amount: number;
+    readonly reason: string | undefined;
+    readonly restock: boolean;
+    readonly who: string | undefined;
+  };
+}
+
+interface RefundDialogProps extends DialogProps {
+  readonly order: OrderDocument;
+  /** What is charged and not reserved by a pending refund, in minor units. */
+  readonly refundable: number;
+}
+
+/**
+ * The dialog has one idempotency key. A request without a definite response is kept, also over a reload, and the
+ * dialog then offers only that request again.
+ */
+export function RefundDialog({ order, refundable: current, token, onClose }: RefundDialogProps) {
+  const { orderId, currency } = order;
+  const [unsettled, keep] = useKept<RefundRequest | null>(`order-desk-refund-${orderId}`, null);
+  // The values of the moment when the dialog opened. The API checks the amount against the current ones.
+  const [{ key, body: first, refundable }] = useState({
+    key: newKey(),
+    ...unsettled,
+    refundable: current,
+  });
+  const [text, setText] = useState(toMajorUnits(first?.amount ?? refundable, currency));
+  const [isUnknown, setUnknown] = useState(unsettled !== null);
+  const [hasFailed, setFailed] = useState(false);
+  const amount = toMinorUnits(text, currency);
+  const money = (minor: number): string => formatMoney(minor, currency);
+
+  function requestOf(field: Field): RefundRequest {
+    if (amount === undefined || amount === 0) {
+      const example = toMajorUnits(refundable, currency);
+      throw new Error(
+        `Amount must be above zero and written like ${example}, without commas or further decimals.`,
+      );
+    }
+    if (amount > refundable) throw new Error(`Amount must be at most ${money(refundable)}.`);
+    const restock = field('restock') !== undefined;
+    return { key, body: { amount, reason: field('reason'), restock, who: field('who') } };
+  }
+
+  async function send(field: Field): Promise<string> {
+    const request = unsettled ?? requestOf(field);
+    keep(request);
+    const response = await call(`/orders/${orderId}/refunds`, {
+      method: 'POST',
+      token,
+      body: request.body,
+      headers: { 'idempotency-key': key, prefer: `wait=${WAIT_SECONDS}` },
+    }).catch(() => undefined);
+    if (response === undefined) return stayUnknown('The API cannot be reached.');
+
+    const { status, json } = response;
+    const problem = slugOf(json);
+    if ((status < 300 && 'refundId' in json) || problem === 'request-in-progress') {
+      keep(null);
+      const result = json['status'] === 'succeeded' ? 'succeeded' : 'was requested';
+      return `The refund of ${money(request.body.amount)} ${result}.`;
+    }
+    // A response without a problem type comes from a proxy.
+    if (problem === '' || status >= 500 || (isUnknown && NOT_ADMITTED.includes(status))) {
+      return stayUnknown(problemText(response));
+    }
+    keep(null);
+    setUnknown(false);
+    // The key now replays this failure, so another attempt needs another dialog.
+    setFailed(problem === 'refund-failed');
+    throw new Error(problemText(response));
+  }
+
+  function stayUnknown(reason: string): never {
+    setUnknown(true);
+    throw new Error(reason);
+  }
+
+  function discard(): void {
+    keep(null);
+    onClose();
+  }
+
+  const confirm = isUnknown
+    ? 'Send again'
+    : `Refund${amount === undefined ? '' : ` ${money(amount)}`}`;
+  return (
+    <ConfirmDialog
+      title="Refund this order"
+      confirm={hasFailed ? undefined : confirm}
+      send={send}
+      onClose={onClose}
+    >
+      <p>
+        {isUnknown
+          ? UNKNOWN
+          : `You can refund up to ${money(refundable)}. You cannot reverse a refund.`}
+      </p>
+      <fieldset disabled={unsettled !== null || hasFailed}>
+        <label>
+          Amount ({currency})
+          <input
+            required
+            inputMode="decimal"
+            autocomplete="off"
+            value={text}
+            onInput={(event) => setText(event.currentTarget.value)}
+          />
+        </label>
+        <label>
+          Reason (optional)
+          <input
+            name="reason"
+            maxLength={ORDER_LIMITS.whyLength}
+            defaultValue={first?.reason ?? ''}
+            autocomplete="off"
+          />
+        </label>
+        <WhoField value={first?.who} />
+        <label class="choice">
+          <input
+            name="restock"
+            type="checkbox"
+            defaultChecked={first?.restock === true}
+            disabled={amount !== refundable}
+          />
+          Restock the items (only if nothing remains charged)
+        </label>
+      </fieldset>
+      {isUnknown && (
+        <p class="quiet">
+          If the timeline shows that you do not need to send it, you can{' '}
+          <button type="button" class="link" onClick={discard}>
+            discard this request
+          </button>
+          .
+        </p>
+      )}
+    </ConfirmDialog>
+  );
+}

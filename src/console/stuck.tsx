@@ -1,0 +1,163 @@
+/** What needs an operator on an order's page, and what they can do about it. */
+import { ORDER_LIMITS } from '../domain/limits.js';
+import { formatMoney } from '../domain/money.js';
+import type { Intervention } from '../saga/common/index.js';
+import { adviceFor, compensationAdvice, AFTER_RESOLVE, overdueAdvice } from '../client/advice.js';
+import { need } from './api.js';
+import { ConfirmDialog, WhoField } from './confirm-dialog.js';
+import type { DialogProps, Field } from './confirm-dialog.js';
+import type { OrderDocument, RefundDocument } from './documents.js';
+import { Time } from './labels.js';
+import { compensationName } from './timeline.js';
+
+type Action = Intervention['action'];
+
+export interface Stuck {
+  /** Such as "Refund of $45.00". */
+  readonly name: string;
+  readonly isMoney: boolean;
+  readonly lastError: string | undefined;
+  readonly lastAction: Intervention | undefined;
+  /** The path that takes `/retry` and `/resolve`. */
+  readonly path: string;
+  readonly step: string;
+  /** Set if a resolve is stored, after which the step takes no other action. */
+  readonly advice: string | undefined;
+}
+
+export function stuckCompensations(order: OrderDocument): Stuck[] {
+  const steps = order.steps.filter(({ compensationState }) => compensationState === 'stuck');
+  return steps.map((step) => {
+    const isMoney = step.name === 'payment';
+    const amount = isMoney ? ` of ${formatMoney(order.amount, order.currency)}` : '';
+    return {
+      name: compensationName(order, step) + amount,
+      isMoney,
+      lastError: step.compensationLastError,
+      lastAction: step.interventions?.at(-1),
+      path: `/orders/${order.orderId}/undo`,
+      step: step.name,
+      advice: compensationAdvice(step, order.steps),
+    };
+  });
+}
+
+export function stuckRefundSteps(refund: RefundDocument): Stuck[] {
+  const { orderId, refundId, amount, currency } = refund;
+  const steps = refund.steps.filter(({ state }) => state === 'stuck');
+  return steps.map((step) => {
+    const isMoney = step.name === 'refund';
+    return {
+      name: `${isMoney ? 'Refund' : 'Restock after the refund'} of ${formatMoney(amount, currency)}`,
+      isMoney,
+      lastError: step.lastError,
+      lastAction: step.interventions?.at(-1),
+      path: `/orders/${orderId}/refunds/${refundId}`,
+      step: step.name,
+      advice: adviceFor(step, 'state'),
+    };
+  });
+}
+
+interface StuckNoticeProps {
+  readonly stuck: Stuck;
+  readonly isOperator: boolean;
+  readonly onAction: (action: Action) => void;
+}
+
+export function StuckNotice({ stuck, isOperator, onAction }: StuckNoticeProps) {
+  const { name, lastError, lastAction, advice } = stuck;
+  return (
+    <div class="card stuck">
+      <h2>{name} needs an operator</h2>
+      {lastError !== undefined && <p>Last error: {lastError}</p>}
+      {lastAction?.action === 'retry' && (
+        <p>
+          It is still stuck after the retry of <Time at={lastAction.at} />.
+        </p>
+      )}
+      {advice !== undefined ? (
+        <p>{advice}</p>
+      ) : isOperator ? (
+        <div class="buttons">
+          <button type="button" class="primary" onClick={() => onAction('retry')}>
+            Retry
+          </button>
+          <button type="button" onClick={() => onAction('resolve')}>
+            Resolve
+          </button>
+        </div>
+      ) : (
+        <p>Enter an operator token to retry or resolve it.</p>
+      )}
+    </div>
+  );
+}
+
+interface OverdueNoticeProps {
+  readonly order: OrderDocument;
+  readonly refunds: readonly RefundDocument[];
+}
+
+export function OverdueNotice({ order, refunds }: OverdueNoticeProps) {
+  const subject = order.status === 'confirmed' ? 'refund' : 'order';
+  const open =
+    subject === 'order'
+      ? [order]
+      : refunds.filter(({ status, needsAttention }) => status === 'pending' && !needsAttention);
+  return (
+    <div class="card stuck">
+      <h2>{subject === 'order' ? 'This order' : 'A refund'} is overdue</h2>
+      <p>{overdueAdvice(subject)}</p>
+      {open.map(
+        ({ temporalUi, amount, currency }) =>
+          temporalUi !== null && (
+            <p key={temporalUi}>
+              <a href={temporalUi} target="_blank" rel="noreferrer">
+                Open the workflow of the {subject} of {formatMoney(amount, currency)}
+              </a>
+            </p>
+          ),
+      )}
+    </div>
+  );
+}
+
+interface StuckDialogProps extends DialogProps {
+  readonly stuck: Stuck;
+  readonly action: Action;
+}
+
+export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps) {
+  const verb = action === 'retry' ? 'Retry' : 'Resolve';
+  const send = async (field: Field): Promise<string> => {
+    const body = { step: stuck.step, why: field('why'), who: field('who') };
+    await need(`${stuck.path}/${action}`, { method: 'POST', token, body });
+    return `The ${action} was requested.`;
+  };
+  return (
+    <ConfirmDialog title={`${verb}: ${stuck.name}`} confirm={verb} send={send} onClose={onClose}>
+      <p>{consequenceOf(stuck, action)}</p>
+      <label>
+        Reason
+        <input
+          name="why"
+          required
+          pattern=".*\S.*"
+          maxLength={ORDER_LIMITS.whyLength}
+          autocomplete="off"
+        />
+      </label>
+      <WhoField />
+    </ConfirmDialog>
+  );
+}
+
+function consequenceOf({ isMoney, step }: Stuck, action: Action): string {
+  if (action === 'retry') {
+    return 'This repeats the call under the same idempotency key, so it cannot take effect twice. Fix the cause first.';
+  }
+  const counts = step === 'refund' ? ' The amount then counts as refunded.' : '';
+  const effect = isMoney ? ` It moves no money.${counts}` : '';
+  return `This stops all further attempts, and you cannot reverse it.${effect} ${AFTER_RESOLVE}`;
+}

@@ -1,0 +1,214 @@
+/** Puts everything that happened to an order into one list. */
+import { formatMoney } from '../domain/money.js';
+import { isFinal } from '../saga/common/index.js';
+import { labelsOf } from '../workflows/order-saga.js';
+import { adviceFor, compensationAdvice } from '../client/advice.js';
+import { verbsOf } from '../client/order.js';
+import type { DeliveryDocument, OrderDocument, RefundDocument, StepDocument } from './documents.js';
+
+export type Tone = 'good' | 'bad' | 'busy' | 'calm';
+
+export interface Entry {
+  /** ISO 8601. The steps of earlier releases have no times. */
+  readonly at: string | undefined;
+  readonly title: string;
+  readonly tone: Tone;
+  /** By label. Those without a value are not shown. */
+  readonly facts?: Readonly<Record<string, string | number | null | undefined>>;
+}
+
+/** How a step or a compensation stands, by its state. One that has not begun has no entry. */
+const RESULTS: Readonly<Record<string, readonly [string, Tone]>> = {
+  running: ['in progress', 'busy'],
+  done: ['succeeded', 'good'],
+  refused: ['rejected', 'bad'],
+  unknown: ['ended without a result', 'calm'],
+  stuck: ['needs an operator', 'bad'],
+  resolved: ['resolved by an operator', 'calm'],
+};
+
+const DELIVERY_RESULTS = {
+  pending: ['pending', 'busy'],
+  succeeded: ['delivered', 'good'],
+  failed: ['failed', 'bad'],
+} as const;
+
+const REASONS: Readonly<Record<string, string>> = {
+  'order-cancelled': 'Cancelled on request',
+  'resolved-by-operator': 'Resolved by an operator',
+};
+
+/** `out-of-stock` is "Out of stock". */
+export const reasonText = (reason: string): string =>
+  REASONS[reason] ?? reason.charAt(0).toUpperCase() + reason.slice(1).replaceAll('-', ' ');
+
+/** Newest first. */
+export function timelineOf(
+  order: OrderDocument,
+  refunds: readonly RefundDocument[],
+  deliveries: readonly DeliveryDocument[],
+): readonly Entry[] {
+  const sequences = [
+    ofOrder(order),
+    ofCancel(order),
+    ...refunds.map(ofRefund),
+    ...deliveries.map(ofDelivery),
+  ];
+  return sequences
+    .flatMap(withSortKeys)
+    .sort((one, other) => one.key - other.key)
+    .map(({ entry }) => entry)
+    .reverse();
+}
+
+/** A sequence keeps its order, also if times are missing or come from different clocks. */
+function withSortKeys(entries: readonly Entry[]): { entry: Entry; key: number }[] {
+  let key = 0;
+  return entries.map((entry) => {
+    if (entry.at !== undefined) key = Math.max(key, Date.parse(entry.at));
+    return { entry, key };
+  });
+}
+
+function ofOrder(order: OrderDocument): Entry[] {
+  const { status, reason, steps, createdAt, updatedAt } = order;
+  const end: Entry = {
+    at: updatedAt,
+    title: `Order ${status}`,
+    tone: status === 'confirmed' ? 'good' : 'calm',
+    facts: { Reason: reason && reasonText(reason) },
+  };
+  // Compensations run in reverse order, and a stuck one may end after those that follow it.
+  const compensations = steps
+    .toReversed()
+    .flatMap((step) => withSortKeys(ofCompensation(order, step)));
+  return [
+    { at: createdAt, title: 'Order placed', tone: 'calm' },
+    ...steps.flatMap((step) => ofStep(stepName(order, step), step)),
+    ...compensations.sort((one, other) => one.key - other.key).map(({ entry }) => entry),
+    ...(isFinal(status) ? [end] : []),
+  ];
+}
+
+function ofCancel({ cancelRequest: request }: OrderDocument): Entry[] {
+  if (request === null) return [];
+  return [
+    { at: request.at, title: 'Cancel requested', tone: 'calm', facts: { By: actorOf(request) } },
+  ];
+}
+
+function ofStep(name: string, step: StepDocument, advice?: string): Entry[] {
+  const { state, waitingSince, startedAt, endedAt, attempts = 1 } = step;
+  const [result, tone] = RESULTS[state] ?? [];
+  if (result === undefined || tone === undefined) return [];
+  const facts = {
+    'What to do': advice,
+    Attempts: attempts > 1 ? attempts : undefined,
+    'Last error': step.lastError,
+    Key: step.key,
+  };
+  const end = { at: endedAt ?? startedAt, title: `${name} ${result}`, tone, facts };
+  if (waitingSince === undefined) return [end];
+  const whom = step.name === 'payment' ? 'the customer' : 'the provider';
+  const wait = { at: waitingSince, title: `${name} waiting for ${whom}` };
+  return state === 'running' ? [{ ...end, ...wait }] : [{ ...wait, tone: 'calm' }, end];
+}
+
+function ofCompensation(order: OrderDocument, step: StepDocument): Entry[] {
+  const [result, tone] = RESULTS[step.compensationState] ?? [];
+  if (result === undefined || tone === undefined) return [];
+  const name = compensationName(order, step);
+  const title =
+    step.compensationOutcome === 'voided' ? `${stepName(order, step)} voided` : `${name} ${result}`;
+  const entry = {
+    at: step.compensationEndedAt ?? step.compensationStartedAt,
+    title: `${title} (compensation)`,
+    tone,
+    facts: {
+      'What to do': compensationAdvice(step, order.steps),
+      'Last error': step.compensationLastError,
+      Key: step.compensationKey,
+    },
+  };
+  return withActions(name, step, [entry], step.compensationState === 'stuck');
+}
+
+function ofRefund(refund: RefundDocument): Entry[] {
+  const { refundId, status, steps, reason, restock, failureCode } = refund;
+  const name = `Refund of ${formatMoney(refund.amount, refund.currency)}`;
+  const request: Entry = {
+    at: refund.createdAt,
+    title: `${name} requested${restock ? ', with restock' : ''}`,
+    tone: 'calm',
+    facts: { By: actorOf(refund), Reason: reason, ID: refundId },
+  };
+  const failure: Entry = {
+    at: refund.updatedAt,
+    title: `${name} failed`,
+    tone: 'bad',
+    facts: { 'Failure code': failureCode },
+  };
+  const ofSteps = steps.flatMap((step) => {
+    const what = step.name === 'refund' ? name : 'Restock';
+    // The entry for the failure says the same, with the provider's code.
+    if (step.state === 'refused') return withActions(what, step, [], false);
+    // The stored steps do not show a call that is in flight.
+    const isInFlight = status === 'pending' && step.name === 'refund' && step.state === 'pending';
+    const entries = ofStep(
+      what,
+      isInFlight ? { ...step, state: 'running' } : step,
+      adviceFor(step, 'state'),
+    );
+    return withActions(what, step, entries, step.state === 'stuck');
+  });
+  return [request, ...ofSteps, ...(status === 'failed' ? [failure] : [])];
+}
+
+/** Operator actions follow a call that is still stuck, and precede its end otherwise. */
+function withActions(
+  name: string,
+  step: StepDocument,
+  entries: Entry[],
+  isStuck: boolean,
+): Entry[] {
+  const actions = (step.interventions ?? []).map((one): Entry => ({
+    at: one.at,
+    title: `Operator chose to ${one.action}: ${name}`,
+    tone: 'calm',
+    facts: { By: actorOf(one), Reason: one.why },
+  }));
+  if (isStuck) return [...entries, ...actions];
+  return [...entries.slice(0, -1), ...actions, ...entries.slice(-1)];
+}
+
+function ofDelivery(delivery: DeliveryDocument): Entry[] {
+  const { type, url, attempts, lastStatusCode, lastError, lastAttemptAt, createdAt } = delivery;
+  const [result, tone] = DELIVERY_RESULTS[delivery.status];
+  const facts = {
+    To: url,
+    Attempts: attempts > 1 ? attempts : undefined,
+    'Last status': lastStatusCode,
+    'Last error': lastError,
+  };
+  return [{ at: lastAttemptAt ?? createdAt, title: `Webhook ${type} ${result}`, tone, facts }];
+}
+
+const isManualCapture = ({ steps }: OrderDocument): boolean =>
+  steps.some(({ name }) => name === 'capture');
+
+function stepName(order: OrderDocument, { name }: StepDocument): string {
+  if (name === 'payment') return isManualCapture(order) ? 'Authorization' : 'Payment';
+  return name === 'inventory' ? 'Stock reservation' : labelsOf(name).run;
+}
+
+export function compensationName(order: OrderDocument, { name }: StepDocument): string {
+  return name === 'inventory' ? 'Stock release' : verbsOf(order.steps, name).compensate;
+}
+
+/** The name that the caller gave, beside the name of the operator's token. */
+function actorOf(actor: { who?: string | null; operator?: string | null }): string | undefined {
+  const { who, operator } = actor;
+  return who && operator && who !== operator
+    ? `${who} (token ${operator})`
+    : (who ?? operator ?? undefined);
+}

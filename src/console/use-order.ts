@@ -1,0 +1,53 @@
+import { paidAmount } from '../domain/money-statement.js';
+import { isFinal } from '../saga/common/index.js';
+import { watchOrder } from '../client/watch-order.js';
+import { API_BASE, need } from './api.js';
+import type { DeliveryDocument, OrderDocument, RefundDocument } from './documents.js';
+import { usePolled } from './use-polled.js';
+import type { Polled } from './use-polled.js';
+import { useWhileVisible } from './while-visible.js';
+
+const REFRESH_MS = 5_000;
+const PENDING_REFRESH_MS = 2_000;
+
+export interface OrderDetails {
+  readonly order: OrderDocument;
+  readonly refunds: readonly RefundDocument[];
+  readonly deliveries: readonly DeliveryDocument[];
+}
+
+/** Keeps an order current. Its event stream ends when the order does, so refunds and deliveries are polled. */
+export function useOrder(orderId: string, token: string): Polled<OrderDetails> {
+  const path = `/orders/${orderId}`;
+  const polled = usePolled<OrderDetails>(
+    `${token} ${orderId}`,
+    async (signal) => {
+      const [order, { refunds }, { deliveries }] = await Promise.all([
+        need<OrderDocument>(path, { token, signal }),
+        need<Pick<OrderDetails, 'refunds'>>(`${path}/refunds`, { token, signal }),
+        need<Pick<OrderDetails, 'deliveries'>>(`${path}/deliveries`, { token, signal }),
+      ]);
+      // A refund may have ended between the reads, and the total must agree with the list.
+      const amountRefunded = paidAmount(refunds);
+      return {
+        order: { ...order, ...(refunds.length > 0 && { amountRefunded }) },
+        refunds,
+        deliveries,
+      };
+    },
+    (details) =>
+      details?.refunds.some(({ status }) => status === 'pending') ? PENDING_REFRESH_MS : REFRESH_MS,
+  );
+
+  const isOpen = polled.data !== undefined && !isFinal(polled.data.order.status);
+  useWhileVisible(
+    (signal) => {
+      if (!isOpen) return;
+      const watcher = { onDocument: polled.reload, onLink: () => undefined };
+      // If the API rejects the stream, the next load says why.
+      watchOrder({ base: API_BASE, orderId, token }, watcher, signal).catch(polled.reload);
+    },
+    [orderId, token, isOpen],
+  );
+  return polled;
+}

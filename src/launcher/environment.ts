@@ -1,0 +1,175 @@
+import { resolve } from 'node:path';
+import { parseConfig, required } from '../platform/config.js';
+import type { Config, Environment } from '../platform/config.js';
+import { isLoopback } from '../platform/http/local-host.js';
+import { isLiveKey, PAYMENT_CAPABILITIES } from '../platform/payment-config.js';
+import { switchOf } from '../platform/variables.js';
+import { mintToken } from '../platform/tokens.js';
+
+/** What the embedded stack sets where the user doesn't: it is for one machine, and for trying things out. */
+const DEFAULTS = {
+  // Lets thousands of parallel posts through: whoever tries out a race must not be told to slow down.
+  RATE_LIMIT_PER_MINUTE: '1000000',
+};
+
+/** Tokens that all the world knows, and a way to break things: only for a stack that the world can't reach. */
+const LOOPBACK_DEFAULTS = {
+  API_KEYS: 'demo:demo-token',
+  OPERATOR_KEYS: 'ops:ops-token',
+  FAULTS: 'on',
+  WEBHOOK_ALLOW_PRIVATE: 'on',
+};
+
+/**
+ * Tokens for the two services where others can reach them: without one they refund and release at anybody's word. None
+ * where others may break them as well, and the worker must not send one to a service of the user's own.
+ */
+const sharedDefaults = (set: Environment): Environment =>
+  switchOf(set['FAULTS'])
+    ? {}
+    : {
+        ...(set['PAYMENT_URL'] === undefined && { PAYMENT_TOKEN: mintToken() }),
+        ...(set['INVENTORY_URL'] === undefined && { INVENTORY_TOKEN: mintToken() }),
+      };
+
+/** Handed to the roles as they are set. Those that say where the servers are come from the launcher. */
+const PASSED_ON = [
+  'PAYMENT_TOKEN',
+  'INVENTORY_TOKEN',
+  'DATABASE_POOL_SIZE',
+  'PAYLOAD_ENCRYPTION_KEYS',
+  'IDEMPOTENCY_TTL_SECONDS',
+  'STEP_TIMEOUT_MS',
+  'STEP_DEADLINE_MS',
+  'STEP_EXECUTION',
+  'MAX_ACTIVITIES_PER_SECOND',
+  'WAIT_SECONDS',
+  'RECONCILE_INTERVAL_SECONDS',
+  'ATTENTION_AFTER_SECONDS',
+  'PURGE_INTERVAL_SECONDS',
+  'API_KEYS',
+  'OPERATOR_KEYS',
+  'RATE_LIMIT_PER_MINUTE',
+  'TRUST_PROXY',
+  'PUBLIC_URL',
+  'MAX_AMOUNT',
+  'OUTBOUND_PROXY',
+  ...['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => [name, name.toLowerCase()]),
+  'PAYMENT_PROVIDER',
+  'PAYMENT_CAPABILITIES',
+  'PAYMENT_CAPTURE',
+  'PAYMENT_ACTION_TIMEOUT_SECONDS',
+  'ORDER_DEFAULTS',
+  'WEBHOOK_ALLOW_PRIVATE',
+  'FAULTS',
+  'METRICS_TOKEN',
+];
+
+export interface StackSettings {
+  readonly config: Config;
+  /** Absolute. */
+  readonly dataDir: string;
+  /** The host by which the roles are reached, ready for a URL. */
+  readonly host: string;
+  readonly env: Environment;
+}
+
+export interface ServerAddresses {
+  readonly databaseUrl: string;
+  readonly paymentDatabaseUrl: string;
+  readonly inventoryDatabaseUrl: string;
+  readonly temporalAddress: string;
+  readonly temporalUiUrl: string | undefined;
+  /** A file with an empty default profile. */
+  readonly temporalConfigFile: string;
+}
+
+/** Reads the environment with the embedded stack's defaults. @throws ConfigError that names what is wrong. */
+export function stackSettings(userEnv: Environment): StackSettings {
+  // A variable set to nothing counts as unset, as everywhere.
+  const set = Object.fromEntries(
+    Object.entries(userEnv).filter(([, value]) => value !== undefined && value.trim() !== ''),
+  );
+  const isStripe = set['PAYMENT_PROVIDER']?.trim().toLowerCase() === 'stripe';
+  const isLive = isStripe && isLiveKey(set['STRIPE_SECRET_KEY']);
+  const isTrial = isLoopback(set['HOST'] ?? '127.0.0.1') && !isLive;
+  const isBundled = set['PAYMENT_URL'] === undefined;
+  const env = {
+    ...DEFAULTS,
+    ...(isTrial ? LOOPBACK_DEFAULTS : sharedDefaults(set)),
+    ...(isBundled && { PAYMENT_CAPABILITIES: PAYMENT_CAPABILITIES.join() }),
+    ...(isStripe && isBundled && { PAYMENT_TOKEN: mintToken() }),
+    ...set,
+  };
+  const config = parseConfig(env);
+  if (isStripe && isBundled) {
+    required('STRIPE_SECRET_KEY', config.payments.stripe.secretKey, 'PAYMENT_PROVIDER=stripe');
+  }
+  return { config, dataDir: resolve(config.dataDir), host: urlHost(config.host), env };
+}
+
+/**
+ * What a further role needs to join the stack; also what the stack's own roles get.
+ *
+ * The Temporal variables outdo whatever the shell or a profile in the home folder says: an embedded stack must
+ * not join a namespace that they happen to name.
+ */
+export function joiningEnvironment(
+  { config, dataDir, host, env }: StackSettings,
+  servers: ServerAddresses,
+): Record<string, string> {
+  const passed = Object.fromEntries(
+    PASSED_ON.flatMap((name) => (env[name] === undefined ? [] : [[name, env[name]]])),
+  ) as Record<string, string>;
+  const port = (name: 'paymentPort' | 'inventoryPort'): string => `http://${host}:${config[name]}`;
+  const uiUrl = config.temporalUiUrl ?? servers.temporalUiUrl;
+  return {
+    ...passed,
+    ...temporalEnvironment(config, env),
+    HOST: config.host,
+    PORT: String(config.port),
+    PAYMENT_PORT: String(config.paymentPort),
+    INVENTORY_PORT: String(config.inventoryPort),
+    DATA_DIR: dataDir,
+    DATABASE_URL: servers.databaseUrl,
+    PAYMENT_DATABASE_URL: servers.paymentDatabaseUrl,
+    INVENTORY_DATABASE_URL: servers.inventoryDatabaseUrl,
+    PAYMENT_URL: env['PAYMENT_URL'] ?? port('paymentPort'),
+    INVENTORY_URL: env['INVENTORY_URL'] ?? port('inventoryPort'),
+    TEMPORAL_ADDRESS: servers.temporalAddress,
+    TEMPORAL_NAMESPACE: config.temporalNamespace,
+    TEMPORAL_CONFIG_FILE: servers.temporalConfigFile,
+    TEMPORAL_PROFILE: 'default',
+    TASK_QUEUE: config.taskQueue,
+    LOG_LEVEL: config.logLevel,
+    ...(uiUrl !== undefined && { TEMPORAL_UI_URL: uiUrl }),
+  };
+}
+
+/** The whole environment of a role: the user's, without what it says of Temporal, and with what joins the stack. */
+export function roleEnvironment(
+  env: Environment,
+  joining: Readonly<Record<string, string>>,
+): Record<string, string> {
+  const kept = Object.entries(env).filter(
+    (entry): entry is [string, string] =>
+      entry[1] !== undefined && !entry[0].startsWith('TEMPORAL_'),
+  );
+  return { ...Object.fromEntries(kept), ...joining };
+}
+
+/** TLS and API key are for somebody else's server; the embedded one has neither. */
+function temporalEnvironment(config: Config, env: Environment): Record<string, string> {
+  if (config.temporalAddress === undefined) return { TEMPORAL_TLS: 'false' };
+  return Object.fromEntries(
+    Object.entries(env).filter(
+      (entry): entry is [string, string] =>
+        entry[0].startsWith('TEMPORAL_') && entry[1] !== undefined,
+    ),
+  );
+}
+
+function urlHost(host: string): string {
+  if (host === '0.0.0.0' || host === '::') return '127.0.0.1';
+  return host.includes(':') ? `[${host}]` : host;
+}

@@ -1,0 +1,125 @@
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import type { Config } from '../platform/config.js';
+import type { StackSettings } from './environment.js';
+import { passwordFile } from './postgres-place.js';
+import { ROLES } from './stack-file.js';
+import type { Stack } from './stack-file.js';
+
+export interface Addresses {
+  readonly api: string;
+  readonly worker: string | undefined;
+  readonly payment: string;
+  readonly inventory: string;
+  readonly temporal: string;
+  readonly temporalUi: string | undefined;
+  /** Without the password. */
+  readonly postgres: string;
+  readonly postgresFolder: string | undefined;
+}
+
+/** What is shown when the stack is ready: where everything is, an order to paste, and how to stop. */
+export function greeting(settings: StackSettings, addresses: Addresses): readonly string[] {
+  const { dataDir, config } = settings;
+  const rows: readonly (readonly [string, string | undefined])[] = [
+    ['Support console', `${addresses.api}/`],
+    ['API', addresses.api],
+    ['Worker', addresses.worker],
+    ['Payment', addresses.payment],
+    ...stripeRows(settings, addresses.api),
+    ['Inventory', addresses.inventory],
+    ['Temporal Web UI', addresses.temporalUi],
+    ['Temporal', addresses.temporal],
+    ['Postgres', addresses.postgres],
+    // Of ours only: the orders may be in another one, though payment or inventory are in ours.
+    ['Its password is in', config.databaseUrl === undefined ? passwordFile(dataDir) : undefined],
+    ['Data', dataDir],
+    ['Postgres data', addresses.postgresFolder],
+    ['Logs', join(dataDir, 'logs')],
+  ];
+  return [
+    '',
+    'Order Saga runs.',
+    ...rows.flatMap(([name, value]) =>
+      value === undefined ? [] : [`  ${name.padEnd(18)} ${value}`],
+    ),
+    '',
+    ...exampleOrder(config, addresses.api),
+    '',
+    'Ctrl-c drains and stops everything; the data stays.',
+  ];
+}
+
+function stripeRows(
+  { config, env }: StackSettings,
+  api: string,
+): readonly (readonly [string, string])[] {
+  const { provider, isLive, stripe } = config.payments;
+  if (provider !== 'stripe') return [];
+  const mode = isLive ? 'LIVE mode: orders move real money' : 'test mode';
+  return [
+    ['Stripe', env['PAYMENT_URL'] === undefined ? mode : 'through the service at PAYMENT_URL'],
+    [
+      'Stripe webhooks',
+      stripe.webhookSecret === undefined
+        ? 'off: STRIPE_WEBHOOK_SECRET is not set, so pending payments are polled'
+        : `${api}/stripe/webhook`,
+    ],
+  ];
+}
+
+/** With a live key it shows no token, and no payment method: Stripe's test methods do not work there. */
+function exampleOrder(
+  { apiKeys, payments, orderDefaults }: Config,
+  api: string,
+): readonly string[] {
+  const { isLive, provider } = payments;
+  const token = isLive ? undefined : apiKeys[0]?.token;
+  const authorization =
+    token === undefined
+      ? '"Authorization: Bearer $ORDER_SAGA_TOKEN"'
+      : quoted(`Authorization: Bearer ${token}`);
+  const testMethod = provider === 'stripe' ? 'pm_card_visa' : 'pm_ok';
+  const body = {
+    userId: 'user-1',
+    amount: 1_000,
+    ...((provider === 'stripe' || !orderDefaults) && {
+      currency: 'USD',
+      items: [{ sku: 'DEFAULT', quantity: 1 }],
+      paymentMethod: isLive ? 'YOUR_PAYMENT_METHOD_ID' : testMethod,
+    }),
+  };
+  return [
+    token === undefined
+      ? 'Place an order, with a tenant’s token in ORDER_SAGA_TOKEN:'
+      : 'Place an order:',
+    `  curl -i ${api}/orders -H ${authorization} ` +
+      `-H 'Content-Type: application/json' -H 'Idempotency-Key: ${randomUUID()}' ` +
+      `-d ${quoted(JSON.stringify(body))}`,
+  ];
+}
+
+/** What a second start is told. */
+export function runningAlready(
+  dataDir: string,
+  launcherPid: number,
+  stack: Stack | undefined,
+): readonly string[] {
+  const roles = ROLES.flatMap((name) => {
+    const entry = stack?.roles[name];
+    return entry === undefined
+      ? []
+      : [`  ${name.padEnd(10)} pid ${entry.pid}  ${entry.url ?? ''}`.trimEnd()];
+  });
+  return [
+    `The stack in ${dataDir} runs already (launcher pid ${launcherPid}); nothing was changed.`,
+    ...roles,
+    `Stop it with ctrl-c in its terminal, or with: kill ${launcherPid}`,
+    'To run a second stack, set another DATA_DIR and other ports.',
+  ];
+}
+
+/** In single quotes for a shell. */
+function quoted(text: string): string {
+  return `'${text.replaceAll("'", "'\\''")}'`;
+}

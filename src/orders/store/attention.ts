@@ -1,0 +1,72 @@
+/** The definition of `attention`, in SQL. Documents, lists, metrics and `doctor` all read it from here. */
+import type { Attention } from '../../domain/attention.js';
+import { REPORT_MARGIN_MS, ROW_CHECK_MS, waitDeadlineMs } from '../../saga/common/index.js';
+import type { Limits, SagaDefinition } from '../../saga/common/index.js';
+import { orderSaga, STEPS_WITH_COMPENSATION } from '../../workflows/order-saga.js';
+import { refundSaga } from '../../workflows/refund-saga.js';
+
+/** The time that a workflow gets, beyond the deadlines of its calls, to run its tasks and store its progress. */
+const MARGIN_MS = 15_000;
+
+/** An order of the first release has no stored plan. It charges and reserves. */
+const VERSION_1_STEPS = 2;
+
+/** The condition of the indexes `orders_open` and `order_refunds_open`. */
+const isOpen = (row: string): string => `${row}.status not in ('confirmed', 'cancelled')`;
+
+export const isWaitingRow = (row: string): string =>
+  `${row}.steps @? '$[*] ? (exists(@.waitingSince) && !exists(@.endedAt))'`;
+
+export const interval = (ms: number | string): string => `(${ms}) * interval '1 millisecond'`;
+
+export const orderWaitMs = (limits: Limits): number => longestWaitMs(orderSaga, limits);
+
+/** The order's own value, or null, for the alias `o`. @param at the SQL of the time at which it is judged. */
+export function attentionOfOrder(limits: Limits, at = 'now()'): string {
+  const stepMs = callMs(limits.stepDeadlineMs, limits);
+  const compensationMs = callMs(limits.attentionAfterSeconds * 1_000, limits);
+  // A poll may be in flight at the wait's deadline, and one more follows it. The end of the wait is stored.
+  const allowedMs = `case
+    when o.status = 'compensating' then ${STEPS_WITH_COMPENSATION.length * compensationMs}
+    when ${isWaitingRow('o')} then ${orderWaitMs(limits) + 2 * stepMs}
+    else coalesce(cardinality(o.plan), ${VERSION_1_STEPS})::bigint * ${stepMs} end`;
+  return valueOf('o', 'compensation-stuck', allowedMs, at);
+}
+
+/** A refund's value, or null, for the alias `r`. */
+function attentionOfRefund(limits: Limits): string {
+  const stepMs = callMs(limits.attentionAfterSeconds * 1_000, limits);
+  // The row may show a wait until the refund ends, so the later steps count too.
+  const allowedMs = `cardinality(r.plan)::bigint * ${stepMs}
+    + case when ${isWaitingRow('r')} then ${longestWaitMs(refundSaga, limits) + stepMs} else 0 end`;
+  return valueOf('r', 'refund-stuck', allowedMs, 'now()');
+}
+
+/** The sorted values of an order and its refunds, for the alias `o`. */
+export const attentionList = (limits: Limits): string => `array(
+  select ${attentionOfOrder(limits)} as attention
+  union select ${attentionOfRefund(limits)} from order_refunds r where r.order_id = o.order_id
+  except select null order by 1)`;
+
+/**
+ * A table with `order_id` and `attention` for each order and each refund that needs an operator. It reads only open
+ * rows. A refund is in it even if its order's row is missing, as it may be after a restore.
+ */
+export const attentionCases = (limits: Limits): string => `(
+  select * from (
+    select o.order_id, ${attentionOfOrder(limits)} as attention from orders o where ${isOpen('o')}
+    union all
+    select r.order_id, ${attentionOfRefund(limits)} from order_refunds r where ${isOpen('r')}
+  ) open_sagas where attention is not null) cases`;
+
+/** A stuck saga has no deadline. Any other open one is overdue once its row has not changed for `allowedMs`. */
+const valueOf = (row: string, stuck: Attention, allowedMs: string, at: string): string => `case
+  when ${row}.status = 'needs_attention' then '${stuck}'
+  when ${isOpen(row)} and ${row}.updated_at + ${interval(`${allowedMs} + ${MARGIN_MS}`)} < ${at} then 'overdue' end`;
+
+/** The longest that a call can take. Its last attempt may begin at the deadline, as it does after a local attempt. */
+const callMs = (deadlineMs: number, { stepTimeoutMs }: Limits): number =>
+  deadlineMs + ROW_CHECK_MS + Math.min(stepTimeoutMs, deadlineMs) + REPORT_MARGIN_MS;
+
+const longestWaitMs = ({ steps }: Pick<SagaDefinition<never>, 'steps'>, limits: Limits): number =>
+  Math.max(...Object.values(steps).map(({ wait }) => (wait ? waitDeadlineMs(wait, limits) : 0)));

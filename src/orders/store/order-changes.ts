@@ -1,0 +1,48 @@
+import type pg from 'pg';
+import type { Limits } from '../../saga/common/index.js';
+import type { Columns } from '../../saga/postgres/index.js';
+import { attentionList } from './attention.js';
+import { orderColumns, toOrderRow } from './order-rows.js';
+import type { OrderRow } from './order-rows.js';
+
+export type OrderChanges = ReturnType<typeof createOrderChanges>;
+
+/** Tells what has become of many rows in one statement. */
+export function createOrderChanges(pool: pg.Pool, limits: Limits) {
+  const changed = changedRows(limits);
+  return {
+    /**
+     * The rows that are other than they were when they were read.
+     *
+     * @returns by order id; null for a row that is gone.
+     */
+    async since(seen: readonly OrderRow[]): Promise<ReadonlyMap<string, OrderRow | null>> {
+      const { rows } = await pool.query<ChangedRow>(changed, [
+        seen.map(({ tenant }) => tenant),
+        seen.map(({ id }) => id),
+        seen.map(({ updatedAt }) => updatedAt.toISOString()),
+        seen.map(({ stepNotes }) => JSON.stringify(stepNotes ?? {})),
+        seen.map(({ attention }) => attention.join()),
+      ]);
+      return new Map(
+        rows.map((row) => [row.seen_id, row['order_id'] === null ? null : toOrderRow(row)]),
+      );
+    },
+  };
+}
+
+/** Of a row that is gone all but the id it was seen under is null. */
+type ChangedRow = Columns & { readonly seen_id: string };
+
+/**
+ * A `Date` has whole milliseconds, and `pg` cuts off the rest as date_trunc does. An order becomes overdue without a
+ * change to its row.
+ */
+const changedRows = (limits: Limits): string => `
+  select seen.order_id as seen_id, ${orderColumns(limits)}
+  from unnest($1::text[], $2::text[], $3::timestamptz[], $4::jsonb[], $5::text[])
+    as seen (tenant, order_id, updated_at, step_notes, attention)
+  left join orders o on o.tenant = seen.tenant and o.order_id = seen.order_id
+  where o.order_id is null or date_trunc('milliseconds', o.updated_at) <> seen.updated_at
+    or coalesce(o.step_notes, '{}') <> seen.step_notes
+    or array_to_string(${attentionList(limits)}, ',') <> seen.attention`;

@@ -1,0 +1,130 @@
+import type pg from 'pg';
+import type { Limits, SagaStatus } from '../../saga/common/index.js';
+import type { Columns } from '../../saga/postgres/index.js';
+import { attentionCases } from './attention.js';
+import { orderColumns, toOrderRow } from './order-rows.js';
+import type { OrderRow } from './order-rows.js';
+
+/** A place in a list of orders, between two of them. It stays there, whatever is added to the list. */
+export interface ListPosition {
+  /** Microseconds since 1970, as Postgres has them: a `Date` would round, and orders would be missed. */
+  readonly createdAtUs: bigint;
+  readonly orderId: string;
+}
+
+/** An order must meet every condition that is given. */
+export interface ListFilter {
+  /** Undefined for the orders of all tenants. */
+  readonly tenant: string | undefined;
+  readonly status?: SagaStatus | undefined;
+  /** Whether the order's `attention` has a value. */
+  readonly attention?: boolean | undefined;
+  readonly userId?: string | undefined;
+  readonly reference?: string | undefined;
+  readonly createdFrom?: Date;
+  readonly createdBefore?: Date;
+  readonly search?: Search | undefined;
+}
+
+/** An order must match one of these. */
+export interface Search {
+  /** A reference or a user id. */
+  readonly text: string;
+  readonly orderId: string;
+  /** The workflow ID that the text has as a tenant's idempotency key. Undefined if it cannot be a key. */
+  readonly workflowIdOf: ((tenant: string) => string) | undefined;
+}
+
+export interface OrderPage {
+  readonly orders: readonly OrderRow[];
+  /** Where the next page begins; undefined on the last one. */
+  readonly next: ListPosition | undefined;
+}
+
+export type OrderLists = ReturnType<typeof createOrderLists>;
+
+/** Reads lists of orders, newest first. */
+export function createOrderLists(pool: pg.Pool, limits: Limits) {
+  const sql = statementsFor(limits);
+
+  async function searchValues(search: Search, tenant: string | undefined): Promise<unknown[]> {
+    const { text, orderId, workflowIdOf } = search;
+    if (workflowIdOf === undefined) return [text, orderId, []];
+    const tenants =
+      tenant === undefined ? (await pool.query<{ tenant: string }>(TENANTS)).rows : [{ tenant }];
+    return [text, orderId, tenants.map((row) => workflowIdOf(row.tenant))];
+  }
+
+  return {
+    /** @param after where the page before ended; undefined for the first. */
+    async page(
+      { attention, search, ...fields }: ListFilter,
+      after: ListPosition | undefined,
+      limit: number,
+    ): Promise<OrderPage> {
+      const { tenant, status, userId, reference, createdFrom, createdBefore } = fields;
+      const filter = [tenant, status, userId, reference, createdFrom, createdBefore];
+      // One more than is asked for tells whether there is a next page.
+      const values = [...filter, after?.createdAtUs, after?.orderId, limit + 1, attention];
+      const { rows } = await (search === undefined
+        ? pool.query<ListRow>(sql.page, values)
+        : pool.query<ListRow>(sql.search, [...values, ...(await searchValues(search, tenant))]));
+      const shown = rows.slice(0, limit);
+      const last = rows.length > limit ? shown.at(-1) : undefined;
+      return {
+        orders: shown.map(toOrderRow),
+        next: last && { createdAtUs: BigInt(last.created_at_us), orderId: last.order_id },
+      };
+    },
+  };
+}
+
+interface ListRow extends Columns {
+  readonly order_id: string;
+  readonly created_at_us: string;
+}
+
+/** Postgres plans each call with its values, so a null is no condition, and an index fits the rest. */
+const FILTERED = `from orders o
+  where ($1::text is null or o.tenant = $1)
+    and ($2::text is null or o.status = $2)
+    and ($3::text is null or o.user_id = $3)
+    and ($4::text is null or o.reference = $4)
+    and ($5::timestamptz is null or o.created_at >= $5)
+    and ($6::timestamptz is null or o.created_at < $6)
+    and ($7::bigint is null
+      or (o.created_at, o.order_id) < (timestamptz 'epoch' + $7 * interval '1 microsecond', $8))`;
+
+const NEWEST = 'order by o.created_at desc, o.order_id desc limit $9';
+
+function statementsFor(limits: Limits): Readonly<Record<'page' | 'search', string>> {
+  const columns = `${orderColumns(limits)}, (extract(epoch from o.created_at) * 1000000)::bigint as created_at_us`;
+  // With the ids in an array, Postgres reads these few orders by their key and sorts them.
+  const filtered = `${FILTERED}
+    and ($10::boolean is not true or o.order_id = any(array(table needing)))
+    and ($10 is not false or o.order_id not in (table needing))`;
+  const needing = `needing as (select order_id from ${attentionCases(limits)})`;
+  return {
+    page: `with ${needing} select ${columns} ${filtered} ${NEWEST}`,
+    // Each branch reads at most a page from its own index. One condition with "or" would sort all of a user's orders.
+    search: `
+      with ${needing}, found as materialized (
+        (select o.* ${filtered} and o.reference = $11 ${NEWEST})
+        union all (select o.* ${filtered} and o.user_id = $11 ${NEWEST})
+        union all (select o.* ${filtered} and o.order_id = $12)
+        union all (select o.* ${filtered} and o.workflow_id = any($13::text[]))
+      )
+      select distinct on (o.created_at, o.order_id) ${columns} from found o ${NEWEST}`,
+  };
+}
+
+/** Every tenant that has an order, also one without a token now. It reads one index entry per tenant. */
+const TENANTS = `
+  with recursive tenants as (
+    select min(o.tenant) as tenant from orders o
+    union all
+    select (select min(o.tenant) from orders o
+            where o.tenant > tenants.tenant)
+    from tenants where tenant is not null
+  )
+  select tenant from tenants where tenant is not null`;

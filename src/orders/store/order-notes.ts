@@ -1,0 +1,21 @@
+import type pg from 'pg';
+import type { SagaRef } from '../../saga/common/index.js';
+import type { Actor } from './order-rows.js';
+
+type Ref = Pick<SagaRef, 'tenant' | 'id'>;
+
+export type OrderNotes = ReturnType<typeof createOrderNotes>;
+
+/** Writes what support staff want to know, and what no workflow depends on. */
+export function createOrderNotes(pool: pg.Pool) {
+  return {
+    /** Notes who asks for a cancel, unless somebody has asked before. */
+    async noteCanceller({ tenant, id }: Ref, actor: Actor): Promise<void> {
+      await pool.query(NOTE_CANCELLER, [tenant, id, actor]);
+    },
+  };
+}
+
+const NOTE_CANCELLER = `
+  update orders set cancelled_by = $3
+  where tenant = $1 and order_id = $2 and cancel_requested_at is null and status not in ('confirmed', 'cancelled')`;

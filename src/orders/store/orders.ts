@@ -1,0 +1,76 @@
+import type pg from 'pg';
+import type { Attention } from '../../domain/attention.js';
+import type { Limits, SagaStatus } from '../../saga/common/index.js';
+import { prepared } from '../../saga/postgres/index.js';
+import type { Columns } from '../../saga/postgres/index.js';
+import { attentionCases, interval, isWaitingRow, orderWaitMs } from './attention.js';
+import { orderColumns, toOrderRow } from './order-rows.js';
+import type { OrderRow } from './order-rows.js';
+
+export interface OpenOrderCount {
+  readonly status: SagaStatus;
+  readonly currency: string;
+  readonly orders: number;
+  readonly amountMinor: number;
+  readonly oldestSeconds: number;
+}
+
+export interface AttentionCount {
+  readonly attention: Attention;
+  readonly orders: number;
+  /** The orders and refunds that cause the value. One order may have several such refunds. */
+  readonly sagas: number;
+}
+
+export type OrderReader = ReturnType<typeof createOrderReader>;
+
+/** Reads orders. Only the saga's store writes them. */
+export function createOrderReader(pool: pg.Pool, limits: Limits) {
+  const readOne = `select ${orderColumns(limits)} from orders o where o.order_id = $1`;
+  const first = async (sql: string, values: unknown[]): Promise<OrderRow | undefined> =>
+    (await pool.query<Columns>(prepared(sql, values))).rows.map(toOrderRow)[0];
+  return {
+    /** @returns undefined also for another tenant's order. */
+    read: (tenant: string, orderId: string) =>
+      first(`${readOne} and o.tenant = $2`, [orderId, tenant]),
+    /** For operators. */
+    readOfAnyTenant: (orderId: string) => first(readOne, [orderId]),
+    /** The open orders of all tenants. It reads their index, and few rows unless many wait for a customer. */
+    countByStatus: async (): Promise<readonly OpenOrderCount[]> =>
+      (await pool.query<OpenOrderCount>(countByStatus(limits))).rows,
+    /** Of all tenants. A value that no order has is left out. */
+    countByAttention: async (): Promise<readonly AttentionCount[]> =>
+      (await pool.query<AttentionCount>(countByAttention(limits))).rows,
+  };
+}
+
+const countByAttention = (limits: Limits): string => `
+  select attention, count(distinct order_id)::int as orders, count(*)::int as sagas
+  from ${attentionCases(limits)} group by attention order by attention`;
+
+/**
+ * An order counts from its creation until it waits, then from the wait's deadline, and then from the wait's end. Only
+ * orders that were created before the oldest one that never waited can be older than it, so no others are read.
+ * Without the lower bound, Postgres would expect a third of the table and not use the index.
+ */
+const processingSince = (limits: Limits): string => `
+  select least(never_waited.since, (
+    select min(w.updated_at + ${interval(`case when ${isWaitingRow('w')} then ${orderWaitMs(limits)} else 0 end`)})
+    from orders w where w.status = 'processing'
+      and w.created_at > '-infinity' and w.created_at < coalesce(never_waited.since, 'infinity')))
+  from (select min(n.created_at) as since from orders n where n.status = 'processing' and n.steps is null) never_waited`;
+
+/** The index has only the 32-bit amount, which is null if the amount is too large for it. */
+const countByStatus = (limits: Limits): string => `
+  select status, currency, count(*)::int as orders,
+    (coalesce(sum(amount_minor), 0) + case when count(amount_minor) = count(*) then 0 else (
+      select sum(amount_minor_64) from orders large
+      where large.status not in ('confirmed', 'cancelled') and large.amount_minor is null
+        and large.status = o.status and large.currency = o.currency
+    ) end)::float8 as "amountMinor",
+    extract(epoch from now() - case status
+      when 'processing' then least((${processingSince(limits)}), now())
+      when 'compensating' then (select min(c.updated_at) from orders c where c.status = 'compensating')
+      else min(created_at) end)::float8 as "oldestSeconds"
+  from orders o where status not in ('confirmed', 'cancelled')
+  group by status, currency`;

@@ -1,0 +1,60 @@
+import type pg from 'pg';
+import type { Columns } from '../../saga/postgres/index.js';
+import { REFUND_COLUMNS, toRefundRow } from './refund-rows.js';
+import type { RefundRow } from './refund-rows.js';
+
+/** An operator works through the oldest ones first. */
+const MAX_NEEDING_ATTENTION = 100;
+
+export type RefundStore = ReturnType<typeof createRefundStore>;
+
+/** What the API needs of refunds besides the saga's store. */
+export function createRefundStore(pool: pg.Pool) {
+  const list = async (
+    db: Pick<pg.Pool, 'query'>,
+    sql: string,
+    values: unknown[],
+  ): Promise<RefundRow[]> => (await db.query<Columns>(sql, values)).rows.map(toRefundRow);
+  return {
+    /** Oldest first. */
+    ofOrder: (tenant: string, orderId: string) => list(pool, OF_ORDER, [tenant, orderId]),
+
+    /** The same under the order's lock, so that no other refund is added until the transaction ends. */
+    async lockOfOrder(tx: pg.ClientBase, tenant: string, orderId: string): Promise<RefundRow[]> {
+      await tx.query(LOCK_ORDER, [tenant, orderId]);
+      // A statement of its own, whose snapshot has what the lock's last holder added.
+      return list(tx, OF_ORDER, [tenant, orderId]);
+    },
+
+    /** @param tenant undefined for all tenants. */
+    needingAttention: (tenant: string | undefined) =>
+      list(pool, NEEDING_ATTENTION, [tenant, MAX_NEEDING_ATTENTION]),
+
+    /** Notes that the provider reports a failure after a success. @returns false if nothing changed. */
+    async markFailedLater(
+      tenant: string,
+      refundId: string,
+      code: string | undefined,
+    ): Promise<boolean> {
+      return (await pool.query(MARK_FAILED_LATER, [tenant, refundId, code])).rowCount === 1;
+    },
+  };
+}
+
+const OF_ORDER = `
+  select ${REFUND_COLUMNS} from order_refunds o where o.tenant = $1 and o.order_id = $2
+  order by o.created_at, o.refund_id`;
+
+const LOCK_ORDER = `select from orders where tenant = $1 and order_id = $2 for no key update`;
+
+/** In the terms of the index `order_refunds_open`. */
+const NEEDS_ATTENTION = `status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is true`;
+
+const NEEDING_ATTENTION = `
+  select ${REFUND_COLUMNS} from order_refunds o where ${NEEDS_ATTENTION} and ($1::text is null or o.tenant = $1)
+  order by o.created_at limit $2`;
+
+/** Only a refund that the service has made. An operator who resolved one has returned the money by other means. */
+const MARK_FAILED_LATER = `
+  update order_refunds set failed_later_at = now(), failed_later_code = $3, updated_at = now()
+  where tenant = $1 and refund_id = $2 and failed_later_at is null and steps @> '[{"name": "refund", "state": "done"}]'`;
