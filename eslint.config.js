@@ -137,7 +137,7 @@ export default tseslint.config(
         {
           patterns: [
             {
-              regex: '^\\.\\./(?!docs/)|/(src|test|bench|dist)/',
+              regex: '/(src|scripts|test|bench|dist)/',
               message: 'The hammer judges the product from outside and shares no code with it.',
             },
           ],

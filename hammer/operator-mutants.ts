@@ -1,13 +1,13 @@
 import type { TestMutant, Tests } from './mutant.js';
 
-const LEASES: Tests = { files: ['test/store/call-leases.test.ts'] };
-const CANCELS: Tests = { files: ['test/activities/cancelled-attempt.test.ts'] };
+const LEASES: Tests = { files: ['test/saga/call-leases.test.ts'] };
+const CANCELS: Tests = { files: ['test/saga/cancelled-attempt.test.ts'] };
 const library = (grep: string): Tests => ({
   files: ['test/saga/stuck-calls.test.ts', 'test/saga/stuck-calls-restored.test.ts'],
   grep,
 });
 const model = (grep: string): Tests => ({
-  files: ['test/promises/interrupted/stuck-sagas.model.test.ts'],
+  files: ['test/e2e/interrupted/stuck-sagas.model.test.ts'],
   grep,
 });
 

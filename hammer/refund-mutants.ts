@@ -1,9 +1,9 @@
 import type { TestMutant, Tests } from './mutant.js';
 
-const GUARDS: Tests = { files: ['test/store/refund-guards.test.ts'] };
+const GUARDS: Tests = { files: ['test/orders/refund-guards.test.ts'] };
 const workflow = (grep: string): Tests => ({ files: ['test/workflows/refund.test.ts'], grep });
 const stack = (grep: string): Tests => ({
-  files: ['test/promises/interrupted/refunds.test.ts'],
+  files: ['test/e2e/interrupted/refunds.test.ts'],
   grep,
 });
 

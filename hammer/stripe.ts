@@ -1,9 +1,7 @@
 /** Stripe's side of a run: the fake with its random faults, an unreliable path for its events, and a bank. */
 import { setTimeout as sleep } from 'node:timers/promises';
-/* eslint-disable @typescript-eslint/no-restricted-imports -- the fake imports nothing of the product either */
-import { FAULTS } from '../test/stripe/fake-faults.js';
-import { startFakeStripe } from '../test/stripe/fake-stripe.js';
-/* eslint-enable @typescript-eslint/no-restricted-imports */
+import { FAULTS } from './fake-stripe/faults.js';
+import { startFakeStripe } from './fake-stripe/server.js';
 import { isOfRefund } from './facts.js';
 import { serveOnLoopback } from './loopback.js';
 import { createRandom } from './random.js';

@@ -45,8 +45,8 @@ export async function startOursOnPostgres(
   ground: Ground,
   settings: Readonly<Record<string, string>>,
 ): Promise<System> {
-  const { startServers } = await import('../../test/cluster/servers.js');
-  const { createNamespace } = await import('../../test/cluster/namespace.js');
+  const { startServers } = await import('../../test/e2e/cluster/servers.js');
+  const { createNamespace } = await import('../../test/e2e/cluster/namespace.js');
   const servers = await startServers(ground.say);
   ground.onStop(servers.stop);
   const env = {

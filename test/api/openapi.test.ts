@@ -17,7 +17,7 @@ import { webhookRequests } from '../webhooks/requests.js';
 import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';
 
-/** What Node's parser or a bug of ours answers, whatever is asked: shown in test/http. */
+/** What Node's parser or a bug of ours answers, whatever is asked: shown in test/platform/http. */
 const OF_ANY_REQUEST = [
   'malformed-request',
   'request-timeout',
@@ -417,7 +417,7 @@ describe('/openapi.json', () => {
     for (const id of Object.keys(good)) {
       it(id, async () => {
         const [, operation] = operationsOf(document).find(([, one]) => one.operationId === id)!;
-        // Most need thousands of connections for it: shown in test/http.
+        // Most need thousands of connections for it: shown in test/platform/http.
         const isTooMuch = (slug: string): boolean => slug === 'overloaded' && id !== 'placeOrder';
         const isRetired = (slug: string): boolean =>
           (slug === 'forbidden' && id === 'cancelOrder') ||

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { startFakeStripe } from '../stripe/fake-stripe.js';
-import type { FakeStripe } from '../stripe/fake-stripe.js';
+import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
+import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
 import { stackOf } from '../support/launched-stack.js';
 import { ended } from '../support/money.js';
 import { startStack } from '../support/stack.js';

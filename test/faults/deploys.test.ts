@@ -17,7 +17,10 @@ import type { Rig } from './rig.js';
 const { PendingActivityState, TaskQueueType } = proto.temporal.api.enums.v1;
 const { TASK_QUEUE_TYPE_WORKFLOW: WORKFLOW, TASK_QUEUE_TYPE_ACTIVITY: ACTIVITY } = TaskQueueType;
 const DEPLOYMENT = 'order-saga';
-const HISTORY = new URL('../histories/version-2/confirmed-after-retries.json', import.meta.url);
+const HISTORY = new URL(
+  '../workflows/histories/version-2/confirmed-after-retries.json',
+  import.meta.url,
+);
 
 const buildOf = (buildId: string) => ({
   TEMPORAL_DEPLOYMENT_NAME: DEPLOYMENT,

@@ -19,7 +19,7 @@ process.exit(
   await launch({
     env: process.env,
     programOf: (role) => ({
-      script: fileURLToPath(new URL('./fake-role.js', import.meta.url)),
+      script: fileURLToPath(new URL('./fake-process.js', import.meta.url)),
       nodeOptions: [],
       args: [PORT_VARIABLES[role]],
     }),

@@ -9,7 +9,7 @@ import type pg from 'pg';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { isUnknownToTemporal } from '../../src/saga/client/index.js';
 import type { RoleName } from '../../src/launcher/stack-file.js';
-import { createNamespace } from '../cluster/namespace.js';
+import { createNamespace } from '../e2e/cluster/namespace.js';
 import { built, ROOT } from './build.js';
 import { folderOf, pidsOf, stackEnvironment, stackOf } from './launched-stack.js';
 import { openPool } from './postgres.js';

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { DeterminismViolationError } from '@temporalio/workflow';
-import { RECORDINGS } from '../histories/recordings.js';
+import { RECORDINGS } from './histories/recordings.js';
 import { replay, replayAll } from '../support/replay.js';
 
-const HISTORIES = new URL('../histories/', import.meta.url);
+const HISTORIES = new URL('./histories/', import.meta.url);
 
 interface StoredHistory {
   readonly events: Record<string, Record<string, unknown>>[];

@@ -1,0 +1,259 @@
+/**
+ * A fake of Stripe's HTTP API on loopback, written from Stripe's documentation. It imports nothing of the product.
+ *
+ * ```ts
+ * const stripe = await startFakeStripe({ randomFaults: { seed: 1, rate: 0.05 } });
+ * // PAYMENT_PROVIDER=stripe STRIPE_API_URL=stripe.url STRIPE_SECRET_KEY=stripe.secretKey
+ * stripe.sendWebhooksTo({ url: `${api}/stripe/webhook`, secret: 'whsec_test' });
+ * stripe.fail('confirm', 'lost-response');              // the next confirm; see FAULTS
+ * stripe.account.settle(stripe.intentOf(orderId).id, true); // the customer approves 3-D Secure
+ * stripe.moneyOf(orderId);                              // { charges: 1, charged: 1000, refunded: 0, held: 0, open: 0 }
+ * await stripe.close();
+ * ```
+ *
+ * | Payment method                                            | Result                                           |
+ * | --------------------------------------------------------- | ------------------------------------------------ |
+ * | pm_card_visa, pm_ok                                       | pays                                             |
+ * | pm_card_visa_chargeDeclined[InsufficientFunds], pm_declined | declined                                       |
+ * | pm_card_authenticationRequired, pm_requires_action        | `requires_action` until `account.settle`         |
+ * | pm_processing                                             | `processing` until `account.settle`; no cancel   |
+ * | pm_card_createDispute                                     | pays, and refunds get `charge_disputed`          |
+ * | pm_card_pendingRefund                                     | refunds are pending until `account.settleRefund` |
+ * | pm_card_refundFail                                        | refunds succeed, and fail `refundFailsAfterMs` later |
+ *
+ * A form POST of `result=approve` or `result=decline` to a redirect action's URL also settles 3-D Secure.
+ * `account.refund({payment_intent, amount})` is a refund from the Dashboard, and `account.cancel(id, 'automatic')` an
+ * expired hold.
+ */
+import { createHmac } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { IncomingMessage } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ApiError, createAccount, newId } from './account.js';
+import type { Intent, Params, Refund } from './account.js';
+import { createFaults } from './faults.js';
+import type { Fault, Operation, RandomFaults } from './faults.js';
+import { routeOf } from './routes.js';
+import type { Route } from './routes.js';
+
+export interface FakeStripeOptions {
+  readonly randomFaults?: RandomFaults;
+  /** How long a request holds its idempotency key before it takes effect. */
+  readonly latencyMs?: number;
+  /** Stripe's is about 50. Default 1. */
+  readonly minimumAmount?: number;
+  /** Default 200. */
+  readonly refundFailsAfterMs?: number;
+}
+
+export interface WebhookTarget {
+  readonly url: string;
+  readonly secret: string;
+  /** How often to send an event: 0 loses it, 2 repeats it. Default 1. */
+  readonly copies?: (type: string) => number;
+}
+
+export interface RequestRecord {
+  readonly operation: Operation;
+  readonly path: string;
+  readonly key: string | undefined;
+  readonly params: Params;
+  readonly fault: Fault | undefined;
+}
+
+interface Reply {
+  readonly status: number;
+  readonly body: string;
+  readonly isReplay?: boolean;
+}
+
+export type FakeStripe = Awaited<ReturnType<typeof startFakeStripe>>;
+
+const KEY_LIFETIME_MS = 24 * 3_600_000;
+const SERVER_ERROR = new ApiError(500, 'An unknown error occurred.', { type: 'api_error' });
+const RATE_LIMIT = new ApiError(429, 'Too many requests.', { code: 'rate_limit' });
+const KEY_IN_USE = new ApiError(409, 'The key is in use.', { code: 'idempotency_key_in_use' });
+const KEY_REUSED = new ApiError(400, 'The key was used with other parameters.', {
+  type: 'idempotency_error',
+});
+
+export async function startFakeStripe(options: FakeStripeOptions = {}) {
+  const { latencyMs = 0, minimumAmount = 1, refundFailsAfterMs = 200 } = options;
+  const secretKey = newId('sk_test');
+  const faults = createFaults(options.randomFaults);
+  const keys = new Map<string, { request: string; at: number; reply?: Reply }>();
+  const requests: RequestRecord[] = [];
+  const late: (() => Promise<unknown>)[] = [];
+  const gates: { operation: Operation; pass: () => Promise<void> }[] = [];
+  let webhooks: WebhookTarget | undefined;
+  let skewMs = 0;
+  const now = (): number => Date.now() + skewMs;
+  const actionUrl = (id: string): string => `${url}/authenticate/${id}`;
+  const account = createAccount({ now, actionUrl, emit, minimumAmount });
+
+  const server = createServer((request, response) => {
+    void respond(request)
+      .catch(replyOf)
+      .then((reply) => {
+        if (reply === undefined) return void response.destroy();
+        response.writeHead(reply.status, {
+          'content-type': 'application/json',
+          'request-id': newId('req'),
+          ...(reply.isReplay === true && { 'idempotent-replayed': 'true' }),
+        });
+        response.end(reply.body);
+      });
+  });
+  server.keepAliveTimeout = 120_000;
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+
+  /** @returns undefined to cut the connection. */
+  async function respond(request: IncomingMessage): Promise<Reply | undefined> {
+    const { method = 'GET', headers } = request;
+    const { pathname: path, search } = new URL(request.url ?? '/', url);
+    const form = method === 'GET' ? search : await text(request);
+    const params = Object.fromEntries(new URLSearchParams(form));
+    if (path.startsWith('/authenticate/') && method === 'POST') {
+      const isSettled = account.settle(path.split('/')[2]!, params['result'] === 'approve');
+      return { status: isSettled ? 200 : 409, body: '{}' };
+    }
+    if (headers.authorization !== `Bearer ${secretKey}`) {
+      throw new ApiError(401, `Invalid API Key provided: ${headers.authorization?.slice(7) ?? ''}`);
+    }
+    const route = routeOf(account, method, path, params);
+    const key = method === 'POST' ? (headers['idempotency-key'] as string | undefined) : undefined;
+    if (key !== undefined && key.length > 255) throw new ApiError(400, 'The key is too long.');
+    const { fault, isRandom } = faults.take(route.operation) ?? {};
+    requests.push({ operation: route.operation, path, key, params, fault });
+    const run = (): Promise<Reply> => runOnce(route, key, `${path}?${form}`, fault);
+    if (fault === 'rate-limit') throw RATE_LIMIT;
+    if (fault === 'key-in-use') throw KEY_IN_USE;
+    if (fault === 'lost-response') await run().catch(replyOf);
+    if (fault === 'late' && isRandom === true) void sleep(50).then(run).catch(replyOf);
+    if (fault === 'late' && isRandom === false) late.push(run);
+    return fault === 'late' || fault?.startsWith('lost') === true ? undefined : run();
+  }
+
+  async function runOnce(
+    route: Route,
+    key = newId('none'),
+    request: string,
+    fault: Fault | undefined,
+  ): Promise<Reply> {
+    const known = keys.get(key);
+    if (known !== undefined && now() - known.at < KEY_LIFETIME_MS) {
+      if (known.request !== request) throw KEY_REUSED;
+      if (known.reply === undefined) throw KEY_IN_USE;
+      return { ...known.reply, isReplay: true };
+    }
+    keys.set(key, { request, at: now() });
+    const gate = gates.findIndex(({ operation }) => operation === route.operation);
+    if (gate >= 0) await gates.splice(gate, 1)[0]!.pass();
+    if (latencyMs > 0) await sleep(latencyMs);
+    let reply: Reply;
+    try {
+      if (fault === 'error-before') throw SERVER_ERROR;
+      reply = { status: 200, body: JSON.stringify(route.run()) };
+    } catch (error) {
+      reply = replyOf(error);
+    }
+    if (fault === 'error-after') reply = replyOf(SERVER_ERROR);
+    const isInvalid = reply.status === 400 && route.operation === 'create';
+    if (isInvalid || key.startsWith('none_')) keys.delete(key);
+    else keys.set(key, { request, at: now(), reply });
+    return reply;
+  }
+
+  function emit(type: string, object: object): void {
+    if (type === 'refund.created') failLater(object as Refund);
+    const target = webhooks;
+    if (target === undefined) return;
+    // Deferred, so that the event has the object as the request left it.
+    queueMicrotask(() => {
+      const created = Math.floor(Date.now() / 1000);
+      const event = { id: newId('evt'), object: 'event', type, created, livemode: false };
+      const body = JSON.stringify({ ...event, data: { object } });
+      const mac = createHmac('sha256', target.secret).update(`${created}.${body}`).digest('hex');
+      const headers = {
+        'content-type': 'application/json; charset=utf-8',
+        'stripe-signature': `t=${created},v1=${mac}`,
+      };
+      for (let left = target.copies?.(type) ?? 1; left > 0; left -= 1) {
+        fetch(target.url, { method: 'POST', headers, body })
+          .then((response) => response.arrayBuffer())
+          .catch(() => undefined);
+      }
+    });
+  }
+
+  function failLater({ id, payment_intent }: Refund): void {
+    if (account.intentOf(payment_intent).payment_method !== 'pm_card_refundFail') return;
+    setTimeout(() => account.settleRefund(id, 'failed'), refundFailsAfterMs).unref();
+  }
+
+  const intentsOf = (orderId: string): Intent[] =>
+    account.intents().filter(({ metadata }) => metadata['order_id'] === orderId);
+
+  return {
+    url,
+    secretKey,
+    /** The records, and what customers, banks and Dashboard users can do. */
+    account,
+    /** Every authenticated API request, oldest first. */
+    requests: requests as readonly RequestRecord[],
+    intentsOf,
+    /** The order's newest intent that was confirmed, or else its newest. */
+    intentOf(orderId: string): Intent {
+      const all = intentsOf(orderId);
+      return all.findLast(({ status }) => status !== 'requires_confirmation') ?? all.at(-1)!;
+    },
+    /** In Stripe's units. `refunded` counts pending refunds, and `open` the intents that the customer could still pay. */
+    moneyOf(orderId: string) {
+      const all = intentsOf(orderId);
+      const having = (...statuses: string[]) => all.filter((one) => statuses.includes(one.status));
+      const sum = (amounts: number[]): number => amounts.reduce((a, b) => a + b, 0);
+      return {
+        charges: having('succeeded').length,
+        charged: sum(all.map((one) => one.amount_received)),
+        refunded: sum(all.map(({ id }) => account.refunded(id))),
+        held: sum(having('requires_capture').map(({ amount }) => amount)),
+        open: having('requires_action', 'processing', 'requires_payment_method').length,
+      };
+    },
+    /** Fails the next requests of an operation. The SDK repeats a cut connection once, so a loss needs `times` 2. */
+    fail: faults.plan,
+    setRandomFaults: faults.setRandom,
+    /** Ends planned and random faults. */
+    heal: faults.clear,
+    /** Runs the requests that a planned `late` fault held back. */
+    deliverLate: () => Promise.allSettled(late.splice(0).map((run) => run())),
+    /** Stops the next request of an operation before it takes effect, with its key in use, until `release`. */
+    hold(operation: Operation): { readonly arrived: Promise<void>; readonly release: () => void } {
+      let release = (): void => undefined;
+      const released = new Promise<void>((resolve) => (release = resolve));
+      const arrived = new Promise<void>((resolve) => {
+        gates.push({ operation, pass: () => (resolve(), released) });
+      });
+      return { arrived, release };
+    },
+    /** Forgets every idempotency key, as Stripe does after 24 hours. */
+    expireKeys: (): void => keys.clear(),
+    /** Moves the clock that dates new objects and expires keys. It may move back. */
+    advanceClock: (ms: number): void => void (skewMs += ms),
+    sendWebhooksTo: (target: WebhookTarget | undefined): void => void (webhooks = target),
+    async close(): Promise<void> {
+      webhooks = undefined;
+      server.close().closeAllConnections();
+      await once(server, 'close');
+    },
+  };
+}
+
+function replyOf(error: unknown): Reply {
+  if (!(error instanceof ApiError)) throw error;
+  return { status: error.status, body: JSON.stringify({ error: error.fields }) };
+}

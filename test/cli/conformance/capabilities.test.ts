@@ -1,0 +1,211 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { parseConfig } from '../../../src/platform/config.js';
+import { PAYMENT_CAPABILITIES } from '../../../src/platform/payment-config.js';
+import { createDemoLedger } from '../../../src/services/payment/demo/ledger.js';
+import type { Payments } from '../../../src/services/payment/payments.js';
+import { createPaymentApp } from '../../../src/services/payment/routes.js';
+import { capabilityChecksOf } from '../../../src/cli/conformance/capability-checks.js';
+import {
+  capabilitiesToCheck,
+  parseCommand,
+  serviceToCheck,
+} from '../../../src/cli/conformance/command-line.js';
+import { CONTRACTS } from '../../../src/cli/conformance/contract.js';
+import { runChecks } from '../../../src/cli/conformance/run-checks.js';
+import { callerOf } from '../../../src/cli/conformance/service.js';
+import { startService } from '../../services/service-harness.js';
+import type { ServiceUnderTest } from '../../services/service-harness.js';
+
+type Flaw = (good: Payments) => Partial<Payments>;
+
+const cancelsNothing: Flaw = () => ({
+  compensate: () => Promise.resolve({ outcome: 'voided', isFirst: true }),
+});
+
+/** The clause, a flaw that breaks it, and what the check must then say. */
+const FLAWS: readonly (readonly [string, string, Flaw, RegExp])[] = [
+  [
+    'pending',
+    'reports a pending payment as paid',
+    (good) => ({
+      charge: async (...call) => ({ ...(await good.charge(...call)), isPending: false }),
+    }),
+    /expected 202/,
+  ],
+  [
+    'pending',
+    'has no action for the customer',
+    (good) => ({
+      async read(key) {
+        const details = await good.read(key);
+        if (details !== undefined) Reflect.deleteProperty(details, 'nextAction');
+        return details;
+      },
+    }),
+    /no nextAction/,
+  ],
+  ['pending-void', 'leaves a cancelled payment open', cancelsNothing, /returned 202/],
+  [
+    'authorize',
+    'charges instead of holding',
+    (good) => ({ charge: (key, request) => good.charge(key, request, 'automatic') }),
+    /its state is charged/,
+  ],
+  [
+    'capture',
+    'charges again for each capture key',
+    (good) => ({
+      async capture(key, ref) {
+        const captured = await good.capture(key, ref);
+        const again = {
+          orderId: ref.orderId,
+          amount: 1000,
+          currency: 'JPY',
+          paymentMethod: 'pm_ok',
+        };
+        if (key.endsWith(':1')) await good.charge(`${key}:again`, again, 'automatic');
+        return captured;
+      },
+    }),
+    /charge 1000, charge 1000/,
+  ],
+  ['capture-void', 'captures a cancelled hold', cancelsNothing, /returned 201/],
+  [
+    'no-hold',
+    'reports a capture of nothing',
+    () => ({
+      capture(_key, ref) {
+        const charge = { ...ref, amount: 1000, currency: 'JPY', createdAt: new Date() };
+        return Promise.resolve({ charge, isFirst: true });
+      },
+    }),
+    /expected payment-declined/,
+  ],
+  ['capture-race', 'voids a hold that is being captured', cancelsNothing, /expected refunded/],
+  [
+    'refund',
+    'forgets refund keys',
+    (good) => ({ refund: (_key, request) => good.refund(randomUUID(), request) }),
+    /expected 201/,
+  ],
+  [
+    'refund-limit',
+    'reports refunds beyond the charge',
+    (good) => ({ refund: (key, request) => good.refund(key, { ...request, amount: 1 }) }),
+    /10 refunds of 251 succeeded/,
+  ],
+  [
+    'refund-early',
+    'forgets a failed refund',
+    (good) => ({ refund: (_key, request) => good.refund(randomUUID(), request) }),
+    /expected refund-failed, but it returned 201/,
+  ],
+  [
+    'refund-rest',
+    'compensates the whole charge after a partial refund',
+    (good) => ({
+      entries: async (orderId) =>
+        (await good.entries(orderId)).map((one) =>
+          one.key.includes(':comp:') ? { ...one, amount: 1000 } : one,
+        ),
+    }),
+    /refund 251, refund 1000\] instead/,
+  ],
+];
+
+describe('conformance of capabilities', () => {
+  let service: ServiceUnderTest;
+  let good: Payments;
+  let payments: Payments;
+
+  before(async () => {
+    service = await startService('payment', (deps) => {
+      good = createDemoLedger(deps.pool);
+      payments = { ...good };
+      return createPaymentApp(deps, payments, { probe: 'select 1' });
+    });
+  });
+  afterEach(() => void Object.assign(payments, good));
+  after(() => service.stop());
+
+  const checks = () => {
+    const address = { url: `http://127.0.0.1:${service.port}`, token: undefined };
+    const caller = callerOf(address, CONTRACTS.payment, 0);
+    return capabilityChecksOf(caller, CONTRACTS.payment, PAYMENT_CAPABILITIES);
+  };
+
+  it('the demo service keeps every clause, and each clause has a flaw below', async () => {
+    const findings = await runChecks(checks());
+
+    assert.deepEqual(
+      findings.filter(({ isKept, seen }) => !isKept || seen !== undefined),
+      [],
+    );
+    assert.deepEqual(
+      findings.map(({ clause }) => clause),
+      [...new Set(FLAWS.map(([clause]) => clause))],
+    );
+  });
+
+  for (const [clause, name, flaw, says] of FLAWS) {
+    it(`a service that ${name} breaks ${clause}`, async () => {
+      Object.assign(payments, flaw(good));
+
+      const [finding] = await runChecks(checks().filter((check) => check.clause === clause));
+
+      assert.equal(finding?.isKept, false);
+      assert.match(finding.seen ?? '', says);
+    });
+  }
+
+  describe('the command line', () => {
+    const url = ['--url', 'http://own.test'];
+    const parse = (...args: string[]) => {
+      const command = parseCommand(args);
+      assert.ok(command.name === 'check');
+      return command;
+    };
+
+    it('takes capabilities from the flag, else from the configuration unless --url is given', () => {
+      const config = parseConfig({
+        PAYMENT_URL: 'http://own.test',
+        PAYMENT_CAPABILITIES: 'capture',
+      });
+      const checked = (...args: string[]) => capabilitiesToCheck(parse(...args), config);
+
+      assert.deepEqual(serviceToCheck(parse('payment'), config), config.payment);
+      assert.deepEqual(checked('payment'), ['capture']);
+      assert.deepEqual(checked('inventory'), []);
+      assert.deepEqual(checked('payment', ...url), []);
+      assert.deepEqual(checked('payment', '--capabilities', 'none'), []);
+      assert.deepEqual(checked('payment', ...url, '--capabilities', 'refunds, pending'), [
+        'pending',
+        'refunds',
+      ]);
+    });
+
+    it('takes other payment methods', () => {
+      const methods = ['--good-method', 'a', '--declined-method', 'b', '--pending-method', 'c'];
+
+      const { forward, pendingMethod } = parse('payment', ...methods).contract;
+
+      assert.deepEqual(forward.body, { ...CONTRACTS.payment.forward.body, paymentMethod: 'a' });
+      assert.deepEqual([forward.refusedBodies[0], pendingMethod], [{ paymentMethod: 'b' }, 'c']);
+    });
+
+    it('names what is wrong', () => {
+      const live = parseConfig({ PAYMENT_PROVIDER: 'stripe', STRIPE_SECRET_KEY: 'sk_live_1' });
+      const tiny = parse('payment', '--step-body', '{"amount":1}');
+
+      assert.throws(() => parse('payment', '--capabilities', 'refund'), /not "refund"/);
+      assert.throws(() => parse('inventory', '--good-method', 'a'), /applies only to payment/);
+      assert.throws(() => parse('step'), /--url is required/);
+      assert.throws(
+        () => capabilitiesToCheck(tiny, parseConfig({ PAYMENT_CAPABILITIES: 'refunds' })),
+        /amount of at least 20/,
+      );
+      assert.throws(() => serviceToCheck(parse('payment'), live), /live key/);
+    });
+  });
+});

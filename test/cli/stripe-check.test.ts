@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { ROOT } from '../support/build.js';
+import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
+import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
+
+describe('order-saga stripe-check', () => {
+  let stripe: FakeStripe;
+
+  beforeEach(async () => void (stripe = await startFakeStripe()));
+  afterEach(() => stripe.close());
+
+  /** Presses Enter at each prompt. */
+  async function check(key: string, ...args: string[]) {
+    const env = { STRIPE_API_URL: stripe.url, STRIPE_SECRET_KEY: key };
+    const command = ['--import=tsx', 'src/cli/main.ts', 'stripe-check', ...args];
+    const child = spawn(process.execPath, command, { cwd: ROOT, env });
+    let output = '';
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.setEncoding('utf8').on('data', (text: string) => {
+        output += text;
+        if (/press Enter/i.test(text)) child.stdin.write('\n');
+      });
+    }
+    const [code] = (await once(child, 'close')) as [number];
+    return { code, output };
+  }
+
+  it('passes on a sandbox that behaves as documented, and leaves no money', async () => {
+    const { code, output } = await check(stripe.secretKey, '--browser');
+
+    assert.match(output, /^12 passed, 0 failed, 7 to look at$/m, output);
+    assert.equal(code, 0);
+    const kept = stripe.account
+      .intents()
+      .filter(({ payment_method }) => payment_method !== 'pm_card_refundFail')
+      .filter(
+        ({ id, status, amount }) => status !== 'canceled' && stripe.account.refunded(id) < amount,
+      );
+    assert.deepEqual(kept, []);
+  });
+
+  it('names the check that fails', async () => {
+    stripe.fail('capture', 'error-before');
+
+    const { code, output } = await check(stripe.secretKey);
+
+    assert.match(output, /^FAILED capture .*\n +Stripe responded with 500/m);
+    assert.equal(code, 1);
+  });
+
+  it('refuses a live key before any call, and names a wrong one', async () => {
+    const [live, wrong] = await Promise.all([check('sk_live_123'), check('sk_test_wrong')]);
+
+    assert.deepEqual([live.code, wrong.code], [2, 2]);
+    assert.match(live.output, /must be a test key/);
+    assert.match(wrong.output, /Stripe rejected STRIPE_SECRET_KEY/);
+    assert.doesNotMatch(live.output + wrong.output, /sk_live_123|sk_test_wrong/);
+  });
+});

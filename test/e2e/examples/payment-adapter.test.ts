@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { freePort } from '../../../src/platform/http/free-port.js';
+import { brokenClauses } from '../../services/stripe/conformance.js';
+import { ROOT } from '../../support/build.js';
+import { launchProgram } from '../../support/launched-stack.js';
+import { createDatabase } from '../../support/postgres.js';
+
+describe('examples/payment-adapter', () => {
+  it('runs as a payment service that passes every conformance clause', async () => {
+    const database = await createDatabase('payment');
+    const port = String(await freePort());
+    const env = { PAYMENT_DATABASE_URL: database.url, PAYMENT_PORT: port, PAYMENT_TOKEN: 'secret' };
+    const script = join(ROOT, 'examples/payment-adapter/server.ts');
+    const service = launchProgram(process.execPath, ['--import=tsx', script], { cwd: ROOT, env });
+    try {
+      await service.says('listening');
+
+      assert.deepEqual(await brokenClauses(`http://127.0.0.1:${port}`, 'secret'), []);
+    } finally {
+      process.kill(service.pid);
+      await service.exitCode;
+      await database.drop();
+    }
+  });
+});

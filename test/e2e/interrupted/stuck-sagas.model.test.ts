@@ -1,0 +1,163 @@
+import assert from 'node:assert/strict';
+import pLimit from 'p-limit';
+import { createRandom } from '../../../hammer/random.js';
+import { runRandomTrial } from '../model/random-sequence.js';
+import { controlServices } from '../model/services.js';
+import { hasEnded, runTrial, stuckSteps } from '../model/trial.js';
+import type { Setting, Trial } from '../model/trial.js';
+import { SEED } from '../../support/seed.js';
+import { startStack, stopStack } from '../../support/stack.js';
+import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from '../upgrade/released-build.js';
+
+const SAGAS = Number(process.env['MODEL_SAGAS'] ?? 40);
+const AT_ONCE = 20;
+
+/** A release whose build runs in place of the current one. */
+const RELEASE = process.env['MODEL_RELEASE'];
+
+const SETTINGS = {
+  SPLIT_ROLES: 'off',
+  STEP_TIMEOUT_MS: '2000',
+  ATTENTION_AFTER_SECONDS: '3',
+  RECONCILE_INTERVAL_SECONDS: '1',
+};
+
+const REJECTING = { refund: 'rejects', release: 'rejects' } as const;
+
+describe('guarantee: the services and an operator together return money and stock once', () => {
+  let setting: Setting;
+
+  before(async function () {
+    this.timeout(BUILD_TIMEOUT_MS);
+    const release = RELEASES.find(({ commit }) => commit === RELEASE);
+    assert.equal(release?.commit, RELEASE, 'MODEL_RELEASE must name a recorded release.');
+    const stack = await startStack(SETTINGS, release && (await releasedBuild(release)));
+    setting = { stack, services: await controlServices(stack), namesRefundSteps: !release };
+  });
+  after(stopStack);
+
+  it('keeps the resolve of a refund that was retried and reset', () =>
+    runTrial(setting, 'refund with restock', REJECTING, async (trial) => {
+      await act(trial, 'retry', 'refund');
+      await act(trial, 'retry', 'refund');
+      await resetAndFail(trial);
+      await act(trial, 'resolve', 'refund');
+      await trial.subject.services.set(trial.subject.orderId, { refund: 'works' });
+      assert.ok(await trial.runs.reset('original', 0, false));
+    }));
+
+  it('retries the stuck restock of a repair', () =>
+    runTrial(setting, 'refund with restock', REJECTING, async (trial) => {
+      await act(trial, 'retry', 'refund');
+      await untilCalls(trial, 2);
+      assert.ok(await trial.runs.terminate('original'));
+      await trial.subject.services.set(trial.subject.orderId, { refund: 'works' });
+      await untilStuck(trial, 'restock');
+    }));
+
+  it('lists a stuck refund again after a restore', () =>
+    runTrial(setting, 'partial refund', REJECTING, async (trial) => {
+      await untilStuck(trial, 'refund');
+      assert.ok(await trial.restore());
+      await untilStuck(trial, 'refund');
+      const { text } = await setting.stack.get('/refunds/needing-attention', 'ops-token');
+      assert.ok(text.includes(trial.subject.id));
+    }));
+
+  it('does not show a resolved refund as done after a restore', () =>
+    runTrial(setting, 'partial refund', REJECTING, async (trial) => {
+      await act(trial, 'resolve', 'refund');
+      await loseRowsAtTheEnd(trial);
+    }));
+
+  it('does not show a refunded order as resolved after a restore', () =>
+    runTrial(setting, 'cancelled order', { refund: 'works', release: 'rejects' }, async (trial) => {
+      await act(trial, 'resolve', 'inventory');
+      await loseRowsAtTheEnd(trial);
+    }));
+
+  it('lets a resolve wait for the call of a second run', () =>
+    runTrial(setting, 'sold-out order', { refund: 'rejects', release: 'works' }, async (trial) => {
+      await untilRepairIsStuck(trial);
+      await trial.subject.services.set(trial.subject.orderId, { refund: 'holds the call' });
+      await resetAndFail(trial);
+      await act(trial, 'resolve', 'payment');
+      await trial.watchUntil('the step is not stuck', (view) => stuckSteps(view).length === 0);
+    }));
+
+  it('does not restart a deleted refund beside its repair', () =>
+    runTrial(setting, 'partial refund', REJECTING, async (trial) => {
+      const { runs, checks, watchUntil } = trial;
+      await untilRepairIsStuck(trial);
+      assert.ok(await runs.delete('original'));
+      await watchUntil('the original is gone or restarted', async () => {
+        return !(await runs.exists('original')) || (await runs.open()).length > 1;
+      });
+      // A round may have looked for the original before it was gone, so the test waits for later ones.
+      const before = checks();
+      await watchUntil('the reconciler has checked it again', () => checks() >= before + 3);
+      assert.deepEqual(await runs.open(), ['repair'], 'The refund has two open workflows.');
+    }));
+
+  it('does not write off the restock when a resolve is repeated', () =>
+    runTrial(setting, 'refund with restock', REJECTING, async (trial) => {
+      await untilStuck(trial, 'refund');
+      assert.ok(await trial.operator.request('resolve', 'refund', false));
+      await untilStuck(trial, 'restock');
+      await trial.operator.repeatResolve();
+    }));
+
+  it('holds through random retries, resolves, resets, terminations, deletions and restores', async function () {
+    this.timeout(Math.ceil(SAGAS / AT_ONCE) * 300_000);
+    const moves = new Set<string>();
+    const failures: string[] = [];
+
+    await pLimit(AT_ONCE).map(Array(SAGAS).keys(), (index) =>
+      runRandomTrial(setting, createRandom(String(SEED), `saga ${index}`), (move) =>
+        moves.add(move),
+      ).catch((error: unknown) => failures.push(`Saga ${index}: ${(error as Error).message}`)),
+    );
+
+    const summary = `${failures.length} of ${SAGAS} sagas failed with TEST_SEED=${SEED}.`;
+    assert.ok(failures.length === 0, [summary, ...failures].join('\n\n'));
+    const required = ['retry', 'resolve', 'reset', 'terminate', 'delete', 'lose the rows'];
+    assert.deepEqual(
+      required.filter((move) => !moves.has(move)),
+      [],
+    );
+  });
+});
+
+const untilStuck = ({ watchUntil }: Trial, step: string): Promise<void> =>
+  watchUntil(`${step} is stuck`, (view) => stuckSteps(view).includes(step));
+
+async function act(trial: Trial, action: 'retry' | 'resolve', step: string): Promise<void> {
+  await untilStuck(trial, step);
+  await trial.watchUntil(`the ${action} is accepted`, () => trial.operator.request(action, step));
+}
+
+async function refundCalls({ subject }: Trial): Promise<number> {
+  const calls = await subject.stack.payment.calls(subject.orderId);
+  return calls.filter(({ operation }) => operation === 'refund').length;
+}
+
+const untilCalls = (trial: Trial, count: number): Promise<void> =>
+  trial.watchUntil(`${count} refund calls arrive`, async () => (await refundCalls(trial)) >= count);
+
+/** Resets the original workflow to its start, and waits for the new run's refund call. */
+async function resetAndFail(trial: Trial): Promise<void> {
+  const before = await refundCalls(trial);
+  assert.ok(await trial.runs.reset('original', 0, false));
+  await untilCalls(trial, before + 1);
+}
+
+async function untilRepairIsStuck(trial: Trial): Promise<void> {
+  await untilStuck(trial, trial.subject.debts[0].step);
+  assert.ok(await trial.runs.terminate('original'));
+  await untilCalls(trial, 2);
+}
+
+async function loseRowsAtTheEnd({ watchUntil, runs, restore }: Trial): Promise<void> {
+  await watchUntil('it ends', async (view) => hasEnded(view) && (await runs.open()).length === 0);
+  assert.ok(await restore(), 'No history has the resolve.');
+}

@@ -1,0 +1,165 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import type { RunningStack, ServiceProbe } from '../../support/stack.js';
+import { until } from '../../support/until.js';
+import type { Behavior, Services } from './services.js';
+
+export const KINDS = [
+  'sold-out order',
+  'cancelled order',
+  'partial refund',
+  'refund with restock',
+] as const;
+export type Kind = (typeof KINDS)[number];
+
+/** The steps that return money, and those that return stock. */
+const STEPS = { order: ['payment', 'inventory'], refund: ['refund', 'restock'] } as const;
+
+const CHARGE = 1_000;
+const PARTIAL_REFUND = 600;
+
+/** A compensation, or a step of a refund, as the API shows it. */
+export interface StepView {
+  readonly name: string;
+  readonly state: string;
+  readonly outcomeUnknown?: true;
+  readonly interventions?: readonly { readonly action: string; readonly why: string }[];
+}
+
+export interface View {
+  readonly status: string;
+  readonly needsOperator: boolean;
+  readonly steps: readonly StepView[];
+}
+
+/** What the customer or the warehouse must get back through one step. */
+export interface Debt {
+  readonly step: string;
+  readonly operation: 'refund' | 'release';
+  readonly service: ServiceProbe;
+  /** Minor units or reservations, by the service's ledger. */
+  readonly balance: () => Promise<{ readonly owed: number; readonly returned: number }>;
+}
+
+/** One order or refund under test, and the log of what was done to it. */
+export interface Subject {
+  readonly stack: RunningStack;
+  readonly services: Services;
+  readonly type: keyof typeof STEPS;
+  readonly id: string;
+  readonly orderId: string;
+  readonly workflowId: string;
+  /** Of its document in the API. */
+  readonly path: string;
+  readonly debts: readonly [Debt, ...Debt[]];
+  readonly log: string[];
+  /** @returns undefined while its row is lost. */
+  readonly read: () => Promise<View | undefined>;
+}
+
+/** How the services treat the calls that return the money and the stock. */
+export interface Start {
+  readonly refund: Behavior;
+  readonly release: Behavior;
+}
+
+/** Starts a saga that has to return money, and perhaps stock. */
+export async function startSubject(
+  stack: RunningStack,
+  services: Services,
+  kind: Kind,
+  start: Start,
+): Promise<Subject> {
+  const type = kind.endsWith('order') ? 'order' : 'refund';
+  const orderId = await placeOrder(stack, services, kind, start);
+  const id = type === 'order' ? orderId : await requestRefund(stack, orderId, kind);
+  const path = type === 'order' ? `/orders/${id}` : `/orders/${orderId}/refunds/${id}`;
+  const { rows } = await stack.ordersPool.query<{ workflowId: string }>(
+    'select workflow_id as "workflowId" from claims where resource_id = $1',
+    [id],
+  );
+  return {
+    ...{ stack, services, type, id, orderId, path, workflowId: rows[0]!.workflowId },
+    debts: debtsOf(stack, orderId, kind, STEPS[type]),
+    log: [`${kind} ${id}: the refund call ${start.refund}, the release call ${start.release}`],
+    read: () => readView(stack, path, type),
+  };
+}
+
+async function placeOrder(
+  stack: RunningStack,
+  services: Services,
+  kind: Kind,
+  start: Start,
+): Promise<string> {
+  const items = [{ sku: kind === 'sold-out order' ? 'SOLD-OUT' : 'DEFAULT', quantity: 1 }];
+  const { json } = await stack.post(
+    { userId: 'u1', amount: CHARGE, items },
+    { headers: { prefer: 'respond-async' } },
+  );
+  const orderId = String(json['orderId']);
+  const status = async () => (await stack.get(`/orders/${orderId}`)).json['status'];
+  const isCancelled = kind === 'cancelled order';
+  await services.set(orderId, { ...start, ...(isCancelled && { reserve: 'loses its response' }) });
+  if (isCancelled) {
+    await until(async () => (await stack.inventory.kinds(orderId)).includes('reserve'));
+    assert.equal((await stack.send(`/orders/${orderId}/cancel`)).status, 202);
+  }
+  await until(async () => (await status()) !== 'processing');
+  // From here on, a run that wrongly goes forward again can confirm the order.
+  if (isCancelled) await services.set(orderId, { reserve: 'works' });
+  return orderId;
+}
+
+async function requestRefund(stack: RunningStack, orderId: string, kind: Kind): Promise<string> {
+  const { status, json, text } = await stack.send(`/orders/${orderId}/refunds`, {
+    body: kind === 'partial refund' ? { amount: PARTIAL_REFUND } : { restock: true },
+    headers: { 'idempotency-key': randomUUID(), prefer: 'respond-async' },
+  });
+  assert.ok(status === 201 || status === 202, text);
+  return String(json['refundId']);
+}
+
+function debtsOf(
+  { payment, inventory }: RunningStack,
+  orderId: string,
+  kind: Kind,
+  [moneyStep, stockStep]: readonly [string, string],
+): Subject['debts'] {
+  const money: Debt = {
+    ...{ step: moneyStep, operation: 'refund', service: payment },
+    balance: async () => ({
+      owed: kind === 'partial refund' ? PARTIAL_REFUND : CHARGE,
+      returned: (await payment.ledger(orderId))
+        .filter((entry) => entry.kind === 'refund')
+        .reduce((sum, { amount }) => sum + amount, 0),
+    }),
+  };
+  const stock: Debt = {
+    ...{ step: stockStep, operation: 'release', service: inventory },
+    balance: async () => {
+      const kinds = await inventory.kinds(orderId);
+      const count = (wanted: string): number => kinds.filter((one) => one === wanted).length;
+      return { owed: count('reserve'), returned: count('release') };
+    },
+  };
+  return kind === 'partial refund' ? [money] : [money, stock];
+}
+
+async function readView(
+  stack: RunningStack,
+  path: string,
+  type: Subject['type'],
+): Promise<View | undefined> {
+  const { status, json, text } = await stack.get(path, 'ops-token');
+  if (status === 404) return undefined;
+  assert.equal(status, 200, text);
+  const steps = json['steps'] as (StepView & { readonly compensationState: string })[];
+  return {
+    status: String(json['status']),
+    needsOperator: json['status'] === 'needs_attention' || json['needsAttention'] === true,
+    steps: steps.map((step) =>
+      type === 'order' ? { ...step, state: step.compensationState } : step,
+    ),
+  };
+}

@@ -1,0 +1,268 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { alertRules, promtool, RULES_FILE } from '../../support/alerts.js';
+
+/** Series by their names and labels, with a sample a minute, which is how often Prometheus looks by default. */
+type Samples = Readonly<Record<string, string>>;
+
+interface Case {
+  readonly what: string;
+  /** What differs from an hour in which all is well. */
+  readonly samples: Samples;
+  /** Every alert that has fired by a minute, the trouble being there from the tenth on. */
+  readonly fired: Readonly<Record<number, readonly string[]>>;
+}
+
+const HOUR = 60;
+const NEVER = `_x${HOUR}`;
+const NOTHING = counter([0, HOUR]);
+
+const attempts = (result: string, direction = 'forward'): string =>
+  `order_saga_step_duration_seconds_count{step="payment",direction="${direction}",result="${result}"}`;
+const requests = (status: number): string =>
+  `order_saga_http_request_duration_seconds_count{route="/orders",status="${status}"}`;
+const needing = (attention: string): string =>
+  `order_saga_orders_needing_attention{attention="${attention}"}`;
+const waits = (le: string): string =>
+  `temporal_workflow_task_schedule_to_start_latency_seconds_bucket{task_queue="orders",le="${le}"}`;
+const ofRounds = (metric: string): string =>
+  `${metric}{task_queue="orders",workflow_type="reconcileOrders"}`;
+
+const ROUNDS = ofRounds('temporal_activity_execution_latency_seconds_count');
+const DONE_ROUNDS = ofRounds('temporal_workflow_completed_total');
+const FAILED_ROUNDS = ofRounds('temporal_workflow_failed_total');
+const OPEN = 'order_saga_open_orders{status="processing"}';
+const STUCK = needing('compensation-stuck');
+const GIVEN_UP = 'order_saga_orders_ended_total{reason="payment-unavailable"}';
+const OVERLOADED = 'order_saga_problems_total{slug="overloaded"}';
+const RATE_LIMITED = 'order_saga_problems_total{slug="rate-limited"}';
+const RETENTION = 'order_saga_history_retention_seconds';
+
+const WELL: Samples = {
+  [attempts('done')]: counter([60, HOUR]),
+  [attempts('refused')]: NOTHING,
+  [attempts('unknown')]: NOTHING,
+  [attempts('rejected')]: NOTHING,
+  [attempts('unknown', 'undo')]: NOTHING,
+  [requests(201)]: counter([60, HOUR]),
+  [requests(503)]: NOTHING,
+  [OPEN]: gauge(1),
+  [needing('refund-stuck')]: gauge(0),
+  [needing('overdue')]: gauge(0),
+  [waits('5')]: counter([60, HOUR]),
+  [waits('10')]: counter([60, HOUR]),
+  [waits('+Inf')]: counter([60, HOUR]),
+  [ROUNDS]: counter([3, HOUR]),
+  [DONE_ROUNDS]: counter([3, HOUR]),
+  [STUCK]: gauge(0),
+  [GIVEN_UP]: NOTHING,
+  [OVERLOADED]: NOTHING,
+  [RATE_LIMITED]: NOTHING,
+  order_saga_key_ttl_seconds: gauge(86_400),
+  [RETENTION]: gauge(259_200),
+};
+
+const CASES: readonly Case[] = [
+  { what: 'all is well', samples: {}, fired: { 59: [] } },
+  {
+    what: 'a refund is stuck',
+    samples: { [needing('refund-stuck')]: gauge(0, 10) },
+    fired: { 9: [], 14: ['RefundNeedsOperator'] },
+  },
+  {
+    what: 'a refund fails after it has succeeded',
+    samples: { 'order_saga_payment_alerts_total{reason="refund-failed"}': '0x10 1x50' },
+    fired: { 9: [], 14: ['PaymentNeedsOperator'] },
+  },
+  {
+    what: 'payment is away, before the first order is given up',
+    samples: {
+      [attempts('done')]: counter([60, 10], [0, 50]),
+      [attempts('unknown')]: counter([0, 10], [20, 50]),
+    },
+    fired: { 17: [], 21: ['ServiceFails'] },
+  },
+  {
+    what: 'payment answers every charge with 404',
+    samples: {
+      [attempts('done')]: counter([60, 10], [0, 50]),
+      [attempts('rejected')]: counter([0, 10], [60, 50]),
+    },
+    fired: { 17: [], 21: ['ServiceFails'] },
+  },
+  {
+    what: 'payment is started again',
+    samples: {
+      [attempts('done')]: counter([60, 10], [0, 2], [60, 48]),
+      [attempts('unknown')]: counter([0, 10], [20, 2], [0, 48]),
+    },
+    fired: { 59: [] },
+  },
+  {
+    what: 'every other charge fails, and the rest are declined',
+    samples: {
+      [attempts('done')]: NOTHING,
+      [attempts('refused')]: counter([30, HOUR]),
+      [attempts('unknown')]: counter([30, HOUR]),
+    },
+    fired: { 59: [] },
+  },
+  {
+    what: 'the only charge of an hour fails until its order is given up',
+    samples: {
+      [attempts('done')]: NOTHING,
+      [attempts('unknown')]: counter([0, 10], [2, 5], [0, 45]),
+    },
+    fired: { 59: [] },
+  },
+  {
+    what: 'the only charge of an hour fails once, and is called off',
+    samples: {
+      [attempts('done')]: NOTHING,
+      [attempts('unknown')]: counter([0, 10], [1, 1], [0, 49]),
+    },
+    fired: { 59: [] },
+  },
+  {
+    what: 'orders are given up',
+    samples: { [GIVEN_UP]: counter([0, 10], [1, 50]) },
+    fired: { 9: [], 12: ['ServiceUnavailable'] },
+  },
+  {
+    what: 'undos fail, and then need a person',
+    samples: {
+      [attempts('unknown', 'undo')]: counter([0, 10], [2, 50]),
+      [STUCK]: gauge(0, 25),
+    },
+    fired: { 13: [], 17: ['UndoFails'], 28: ['OrderNeedsPerson', 'UndoFails'] },
+  },
+  {
+    what: 'an order is overdue at one scrape only',
+    samples: { [needing('overdue')]: '0x10 1 0x48' },
+    fired: { 59: [] },
+  },
+  {
+    what: 'an order or a refund does not end',
+    samples: { [needing('overdue')]: gauge(0, 10) },
+    fired: { 9: [], 12: ['OrdersDoNotEnd'] },
+  },
+  {
+    what: 'Postgres takes no writes: the rounds fail, and the workers are there',
+    samples: {
+      [DONE_ROUNDS]: counter([3, 10], [0, 50]),
+      [FAILED_ROUNDS]: counter([0, 10], [3, 50]),
+    },
+    fired: { 23: [], 27: ['ReconcilerFails'] },
+  },
+  {
+    what: 'Postgres is started again, and a few rounds fail',
+    samples: { [FAILED_ROUNDS]: counter([0, 10], [3, 3], [0, 47]) },
+    fired: { 59: [] },
+  },
+  {
+    what: 'the workers go away',
+    samples: { [ROUNDS]: counter([3, 10], [0, 50]) },
+    fired: { 13: [], 21: ['NoWorker'] },
+  },
+  {
+    what: 'no worker was ever there',
+    samples: { [ROUNDS]: NEVER },
+    fired: { 4: [], 6: ['NoWorker'] },
+  },
+  {
+    what: 'tasks wait for a worker',
+    samples: { [waits('5')]: NOTHING },
+    fired: { 3: [], 8: ['WorkersBehind'] },
+  },
+  {
+    what: 'one request of fifty fails',
+    samples: { [requests(503)]: counter([0, 10], [1.2, 50]) },
+    fired: { 13: [], 22: ['ApiFails'] },
+  },
+  {
+    what: 'clients are sent away',
+    samples: { [OVERLOADED]: counter([0, 10], [1, 50]) },
+    fired: { 13: [], 17: ['Overloaded'] },
+  },
+  {
+    what: 'a tenant sends more than its limit',
+    samples: { [RATE_LIMITED]: counter([0, 10], [1, 50]) },
+    fired: { 13: [], 17: ['Overloaded'] },
+  },
+  {
+    what: 'no API is there',
+    samples: { [OPEN]: NEVER },
+    fired: { 3: ['OpenOrdersUnknown'] },
+  },
+  {
+    what: 'Temporal forgets before keys expire',
+    samples: { [RETENTION]: gauge(3_600) },
+    fired: { 1: ['RetentionTooShort'] },
+  },
+];
+
+describe('which alerts fire', () => {
+  let tool: string;
+  let folder: string;
+
+  before(async function () {
+    this.timeout(180_000); // downloads on a fresh machine
+    tool = await promtool();
+    folder = await mkdtemp(join(tmpdir(), 'order-saga-alerts-'));
+  });
+  after(() => rm(folder, { recursive: true, force: true }));
+
+  for (const { what, samples, fired } of CASES) {
+    const all = [...new Set(Object.values(fired).flat())];
+
+    it(`${all.join(' and ') || 'none'} when ${what}`, async () => {
+      const file = join(folder, 'rules-test.json');
+      await writeFile(file, JSON.stringify(rulesTest({ ...WELL, ...samples }, fired)));
+
+      // Says what it has found instead, and fails.
+      await promisify(execFile)(tool, ['test', 'rules', file]);
+    });
+  }
+
+  it('each of them in one case at least', async () => {
+    const fired = new Set(CASES.flatMap((one) => Object.values(one.fired).flat()));
+
+    assert.deepEqual([...fired].sort(), (await alertRules()).map(({ alert }) => alert).sort());
+  });
+});
+
+/** The input of `promtool test rules`: YAML, of which JSON is a part. */
+function rulesTest(samples: Samples, fired: Case['fired']): object {
+  return {
+    rule_files: [RULES_FILE],
+    evaluation_interval: '1m',
+    tests: [
+      {
+        interval: '1m',
+        input_series: Object.entries(samples).map(([series, values]) => ({ series, values })),
+        promql_expr_test: Object.entries(fired).map(([minute, alerts]) => ({
+          expr: 'group by (alertname) (count_over_time(ALERTS{alertstate="firing"}[1h]))',
+          eval_time: `${minute}m`,
+          exp_samples: alerts.map((alert) => ({ labels: `{alertname="${alert}"}`, value: 1 })),
+        })),
+      },
+    ],
+  };
+}
+
+/** Grows by so much a minute, for so many minutes, one phase after the other. */
+function counter(...phases: readonly (readonly [perMinute: number, minutes: number])[]): string {
+  let value = 0;
+  return phases
+    .flatMap(([perMinute, minutes]) => Array.from({ length: minutes }, () => (value += perMinute)))
+    .join(' ');
+}
+
+/** The same value all the time; 1 more from a minute on, where one is given. */
+function gauge(value: number, risesAt = HOUR): string {
+  return Array.from({ length: HOUR }, (_, minute) => value + Number(minute >= risesAt)).join(' ');
+}

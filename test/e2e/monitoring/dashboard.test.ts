@@ -1,0 +1,246 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { registry } from '../../../src/platform/metrics/registry.js';
+// Registers the metric that only a payment service with a provider has.
+import '../../../src/services/payment/adapter/alerts.js';
+import { alertRules } from '../../support/alerts.js';
+import type { Rule } from '../../support/alerts.js';
+import { parseQuery, seriesOf, takes } from '../../support/promql.js';
+import type { Selector, Series } from '../../support/promql.js';
+import { ended } from '../../support/money.js';
+import { sharedStack } from '../../support/stack.js';
+import type { RunningStack } from '../../support/stack.js';
+import { until } from '../../support/until.js';
+
+const ROOT = new URL('../../../', import.meta.url);
+const ORDER = { userId: 'u1', amount: 1_000 };
+const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
+
+/** Added by Prometheus to every series that it scrapes. */
+const OF_PROMETHEUS = ['instance', 'job'];
+
+interface Panel {
+  readonly id: number;
+  readonly type: string;
+  readonly title: string;
+  readonly gridPos: {
+    readonly x: number;
+    readonly y: number;
+    readonly w: number;
+    readonly h: number;
+  };
+  readonly targets?: readonly { readonly expr: string; readonly legendFormat: string }[];
+}
+
+/** What a reader chooses at the top. */
+interface Variable {
+  readonly name: string;
+  readonly current: { readonly value?: string };
+  readonly query: string | { readonly query: string };
+}
+
+describe('dashboard and alerts', () => {
+  let panels: readonly Panel[];
+  let variables: readonly Variable[];
+  let rules: readonly Rule[];
+  let series: readonly Series[];
+
+  before(async function () {
+    this.timeout(180_000); // builds, downloads and starts on a fresh machine
+    const dashboard = JSON.parse(await read('grafana/dashboard.json')) as {
+      panels: Panel[];
+      templating: { list: Variable[] };
+    };
+    panels = dashboard.panels;
+    variables = dashboard.templating.list;
+    rules = await alertRules();
+    const ofProvider = seriesOf(
+      await registry.getSingleMetricAsString('order_saga_payment_alerts_total'),
+    );
+    series = [...(await seriesOfEachKindOfOrder(await sharedStack())), ...ofProvider];
+  });
+
+  it('every panel has data', () => {
+    const shown = panels.filter(({ type }) => type !== 'row');
+    const without = shown.flatMap(({ title, targets = [] }) =>
+      targets.flatMap(({ expr }) =>
+        parseQuery(expr)
+          .selectors.filter((selector) => !series.some((one) => takes(selector, one)))
+          .map(({ metric }) => `${title}: ${metric}`),
+      ),
+    );
+
+    assert.ok(shown.length > 20);
+    assert.ok(shown.every(({ targets = [] }) => targets.length > 0));
+    assert.deepEqual(without, []);
+  });
+
+  it('every label that a panel groups by is one of its metrics’, and names its lines', () => {
+    for (const { title, targets = [] } of panels) {
+      for (const { expr, legendFormat } of targets) {
+        const { selectors, grouped } = parseQuery(expr);
+        assert.deepEqual(
+          grouped.filter((label) => !hasLabel(selectors, label)),
+          [],
+          title,
+        );
+        const named = [...legendFormat.matchAll(/\{\{(\w+)\}\}/g)].map(([, label]) => label);
+        assert.deepEqual(named.sort(), grouped.filter((label) => label !== 'le').sort(), title);
+      }
+    }
+  });
+
+  it('no panel and no alert counts the tasks of others who share the Temporal', () => {
+    const foreign = series
+      .filter(({ metric }) => isOfOneQueue(metric))
+      .map(({ metric, labels }) => ({ metric, labels: { ...labels, task_queue: 'theirs' } }));
+    const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
+    const counting = queries.filter((expr) =>
+      parseQuery(expr).selectors.some((selector) => foreign.some((one) => takes(selector, one))),
+    );
+
+    assert.ok(foreign.length > 0);
+    assert.deepEqual(counting, []);
+    // Rules have no variables: ours are the queues on which a workflow of ours runs.
+    const ofTasks = rules
+      .map(({ alert, expr }) => ({ alert, ...parseQuery(expr) }))
+      .filter(({ selectors }) => selectors.some(({ metric }) => isOfOneQueue(metric)));
+    assert.ok(ofTasks.length > 0);
+    for (const { alert, selectors } of ofTasks) {
+      const matchers = selectors.flatMap((selector) => selector.matchers);
+      assert.ok(
+        matchers.some(({ label }) => label === 'workflow_type'),
+        alert,
+      );
+    }
+  });
+
+  it('the task queues to choose from are ours', () => {
+    const { query, current } = variables.find(({ name }) => name === 'task_queue')!;
+    assert.ok(typeof query === 'object');
+    const [, selector = '', label = ''] = /^label_values\((.+), (\w+)\)$/.exec(query.query) ?? [];
+    const [asked] = parseQuery(selector).selectors;
+    const offered = series.filter((one) => takes(asked!, one)).map(({ labels }) => labels[label]);
+
+    assert.deepEqual([...new Set(offered)], [current.value]);
+  });
+
+  it('no panel lies over another', () => {
+    assert.equal(new Set(panels.map(({ id }) => id)).size, panels.length);
+    const cells = panels.flatMap(({ gridPos: { x, y, w, h } }) =>
+      Array.from({ length: w * h }, (_, cell) => `${x + (cell % w)},${y + Math.floor(cell / w)}`),
+    );
+    assert.equal(new Set(cells).size, cells.length);
+  });
+
+  it('every alert asks for metrics and labels that there are', () => {
+    assert.ok(rules.length >= 8);
+    assert.equal(new Set(rules.map(({ alert }) => alert)).size, rules.length);
+    for (const { alert, expr, labels, annotations, ...rule } of rules) {
+      // No round has failed, which is as it should be; test/e2e/monitoring/read-only-postgres.test.ts has those.
+      const { selectors, grouped } = parseQuery(
+        expr.replace('workflow_failed', 'workflow_completed'),
+      );
+      for (const selector of selectors) {
+        const message = `${alert}: ${JSON.stringify(selector)}`;
+        // No request was answered with a 5xx, which is as it should be.
+        const matchers = selector.matchers.filter(({ value }) => value !== '5..');
+        assert.ok(
+          series.some((one) => takes({ ...selector, matchers }, one)),
+          message,
+        );
+        assert.ok(
+          matchers.every(({ label }) => hasLabel([selector], label)),
+          message,
+        );
+      }
+      assert.deepEqual(
+        grouped.filter((label) => !hasLabel(selectors, label)),
+        [],
+        alert,
+      );
+      const told = [...annotations.summary.matchAll(/\$labels\.(\w+)/g)].map(([, label]) => label);
+      assert.ok(
+        told.every((label) => grouped.includes(label ?? '')),
+        alert,
+      );
+      assert.match(labels.severity, /^(page|warn)$/, alert);
+      assert.match(rule.for ?? '1m', /^[0-9]+[smh]$/, alert);
+    }
+  });
+
+  it('every alert has a section of the runbook', async () => {
+    const runbook = await read('docs/operations.md');
+    const chapter = /\n## When an alert fires\n(.*?)\n## /s.exec(runbook)?.[1] ?? '';
+    const sections = chapter.split('\n### ').slice(1);
+
+    assert.deepEqual(
+      rules.map(({ annotations }) => annotations.runbook),
+      rules.map(({ alert }) => `docs/operations.md#${alert.toLowerCase()}`),
+    );
+    assert.deepEqual(
+      sections.map((section) => section.split('\n')[0]),
+      rules.map(({ alert }) => alert),
+    );
+    assert.ok(sections.every((section) => section.length > 150));
+  });
+
+  /** The SDK's metrics of tasks are; those of its requests have a queue only now and then. */
+  function isOfOneQueue(name: string): boolean {
+    const its = series.filter(({ metric }) => metric === name);
+    return its.length > 0 && its.every(({ labels }) => 'task_queue' in labels);
+  }
+
+  function hasLabel(selectors: readonly Selector[], label: string): boolean {
+    if (OF_PROMETHEUS.includes(label)) return true;
+    const metrics = selectors.map(({ metric }) => metric);
+    return series.some(({ metric, labels }) => metrics.includes(metric) && label in labels);
+  }
+});
+
+/** What every role tells after orders of each kind, while one needs a person. */
+async function seriesOfEachKindOfOrder(stack: RunningStack): Promise<readonly Series[]> {
+  const key = randomUUID();
+  assert.equal((await stack.post(ORDER, { key })).status, 201);
+  assert.equal((await stack.post(ORDER, { key })).status, 201);
+  assert.equal((await stack.post({ ...ORDER, amount: 2_000 }, { key })).status, 409);
+  assert.equal((await stack.post(SOLD_OUT)).status, 422);
+  assert.equal((await stack.post({ ...ORDER, paymentMethod: 'pm_declined' })).status, 402);
+  await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
+  try {
+    const headers = { prefer: 'respond-async' };
+    const orderId = String((await stack.post(SOLD_OUT, { headers })).json['orderId']);
+    const scraped: Series[] = [];
+    await until(async () => {
+      scraped.splice(0, Infinity, ...(await scrape(stack)));
+      // The SDK's own are left out of an answer that would wait for them, and the reconciler begins after a while.
+      return [
+        'order_saga_attention_amount_minor_units',
+        'temporal_workflow_completed_total{workflow_type="reconcileOrders"}',
+      ].every((wanted) =>
+        parseQuery(wanted).selectors.every((selector) =>
+          scraped.some((one) => takes(selector, one)),
+        ),
+      );
+    });
+    const body = { step: 'payment', who: 'ada', why: 'seen in the ledger' };
+    await stack.send(`/orders/${orderId}/undo/resolve`, { token: 'ops-token', body });
+    await ended(stack, orderId);
+    return scraped;
+  } finally {
+    await stack.payment.faults([]);
+  }
+}
+
+async function scrape(stack: RunningStack): Promise<readonly Series[]> {
+  const ports = ['PORT', 'PAYMENT_PORT', 'INVENTORY_PORT'];
+  const texts = await Promise.all(
+    ports.map(async (port) =>
+      (await fetch(`http://127.0.0.1:${stack.env[port] ?? ''}/metrics`)).text(),
+    ),
+  );
+  return texts.flatMap(seriesOf);
+}
+
+const read = (file: string): Promise<string> => readFile(new URL(file, ROOT), 'utf8');

@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { freePort } from '../../../src/platform/http/free-port.js';
+import { command } from '../../cli/command.js';
+import type { Ran } from '../../cli/command.js';
+import { alertRules } from '../../support/alerts.js';
+import { stackOf } from '../../support/launched-stack.js';
+import { parseQuery, seriesOf, takes } from '../../support/promql.js';
+import type { Series } from '../../support/promql.js';
+import { sharedStack } from '../../support/stack.js';
+import type { RunningStack } from '../../support/stack.js';
+import { until } from '../../support/until.js';
+
+const TASK_QUEUE = 'standby';
+
+describe('a worker whose Postgres takes no writes', () => {
+  let stack: RunningStack;
+  let series: readonly Series[] = [];
+  let doctor: Ran;
+
+  before(async function () {
+    this.timeout(180_000); // builds, downloads and starts on a fresh machine
+    stack = await sharedStack();
+    const { env } = await stackOf(stack.env['DATA_DIR'] ?? '');
+    const url = new URL(env['DATABASE_URL'] ?? '');
+    url.searchParams.set('options', '-c default_transaction_read_only=on');
+    const WORKER_PORT = String(await freePort());
+    const settings = { DATABASE_URL: url.href, TASK_QUEUE, WORKER_PORT };
+    const eager = { ...settings, RECONCILE_INTERVAL_SECONDS: '1' };
+    await stack.startWorker(eager, 'worker is running', async () => {
+      await until(async () => {
+        const metrics = await fetch(`http://127.0.0.1:${WORKER_PORT}/metrics`);
+        series = seriesOf(await metrics.text());
+        return isCounted('ReconcilerFails');
+      });
+      // Temporal lists a workflow some time after it has ended.
+      await until(async () => {
+        doctor = await command({ ...env, ...settings }, ['doctor']);
+        return doctor.out.includes('FAILED');
+      });
+    });
+  });
+  after(async () => {
+    for (const type of ['reconcileOrders', 'purgeClaims']) {
+      await stack.temporal.schedule.getHandle(`${type}-${TASK_QUEUE}`).delete();
+    }
+  });
+
+  it('is not taken for one that is away: its rounds are counted, though they fail', async () => {
+    assert.ok(await isCounted('NoWorker'));
+  });
+
+  it('has doctor say what is wrong', () => {
+    assert.equal(doctor.exitCode, 5, doctor.out);
+    assert.match(doctor.out, /^fail +schema of orders +is read-only\n +→ .*standby/m);
+    assert.match(
+      doctor.out,
+      /^warn +schedule reconcileOrders .*; the last finished run is FAILED\n/m,
+    );
+    assert.match(doctor.out, /^ok +worker /m);
+  });
+
+  /** Whether every series is there that a rule asks for. */
+  async function isCounted(name: string): Promise<boolean> {
+    const { expr } = (await alertRules()).find(({ alert }) => alert === name)!;
+    const { selectors } = parseQuery(expr);
+    return selectors.every((selector) => series.some((one) => takes(selector, one)));
+  }
+});

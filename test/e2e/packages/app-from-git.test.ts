@@ -1,0 +1,18 @@
+import { join } from 'node:path';
+import { commitCheckout, createProject } from '../../support/packages.js';
+import type { Project } from '../../support/packages.js';
+import { itRunsAsInstalled } from './installed-app.js';
+
+describe('the app, installed from a git URL,', function () {
+  this.timeout(600_000); // npm installs the development dependencies and builds
+  let project: Project;
+
+  before(async () => {
+    project = await createProject();
+    await project.install(await commitCheckout(join(project.folder, 'origin')));
+  });
+
+  itRunsAsInstalled(() => project);
+
+  after(() => project.remove());
+});

@@ -1,0 +1,95 @@
+import assert from 'node:assert/strict';
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { freeStackPorts } from '../../../src/launcher/ports.js';
+import packageJson from '../../../package.json' with { type: 'json' };
+import { launchPayment } from '../../cli/lone-service.js';
+import { launchProgram, living, pidsOf, stackOf } from '../../support/launched-stack.js';
+import type { Launcher } from '../../support/launched-stack.js';
+import { runIn, USER_PATH } from '../../support/packages.js';
+import type { Project } from '../../support/packages.js';
+import { stopStack } from '../../support/stack.js';
+import { temporalCli } from '../../support/temporal.js';
+
+/** One user's session with the app that a `before` hook has installed into the project. */
+export function itRunsAsInstalled(project: () => Project): void {
+  let launcher: Launcher | undefined;
+  let api: string;
+  let installed: readonly string[];
+
+  const inProject = (...path: string[]): string => join(project().folder, ...path);
+  const bin = (): string => inProject('node_modules/.bin/order-saga');
+  const cli = (...args: string[]): Promise<string> => runIn(project().folder, bin(), ...args);
+  const filesIn = async (folder: string): Promise<string[]> =>
+    (await readdir(inProject(folder), { recursive: true })).sort();
+
+  after(async () => {
+    if (launcher === undefined || (await living([launcher.pid])).length === 0) return;
+    process.kill(launcher.pid, 'SIGTERM');
+    await launcher.exitCode;
+  });
+
+  it('has its version, and no tests, sources or compiler', async () => {
+    installed = await filesIn('node_modules');
+
+    assert.equal(await cli('--version'), `${packageJson.version}\n`);
+    assert.deepEqual(
+      (await filesIn('node_modules/order-saga')).filter((file) =>
+        /^(test|src|bench|hammer|dist\/tools\/build)\b|\.test\.|\.tsbuildinfo/.test(file),
+      ),
+      [],
+    );
+    assert.ok(!installed.includes('typescript') && !installed.includes('esbuild'));
+  });
+
+  it('starts the whole stack and serves the web page', async () => {
+    await stopStack();
+    const ports = await freeStackPorts();
+    api = `http://127.0.0.1:${ports['PORT'] ?? ''}`;
+    const env = { ...ports, PATH: USER_PATH, TEMPORAL_CLI_PATH: (await temporalCli()).path };
+    launcher = launchProgram(bin(), ['start'], { cwd: project().folder, env });
+    await launcher.says('Ctrl-c drains');
+
+    const page = await (await fetch(`${api}/`)).text();
+    const assets = page.match(/(?<=(?:src|href)=")[^"]+\.(?:js|css)/g) ?? [];
+    assert.equal(assets.length, 2, page);
+    for (const path of [...assets, 'docs']) {
+      assert.equal((await fetch(new URL(path, api))).status, 200, path);
+    }
+  });
+
+  it('takes an order for a SKU of its own', async () => {
+    await cli('stock', 'set', 'BOOK', '5');
+
+    const placed = await cli('submit', '-u', 'ada', '-a', '100', '-i', 'BOOK=2', '-w', '60');
+
+    assert.match(placed, /^ORD-\w+ +confirmed$/m);
+    assert.equal(await cli('stock', 'get', 'BOOK'), 'BOOK: 5 on hand, 2 reserved, 3 available\n');
+  });
+
+  it('stops cleanly, with its data in the current folder and node_modules unchanged', async () => {
+    const stack = await stackOf(inProject('.data'));
+
+    process.kill(launcher!.pid, 'SIGTERM');
+
+    assert.equal(await launcher!.exitCode, 0);
+    assert.deepEqual(await living(pidsOf(stack)), []);
+    assert.ok((await stat(inProject('.data/postgres/data/PG_VERSION'))).isFile());
+    assert.deepEqual(await filesIn('node_modules'), installed);
+  });
+
+  it('stops when the npx that started it is terminated', async () => {
+    launcher = await launchPayment(
+      project().folder,
+      'npx',
+      '--no',
+      'order-saga',
+      'start',
+      'payment',
+    );
+
+    process.kill(launcher.pid, 'SIGTERM');
+
+    await launcher.says('"stopped"');
+  });
+}

@@ -1,0 +1,43 @@
+import { execFile } from 'node:child_process';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { classPathOf } from '../../support/class-path.js';
+import { impatientStack } from '../../support/stack.js';
+import type { RunningStack } from '../../support/stack.js';
+
+const execute = promisify(execFile);
+const SHOP = fileURLToPath(new URL('./java-client/', import.meta.url));
+
+// The strictest of those that were tried: it throws at whatever its document does not have.
+describe('a client that openapi-generator makes for Java', () => {
+  let stack: RunningStack;
+  let folder: string;
+
+  before(async function () {
+    this.timeout(180_000);
+    folder = await mkdtemp(join(tmpdir(), 'order-saga-java-client-'));
+    stack = await impatientStack();
+  });
+  after(async () => {
+    await stack.payment.faults([]);
+    await rm(folder, { recursive: true, force: true });
+  });
+
+  it('places an order, is told why not twice, lists it, cancels it and follows it to its end', async function () {
+    this.timeout(300_000);
+    const api = `http://127.0.0.1:${stack.env['PORT'] ?? ''}`;
+    const classPath = await classPathOf(join(SHOP, 'pom.xml'), folder);
+    const generator = ['-cp', classPath, 'org.openapitools.codegen.OpenAPIGenerator', 'generate'];
+    await execute('java', [...generator, '-g', 'java', '-i', `${api}/openapi.json`, '-o', folder]);
+    const sources = join(folder, 'src', 'main', 'java');
+    const compile = ['-proc:none', '-cp', classPath, '-sourcepath', sources, '-d', folder];
+    await execute('javac', [...compile, join(SHOP, 'Shop.java')]);
+    await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
+
+    // Fails with what the shop says where it exits with another code than 0.
+    await execute('java', ['-cp', [folder, classPath].join(delimiter), 'Shop', api]);
+  });
+});

@@ -1,0 +1,262 @@
+import assert from 'node:assert/strict';
+import { randomBytes, randomUUID } from 'node:crypto';
+import { historyToJSON } from '@temporalio/common/proto-utils';
+import { newKey } from '../support/corpus/corpus.js';
+import { startCollector } from '../support/collector.js';
+import type { Collector } from '../support/collector.js';
+import { replay } from '../support/replay.js';
+import { startStack } from '../support/stack.js';
+import type { RunningStack } from '../support/stack.js';
+import { traceOf } from '../support/trace.js';
+import type { Trace } from '../support/trace.js';
+import { until } from '../support/until.js';
+import type { PostOptions } from '../support/wire.js';
+
+const ORDER = { userId: 'u1', amount: 1_000 };
+const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
+/** What the trace of an order that was kept has at least, when all of it has come. */
+const KEPT = ['POST /orders', 'RunWorkflow:placeOrder', 'ledger: charge', 'ledger: reserve'];
+
+interface Placed {
+  readonly trace: Trace;
+  readonly orderId: string;
+  readonly sagaId: string;
+}
+
+for (const { what, splitRoles, api, worker } of [
+  { what: 'API and worker in one', splitRoles: 'off', api: 'app', worker: 'app' },
+  { what: 'API and worker apart', splitRoles: 'on', api: 'api', worker: 'worker' },
+]) {
+  describe(`promise: one trace tells one order, ${what}`, () => {
+    let collector: Collector;
+    let stack: RunningStack;
+
+    before(async function () {
+      this.timeout(180_000); // builds, downloads and starts on a fresh machine
+      collector = await startCollector();
+      stack = await startStack({
+        SPLIT_ROLES: splitRoles,
+        OTEL_EXPORTER_OTLP_ENDPOINT: collector.url,
+        // Sent each 50 ms, not each 5 s.
+        OTEL_BSP_SCHEDULE_DELAY: '50',
+      });
+      // The first order opens every connection, and may need a second attempt for it.
+      await stack.post(SOLD_OUT);
+    });
+
+    after(async () => {
+      await stack.stop();
+      await collector.stop();
+    });
+
+    /** A test of what is the same whether API and worker are one process or two. */
+    const itInOne = (title: string, test: () => Promise<void>): void => {
+      if (splitRoles === 'off') it(title, test);
+    };
+
+    it('follows a confirmed order from the client’s own span to both ledgers', async () => {
+      const { trace } = await place(ORDER, 201, KEPT);
+
+      assertReaches(trace, 'ledger: charge', [
+        `${worker} POST /charges`,
+        'payment POST /charges',
+        'payment ledger: charge',
+      ]);
+      assertReaches(trace, 'ledger: reserve', [
+        `${worker} POST /reservations`,
+        'inventory POST /reservations',
+        'inventory ledger: reserve',
+      ]);
+      assert.deepEqual(trace.pathTo('claim the key'), [
+        `${api} POST /orders`,
+        `${api} claim the key`,
+      ]);
+      assert.deepEqual(trace.failed(), []);
+    });
+
+    it('follows an order that is sold out to its refund', async () => {
+      const names = [...KEPT, 'ledger: refund'];
+      const { trace, orderId } = await place(SOLD_OUT, 422, names);
+
+      assertReaches(trace, 'ledger: refund', [
+        `${worker} POST /refunds`,
+        'payment POST /refunds',
+        'payment ledger: refund',
+      ]);
+      const effects = ['charge', 'reserve', 'refund'].map(
+        (name) => trace.find(`ledger: ${name}`).attributes['order_saga.effect'],
+      );
+      assert.deepEqual(effects, [true, undefined, true]);
+      assert.equal(trace.find('POST /orders').attributes['order_saga.order_id'], orderId);
+      assert.deepEqual(trace.failed(), []);
+    });
+
+    it('shows an attempt whose answer was lost, and the one that got it', async () => {
+      await stack.payment.faults([{ operation: 'charge', fault: 'drop-after', times: 1 }]);
+      const { trace } = await place(ORDER, 201, [...KEPT, 'ledger: charge']);
+
+      const effects = trace
+        .all('ledger: charge')
+        .map(({ attributes }) => attributes['order_saga.effect']);
+      assert.deepEqual(effects, [true, false]);
+      const failed = trace.failed();
+      assert.ok(failed.includes('payment POST /charges'), failed.join());
+      assert.ok(failed.includes(`${worker} RunActivity:chargePayment`), failed.join());
+    });
+
+    itInOne('begins a trace where a client sends none, or none that can be read', async () => {
+      const headers = [{}, { traceparent: 'none' }, { traceparent: `00-${'0'.repeat(32)}-1-01` }];
+      for (const sent of headers) {
+        const { json } = await stack.post(ORDER, { headers: sent });
+        await until(() => rootsOf(String(json['orderId'])).length === 1);
+        const [root] = rootsOf(String(json['orderId']));
+        assert.equal(root?.parentSpanId, undefined);
+      }
+    });
+
+    itInOne('leaves an order out whose client says that it is not sampled', async () => {
+      const traceId = randomBytes(16).toString('hex');
+      const headers = { traceparent: `00-${traceId}-${randomBytes(8).toString('hex')}-00` };
+      assert.equal((await stack.post(ORDER, { headers })).status, 201);
+      await place(ORDER, 201, KEPT);
+
+      assert.ok(!collector.received().includes(traceId));
+    });
+
+    itInOne('tells neither the collector nor a history what a client sent', async () => {
+      const marks = {
+        user: `user-${newKey()}`,
+        key: `key-${newKey()}`,
+        sku: `sku-${newKey()}`,
+        paymentMethod: `pm-${newKey()}`,
+        header: `header-${newKey()}`,
+        address: `address-${newKey()}`,
+      };
+      const items = [{ sku: marks.sku, quantity: 1 }];
+      await stack.inventory.json(`/stock/${marks.sku}`, { method: 'PUT', body: '{"onHand":5}' });
+      const headers = {
+        'user-agent': marks.header,
+        baggage: `a=${marks.header}`,
+        tracestate: `a=${marks.header}`,
+        'x-request-id': marks.header,
+      };
+      const options = { key: marks.key, headers };
+      const order = { ...ORDER, userId: marks.user, items };
+      const { sagaId } = await place(order, 201, KEPT, options);
+      await place({ ...order, paymentMethod: marks.paymentMethod }, 402, ['ledger: charge']);
+      const unknown = await stack.get(`/orders/${marks.address}?a=${marks.address}`);
+      assert.equal(unknown.status, 400);
+      await place(ORDER, 201, KEPT);
+
+      const received = collector.received();
+      const secrets = [...Object.values(marks), 'demo-token', 'ops-token', 'keyDigest', 'pm_ok'];
+      assert.deepEqual(
+        secrets.filter((secret) => received.includes(secret)),
+        [],
+      );
+      const history = historyToJSON(await stack.temporal.workflow.getHandle(sagaId).fetchHistory());
+      assert.ok(history.includes('_tracer-data'));
+      const carried = [marks.header, marks.key, marks.user].map((mark) => [
+        mark,
+        Buffer.from(mark).toString('base64').slice(0, 24),
+      ]);
+      assert.ok(!carried.flat().some((mark) => history.includes(mark)));
+    });
+
+    itInOne('traces no round of the reconciler, and no question', async () => {
+      const { orderId } = await place(ORDER, 201, KEPT);
+      await stack.get(`/orders/${orderId}`);
+      const schedule = stack.temporal.schedule.getHandle('reconcileOrders-orders');
+      await schedule.trigger();
+      await until(async () => (await schedule.describe()).info.recentActions.length > 0);
+      const [round] = (await schedule.describe()).info.recentActions;
+      assert.ok(round !== undefined);
+      await stack.temporal.workflow.result(round.action.workflow.workflowId);
+      await place(ORDER, 201, KEPT);
+
+      const names = new Set(collector.spans().map(({ name }) => name));
+      assert.ok(names.has('GET /orders/:orderId'), [...names].join());
+      const others = [...names].filter((name) =>
+        /Query|Describe|reconcile|healthz|none/.test(name),
+      );
+      assert.deepEqual(others, []);
+    });
+
+    it('names its trace in the line that tells the end of an order', async () => {
+      const { trace, orderId } = await place(ORDER, 201, KEPT);
+      const lines = async (): Promise<readonly Record<string, unknown>[]> =>
+        (await stack.log('worker'))
+          .split('\n')
+          .filter((line) => line.includes('"order ended"') && line.includes(orderId))
+          .map((line) => JSON.parse(line) as Record<string, unknown>);
+      await until(async () => (await lines()).length === 1);
+
+      assert.equal((await lines())[0]?.['trace_id'], trace.traceId);
+    });
+
+    itInOne('goes on with an order in a worker that is traced and in one that is not', async () => {
+      for (const [body, status] of [
+        [ORDER, 201],
+        [SOLD_OUT, 422],
+      ] as const) {
+        const { sagaId } = await place(body, status, KEPT);
+        const history = await stack.temporal.workflow.getHandle(sagaId).fetchHistory();
+        await replay('untraced', history);
+        await replay('traced', history);
+      }
+    });
+
+    /** Checks that a span descends from the request through the workflow, whichever activity made its call. */
+    function assertReaches(trace: Trace, name: string, end: readonly string[]): void {
+      const start = [
+        `${api} POST /orders`,
+        `${api} StartWorkflow:placeOrder`,
+        `${worker} RunWorkflow:placeOrder`,
+      ];
+      const path = trace.pathTo(name);
+      assert.deepEqual([path.slice(0, start.length), path.slice(-end.length)], [start, end]);
+      assert.ok(path.some((span) => span.startsWith(`${worker} RunActivity:`)));
+    }
+
+    function rootsOf(orderId: string) {
+      return collector
+        .spans()
+        .filter(
+          ({ name, attributes }) =>
+            name === 'POST /orders' && attributes['order_saga.order_id'] === orderId,
+        );
+    }
+
+    /** Places an order within a span of the client's, and waits until so much of its trace has come. */
+    async function place(
+      body: object,
+      status: number,
+      names: readonly string[],
+      { key = randomUUID(), headers = {} }: PostOptions = {},
+    ): Promise<Placed> {
+      const traceId = randomBytes(16).toString('hex');
+      const client = randomBytes(8).toString('hex');
+      const traceparent = `00-${traceId}-${client}-01`;
+      const { json, ...answer } = await stack.post(body, {
+        key,
+        headers: { ...headers, traceparent },
+      });
+      assert.equal(answer.status, status, answer.text);
+      const spans = () => collector.spans().filter((span) => span.traceId === traceId);
+      await until(() => {
+        const seen = spans().map(({ name }) => name);
+        // Spans come in batches, a child's perhaps before its parent's.
+        const known = new Set([undefined, client, ...spans().map(({ spanId }) => spanId)]);
+        return (
+          names.every((name) => timesOf(name, seen) >= timesOf(name, names)) &&
+          spans().every(({ parentSpanId }) => known.has(parentSpanId))
+        );
+      });
+      const trace = traceOf(spans(), client);
+      return { trace, orderId: String(json['orderId']), sagaId: String(json['sagaId']) };
+    }
+  });
+}
+
+const timesOf = (name: string, names: readonly string[]): number =>
+  names.filter((one) => one === name).length;

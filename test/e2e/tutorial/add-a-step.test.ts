@@ -1,0 +1,228 @@
+import assert from 'node:assert/strict';
+import type { ChildProcess } from 'node:child_process';
+import { chmodSync } from 'node:fs';
+import { mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Client } from '@temporalio/client';
+import { NativeConnection, Worker } from '@temporalio/worker';
+import type { Order as Placed } from '../../../src/domain/order.js';
+import { freePort } from '../../../src/platform/http/free-port.js';
+import { bindSaga } from '../../../src/saga/client/index.js';
+import type { SagaDefinition } from '../../../src/saga/common/index.js';
+import { ROOT } from '../../support/build.js';
+import { removeFolders, stackEnvironment } from '../../support/launched-stack.js';
+import { DONE, taskFailureOf } from '../../support/order-runs.js';
+import { anInput, boundOrders, memoOf, PLAN } from '../../support/orders.js';
+import { commitCheckout } from '../../support/packages.js';
+import { moved, openShell } from '../../support/shell.js';
+import type { Shell } from '../../support/shell.js';
+import { sharedTemporal } from '../../support/temporal.js';
+import { until } from '../../support/until.js';
+import { workerOptions } from '../../support/workflow-worker.js';
+import { createWorld, operationsOf } from '../../support/world.js';
+import type { World } from '../../support/world.js';
+import { openTerminal, openTutorial, stop } from './reader.js';
+
+// Each test goes on where the one before it stopped.
+describe('the last section of tutorial.md, pasted into a clone,', function () {
+  this.timeout(240_000);
+  this.bail(true);
+  const running: ChildProcess[] = [];
+  let env: Record<string, string>;
+  let folder: string;
+  let directory: string;
+  let shell: Shell;
+  let soldOut: string;
+  const { take, left } = openTutorial('added step');
+
+  before(async () => {
+    const { DATA_DIR, ...base } = await stackEnvironment();
+    // The stack keeps its data in the clone, as a reader's does.
+    await removeFolders({ DATA_DIR });
+    const pointsPort = String(await freePort());
+    folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-tutorial-')));
+    chmodSync(folder, 0o711);
+    env = { ...base, HOME: folder, POINTS_PORT: pointsPort };
+    directory = join(folder, 'order-saga');
+    shell = openShell(env, env);
+    // In place of the tutorial's first section, which tutorial.test.ts runs.
+    await commitCheckout(directory);
+    await symlink(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
+  });
+  after(async () => {
+    await Promise.all(running.map(stop));
+    await removeFolders({ DATA_DIR: join(directory, '.data') });
+    await rm(folder, { recursive: true, force: true });
+  });
+
+  it('has a service that keeps the contract, and breaks it without its tombstone', async () => {
+    await begin(/service\.ts/, 'Listening on');
+    const check = take(/npm run conformance/);
+
+    assert.match(await run(check), / kept, 0 broken/);
+    const file = join(directory, 'examples/loyalty-points/service.ts');
+    const lines = (await readFile(file, 'utf8')).split('\n');
+    const flawed = lines.filter((line) => !line.includes("write({ kind: 'void'"));
+    assert.equal(flawed.length, lines.length - 1);
+    await writeFile(join(directory, 'flawed.ts'), flawed.join('\n'));
+    const port = String(await freePort());
+    const broken = start('npx tsx flawed.ts', { POINTS_PORT: port, POINTS_LEDGER: 'flawed.jsonl' });
+    await broken.says('Listening on');
+    const report = await run(`${moved(check.trim(), { POINTS_PORT: port })} || true`);
+    assert.match(report, /^BROKEN tombstone /m);
+    await stop(broken.child);
+  });
+
+  it('applies the patch, and still replays the histories of earlier orders', async () => {
+    await paste(/git apply/);
+
+    assert.match(await run('npx mocha test/workflows/replay.test.ts'), /[0-9]+ passing/);
+  });
+
+  it('compensates the new step once, like the charge', async () => {
+    await begin(/^POINTS_URL=\S+ npm start\n$/, 'Order Saga runs.');
+    soldOut = take(/SOLD-OUT/);
+    await run(soldOut);
+    const points = await run(soldOut);
+
+    assert.deepEqual(valuesOf(points, 'kind'), ['award', 'revoke']);
+    assert.deepEqual(valuesOf(points, 'compensationKey'), [
+      undefined,
+      `${shell.orderId}:comp:points`,
+    ]);
+    const payment = await run('curl -s "http://127.0.0.1:3001/ledger?orderId=$ORDER_ID"');
+    assert.deepEqual(valuesOf(payment, 'kind'), ['charge', 'refund']);
+    const { steps } = await readOrder();
+    assert.deepEqual(
+      steps.map(({ compensationState }) => compensationState),
+      ['done', 'done', 'none'],
+    );
+  });
+
+  it('runs the new step once for an order that is confirmed', async () => {
+    const ledger = await run(
+      soldOut.replace('points-1', 'points-2').replace('SOLD-OUT', 'DEFAULT'),
+    );
+
+    assert.deepEqual(valuesOf(ledger, 'kind'), ['award']);
+    const { status, steps } = await readOrder();
+    assert.equal(status, 'confirmed');
+    assert.deepEqual(
+      steps.map(({ name, key, state }) => [name, key, state]),
+      [
+        ['payment', `${shell.orderId}:pay`, 'done'],
+        ['points', `${shell.orderId}:points`, 'done'],
+        ['inventory', `${shell.orderId}:inv`, 'done'],
+      ],
+    );
+  });
+
+  it('has no block that was not pasted', () => {
+    assert.deepEqual(left(), []);
+  });
+
+  describe('in a rolling deploy', () => {
+    let world: World;
+    let connection: NativeConnection;
+    let client: Client;
+    const points: string[] = [];
+
+    before(async () => {
+      world = await createWorld();
+      connection = await NativeConnection.connect(await sharedTemporal());
+      client = new Client({ connection });
+    });
+    after(() => connection.close().then(world.drop));
+
+    /** Runs a worker with the workflows and the saga definition of a build. */
+    async function runUntil<T>(root: string, taskQueue: string, act: () => Promise<T>): Promise<T> {
+      const { orderSaga } = (await import(join(root, 'dist/workflows/order-saga.js'))) as {
+        orderSaga: SagaDefinition<Placed>;
+      };
+      const orders = bindSaga(orderSaga, boundOrders(world.pool, client, taskQueue).options);
+      const options = await workerOptions(orders, world);
+      const call = ({ key }: { key: string }) => Promise.resolve(points.push(key));
+      const worker = await Worker.create({
+        ...options,
+        connection,
+        workflowBundle: { codePath: join(root, 'dist/workflow-bundle.js') },
+        activities: { ...options.activities, awardPoints: call, revokePoints: call },
+      });
+      return worker.runUntil(act);
+    }
+
+    it('ends an order that was open when the third step came without it, and says so', async () => {
+      const input = anInput();
+      const { id, workflowId } = input;
+      let isDown = true;
+      const onCall = () => (isDown ? Promise.reject(new Error('down')) : Promise.resolve());
+      const seen = await world.prepare(input, { ...DONE, onCall });
+      const order = await client.workflow.start('placeOrder', {
+        taskQueue: id,
+        workflowId,
+        args: [input],
+      });
+
+      await runUntil(ROOT, id, () => until(() => seen.calls.length > 0));
+      isDown = false;
+      await runUntil(directory, id, () => order.result());
+
+      const { status, steps } = (await world.store.read('demo', id))!;
+      assert.deepEqual([status, steps?.map(({ name }) => name), points], ['confirmed', PLAN, []]);
+    });
+
+    it('leaves the repair of an order with the third step to a worker that has it', async () => {
+      const input = { ...anInput(), plan: ['payment', 'points', 'inventory'], isFirstStart: false };
+      const { id } = input;
+      const seen = await world.prepare(input, DONE);
+      const repair = await client.workflow.start('repairOrder', {
+        taskQueue: id,
+        workflowId: `repair-${id}`,
+        memo: memoOf(input),
+        args: [input],
+      });
+
+      assert.match(await runUntil(ROOT, id, () => taskFailureOf(repair)), /no step "points"/);
+      await runUntil(directory, id, () => repair.result());
+
+      assert.deepEqual(
+        [operationsOf(seen), points],
+        ['decide release refund save', [`${id}:comp:points`]],
+      );
+    });
+  });
+
+  function paste(expected: RegExp): Promise<string> {
+    return run(take(expected));
+  }
+
+  const run = (block: string): Promise<string> => shell.paste(block, { cwd: directory });
+
+  async function readOrder(): Promise<Order> {
+    const url = `http://127.0.0.1:3000/orders/${shell.orderId}`;
+    return JSON.parse(await run(`curl -s ${url} -H 'Authorization: Bearer demo-token'`)) as Order;
+  }
+
+  const begin = (expected: RegExp, says: string): Promise<void> =>
+    start(moved(take(expected), env)).says(says);
+
+  function start(command: string, more: Record<string, string> = {}) {
+    const terminal = openTerminal(command, directory, { ...env, ...more });
+    running.push(terminal.child);
+    return terminal;
+  }
+});
+
+interface Order {
+  readonly status: string;
+  readonly steps: readonly {
+    readonly name: string;
+    readonly key: string;
+    readonly state: string;
+    readonly compensationState: string;
+  }[];
+}
+
+const valuesOf = (json: string, member: string): readonly unknown[] =>
+  (JSON.parse(json) as Record<string, unknown>[]).map((line) => line[member]);

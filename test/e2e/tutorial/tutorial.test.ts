@@ -1,0 +1,91 @@
+import assert from 'node:assert/strict';
+import type { ChildProcess } from 'node:child_process';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { freePort } from '../../../src/platform/http/free-port.js';
+import { removeFolders, stackEnvironment } from '../../support/launched-stack.js';
+import { commitCheckout, createProject, USER_PATH } from '../../support/packages.js';
+import type { Project } from '../../support/packages.js';
+import { openShell } from '../../support/shell.js';
+import { openTerminal, openTutorial, stop } from './reader.js';
+
+// Each test goes on where the one before it stopped.
+describe('tutorial.md, pasted into an empty folder,', function () {
+  this.timeout(400_000);
+  this.bail(true);
+  const { take, left } = openTutorial('new saga');
+  const running: ChildProcess[] = [];
+  let project: Project;
+  let cwd: string;
+  let env: NodeJS.ProcessEnv;
+  let port: string;
+
+  const paste = (expected: RegExp): Promise<string> =>
+    openShell({}, env).paste(take(expected).replaceAll(':4000', `:${port}`), { cwd });
+
+  async function begin(expected: RegExp, says: string, more = {}): Promise<void> {
+    const terminal = openTerminal(take(expected), cwd, { ...env, ...more });
+    running.unshift(terminal.child);
+    await terminal.says(says);
+  }
+
+  before(async () => {
+    const { DATA_DIR, ...stack } = await stackEnvironment();
+    // The stack keeps its data in the clone, as a reader's does.
+    await removeFolders({ DATA_DIR });
+    project = await createProject();
+    cwd = project.folder;
+    await rm(join(cwd, 'package.json'));
+    const url = await commitCheckout(join(cwd, 'origin'));
+    env = {
+      ...process.env,
+      ...stack,
+      HOME: process.env['HOME'],
+      PATH: USER_PATH,
+      ORDER_SAGA: url.replace('git+', ''),
+    };
+    port = String(await freePort());
+  });
+  after(async () => {
+    for (const child of running) await stop(child);
+    await removeFolders({ DATA_DIR: join(project.folder, 'order-saga', '.data') });
+    await project.remove();
+  });
+
+  it('packs the library from a git URL, and starts the servers', async () => {
+    assert.match(await paste(/git clone/), /order-saga-core-.*\.tgz\n$/);
+    await begin(/npm start/, 'Order Saga runs.');
+  });
+
+  it('builds the project', async () => {
+    await paste(/^mkdir subscription/);
+    cwd = join(cwd, 'subscription');
+    for (const block of [
+      /package\.json/,
+      /npm install/,
+      /database/,
+      /activities/,
+      /workflows/,
+      /server/,
+    ]) {
+      await paste(block);
+    }
+    await begin(/npm start/, 'Listening on', { PORT: port });
+  });
+
+  it('subscribes once, and compensates a second subscription', async () => {
+    assert.match(await paste(/ada-1/), /^(\{"id":"[\w-]+","status":"confirmed"\})\1$/);
+    assert.match(await paste(/ada-2/), /"reason":"email-taken"/);
+  });
+
+  it('passes the test kit, which finds the planted mistake', async () => {
+    await paste(/saga\.test\.ts/);
+
+    assert.match(await paste(/npm test/), /pass 36\n.* fail 0\n/);
+    assert.match(
+      await paste(/Math\.random/),
+      /step "payment" doubled its effect: the step ignores its key/,
+    );
+    assert.deepEqual(left(), []);
+  });
+});

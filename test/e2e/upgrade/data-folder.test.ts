@@ -1,0 +1,122 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { freePort } from '../../../src/platform/http/free-port.js';
+import { levelOf, NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
+import { ORDER, SOLD_OUT } from '../../faults/orders.js';
+import { createProgram } from '../../faults/program.js';
+import { stackOf } from '../../support/launched-stack.js';
+import { unreplayable } from '../../support/replay.js';
+import { startStack } from '../../support/stack.js';
+import type { RunningStack, WireAnswer } from '../../support/stack.js';
+import { bytesOf, unlessLost } from '../../support/wire.js';
+import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
+import { scenariosOf, SETTINGS } from './scenarios.js';
+import { assertEndsCorrectly, inputVersionOf, stageOrders } from './staged-orders.js';
+import type { StagedOrders } from './staged-orders.js';
+import { assertRefundSucceeds, refundScenariosOf, stageRefunds } from './staged-refunds.js';
+import type { StagedRefunds } from './staged-refunds.js';
+import { stageWebhooks } from './staged-webhooks.js';
+import type { StagedWebhooks } from './staged-webhooks.js';
+
+for (const release of RELEASES) {
+  describe(`the current build, on a data folder of ${release.commit},`, () => {
+    let stack: RunningStack;
+    let orders: StagedOrders;
+    let refunds: StagedRefunds;
+    let webhooks: StagedWebhooks | undefined;
+    let clientRequest: { key: string; token: string };
+    let clientResponse: WireAnswer;
+
+    before(async function () {
+      this.timeout(BUILD_TIMEOUT_MS);
+      const root = await releasedBuild(release);
+      stack = await startStack({ ...SETTINGS, SPLIT_ROLES: 'off' }, root);
+      const args = ['dist/clients/main.js', 'add', 'acme'];
+      const options = { cwd: root, env: stack.env };
+      const added = await promisify(execFile)(process.execPath, args, options);
+      clientRequest = { key: 'stored-client', token: added.stdout.trim() };
+      clientResponse = await stack.post(ORDER, clientRequest);
+      orders = await (release.level >= 2
+        ? withHoldApi(stack, root, (url) => stageOrders(stack, release, url))
+        : stageOrders(stack, release));
+      refunds = await stageRefunds(stack, release);
+      if (release.level >= 2) webhooks = await stageWebhooks(stack);
+
+      await stack.upgrade();
+    });
+    after(() => webhooks?.close());
+
+    if (release.level >= 2) {
+      it('delivers the webhooks that were undelivered', () => webhooks!.assertDelivered(stack));
+    }
+
+    for (const scenario of scenariosOf(release)) {
+      it(`ends and replays an order that was ${scenario.name}`, async () => {
+        const order = orders.get(scenario)!;
+
+        await assertEndsCorrectly(stack, scenario, order);
+
+        // A service forgets its calls when it stops, so these show that the current build did the remaining work.
+        const hadWorkLeft = order.response === undefined && scenario.operatorAction !== 'resolve';
+        assert.equal((await stack.payment.calls(order.orderId)).length > 0, hadWorkLeft);
+      });
+    }
+
+    for (const scenario of refundScenariosOf(release)) {
+      it(`ends and replays a refund that was ${scenario.name}`, () =>
+        assertRefundSucceeds(stack, scenario, refunds.get(scenario)!));
+    }
+
+    it('accepts the token of a stored client, and replays its key', async () => {
+      const replay = await stack.post(ORDER, clientRequest);
+
+      assert.equal(replay.status, 201);
+      assert.deepEqual(bytesOf(replay), bytesOf(clientResponse));
+    });
+
+    it('holds stock only for the confirmed orders that were not restocked', async () => {
+      const confirmed = scenariosOf(release).filter(({ end }) => end.httpStatus === 201);
+      const refunded = refundScenariosOf(release).filter(({ body }) => !body.restock);
+      // The stored client has one confirmed order, and so have the webhooks.
+      const others = webhooks === undefined ? 1 : 2;
+
+      const { reserved } = await stack.inventory.json('/stock/DEFAULT');
+
+      assert.equal(reserved, confirmed.length + refunded.length + others);
+    });
+
+    it('has switched to the newest level, and takes new orders on workflow version 2', async () => {
+      const response = await stack.post(ORDER);
+
+      assert.equal(await levelOf(stack.ordersPool), NEWEST_LEVEL);
+      assert.deepEqual([response.status, await inputVersionOf(stack, response)], [201, 2]);
+      assert.equal((await stack.post(SOLD_OUT)).status, 422);
+    });
+
+    it('can replay every history, whichever build wrote it', async () => {
+      assert.deepEqual(await unreplayable(stack.temporal), []);
+    });
+  });
+}
+
+/** Runs one more API of a build beside the stack's, with PAYMENT_CAPTURE=manual. */
+async function withHoldApi<T>(
+  { env }: RunningStack,
+  root: string,
+  use: (url: string) => Promise<T>,
+): Promise<T> {
+  const dataDir = env['DATA_DIR']!;
+  const PORT = String(await freePort());
+  const url = `http://127.0.0.1:${PORT}`;
+  const api = createProgram({
+    command: [process.execPath],
+    args: [join(root, 'dist/api/server.js')],
+    env: { ...env, ...(await stackOf(dataDir)).env, PORT, PAYMENT_CAPTURE: 'manual' },
+    logFile: join(dataDir, 'logs/hold-api.log'),
+    ready: async () => (await unlessLost(fetch(`${url}/readyz`)))?.ok === true,
+  });
+  await api.start();
+  return use(url).finally(api.stop);
+}

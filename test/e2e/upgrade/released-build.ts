@@ -1,0 +1,59 @@
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { ROOT } from '../../support/build.js';
+
+const execute = promisify(execFile);
+
+export interface Release {
+  readonly commit: string;
+  /** The upgrade level of its databases. Level 2 has pending payments, holds, refunds and webhooks. */
+  readonly level: number;
+}
+
+export const RELEASES: readonly Release[] = [
+  { commit: 'de654b5', level: 1 },
+  { commit: 'dd6131c', level: 2 },
+];
+
+/** The releases that have the library, and the CLI's refund commands. */
+export const LIBRARY_RELEASES = RELEASES.filter(({ level }) => level >= 2);
+
+/** For a hook that may have to install and build a release. */
+export const BUILD_TIMEOUT_MS = 900_000;
+
+/**
+ * Builds the release from git history with the packages of its own lockfile, and caches it.
+ *
+ * @returns the folder of the build.
+ */
+export async function releasedBuild(release: Release): Promise<string> {
+  const commit = await fullHashOf(release);
+  const cache = join(ROOT, '.cache/releases');
+  const folder = join(cache, commit);
+  if (existsSync(folder)) return folder;
+  await mkdir(cache, { recursive: true });
+  // Renamed when it is complete, so that an interrupted build is never taken from the cache.
+  const cwd = await mkdtemp(join(cache, 'staging-'));
+  try {
+    await execute('git', ['archive', '--output', join(cwd, 'source.tar'), commit], { cwd: ROOT });
+    await execute('tar', ['-xf', 'source.tar'], { cwd });
+    await execute('npm', ['ci', '--prefer-offline', '--no-audit', '--no-fund'], { cwd });
+    await execute('npm', ['run', 'build'], { cwd });
+    await rename(cwd, folder);
+  } finally {
+    await rm(cwd, { recursive: true, force: true });
+  }
+  return folder;
+}
+
+async function fullHashOf({ commit }: Release): Promise<string> {
+  const args = ['rev-parse', '--verify', `${commit}^{commit}`];
+  const { stdout } = await execute('git', args, { cwd: ROOT }).catch((cause: unknown) => {
+    const hint = 'In a shallow clone, run "git fetch --unshallow".';
+    throw new Error(`The upgrade tests need commit ${commit} in git history. ${hint}`, { cause });
+  });
+  return stdout.trim();
+}

@@ -1,0 +1,139 @@
+import assert from 'node:assert/strict';
+import type { Client } from '@temporalio/client';
+import type { ServiceFault } from '../../../hammer/downstream.js';
+import { inputOf } from '../../../src/saga/client/history.js';
+import { settlePayment } from '../../support/approval.js';
+import { ended } from '../../support/money.js';
+import { ask, place } from '../../support/placed.js';
+import type { Placed } from '../../support/placed.js';
+import { until } from '../../support/until.js';
+import { bytesOf } from '../../support/wire.js';
+import type { WireAnswer } from '../../support/wire.js';
+import type { Release } from './released-build.js';
+import { REJECTED_REFUND, scenariosOf } from './scenarios.js';
+import type { Scenario } from './scenarios.js';
+import { assertSettles, retryInVain } from './stuck-calls.js';
+import type { Audit, Call } from './stuck-calls.js';
+import { hasReached, ledgersOf, serviceOf } from './system.js';
+import type { System } from './system.js';
+
+export interface StagedOrder extends Placed {
+  /** The released build's final response; undefined for an open order. */
+  readonly response: WireAnswer | undefined;
+  /** What operators did before the upgrade. */
+  readonly audit: Audit;
+}
+
+export type StagedOrders = ReadonlyMap<Scenario, StagedOrder>;
+
+export const compensationOf = (orderId: string): Call => ({
+  path: `/orders/${orderId}`,
+  step: 'payment',
+});
+
+/**
+ * Brings one order into the state of each scenario. It stays there for as long as the services keep their faults.
+ *
+ * @param holdApi the address of an API with PAYMENT_CAPTURE=manual.
+ */
+export async function stageOrders(
+  system: System,
+  release: Release,
+  holdApi?: string,
+): Promise<StagedOrders> {
+  const staged = new Map<Scenario, StagedOrder>();
+  const pinned: ServiceFault[] = [];
+  const holds: Pick<System, 'post'> = {
+    post: (body, options) => system.post(body, { ...options, api: holdApi! }),
+  };
+  for (const scenario of scenariosOf(release)) {
+    const { body, faults = [], interruption, status, earlierRetries, customerAction } = scenario;
+    // The id is not known yet, so the faults apply to any order at first.
+    await setFaults(system, [...pinned, ...faults]);
+    const order = await place(scenario.isHold ? holds : system, body);
+    const { orderId, sagaId } = order;
+    pinned.push(...faults.map((fault) => ({ ...fault, orderId })));
+    await setFaults(system, pinned);
+    for (const [index, fault] of faults.entries()) {
+      await until(() => hasReached(system, orderId, fault));
+      if (index === 0 && interruption)
+        await system.temporal.workflow.getHandle(sagaId)[interruption]();
+    }
+    await until(async () => (await system.get(`/orders/${orderId}`)).json['status'] === status);
+    if (customerAction !== undefined) await untilPending(system, orderId);
+    const rejection = { ...REJECTED_REFUND, orderId };
+    const audit = earlierRetries
+      ? await retryInVain(system, compensationOf(orderId), rejection, earlierRetries)
+      : [];
+    const isOpen = faults.length > 0 || customerAction !== undefined;
+    const response = isOpen ? undefined : await ask(system, order, 'wait=60');
+    staged.set(scenario, { ...order, response, audit });
+  }
+  return staged;
+}
+
+const untilPending = (system: System, orderId: string): Promise<void> =>
+  until(async () => (await system.get(`/orders/${orderId}`)).json['nextAction'] !== null);
+
+/** Does what the customer of a pending payment does. The next read of the order wakes its workflow. */
+export async function actAsCustomer(
+  system: System,
+  orderId: string,
+  action: NonNullable<Scenario['customerAction']>,
+): Promise<void> {
+  const path = `/orders/${orderId}`;
+  await untilPending(system, orderId);
+  if (action === 'cancel') assert.equal((await system.send(`${path}/cancel`)).status, 202);
+  else assert.ok((await settlePayment(await system.get(path), action)) < 400);
+}
+
+/** Checks the outcome, the ledgers, the workflow and the replay of a staged order. */
+export async function assertEndsCorrectly(
+  system: System,
+  { body, operatorAction, customerAction, interruption, end }: Scenario,
+  order: StagedOrder,
+): Promise<void> {
+  const { orderId, sagaId, key } = order;
+  const path = `/orders/${orderId}`;
+  if (customerAction !== undefined) await actAsCustomer(system, orderId, customerAction);
+  if (operatorAction !== undefined) {
+    assert.equal((await system.get(path)).json['status'], 'needs_attention');
+    await assertSettles(system, compensationOf(orderId), operatorAction, order.audit);
+  }
+
+  // Before the key is sent again: a repeated request would restart an order that the upgrade had lost.
+  await ended(system, orderId);
+  // Throws if the workflow did not complete, and only a repair saved the order.
+  await system.temporal.workflow.result(
+    interruption === 'terminate' ? `repair-${orderId}` : sagaId,
+  );
+
+  const first = order.response ?? (await system.post(body, { key }));
+  const replay = await system.post(body, { key });
+  const reused = await system.post({ ...body, amount: 1 }, { key });
+  assert.equal(replay.json['orderId'], orderId);
+  assert.deepEqual(bytesOf(replay), bytesOf(first));
+  assert.equal(replay.headers.get('idempotent-replayed'), 'true');
+  assert.equal(reused.json['type'], '/problems/idempotency-key-reused');
+  const { reason, userId, amount } = (await system.get(path)).json;
+  const ledgers = await ledgersOf(system, orderId);
+  assert.deepEqual({ httpStatus: replay.status, reason, ledgers }, end);
+  assert.deepEqual({ ...body, userId, amount }, body);
+  // An order keeps the texts of the level that it began on, also with a hold.
+  if (reason === 'out-of-stock') assert.match(String(replay.json['detail']), /was refunded/);
+}
+
+async function setFaults(system: System, faults: readonly ServiceFault[]): Promise<void> {
+  for (const service of [system.payment, system.inventory]) {
+    await service.faults(faults.filter((fault) => serviceOf(system, fault) === service));
+  }
+}
+
+/** The `inputVersion` of the workflow that a response names. */
+export async function inputVersionOf(
+  { temporal }: { temporal: Client },
+  { json }: { json: Readonly<Record<string, unknown>> },
+): Promise<number> {
+  return ((await inputOf(temporal, String(json['sagaId']), '')) as { inputVersion: number })
+    .inputVersion;
+}

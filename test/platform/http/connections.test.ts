@@ -1,0 +1,177 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { Agent, request } from 'node:http';
+import type { IncomingMessage } from 'node:http';
+import { connect } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
+import { PassThrough } from 'node:stream';
+import { pino } from 'pino';
+import { createHttpApp } from '../../../src/platform/http/app.js';
+import type { HttpApp } from '../../../src/platform/http/app.js';
+import { Overloaded } from '../../../src/saga/runtime/index.js';
+import { until } from '../../support/until.js';
+
+const MAX = 3;
+
+describe('an HTTP server with too much to do', () => {
+  let app: HttpApp;
+  let port: number;
+  let handled: number;
+  let stream: PassThrough;
+
+  beforeEach(async () => {
+    handled = 0;
+    stream = new PassThrough();
+    const addRoutes = (one: HttpApp): void => {
+      one.get('/healthz', () => ({ status: 'ok' }));
+      one.post('/work', () => {
+        handled += 1;
+        return {};
+      });
+      one.get('/busy', () => Promise.reject(new Overloaded('work')));
+      one.get('/held', () => new Promise(() => undefined));
+      one.get('/stream', (_request, reply) => reply.send(stream));
+    };
+    app = createHttpApp(pino({ level: 'silent' }), addRoutes, { maxConnections: MAX });
+    await app.listen({ host: '127.0.0.1', port: 0 });
+    ({ port } = app.server.address() as AddressInfo);
+  });
+  afterEach(() => app.close());
+
+  /** Connections that send nothing. */
+  const idle = async (count: number): Promise<Socket[]> => {
+    const sockets = Array.from({ length: count }, () => connect(port, '127.0.0.1'));
+    await Promise.all(sockets.map((socket) => once(socket, 'connect')));
+    return sockets;
+  };
+  /** A request over a connection of its own, which the client would like to keep. */
+  const send = async (method: string, path: string) => {
+    const agent = new Agent({ keepAlive: true });
+    const call = request({ host: '127.0.0.1', port, method, path, agent });
+    call.end();
+    const [response] = (await once(call, 'response')) as [IncomingMessage];
+    let text = '';
+    for await (const chunk of response.setEncoding('utf8')) text += chunk as string;
+    agent.destroy();
+    return { status: response.statusCode, headers: response.headers, text };
+  };
+
+  it('keeps an idle connection for longer than a proxy may: 110 s, as the handbook says', async () => {
+    const { headers } = await send('GET', '/healthz');
+
+    const [, seconds] = /^timeout=(\d+)$/.exec(String(headers['keep-alive'])) ?? [];
+    assert.ok(Number(seconds) > 110, `${seconds} s`);
+  });
+
+  it('ends an answer that waits for its turn when the client is gone', async () => {
+    const [socket] = (await idle(1)) as [Socket];
+    socket.write('GET /held HTTP/1.1\r\nHost: a\r\n\r\nGET /stream HTTP/1.1\r\nHost: a\r\n\r\n');
+    await until(() => stream.listenerCount('close') > 0);
+
+    socket.resetAndDestroy();
+
+    await until(() => stream.destroyed);
+  });
+
+  it('changes to no other protocol, and takes nothing behind the request for it', async () => {
+    const [socket] = (await idle(1)) as [Socket];
+    const upgrade = 'Connection: Upgrade\r\nUpgrade: h2c\r\n';
+    socket.write(`GET /healthz HTTP/1.1\r\nHost: a\r\n${upgrade}\r\n`);
+
+    const [answer] = (await once(socket, 'data')) as [Buffer];
+
+    assert.match(answer.toString(), /^HTTP\/1\.1 200 OK\r\n[^]*connection: close/i);
+    await once(socket, 'close');
+  });
+
+  it('outlives a client that asks for a tunnel and resets the connection', async () => {
+    const [socket] = (await idle(1)) as [Socket];
+    socket.write('CONNECT a:1 HTTP/1.1\r\nHost: a:1\r\n\r\n');
+    await once(socket, 'data');
+    const connections = (): Promise<number> =>
+      new Promise((resolve) => app.server.getConnections((_error, count) => resolve(count)));
+    assert.equal(await connections(), 1);
+
+    socket.resetAndDestroy();
+
+    await until(async () => (await connections()) === 0);
+    assert.equal((await send('GET', '/healthz')).status, 200);
+  });
+
+  it('closes without waiting for connections that never send a whole request', async () => {
+    const sockets = await idle(MAX);
+    const ended = Promise.all(
+      sockets.map(
+        (socket) =>
+          new Promise((resolve) =>
+            socket
+              .resume()
+              .on('error', () => undefined)
+              .on('close', resolve),
+          ),
+      ),
+    );
+    sockets[0]?.write('GET /healthz HTTP/1.1\r\n');
+    sockets[1]?.write('POST /work HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\n{');
+
+    await app.close();
+
+    await ended;
+  });
+
+  it('answers what came on the heels of another request, though it closes meanwhile', async () => {
+    const [socket, unsent] = (await idle(2)) as [Socket, Socket];
+    socket.write('GET /healthz HTTP/1.1\r\nHost: a\r\n\r\nGET /stream HTTP/1.1\r\nHost: a\r\n\r\n');
+    unsent.write('GET /healthz HTTP/1.1\r\n');
+    await until(() => stream.listenerCount('close') > 0);
+
+    const closed = app.close();
+    // By then every connection is cut that is at no whole request.
+    await once(unsent.resume(), 'close');
+    stream.end('the answer');
+
+    let text = '';
+    for await (const chunk of socket.setEncoding('utf8')) text += chunk as string;
+    assert.match(text, /the answer/);
+    await closed;
+  });
+
+  it('tells a connection too many to come back, does nothing for it, and closes it', async () => {
+    const sockets = await idle(MAX);
+
+    const { status, headers, text } = await send('POST', '/work');
+
+    assert.equal(status, 503);
+    assert.equal((JSON.parse(text) as { type: string }).type, '/problems/overloaded');
+    assert.match(headers['retry-after'] ?? '', /^[1-9][0-9]*$/);
+    assert.equal(headers['content-type'], 'application/problem+json; charset=utf-8');
+    assert.equal(headers.connection, 'close');
+    assert.equal(handled, 0);
+    for (const socket of sockets) socket.destroy();
+  });
+
+  it('answers probes over such a connection all the same', async () => {
+    const sockets = await idle(MAX);
+
+    assert.equal((await send('GET', '/healthz')).status, 200);
+
+    for (const socket of sockets) socket.destroy();
+  });
+
+  it('serves again when connections are closed', async () => {
+    const sockets = await idle(MAX);
+    for (const socket of sockets) socket.destroy();
+
+    await until(async () => (await send('POST', '/work')).status === 200);
+
+    assert.equal(handled, 1);
+  });
+
+  it('says 503 for what had to be turned away further down', async () => {
+    const { status, headers, text } = await send('GET', '/busy');
+
+    assert.equal(status, 503);
+    assert.equal((JSON.parse(text) as { type: string }).type, '/problems/overloaded');
+    assert.match(headers['retry-after'] ?? '', /^[1-9][0-9]*$/);
+  });
+});

@@ -1,0 +1,98 @@
+import assert from 'node:assert/strict';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { parseConfig, processEnvironment } from '../../../src/platform/config.js';
+import { connectTemporal } from '../../../src/platform/temporal/connect.js';
+import type { Temporal } from '../../../src/platform/temporal/connect.js';
+import {
+  keepRegistering,
+  missingSearchAttributes,
+  SEARCH_ATTRIBUTES,
+} from '../../../src/platform/temporal/search-attributes.js';
+import { temporalChecks } from '../../../src/cli/doctor/temporal-checks.js';
+import { startApi } from '../../api/stack.js';
+import type { ApiStack } from '../../api/stack.js';
+import { built } from '../../support/build.js';
+import { cloudBefore } from '../../support/cloud.js';
+import { sharedTemporal, temporalCli } from '../../support/temporal.js';
+import { until } from '../../support/until.js';
+
+const MIGRATE = fileURLToPath(new URL('../../../dist/postgres/run-migrations.js', import.meta.url));
+
+/** A namespace that nobody has made search attributes in. */
+const BARE = 'bare';
+
+/** What makes them there. */
+const BY_HAND = /tcld namespace search-attributes add --namespace bare --search-attribute \w+=/;
+
+describe('a server that lists its search attributes for nobody, as Temporal Cloud does', () => {
+  let cloud: Awaited<ReturnType<typeof cloudBefore>>;
+  let temporal: Temporal;
+  let api: ApiStack;
+
+  before(async () => {
+    cloud = await cloudBefore((await sharedTemporal()).address);
+    temporal = connectTemporal({ connectionOptions: { address: cloud.address } });
+    api = await startApi({ temporalAddress: cloud.address });
+    await api.startWorker();
+  });
+  after(async () => {
+    await Promise.all([api.stop(), temporal.close()]);
+    cloud.close();
+  });
+
+  it('is ready, and takes orders', async () => {
+    assert.equal((await api.post()).status, 201);
+    await until(async () => (await api.get('/readyz')).status === 200);
+  });
+
+  it('has a namespace without them found out: by worker, doctor and migration, which say how to make them', async () => {
+    const { address } = await sharedTemporal();
+    const { path } = await temporalCli();
+    await promisify(execFile)(path, [
+      ...['operator', 'namespace', 'create', '--namespace', BARE, '--address', address],
+    ]);
+    const { client } = temporal;
+    const looksFor = (namespace: string) =>
+      missingSearchAttributes(client.connection, namespace).catch(() => undefined);
+    // A new one is known to all parts of the server some seconds later.
+    await until(async () => (await looksFor(BARE))?.length === SEARCH_ATTRIBUTES.length);
+    const said: string[] = [];
+    const say = (...args: readonly unknown[]): void => void said.push(args.join(' '));
+
+    const { signal } = new AbortController();
+    await keepRegistering(client.connection, BARE, { warn: say, error: say }, signal);
+    const checks = await Promise.all(temporalChecks(client, BARE, parseConfig({})));
+    const migrated = await migrate(BARE);
+
+    assert.equal(said.length, 1);
+    assert.match(said[0]!, BY_HAND);
+    const found = checks.find(({ name }) => name === 'search attributes');
+    assert.equal(found?.state, 'fail');
+    assert.match(found.todo ?? '', BY_HAND);
+    assert.equal(migrated.code, 1);
+    assert.match(migrated.output, BY_HAND);
+  });
+
+  it('is no failure to a migration where they are there', async () => {
+    assert.equal((await migrate('default')).code, 0);
+  });
+
+  async function migrate(namespace: string) {
+    await built();
+    const child = spawn(process.execPath, [MIGRATE], {
+      env: {
+        PATH: processEnvironment()['PATH'],
+        DATABASE_URL: api.database.url,
+        TEMPORAL_ADDRESS: cloud.address,
+        TEMPORAL_NAMESPACE: namespace,
+      },
+    });
+    const output = text(child.stderr);
+    const [code] = (await once(child, 'exit')) as [number | null];
+    return { code, output: await output };
+  }
+});

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { temporalConfig } from '../../../src/platform/temporal/connect.js';
+import { writeTemporalProfile } from '../../../src/launcher/data-folder.js';
+
+describe('the way to Temporal', () => {
+  it('is that of the other variables where some are set to nothing', async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'order-saga-profile-'));
+    const set = {
+      TEMPORAL_ADDRESS: '127.0.0.1:7233',
+      TEMPORAL_CONFIG_FILE: await writeTemporalProfile(folder),
+    };
+    const nothing = {
+      TEMPORAL_NAMESPACE: '',
+      TEMPORAL_API_KEY: '',
+      TEMPORAL_TLS: ' ',
+      TEMPORAL_TLS_CLIENT_CERT_PATH: '',
+    };
+
+    const { dataConverter, ...config } = temporalConfig({ ...set, ...nothing });
+
+    assert.deepEqual({ ...temporalConfig(set), dataConverter }, { ...config, dataConverter });
+    await rm(folder, { recursive: true });
+  });
+});

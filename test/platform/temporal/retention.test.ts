@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import type { Client } from '@temporalio/client';
+import type { FastifyBaseLogger } from 'fastify';
+import { historyRetention } from '../../../src/platform/metrics/retention.js';
+import { watchRetention } from '../../../src/platform/temporal/retention.js';
+import { until } from '../../support/until.js';
+
+const DAY_SECONDS = 86_400;
+
+describe('the retention of the namespace', () => {
+  it('is followed while the worker runs, and warned of once where it is made too short', async () => {
+    const answers = [3 * DAY_SECONDS, undefined, 3_600];
+    let looks = 0;
+    const client = {
+      connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },
+      workflowService: {
+        describeNamespace: () => {
+          const seconds = answers[Math.min(looks, answers.length - 1)];
+          looks += 1;
+          return seconds === undefined
+            ? Promise.reject(new Error('Temporal is away'))
+            : Promise.resolve({ config: { workflowExecutionRetentionTtl: { seconds } } });
+        },
+      },
+    } as unknown as Client;
+    const warnings: string[] = [];
+    const logger = {
+      warn: (_facts: object, text: string) => warnings.push(text),
+    } as unknown as FastifyBaseLogger;
+    const stopping = new AbortController();
+
+    const watching = watchRetention(client, 'ours', DAY_SECONDS, logger, stopping.signal, 1);
+    await until(() => looks > answers.length + 1);
+    stopping.abort();
+    await watching;
+
+    assert.equal((await historyRetention.get()).values[0]?.value, 3_600);
+    assert.equal(warnings.length, 2);
+    assert.match(warnings[1] ?? '', /--namespace ours --retention 86400s/);
+  });
+});

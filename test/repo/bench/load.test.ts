@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { anOrder, drive } from '../../../bench/load.js';
+import type { Driven } from '../../../bench/load.js';
+
+describe("the benchmark's clients:", () => {
+  let server: Server;
+  let keys: unknown[];
+
+  /** @param nextStatus gives no status to leave the request hanging. */
+  async function placeOne(
+    nextStatus: () => number | undefined,
+    signal = new AbortController().signal,
+  ): Promise<Driven> {
+    keys = [];
+    server = createServer((request, response) => {
+      if (request.method === 'POST') keys.push(request.headers['idempotency-key']);
+      const status = request.method === 'POST' ? nextStatus() : 200;
+      if (status !== undefined) response.writeHead(status).end('{}');
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    return drive(
+      { url, token: 't' },
+      { inFlight: 1, seconds: 600, maxRequests: 1, next: anOrder, signal },
+    );
+  }
+
+  afterEach(() => {
+    server.closeAllConnections();
+    server.close();
+  });
+
+  it('follow a 202 under the same key, and count the order once', async () => {
+    const statuses = [202, 202, 201];
+    const { answers, accepted } = await placeOne(() => statuses.shift());
+
+    assert.deepEqual(
+      answers.map(({ status }) => status),
+      [201],
+    );
+    assert.equal(accepted, 1);
+    assert.deepEqual(keys, [keys[0], keys[0], keys[0]]);
+  });
+
+  it('fail at an unexpected status', async () => {
+    await assert.rejects(
+      placeOne(() => 503),
+      /returned 503 instead of 201/,
+    );
+  });
+
+  it('give up a hanging request when they are aborted', async () => {
+    const stopping = new AbortController();
+    const hang = (): undefined => {
+      stopping.abort(new Error('too slow'));
+    };
+
+    await assert.rejects(placeOne(hang, stopping.signal), /too slow/);
+  });
+});

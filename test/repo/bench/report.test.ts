@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import type { Phase } from '../../../bench/phase.js';
+import { fillPage, PAGE } from '../../../bench/report/page.js';
+import { ratiosTable } from '../../../bench/report/ratios.js';
+import { sizingSection } from '../../../bench/report/sizing.js';
+import type { Results, Row } from '../../../bench/results.js';
+import { orders, SIZING } from '../../../bench/systems/catalog.js';
+import type { SystemName } from '../../../bench/systems/catalog.js';
+
+const row = (system: SystemName, phase: Phase, figures: Partial<Row>): Row => ({
+  system,
+  round: 1,
+  ...phase,
+  ...{
+    p50Ms: 1,
+    p99Ms: 1,
+    perSecond: 1,
+    requests: 1,
+    samples: 1,
+    accepted: 0,
+    calls: 2,
+    cpuMs: 1,
+    memoryMb: 1,
+  },
+  ...figures,
+});
+
+describe("the benchmark's report:", () => {
+  it('divides by the better peer, and gives no ratio if a peer is missing', () => {
+    const rows = [
+      row('ours', orders(400, 4), { p50Ms: 600 }),
+      row('dbos', orders(400, 4), { p50Ms: 500 }),
+      row('restate', orders(400, 4), { p50Ms: 400 }),
+      row('ours', orders(1_500, 4), { p50Ms: 1_600 }),
+      row('dbos', orders(1_500, 4), { p50Ms: 1_500 }),
+    ];
+
+    assert.match(ratiosTable(rows), /4 in flight \| –, 1\.50, – \| –, –, – \|/);
+  });
+
+  it('divides each mode by its own bare workflow, within a round', () => {
+    const phase = orders(0, 100);
+    const rows = [
+      row('ours-local', phase, { perSecond: 40 }),
+      row('bare-local', phase, { perSecond: 50 }),
+      row('bare', phase, { perSecond: 10 }),
+      row('ours-local', phase, { perSecond: 400, round: 2 }),
+    ];
+
+    assert.match(ratiosTable(rows), /bare workflow \| –, –, – \| 0\.80, –, – \|/);
+  });
+
+  it('scales the cost per order, and names the busiest process', () => {
+    const cpuMsByPart = { temporal: 20, postgres: 40, api: 5, worker: 10 };
+    const text = sizingSection([
+      row('ours-postgres', SIZING, { cpuMsByPart, writtenKb: 512 }),
+      row('ours', SIZING, { actions: 5 }),
+      row('ours-local', SIZING, { actions: 4 }),
+    ]).replaceAll('\n', ' ');
+
+    assert.match(text, /Postgres cores \| 0\.4\/– \| 4\/– \| 40\/– /);
+    assert.match(text, /Disk MB\/s \| 5\/– \| 50\/– \| 500\/– /);
+    assert.match(text, /bottleneck is Postgres CPU: in regular mode, one core serves 25 orders/);
+    assert.match(text, /allows 100 orders\/s, or 125 in local mode/);
+  });
+
+  it('shows a failure beside the other results, and replaces only the generated parts', () => {
+    const results: Results = {
+      meta: { machine: {}, versions: {}, isComplete: false } as Results['meta'],
+      failures: [
+        { system: 'dbos', round: 1, phases: [orders(0, 4)], message: 'it ended\nits log' },
+      ],
+      rows: [row('restate', orders(0, 4), { p50Ms: 12.3, p99Ms: 1_234 })],
+    };
+    const page = fillPage(readFileSync(PAGE, 'utf8'), results);
+
+    assert.match(page, /Failed:\*\* dbos, round 1 \(0 ms, 4 in flight\): `it ended`/);
+    assert.match(page.replaceAll('\n', ' '), /The run did not finish/);
+    assert.match(page, /\| Restate \| 12\/1,234 \| – \|/);
+    assert.match(page, /^## Comparison$/m);
+    assert.equal(fillPage(page, results), page);
+  });
+});

@@ -1,0 +1,147 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { parseConfig } from '../../src/platform/config.js';
+import { ROOT } from '../e2e/cluster/deploy-step.js';
+
+interface Service {
+  readonly build?: string;
+  readonly pull_policy?: string;
+  readonly environment?: Readonly<Record<string, string>>;
+  readonly volumes?: readonly string[];
+  readonly depends_on?: Readonly<Record<string, { readonly condition: string }>>;
+}
+
+interface ComposeFile {
+  readonly services: Readonly<Record<string, Service>>;
+  readonly networks: {
+    readonly default: {
+      readonly ipam: { readonly config: readonly { readonly subnet: string; gateway: string }[] };
+    };
+  };
+}
+
+describe('the Dockerfile and docker-compose.yml', () => {
+  let text: string;
+  let compose: ComposeFile;
+
+  before(async () => {
+    text = await read('docker-compose.yml');
+    compose = parse(interpolate(text, {}), { merge: true }) as ComposeFile;
+  });
+
+  const environmentOf = (service: string, set: Variables = {}): Variables => {
+    const { services } = parse(interpolate(text, set), { merge: true }) as ComposeFile;
+    const entries = Object.entries<string | number | null>(services[service]?.environment ?? {});
+    return Object.fromEntries(entries.map(([name, value]) => [name, String(value ?? '')]));
+  };
+  const configOf = (service: string, set?: Variables) => parseConfig(environmentOf(service, set));
+
+  it('give the API and the worker the bundled service’s capabilities and token', () => {
+    for (const service of ['api', 'worker']) {
+      const set = { PAYMENT_TOKEN: 't', PAYMENT_CAPTURE: 'manual' };
+      const { payments, paymentToken } = configOf(service, set);
+
+      assert.deepEqual(payments.capabilities, ['pending', 'capture', 'refunds']);
+      assert.deepEqual([payments.capture, paymentToken], ['manual', 't']);
+    }
+  });
+
+  it('pass on the capabilities of your own payment service', () => {
+    const own = { PAYMENT_URL: 'http://own.test' };
+
+    const { payments } = configOf('api', { ...own, PAYMENT_CAPABILITIES: 'refunds' });
+
+    assert.deepEqual(payments.capabilities, ['refunds']);
+    assert.match(environmentOf('api', own)['PAYMENT_CAPABILITIES'] ?? '', /^none,/);
+  });
+
+  it('tell the payment service where browsers find it, and where the API is', () => {
+    const { payments, orderSagaUrl } = configOf('payment', { PAYMENT_PORT: '4001' });
+
+    assert.equal(payments.publicUrl, 'http://127.0.0.1:4001');
+    assert.equal(orderSagaUrl, 'http://api:3000');
+  });
+
+  it('switch to Stripe, and stop the API if a live key meets the demo tokens', () => {
+    const stripe = { PAYMENT_PROVIDER: 'stripe', STRIPE_WEBHOOK_SECRET: 'whsec_1' };
+    const test = { ...stripe, STRIPE_SECRET_KEY: 'sk_test_1' };
+
+    const { provider, stripe: keys } = configOf('payment', test).payments;
+
+    assert.deepEqual([provider, keys.secretKey], ['stripe', 'sk_test_1']);
+    assert.equal(configOf('api', test).payments.stripe.webhookSecret, 'whsec_1');
+    assert.equal(configOf('api', test).orderDefaults, false);
+    const live = { ...stripe, STRIPE_SECRET_KEY: 'sk_live_1' };
+    assert.throws(() => configOf('api', live), /API_KEYS has a demo token/);
+  });
+
+  it('let the image’s user read what a clone has kept to its owner', async () => {
+    const copies = (await read('Dockerfile')).match(/^COPY (?!--from).*$/gm) ?? [];
+
+    assert.ok(copies.length > 3);
+    assert.deepEqual(
+      copies.filter((line) => !line.startsWith('COPY --chmod=u=rwX,go=rX ')),
+      [],
+    );
+  });
+
+  it('give the worker’s native Temporal client root certificates', async () => {
+    const [lastStage = ''] = (await read('Dockerfile')).split(/^FROM /m).slice(-1);
+
+    assert.match(lastStage, /apt-get install .*ca-certificates/);
+  });
+
+  it('make the databases at every start, before anybody asks for them', () => {
+    const services = Object.entries(compose.services);
+    const waitFor = (name: string): string[] =>
+      services.filter(([, { depends_on: on = {} }]) => name in on).map(([service]) => service);
+
+    // The image runs what is mounted there once: a start that was cut short would never be made up for.
+    assert.ok(!text.includes(':/docker-entrypoint-initdb.d'));
+    assert.deepEqual(waitFor('postgres'), ['databases']);
+    assert.deepEqual(waitFor('databases'), ['temporal-schema', 'migrate']);
+  });
+
+  it('build the image at each start: the one that is there may be older than the sources', () => {
+    const built = Object.values(compose.services).filter(({ build }) => build !== undefined);
+
+    assert.deepEqual(
+      built.map(({ pull_policy: policy }) => policy),
+      ['build'],
+    );
+  });
+
+  it('show the order desk the same services as the worker, and whether they can be broken', () => {
+    const { api, worker, payment } = compose.services;
+
+    for (const name of ['PAYMENT_URL', 'INVENTORY_URL']) {
+      assert.ok(worker?.environment?.[name]);
+      assert.equal(api?.environment?.[name], worker.environment[name]);
+    }
+    assert.equal(api?.environment?.['FAULTS'], payment?.environment?.['FAULTS']);
+  });
+
+  it('say which address a proxy on this machine has', () => {
+    const [{ subnet, gateway } = { subnet: '', gateway: '' }] =
+      compose.networks.default.ipam.config;
+
+    assert.equal(subnet, gateway.replace(/\.1$/, '.0/24'));
+    assert.ok(text.includes(`set TRUST_PROXY=${gateway} `));
+  });
+});
+
+type Variables = Readonly<Record<string, string>>;
+
+/** Fills in `${NAME:-default}` and `${NAME:+replacement}` as Compose does, innermost first. */
+function interpolate(text: string, set: Variables): string {
+  const filledIn = text.replace(
+    /\$\{(\w+):?([-+])([^{}]*)\}/g,
+    (_all, name: string, operator: string, other: string) =>
+      operator === '-' ? (set[name] ?? other) : name in set ? other : '',
+  );
+  return filledIn === text ? text : interpolate(filledIn, set);
+}
+
+const read = (file: string): Promise<string> => readFile(join(ROOT, file), 'utf8');

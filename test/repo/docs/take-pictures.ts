@@ -1,0 +1,94 @@
+/** Process: `npm run docs:pictures`. Takes the pictures of the documents from a stack of its own. */
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Page, PageScreenshotOptions } from 'playwright-core';
+import { startBrowser } from '../../console/browser.js';
+import { heal } from '../../support/heal.js';
+import { startStack } from '../../support/stack.js';
+import type { WireAnswer } from '../../support/stack.js';
+import { until } from '../../support/until.js';
+
+type Clip = NonNullable<PageScreenshotOptions['clip']>;
+
+const FOLDER = fileURLToPath(new URL('../../../docs/pictures/', import.meta.url));
+const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
+const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
+/** Large enough for the timeline of a compensated order, with each activity's key. */
+const VIEWPORT = { width: 1680, height: 1150 };
+const DESK = { width: 1280, height: 800 };
+/** What the Web UI shows of a workflow, without its menu. */
+const BESIDE_MENU = { x: 257, y: 48, width: 1423 };
+
+await mkdir(FOLDER, { recursive: true });
+const stack = await startStack({ ATTENTION_AFTER_SECONDS: '60' });
+const browser = await startBrowser();
+try {
+  const page = await browser.newPage({ viewport: VIEWPORT });
+  await stack.post(SOLD_OUT); // a cold worker would stretch the first timeline
+  await takeSoldOut(page);
+  await takeRetrying(page);
+  await takeStuck(page);
+  await takeDesk(page);
+} finally {
+  await browser.close();
+  await stack.stop();
+}
+
+async function takeSoldOut(page: Page): Promise<void> {
+  await page.goto(await linkOf(orderIdOf(await stack.post(SOLD_OUT))));
+  await page.getByText('Refund $45.00').first().waitFor();
+  await picture(page, 'temporal-sold-out', { ...BESIDE_MENU, height: 940 });
+}
+
+async function takeRetrying(page: Page): Promise<void> {
+  await stack.inventory.faults([{ operation: 'reserve', fault: 'error-before', status: 500 }]);
+  const orderId = orderIdOf(await stack.post(ORDER, { headers: { prefer: 'respond-async' } }));
+  await until(async () => (await stack.inventory.calls(orderId)).length >= 3);
+  await page.goto(await linkOf(orderId));
+  await page.getByText('Reserve 1').first().waitFor();
+  await picture(page, 'temporal-retrying', { ...BESIDE_MENU, height: 940 });
+  await heal(stack);
+}
+
+async function takeStuck(page: Page): Promise<void> {
+  await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
+  const answer = await stack.post(SOLD_OUT, { headers: { prefer: 'wait=1' } });
+  await until(
+    async () =>
+      (await stack.get(`/orders/${orderIdOf(answer)}`)).json['status'] === 'needs_attention',
+  );
+  await page.goto(await linkOf(orderIdOf(answer)));
+  await page.getByText('Needs an operator').first().waitFor();
+  await picture(page, 'temporal-stuck', { ...BESIDE_MENU, height: 940 });
+}
+
+async function takeDesk(page: Page): Promise<void> {
+  await heal(stack);
+  await page.setViewportSize(DESK);
+  const orderId = orderIdOf(
+    await stack.post({
+      ...SOLD_OUT,
+      reference: 'SHOP-10482',
+      metadata: { channel: 'web', coupon: 'WELCOME10' },
+    }),
+  );
+  await page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/#${orderId}`);
+  await page.getByText('Refunded $45.00').waitFor();
+  await picture(page, 'order-desk', { ...DESK, x: 0, y: 0 });
+}
+
+function orderIdOf({ json }: WireAnswer): string {
+  return String(json['orderId']);
+}
+
+async function linkOf(orderId: string): Promise<string> {
+  const { json } = await stack.get(`/orders/${orderId}`);
+  return String(json['temporalUi']);
+}
+
+async function picture(page: Page, name: string, clip: Clip): Promise<void> {
+  // A page that refreshes itself is never idle.
+  await page.waitForLoadState('networkidle', { timeout: 5_000 }).catch(() => undefined);
+  await page.screenshot({ path: join(FOLDER, `${name}.png`), clip });
+}

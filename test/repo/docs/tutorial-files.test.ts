@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT } from '../../support/build.js';
+
+describe('the tutorial', () => {
+  const page = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');
+
+  it('writes exactly the files of the subscription example', () => {
+    const cwd = join(ROOT, 'examples/subscription');
+    const names = execFileSync('git', ['ls-files'], { cwd, encoding: 'utf8' }).trim().split('\n');
+
+    const written = [...page.matchAll(/^cat > (\S+) <<'FILE'\n(.*?)^FILE$/gms)];
+
+    assert.deepEqual(
+      Object.fromEntries(written.map(([, name = '', text]) => [name, text])),
+      Object.fromEntries(names.map((name) => [name, readFileSync(join(cwd, name), 'utf8')])),
+    );
+  });
+
+  it('shows a line of a patch that still applies', () => {
+    const patch = 'examples/loyalty-points/add-step.patch';
+    const [, line = ''] = /^```ts\n(await saga\.step\('points'.*)$/m.exec(page) ?? [];
+    const text = readFileSync(join(ROOT, patch), 'utf8');
+
+    assert.ok(line !== '' && text.includes(line));
+    // A reader who has followed the tutorial has applied it already.
+    const isApplied = readFileSync(join(ROOT, 'src/workflows/place-order.ts'), 'utf8').includes(
+      line,
+    );
+    execFileSync('git', ['apply', '--check', ...(isApplied ? ['--reverse'] : []), patch], {
+      cwd: ROOT,
+    });
+  });
+});

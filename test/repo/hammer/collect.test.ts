@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { devNull } from 'node:os';
+import type { Clients } from '../../../hammer/clients.js';
+import { collectBooks } from '../../../hammer/collect.js';
+import { openJournal } from '../../../hammer/journal.js';
+import type { Journal } from '../../../hammer/journal.js';
+import { SKUS } from '../../../hammer/plan.js';
+import type { Product } from '../../../hammer/product.js';
+
+describe('the books that the hammer is judged by', () => {
+  it('have the stock of every SKU, also where a service does not answer at once', async () => {
+    const asked = new Set<string>();
+    const entries = await booksOf((url) => {
+      if (asked.has(url)) return url.startsWith('/stock') ? '{}' : '[]';
+      asked.add(url);
+      return undefined;
+    });
+
+    const read = entries.flatMap((entry) => (entry.type === 'stock' ? entry.stock : []));
+    assert.equal(read.length, Object.keys(SKUS).length);
+  });
+
+  it('are refused where a ledger gives as many lines as it can, and may have more', async () => {
+    const full = JSON.stringify(Array.from({ length: 100_000 }, () => 0));
+
+    await assert.rejects(
+      booksOf(() => full),
+      /ledger may have more/,
+    );
+  });
+});
+
+/** What is read of services that answer so; 503 where they give nothing. */
+async function booksOf(answer: (url: string) => string | undefined): Promise<Journal> {
+  const service = createServer(({ url = '' }, response) => {
+    const body = answer(url);
+    response.statusCode = body === undefined ? 503 : 200;
+    response.end(body);
+  });
+  await new Promise<void>((resolve) => service.listen(0, '127.0.0.1', resolve));
+  const url = `http://127.0.0.1:${(service.address() as AddressInfo).port}`;
+  const product = { payment: url, inventory: url } as Product;
+  const journal = openJournal(devNull);
+  try {
+    await collectBooks(product, { orders: [] } as unknown as Clients, journal);
+    return journal.entries;
+  } finally {
+    service.closeAllConnections();
+    service.close();
+    await journal.close();
+  }
+}

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
+import { LANES } from '../../../hammer/faults.js';
+import { catcherIn } from '../../../hammer/mutant-judges.js';
+import type { MochaReport } from '../../../hammer/mutant-judges.js';
+import { MUTANTS } from '../../../hammer/mutants.js';
+
+const urlOf = (file: string): URL => new URL(`../../../${file}`, import.meta.url);
+const read = (file: string): string => readFileSync(urlOf(file), 'utf8');
+
+describe('the mutants', () => {
+  for (const mutant of MUTANTS) {
+    it(`"${mutant.name}" still has its text to replace, and a judge`, () => {
+      for (const { file, find, replace } of mutant.edits) {
+        const times = read(file).split(find).length - 1;
+        assert.equal(times, 1, `${file} has ${times} times:\n${find}`);
+        assert.notEqual(find, replace);
+      }
+      if ('tests' in mutant) {
+        const { files, grep = '' } = mutant.tests;
+        assert.ok(files.every((file) => existsSync(urlOf(file))));
+        assert.ok(
+          files.some((file) => read(file).includes(grep)),
+          `No test has "${grep}".`,
+        );
+      } else {
+        const faults = Object.values(LANES).flat();
+        assert.ok(faults.some(({ name }) => new RegExp(mutant.faults).test(name)));
+      }
+    });
+  }
+
+  it('have different names', () => {
+    assert.equal(new Set(MUTANTS.map(({ name }) => name)).size, MUTANTS.length);
+  });
+});
+
+describe('the verdict of tests on a mutant', () => {
+  const test = { title: 'caps', fullTitle: 'a refund caps' };
+  const verdict = (report: Partial<MochaReport>) =>
+    catcherIn({ passes: [], failures: [], ...report }, new Set([test.fullTitle]));
+
+  it('names a test that passes without the mutant and fails with it', () => {
+    assert.equal(verdict({ failures: [{ ...test, err: {} }] }), 'caps');
+  });
+
+  it('is a survival if all tests pass', () => {
+    assert.equal(verdict({ passes: [test] }), undefined);
+  });
+
+  it('is an error after a failed hook, an uncaught error or a test that did not run', () => {
+    const hook = { title: '"before all" hook', fullTitle: 'a refund "before all" hook', err: {} };
+
+    assert.throws(() => verdict({ failures: [hook] }), /crashed/);
+    assert.throws(() => verdict({ failures: [{ ...test, err: { uncaught: true } }] }), /crashed/);
+    assert.throws(() => verdict({}), /Only 0 of 1/);
+  });
+});

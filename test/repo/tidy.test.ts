@@ -1,0 +1,190 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { ALL_PROBLEMS } from '../../src/api/problems.js';
+import { namedTests } from '../support/named-tests.js';
+import packageJson from '../../package.json' with { type: 'json' };
+
+/** Read by `@temporalio/envconfig`, not by us. */
+const OF_ENVCONFIG = ['TEMPORAL_API_KEY', 'TEMPORAL_CONFIG_FILE', 'TEMPORAL_PROFILE'];
+
+/** Read by OpenTelemetry's SDK, not by us. */
+const OF_OPEN_TELEMETRY = [
+  'OTEL_EXPORTER_OTLP_HEADERS',
+  'OTEL_RESOURCE_ATTRIBUTES',
+  'OTEL_SERVICE_NAME',
+  'OTEL_TRACES_SAMPLER',
+  'OTEL_TRACES_SAMPLER_ARG',
+];
+
+/** Written apart, as this file is searched too. */
+const LEFT_UNDONE = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'X' + 'XX'].join('|')})\\b`);
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const files = listFiles();
+const read = (file: string): string => readFileSync(join(root, file), 'utf8');
+const readme = read('README.md');
+
+describe('the house is tidy:', () => {
+  it('nothing is marked as left undone', () => {
+    assert.deepEqual(linesWith(LEFT_UNDONE, within('src/', 'test/', 'bench/', 'hammer/')), []);
+  });
+
+  it('.env.example has the variables that are read, and no others', () => {
+    const known = namesIn(
+      ['config', 'payment-config', 'downstream/service', 'temporal/encryption-keys']
+        .map((name) => read(`src/platform/${name}.ts`))
+        .join(),
+      /'([A-Z][A-Z0-9_]*_[A-Z0-9_]+|HOST|PORT|FAULTS)'/g,
+    );
+    const shown = namesIn(read('.env.example'), /^(?:# )?([A-Z][A-Z0-9_]*)=/gm);
+
+    assert.ok(known.length > 20);
+    assert.deepEqual(shown, [...known, ...OF_ENVCONFIG, ...OF_OPEN_TELEMETRY].sort());
+  });
+
+  it('only the configuration and the launcher read the environment', () => {
+    const others = within('src/', 'bench/').filter(
+      (file) => file !== 'src/platform/config.ts' && !file.startsWith('src/launcher/'),
+    );
+
+    assert.ok(others.length > 50);
+    assert.deepEqual(linesWith(/process\.env\b/, others), []);
+  });
+
+  // ESLint's rule against cycles passes over imports of types.
+  it('no source file imports itself through others, not even for a type', () => {
+    const finished = new Set<string>();
+    const visit = (file: string, path: readonly string[]): void => {
+      assert.ok(!path.includes(file), [...path, file].join(' → '));
+      if (finished.has(file)) return;
+      for (const target of namesIn(read(file), /from '(\.[^']*)\.js'/g)) {
+        const name = join(dirname(file), target);
+        visit(files.includes(`${name}.tsx`) ? `${name}.tsx` : `${name}.ts`, [...path, file]);
+      }
+      finished.add(file);
+    };
+
+    for (const file of within('src/')) visit(file, []);
+
+    assert.ok(finished.size > 100);
+  });
+
+  it('every problem has a title, a detail and the status of an error', () => {
+    const bad = [...ALL_PROBLEMS.values()].filter(
+      ({ status, title, detail }) =>
+        title.trim() === '' || detail.trim() === '' || status < 400 || status > 599,
+    );
+
+    assert.ok(ALL_PROBLEMS.size > 20);
+    assert.deepEqual(bad, []);
+  });
+});
+
+describe('the manual agrees with the repository:', () => {
+  it('every test of a guarantee exists', () => {
+    const named = namedTests();
+    const missing = named.filter(
+      ({ file, title }) => !existsSync(join(root, file)) || !hasTest(read(file), title),
+    );
+
+    assert.ok(named.length > 0);
+    assert.deepEqual(missing, []);
+  });
+
+  it('every metric has a row', () => {
+    const rows = namesIn(read('docs/operations.md'), /^\| `(order_saga_[a-z_]+)`/gm);
+    const metrics = within('src/')
+      .filter((file) => /metrics|alerts/.test(file))
+      .flatMap((file) => namesIn(read(file), /'(order_saga_[a-z_]+)'/g));
+
+    assert.ok(rows.length > 10);
+    assert.deepEqual(rows, metrics.sort());
+  });
+
+  it('every problem type that the README names exists', () => {
+    const named = namesIn(readme, /`[45]\d\d ([a-z-]+)`/g);
+
+    assert.ok(named.length > 0);
+    assert.deepEqual(
+      named.filter((slug) => !ALL_PROBLEMS.has(slug)),
+      [],
+    );
+  });
+
+  it('every script that it names is there', () => {
+    const pages = files.filter((file) => /^docs\/.*\.md$/.test(file));
+    const scripts = namesIn(
+      readme + pages.map(read).join(),
+      /npm run ([a-z][a-z:-]*[a-z])(?![a-z:<-])/g,
+    );
+
+    assert.ok(scripts.length > 5);
+    assert.deepEqual(
+      scripts.filter((name) => !(name in packageJson.scripts)),
+      [],
+    );
+  });
+
+  it('the source layout lists exactly the folders of src', () => {
+    const rows = read('docs/architecture.md').split('## Source layout')[1]?.split('\n## ')[0] ?? '';
+    const named = namesIn(rows, /^\| `(src\/[a-z-]+)`/gm);
+    const sources = readdirSync(join(root, 'src'), { withFileTypes: true })
+      .filter((entry) => entry.isDirectory())
+      .map(({ name }) => `src/${name}`);
+
+    assert.ok(sources.length > 5);
+    assert.deepEqual(named, sources.sort());
+  });
+});
+
+/** The files under version control; all, where there is no git, as in an unpacked archive. */
+function listFiles(): readonly string[] {
+  try {
+    const listed = execFileSync('git', ['ls-files', '-z'], { cwd: root, encoding: 'utf8' });
+    // Listed and deleted is possible in a work tree.
+    return listed.split('\0').filter((file) => file !== '' && existsSync(join(root, file)));
+  } catch {
+    return ['src', 'test', 'bench', 'hammer', 'docs', 'migrations']
+      .flatMap((folder) =>
+        readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
+          .filter((entry) => entry.isFile())
+          .map((entry) => join(entry.parentPath, entry.name).slice(root.length)),
+      )
+      .concat('README.md', 'CHANGELOG.md');
+  }
+}
+
+function within(...folders: string[]): readonly string[] {
+  return files.filter(
+    (file) => /\.[jt]sx?$/.test(file) && folders.some((folder) => file.startsWith(folder)),
+  );
+}
+
+function linesWith(pattern: RegExp, among: readonly string[]): readonly string[] {
+  return among.flatMap((file) =>
+    read(file)
+      .split('\n')
+      .flatMap((line, index) =>
+        pattern.test(line) ? [`${file}:${index + 1}: ${line.trim()}`] : [],
+      ),
+  );
+}
+
+/** What a pattern's first group catches, each once, sorted. */
+function namesIn(text: string, pattern: RegExp): string[] {
+  return [...new Set([...text.matchAll(pattern)].map(([, name = '']) => name))].sort();
+}
+
+/** Whether a file has a test or a suite of this title; `${…}` in a title stands for any words. */
+function hasTest(source: string, title: string): boolean {
+  return [...source.matchAll(/\b(?:it|describe)\(\s*(['"`])(.*?)\1,/g)].some(
+    ([, quote, text = '']) => {
+      const parts = quote === '`' ? text.split(/\$\{[^}]*\}/) : [text];
+      const escaped = parts.map((part) => part.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
+      return new RegExp(`^${escaped.join('.+')}$`).test(title);
+    },
+  );
+}

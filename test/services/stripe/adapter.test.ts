@@ -1,0 +1,530 @@
+import assert from 'node:assert/strict';
+import { metricsText } from '../../../src/platform/metrics/registry.js';
+import { startServer } from '../../support/local-server.js';
+import { createDatabase } from '../../support/postgres.js';
+import type { TestDatabase } from '../../support/postgres.js';
+import { until } from '../../support/until.js';
+import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
+import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { backUp, definite, newOrder, startStripeService, TOKEN } from './service.js';
+import type { StripeService } from './service.js';
+
+const NEEDS_ACTION = { paymentMethod: 'pm_card_authenticationRequired' };
+const NOTHING = { charges: 0, charged: 0, refunded: 0, held: 0, open: 0 };
+const PAID = { ...NOTHING, charges: 1, charged: 1000 };
+const REFUNDED = { ...PAID, refunded: 1000 };
+
+describe('the payment service in Stripe mode', () => {
+  let database: TestDatabase;
+  let stripe: FakeStripe;
+  let service: StripeService;
+  let order: string;
+  let firstRequest: number;
+
+  const requests = (operation?: string) =>
+    stripe.requests
+      .slice(firstRequest)
+      .filter((one) => one.operation === (operation ?? one.operation));
+  const keysOf = (operation: string) => new Set(requests(operation).map(({ key }) => key));
+  const paymentId = (): string => stripe.intentOf(order).id;
+  const refundOutside = (amount: number) =>
+    stripe.account.refund({ payment_intent: paymentId(), amount: String(amount) });
+  const settleRefund = (status: 'succeeded' | 'failed'): void =>
+    stripe.account.settleRefund(stripe.account.refundsOf(paymentId()).at(-1)!.id, status);
+  const alerts = async (reason: string): Promise<number> =>
+    Number(new RegExp(`alerts_total{reason="${reason}"} (\\d+)`).exec(await metricsText())![1]);
+  const summaryOf = async (call: Promise<{ summary: string }>) => (await call).summary;
+
+  before(async () => {
+    [database, stripe] = await Promise.all([createDatabase('payment'), startFakeStripe()]);
+    service = await startStripeService(database.pool, stripe);
+    await service.charge(newOrder());
+  });
+  beforeEach(() => {
+    stripe.heal();
+    order = newOrder();
+    firstRequest = stripe.requests.length;
+  });
+  after(async () => {
+    await service.app.close();
+    await Promise.all([stripe.close(), database.drop()]);
+  });
+
+  describe('a charge', () => {
+    it('takes two calls, and names the order at Stripe and the payment in its response', async () => {
+      const { status, body } = await service.charge(order, { paymentCustomer: 'cus_1' });
+
+      assert.deepEqual([status, body['paymentId']], [201, paymentId()]);
+      assert.deepEqual(
+        requests().map(({ operation }) => operation),
+        ['create', 'confirm'],
+      );
+      const { metadata, customer } = stripe.intentOf(order);
+      assert.deepEqual(metadata, { order_id: order, charge_key: `${order}:pay` });
+      assert.equal(customer, 'cus_1');
+      assert.deepEqual(await service.ledger(order), ['charge 1000']);
+    });
+
+    it('is cancelled before it is declined, and keeps its decline code', async () => {
+      const card = { paymentMethod: 'pm_card_visa_chargeDeclinedInsufficientFunds' };
+      stripe.fail('cancel', 'rate-limit');
+      assert.equal((await service.charge(order, card)).status, 503);
+
+      for (const { status, body } of [
+        await service.charge(order, card),
+        await service.charge(order, card),
+      ]) {
+        assert.deepEqual(
+          [status, body['declineCode'], body['paymentId']],
+          [402, 'insufficient_funds', paymentId()],
+        );
+      }
+      assert.equal(stripe.intentOf(order).status, 'canceled');
+    });
+
+    for (const [declineCode, fields] of Object.entries({
+      unknown_payment_method: { paymentMethod: 'pm_nobody' },
+      unknown_customer: { paymentCustomer: 'nobody' },
+      amount_too_large: { amount: 100_000_000 },
+      amount_not_representable: { amount: 1050, currency: 'MGA' },
+      invalid_currency: { currency: 'KPW' },
+    })) {
+      it(`is declined with ${declineCode}`, async () => {
+        const { status, body } = await service.charge(order, fields);
+
+        assert.deepEqual([status, body['declineCode']], [402, declineCode]);
+        assert.deepEqual(stripe.intentsOf(order), []);
+      });
+    }
+
+    it("reaches Stripe in Stripe's units, and the ledger in ours", async () => {
+      await service.charge(order, { currency: 'ISK' });
+      await service.refund(order, 300);
+
+      assert.deepEqual(stripe.moneyOf(order), { ...PAID, charged: 100_000, refunded: 30_000 });
+      assert.deepEqual(await service.ledger(order), ['charge 1000', 'refund 300']);
+    });
+
+    it('is made once if Stripe forgets its keys between two attempts', async () => {
+      stripe.fail('confirm', 'error-after');
+      stripe.fail('retrieve', 'rate-limit');
+      assert.equal(await summaryOf(service.charge(order)), '503 provider-unavailable');
+      stripe.expireKeys();
+
+      assert.equal((await service.charge(order)).status, 201);
+      assert.deepEqual(stripe.moneyOf(order), PAID);
+    });
+
+    it('changes its key after a stored 500, and not after a 429', async () => {
+      stripe.fail('confirm', 'rate-limit');
+      stripe.fail('confirm', 'error-before');
+
+      assert.equal((await definite(() => service.charge(order))).status, 201);
+      const [first, second, third] = requests('confirm').map(({ key }) => key);
+      assert.equal(second, first);
+      assert.notEqual(third, first);
+    });
+
+    it('goes on when its caller hangs up', async () => {
+      const url = await service.app.listen({ host: '127.0.0.1', port: 0 });
+      const [create, caller] = [stripe.hold('create'), new AbortController()];
+      const call = fetch(`${url}/charges`, {
+        method: 'POST',
+        headers: {
+          authorization: `Bearer ${TOKEN}`,
+          'content-type': 'application/json',
+          'idempotency-key': `${order}:pay`,
+        },
+        body: JSON.stringify({
+          orderId: order,
+          amount: 1000,
+          currency: 'EUR',
+          paymentMethod: 'pm_ok',
+        }),
+        signal: caller.signal,
+      });
+      await create.arrived;
+      caller.abort();
+      await assert.rejects(call);
+      create.release();
+
+      await until(async () => (await service.ledger(order)).length > 0);
+      assert.deepEqual(stripe.moneyOf(order), PAID);
+    });
+
+    it('takes a key of 255 characters', async () => {
+      const body = { orderId: order, amount: 1000, currency: 'EUR', paymentMethod: 'pm_ok' };
+
+      assert.equal((await service.send('/charges', order.padEnd(255, 'x'), body)).status, 201);
+    });
+  });
+
+  describe('a pending payment', () => {
+    it('shows its client secret on request, and neither stores nor logs it', async () => {
+      assert.equal(await summaryOf(service.charge(order, NEEDS_ACTION)), '202 pending');
+
+      const clientSecret = stripe.intentOf(order).client_secret;
+      assert.deepEqual((await service.read(order))['nextAction'], {
+        type: 'client_secret',
+        clientSecret,
+      });
+      const { rows } = await database.pool.query('table provider_payments');
+      assert.doesNotMatch(JSON.stringify(rows) + service.log(), /_secret_|sk_test_/);
+    });
+
+    it('redirects if it has a return URL, and is paid after the approval', async () => {
+      const fields = { ...NEEDS_ACTION, returnUrl: 'https://shop.example/done' };
+      await service.charge(order, fields);
+      const { url } = (await service.read(order))['nextAction'] as { url: string };
+
+      await fetch(url, { method: 'POST', body: new URLSearchParams({ result: 'approve' }) });
+
+      assert.equal((await service.charge(order, fields)).status, 201);
+      assert.equal((await service.read(order))['nextAction'], undefined);
+      assert.deepEqual(stripe.moneyOf(order), PAID);
+    });
+
+    it('is declined after a failed authentication', async () => {
+      await service.charge(order, NEEDS_ACTION);
+      stripe.account.settle(paymentId(), false);
+
+      const { body } = await service.charge(order, NEEDS_ACTION);
+      assert.equal(body['declineCode'], 'payment_intent_authentication_failure');
+      assert.deepEqual(stripe.moneyOf(order), NOTHING);
+    });
+
+    it('is refunded if the approval overtakes the cancel', async () => {
+      await service.charge(order, NEEDS_ACTION);
+      const cancel = stripe.hold('cancel');
+      const compensation = service.compensate(order);
+      await cancel.arrived;
+      stripe.account.settle(paymentId(), true);
+      cancel.release();
+
+      assert.equal(await summaryOf(compensation), '200 refunded');
+      assert.deepEqual(stripe.moneyOf(order), REFUNDED);
+    });
+
+    it('is not reported as voided while it is processing', async () => {
+      await service.charge(order, { paymentMethod: 'pm_processing' });
+      assert.equal((await service.compensate(order)).status, 503);
+      stripe.account.settle(paymentId(), false);
+
+      assert.equal(await summaryOf(service.compensate(order)), '200 voided');
+      assert.deepEqual(stripe.moneyOf(order), NOTHING);
+    });
+  });
+
+  describe('a hold', () => {
+    it('is captured, or voided without a refund', async () => {
+      const soldOut = newOrder();
+      await Promise.all([service.authorize(order), service.authorize(soldOut)]);
+      await Promise.all([service.capture(order), service.compensate(soldOut)]);
+
+      assert.deepEqual(await service.ledger(order), ['authorize 1000', 'charge 1000']);
+      assert.deepEqual(await service.ledger(soldOut), ['authorize 1000', 'void 0']);
+      assert.deepEqual([stripe.moneyOf(order), stripe.moneyOf(soldOut)], [PAID, NOTHING]);
+    });
+
+    it('cannot be captured after it expired', async () => {
+      await service.authorize(order);
+      stripe.account.cancel(paymentId(), 'automatic');
+
+      const { status, body } = await service.capture(order);
+      assert.deepEqual([status, body['declineCode']], [402, 'expired']);
+      assert.equal(await summaryOf(service.compensate(order)), '200 voided');
+    });
+  });
+
+  describe('a compensation', () => {
+    it('stops a confirm that is in flight', async () => {
+      const confirm = stripe.hold('confirm');
+      const charge = service.charge(order);
+      await confirm.arrived;
+
+      assert.equal(await summaryOf(service.compensate(order)), '200 voided');
+      confirm.release();
+      assert.equal(await summaryOf(charge), '409 charge-voided');
+      assert.deepEqual(stripe.moneyOf(order), NOTHING);
+    });
+
+    it('refunds the 700 that remain after an outside refund of 300', async () => {
+      await service.charge(order);
+      refundOutside(300);
+
+      assert.equal(await summaryOf(service.compensate(order)), '200 refunded');
+      assert.deepEqual(stripe.moneyOf(order), REFUNDED);
+      assert.deepEqual(await service.ledger(order), ['charge 1000', 'refund 300', 'refund 700']);
+    });
+
+    it('refunds what remains if an outside refund overtakes it', async () => {
+      await service.charge(order);
+      const refund = stripe.hold('refund');
+      const compensation = service.compensate(order);
+      await refund.arrived;
+      refundOutside(300);
+      refund.release();
+
+      assert.equal(await summaryOf(compensation), '200 refunded');
+      assert.deepEqual(stripe.moneyOf(order), REFUNDED);
+    });
+
+    it('does not send a pending or failed refund again, and ends when an operator has refunded', async () => {
+      await service.charge(order, { paymentMethod: 'pm_card_pendingRefund' });
+      assert.equal((await service.compensate(order)).status, 503);
+      assert.equal((await service.compensate(order)).status, 503);
+      settleRefund('failed');
+      stripe.expireKeys();
+
+      for (let attempt = 0; attempt < 3; attempt += 1) {
+        assert.equal(await summaryOf(service.compensate(order)), '422 refund-needs-operator');
+      }
+      assert.equal(requests('refund').length, 1);
+      refundOutside(1000);
+      settleRefund('succeeded');
+      assert.equal(await summaryOf(service.compensate(order)), '200 refunded');
+    });
+
+    it('needs an operator while the charge is disputed', async () => {
+      await service.charge(order, { paymentMethod: 'pm_card_createDispute' });
+
+      for (const { summary, body } of [
+        await service.compensate(order),
+        await service.compensate(order),
+      ]) {
+        assert.deepEqual(
+          [summary, body['failureCode']],
+          ['422 refund-needs-operator', 'charge_disputed'],
+        );
+      }
+      assert.equal(keysOf('refund').size, 1);
+    });
+
+    it('rejects the key of another order', async () => {
+      await service.charge(order);
+      const body = { orderId: newOrder(), chargeKey: `${order}:pay` };
+
+      assert.equal(await summaryOf(service.send('/refunds', 'key', body)), '422 order-mismatch');
+      assert.equal((await service.charge(order)).status, 201);
+    });
+  });
+
+  describe('a partial refund', () => {
+    it('succeeds three times of twenty, through two processes at once', async () => {
+      const other = await startStripeService(database.pool, stripe);
+      await service.charge(order);
+
+      const responses = await Promise.all(
+        Array.from({ length: 20 }, (_, n) => (n % 2 ? service : other).refund(order, 300, `r${n}`)),
+      );
+
+      await other.app.close();
+      const count = (wanted: string) =>
+        responses.filter(({ summary }) => summary === wanted).length;
+      assert.deepEqual([count('201 succeeded'), count('422 refund-failed')], [3, 17]);
+      assert.equal(requests('refund').length, 3);
+    });
+
+    it('counts outside refunds', async () => {
+      await service.charge(order);
+      refundOutside(800);
+
+      assert.equal((await service.refund(order, 300)).body['failureCode'], 'amount_too_large');
+      assert.deepEqual(requests('refund'), []);
+    });
+
+    it('is found in the list after Stripe forgot its key', async () => {
+      await service.charge(order);
+      stripe.fail('refund', 'late', 2);
+      assert.equal((await service.refund(order, 300)).status, 503);
+      await stripe.deliverLate();
+      stripe.expireKeys();
+
+      assert.equal(await summaryOf(service.refund(order, 300)), '201 succeeded');
+      assert.deepEqual(stripe.moneyOf(order), { ...PAID, refunded: 300 });
+    });
+
+    it('keeps its key and its amount after a stored 500, and needs an operator after 23 hours', async () => {
+      await service.charge(order);
+      stripe.fail('refund', 'error-before');
+      assert.equal((await service.refund(order, 700)).status, 503);
+      assert.equal((await service.refund(order, 700)).status, 503);
+      const age =
+        "update provider_refunds set created_at = now() - interval '23 hours' where order_id = $1";
+      await database.pool.query(age, [order]);
+      stripe.expireKeys();
+
+      assert.equal(await summaryOf(service.refund(order, 700)), '422 refund-needs-operator');
+      assert.equal(await summaryOf(service.refund(order, 700, 'second')), '422 refund-failed');
+      assert.deepEqual([requests('refund').length, keysOf('refund').size], [2, 1]);
+    });
+
+    it('frees its amount if Stripe rejects it, and stays failed', async () => {
+      await service.charge(order, { paymentMethod: 'pm_card_createDispute' });
+      assert.equal((await service.refund(order, 1000)).body['failureCode'], 'charge_disputed');
+      stripe.account.dispute(paymentId(), false);
+      stripe.expireKeys();
+
+      assert.equal(await summaryOf(service.refund(order, 1000)), '422 refund-failed');
+      assert.equal(await summaryOf(service.refund(order, 1000, 'second')), '201 succeeded');
+    });
+
+    it('may be pending, succeed and then fail, which alerts once', async () => {
+      const before = await alerts('refund-failed');
+      await service.charge(order, { paymentMethod: 'pm_card_pendingRefund' });
+      assert.equal(await summaryOf(service.refund(order, 300)), '202 pending');
+      settleRefund('succeeded');
+      assert.equal(await summaryOf(service.refund(order, 300)), '201 succeeded');
+      settleRefund('failed');
+
+      const failureCode = 'expired_or_canceled_card';
+      assert.deepEqual((await service.read(order))['refunds'], [
+        { refundKey: `${order}:first:refund`, amount: 300, status: 'failed', failureCode },
+      ]);
+      assert.equal(await summaryOf(service.refund(order, 300)), '422 refund-failed');
+      assert.equal(await alerts('refund-failed'), before + 1);
+      assert.match(service.log(), new RegExp(`"level":50.*${order}.*A refund failed`));
+      assert.equal(requests('refund').length, 1);
+    });
+  });
+
+  describe('after a database restore, with every key forgotten by Stripe', () => {
+    async function losing(work: () => Promise<unknown>): Promise<void> {
+      const restore = await backUp(database.pool);
+      await work();
+      await restore();
+      stripe.expireKeys();
+    }
+
+    it('refunds a lost charge instead of reporting it voided', async () => {
+      await losing(() => service.charge(order));
+
+      assert.equal(await summaryOf(service.compensate(order)), '200 refunded');
+      assert.deepEqual(stripe.moneyOf(order), REFUNDED);
+    });
+
+    it('does not report voided while it cannot list', async () => {
+      await losing(() => service.charge(order));
+      stripe.fail('list', 'rate-limit');
+
+      assert.equal((await service.compensate(order)).status, 503);
+      assert.equal(await summaryOf(service.compensate(order)), '200 refunded');
+    });
+
+    it('does not charge again, in the running process or in a new one', async () => {
+      await losing(() => service.charge(order));
+      assert.equal((await service.charge(order)).status, 201);
+      const second = newOrder();
+      await losing(() => service.charge(second));
+      const restarted = await startStripeService(database.pool, stripe);
+      assert.equal((await restarted.charge(second)).status, 201);
+
+      await restarted.app.close();
+      assert.deepEqual([stripe.moneyOf(order), stripe.moneyOf(second)], [PAID, PAID]);
+    });
+
+    it('adopts the payment that was confirmed, and not an unconfirmed one', async () => {
+      await losing(async () => {
+        await service.charge(order);
+        const metadata = { 'metadata[order_id]': order, 'metadata[charge_key]': `${order}:pay` };
+        stripe.account.create({
+          amount: '1000',
+          currency: 'eur',
+          payment_method: 'pm_ok',
+          ...metadata,
+        });
+      });
+
+      assert.equal(await summaryOf(service.compensate(order)), '200 refunded');
+    });
+
+    it('does not report a refunded charge as paid', async () => {
+      await service.charge(order);
+      await losing(() => service.compensate(order));
+
+      assert.equal(await summaryOf(service.charge(order)), '409 charge-voided');
+      assert.equal(await summaryOf(service.compensate(order)), '200 refunded');
+      assert.equal(requests('refund').length, 1);
+    });
+
+    it('does not repeat a partial refund', async () => {
+      await losing(() => service.charge(order).then(() => service.refund(order, 300)));
+
+      assert.equal(await summaryOf(service.refund(order, 300)), '201 succeeded');
+      assert.deepEqual(stripe.moneyOf(order), { ...PAID, refunded: 300 });
+    });
+
+    it('finds a payment behind a page of newer ones, despite a rate limit', async () => {
+      await losing(() => service.charge(order));
+      for (let count = 0; count < 100; count += 1)
+        stripe.account.create({ amount: '1', currency: 'eur' });
+      const firstPage = stripe.hold('list');
+      const compensation = service.compensate(order);
+      await firstPage.arrived;
+      stripe.fail('list', 'rate-limit');
+      firstPage.release();
+
+      assert.equal(await summaryOf(compensation), '200 refunded');
+    });
+
+    it('alerts once on money that appears on a voided charge', async () => {
+      const before = await alerts('unexpected-payment');
+      await service.compensate(order);
+      const metadata = { 'metadata[order_id]': order, 'metadata[charge_key]': `${order}:pay` };
+      const { id } = stripe.account.create({ amount: '1000', currency: 'eur', ...metadata });
+      stripe.account.confirm(id, { payment_method: 'pm_ok' });
+
+      await service.compensate(newOrder());
+      await service.compensate(newOrder());
+      assert.equal(await alerts('unexpected-payment'), before + 1);
+    });
+  });
+
+  describe('its connection to Stripe', () => {
+    it('is reported at GET /provider, to callers with the token', async () => {
+      const { body } = await service.send('/provider');
+
+      assert.deepEqual(body, { provider: 'stripe', livemode: false, ok: true });
+      assert.equal((await service.app.inject('/provider')).statusCode, 401);
+    });
+
+    it('names a wrong key without showing it, and declines nothing', async () => {
+      const wrong = await startStripeService(database.pool, {
+        ...stripe,
+        secretKey: 'sk_test_wrong',
+      });
+
+      const [charge, provider] = [await wrong.charge(order), await wrong.send('/provider')];
+
+      assert.deepEqual([charge.status, (await wrong.send('/readyz')).status], [503, 200]);
+      assert.match(String(provider.body['problem']), /^Stripe rejected STRIPE_SECRET_KEY/);
+      assert.match(wrong.log(), /"level":50.*Stripe rejected STRIPE_SECRET_KEY/);
+      assert.doesNotMatch(wrong.log(), /sk_test_wrong/);
+      await wrong.app.close();
+    });
+
+    it("does not take a gateway's error page for an empty list", async () => {
+      const gateway = await startServer((_request, response) => response.writeHead(404).end('{}'));
+      const behind = await startStripeService(database.pool, { ...stripe, url: gateway.url });
+
+      assert.equal((await behind.compensate(order)).status, 503);
+      await behind.app.close();
+      gateway.close();
+    });
+
+    it('goes through the proxy with OUTBOUND_PROXY=on', async () => {
+      const urls: string[] = [];
+      const proxy = await startServer(({ url = '' }, response) => {
+        urls.push(url);
+        response.end('{"object":"list","data":[],"has_more":false}');
+      });
+      const env = { OUTBOUND_PROXY: 'on', HTTP_PROXY: proxy.url };
+      const proxied = await startStripeService(database.pool, stripe, env);
+
+      assert.equal((await proxied.send('/provider')).body['ok'], true);
+      assert.ok(urls[0]?.startsWith(`${stripe.url}/v1/payment_intents?`), urls.join());
+      await proxied.app.close();
+      proxy.close();
+    });
+  });
+});

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { ROOT } from '../../support/build.js';
+import { launchProgram } from '../../support/launched-stack.js';
+
+/** Runs `order-saga conformance` with all capabilities. @returns the clauses that the service does not pass. */
+export async function brokenClauses(
+  url: string,
+  token: string,
+  options: readonly string[] = [],
+): Promise<readonly unknown[]> {
+  const command = ['--import=tsx', 'src/cli/conformance/main.ts', 'payment', '--json'];
+  const args = [...command, '--url', url, '--capabilities', 'pending,capture,refunds', ...options];
+  const program = launchProgram(process.execPath, args, {
+    cwd: ROOT,
+    env: { PAYMENT_TOKEN: token },
+  });
+  assert.notEqual(await program.exitCode, 2, program.output());
+  const findings = JSON.parse(program.output()) as { clause: string; isKept: boolean | null }[];
+  assert.ok(findings.some(({ clause }) => clause === 'refund-rest'));
+  return findings.filter(({ isKept }) => isKept !== true);
+}

@@ -1,0 +1,95 @@
+/** The payment service in Stripe mode, in this process, and the calls that a worker makes to it. */
+import { randomUUID } from 'node:crypto';
+import type pg from 'pg';
+import { parseConfig } from '../../../src/platform/config.js';
+import { createLogger } from '../../../src/platform/logger.js';
+import { buildAdapterApp } from '../../../src/services/payment/adapter/app.js';
+import { createStripeProvider } from '../../../src/services/payment/stripe/provider.js';
+
+export const TOKEN = 'payment-token';
+
+export interface Response {
+  readonly status: number;
+  readonly body: Record<string, unknown>;
+  /** The status, and the problem type, `outcome` or `status` field: "402 payment-declined". */
+  readonly summary: string;
+}
+
+export type StripeService = Awaited<ReturnType<typeof startStripeService>>;
+
+export const newOrder = (): string => `ORD-${randomUUID()}`;
+
+/** @param stripe a stand-in on loopback. */
+export async function startStripeService(
+  pool: pg.Pool,
+  stripe: { readonly url: string; readonly secretKey: string },
+  env: Readonly<Record<string, string>> = {},
+) {
+  let log = '';
+  const logger = createLogger('payment', 'info', { write: (line) => void (log += line) });
+  const config = parseConfig({
+    STRIPE_SECRET_KEY: stripe.secretKey,
+    STRIPE_API_URL: stripe.url,
+    ...env,
+  });
+  const deps = { logger, pool, token: TOKEN, faults: false };
+  const app = buildAdapterApp(deps, createStripeProvider(config, logger));
+  await app.ready();
+
+  async function send(url: string, key?: string, payload?: object): Promise<Response> {
+    const headers = { authorization: `Bearer ${TOKEN}`, ...(key && { 'idempotency-key': key }) };
+    const post = payload && ({ method: 'POST', payload } as const);
+    const response = await app.inject({ url, headers, ...post });
+    const { statusCode: status } = response;
+    const body = response.json<Record<string, string | undefined>>();
+    const word = body['type']?.replace('/problems/', '') ?? body['outcome'] ?? body['status'];
+    return { status, body, summary: [status, word].join(' ').trim() };
+  }
+  const pathOf = (orderId: string): string => `/charges/${encodeURIComponent(`${orderId}:pay`)}`;
+  const pay =
+    (path: string) =>
+    (orderId: string, fields: object = {}) => {
+      const body = { orderId, amount: 1000, currency: 'EUR', paymentMethod: 'pm_card_visa' };
+      return send(path, `${orderId}:pay`, { ...body, ...fields });
+    };
+
+  return {
+    app,
+    send,
+    log: () => log,
+    charge: pay('/charges'),
+    authorize: pay('/authorizations'),
+    capture: (orderId: string) => send(`${pathOf(orderId)}/capture`, `${orderId}:cap`, { orderId }),
+    compensate: (orderId: string) =>
+      send('/refunds', `${orderId}:comp:pay`, { orderId, chargeKey: `${orderId}:pay` }),
+    refund: (orderId: string, amount: number, name = 'first') =>
+      send(`${pathOf(orderId)}/refunds`, `${orderId}:${name}:refund`, { orderId, amount }),
+    read: async (orderId: string) => (await send(pathOf(orderId))).body,
+    /** Such as `charge 1000`. */
+    async ledger(orderId: string): Promise<string[]> {
+      const { body } = await send(`/ledger?orderId=${orderId}`);
+      const entries = body as unknown as { kind: string; amount: number }[];
+      return entries.map(({ kind, amount }) => `${kind} ${amount}`);
+    },
+  };
+}
+
+/** Repeats a call as a worker does, while its outcome is unknown. */
+export async function definite(call: () => Promise<Response>): Promise<Response> {
+  for (let attempts = 1; ; attempts += 1) {
+    const response = await call();
+    if (response.status < 500 || attempts === 30) return response;
+  }
+}
+
+const TABLES = ['provider_payments', 'provider_refunds', 'provider_checkpoint'];
+
+/** Copies the adapter's tables. @returns a function that restores the copy. */
+export async function backUp(pool: pg.Pool): Promise<() => Promise<void>> {
+  const suffix = randomUUID().slice(0, 8);
+  const forEach = async (sql: (table: string, copy: string) => string): Promise<void> => {
+    await pool.query(TABLES.map((table) => sql(table, `${table}_${suffix}`)).join(';'));
+  };
+  await forEach((table, copy) => `create table ${copy} as table ${table}`);
+  return () => forEach((table, copy) => `delete from ${table}; insert into ${table} table ${copy}`);
+}

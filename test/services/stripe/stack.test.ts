@@ -1,0 +1,153 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import type { OrderDocument } from '../../../src/orders/documents.js';
+import { settlePayment } from '../../support/approval.js';
+import { ended } from '../../support/money.js';
+import { startStack } from '../../support/stack.js';
+import type { RunningStack, WireAnswer } from '../../support/stack.js';
+import { until } from '../../support/until.js';
+import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
+import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+
+const SECRET = 'whsec_test';
+const ORDER = {
+  userId: 'u1',
+  amount: 4_500,
+  currency: 'USD',
+  items: [{ sku: 'DEFAULT', quantity: 1 }],
+};
+const NOTHING = { charges: 0, charged: 0, refunded: 0, held: 0, open: 0 };
+const PAID = { ...NOTHING, charges: 1, charged: 4_500 };
+
+const idOf = ({ json }: WireAnswer): string => String(json['orderId']);
+
+describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
+  let stripe: FakeStripe;
+  let stack: RunningStack;
+
+  const sendWebhooks = (copies: number) =>
+    stripe.sendWebhooksTo({
+      url: `http://127.0.0.1:${stack.env['PORT']!}/stripe/webhook`,
+      secret: SECRET,
+      copies: () => copies,
+    });
+  const pay = (paymentMethod: string, change = {}) =>
+    stack.post({ ...ORDER, paymentMethod, ...change });
+  const read = async (order: WireAnswer) =>
+    (await stack.get(`/orders/${idOf(order)}`)).json as OrderDocument;
+  const refund = (order: WireAnswer, body: object) =>
+    stack.send(`/orders/${idOf(order)}/refunds`, {
+      body,
+      headers: { 'idempotency-key': randomUUID() },
+    });
+  const signalsOf = async ({ json }: WireAnswer) => {
+    const handle = stack.temporal.workflow.getHandle(String(json['sagaId']));
+    await handle.result();
+    return (await handle.fetchHistory()).events?.filter(
+      (event) => event.workflowExecutionSignaledEventAttributes,
+    ).length;
+  };
+
+  before(async function () {
+    this.timeout(180_000);
+    stripe = await startFakeStripe();
+    stack = await startStack({
+      ...{
+        PAYMENT_PROVIDER: 'stripe',
+        STRIPE_SECRET_KEY: stripe.secretKey,
+        STRIPE_API_URL: stripe.url,
+      },
+      ...{ STRIPE_WEBHOOK_SECRET: SECRET, PAYMENT_CAPTURE: 'manual', SPLIT_ROLES: 'off' },
+    });
+  });
+  beforeEach(() => sendWebhooks(2));
+  after(async () => {
+    await stack.stop();
+    await stripe.close();
+  });
+
+  it('charges, and shows the payment’s id', async () => {
+    const order = await pay('pm_card_visa');
+
+    assert.deepEqual([order.status, stripe.moneyOf(idOf(order))], [201, PAID]);
+    assert.deepEqual(
+      [(await read(order)).paymentId, await signalsOf(order)],
+      [stripe.intentOf(idOf(order)).id, 0],
+    );
+  });
+
+  it('shows a decline’s code', async () => {
+    const order = await pay('pm_card_visa_chargeDeclinedInsufficientFunds');
+
+    assert.deepEqual(
+      [order.status, (await read(order)).failure],
+      [402, { declineCode: 'insufficient_funds' }],
+    );
+  });
+
+  it('cancels the hold of a sold-out order', async () => {
+    const order = await pay('pm_card_visa', { items: [{ sku: 'SOLD-OUT', quantity: 1 }] });
+
+    assert.deepEqual([order.status, stripe.moneyOf(idOf(order))], [422, NOTHING]);
+  });
+
+  it('goes on after 3-D Secure when the webhook comes', async () => {
+    const order = await pay('pm_card_authenticationRequired', {
+      returnUrl: 'https://shop.example/done',
+    });
+
+    await settlePayment(order, 'approve');
+
+    assert.ok(await signalsOf(order));
+    assert.deepEqual(
+      [(await read(order)).status, stripe.moneyOf(idOf(order))],
+      ['confirmed', PAID],
+    );
+  });
+
+  it('goes on without a webhook when the shop reads the order, and stores no client secret', async () => {
+    sendWebhooks(0);
+    const order = await pay('pm_card_authenticationRequired');
+    const { id, client_secret: clientSecret } = stripe.intentOf(idOf(order));
+    assert.deepEqual(order.json['nextAction'], { type: 'client_secret', clientSecret });
+
+    stripe.account.settle(id, true);
+
+    assert.deepEqual(
+      [await ended(stack, idOf(order)), stripe.moneyOf(idOf(order))],
+      ['confirmed', PAID],
+    );
+    const logs = (await Promise.all((['api', 'payment'] as const).map(stack.log))).join();
+    assert.ok(!logs.includes(clientSecret) && !logs.includes(stripe.secretKey));
+  });
+
+  it('refunds in parts, and leaves it to Stripe to reject what an outside refund has taken', async () => {
+    const order = await pay('pm_card_visa');
+    stripe.account.refund({ payment_intent: stripe.intentOf(idOf(order)).id, amount: '4000' });
+
+    const responses = [await refund(order, { amount: 300 }), await refund(order, { amount: 300 })];
+
+    assert.deepEqual(
+      responses.map(({ json }) => json['type'] ?? json['status']),
+      ['succeeded', '/problems/refund-failed'],
+    );
+    assert.deepEqual(
+      [stripe.moneyOf(idOf(order)).refunded, (await read(order)).amountRefunded],
+      [4_300, 300],
+    );
+  });
+
+  it('frees the amount of a refund that fails after it has succeeded', async () => {
+    const order = await pay('pm_card_visa');
+    const location = (await refund(order, {})).headers.get('location')!;
+    const { id } = stripe.account
+      .refunds()
+      .find(({ metadata }) => metadata['order_id'] === idOf(order))!;
+
+    stripe.account.settleRefund(id, 'failed');
+
+    await until(async () => (await stack.get(location)).json['status'] === 'failed');
+
+    assert.deepEqual([(await read(order)).amountRefunded, stripe.moneyOf(idOf(order))], [0, PAID]);
+  });
+});

@@ -1,0 +1,75 @@
+/** Installs stripe-mock and localstripe into .cache, and runs them on loopback. They need Go and Python. */
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { request } from 'node:http';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+import { freePort } from '../../../../src/platform/http/free-port.js';
+import { ROOT } from '../../../support/build.js';
+import { launchProgram } from '../../../support/launched-stack.js';
+import { startServer } from '../../../support/local-server.js';
+import { until } from '../../../support/until.js';
+
+export interface StandIn {
+  readonly url: string;
+  readonly secretKey: string;
+  readonly stop: () => Promise<void>;
+}
+
+const CACHE = join(ROOT, '.cache/stripe');
+const run = promisify(execFile);
+
+export async function startStripeMock(): Promise<StandIn> {
+  const program = join(CACHE, 'bin/stripe-mock');
+  if (!existsSync(program)) {
+    const env = { ...process.env, GOBIN: join(CACHE, 'bin') };
+    await run('go', ['install', 'github.com/stripe/stripe-mock@v0.203.0'], { env });
+  }
+  const port = await freePort();
+  return start(port, program, ['-http-addr', `127.0.0.1:${port}`, '-https-addr', '127.0.0.1:0']);
+}
+
+/** Its URL is that of a proxy, which removes the valid parameters that localstripe rejects. */
+export async function startLocalstripe(): Promise<StandIn> {
+  const venv = join(CACHE, 'venv');
+  if (!existsSync(join(venv, 'bin/localstripe'))) {
+    await run('python3', ['-m', 'venv', venv]);
+    await run(join(venv, 'bin/pip'), ['install', 'localstripe==1.15.10']);
+  }
+  const port = await freePort();
+  // Its own command listens on all interfaces, and keeps its data in /tmp.
+  const script = `from localstripe import server as s; s.store.dump_to_disk = lambda: 0; s.web.run_app(s.app, host='127.0.0.1', port=${port})`;
+  const localstripe = await start(port, join(venv, 'bin/python'), ['-c', script]);
+  const proxy = await startServer((incoming, response) => {
+    void text(incoming).then((form) => {
+      const fields = form.split('&');
+      const body = fields
+        .filter((field) => !/^(?:automatic_payment_methods|return_url)/.test(field))
+        .join('&');
+      const { method, url: path } = incoming;
+      const headers = { ...incoming.headers, 'content-length': Buffer.byteLength(body) };
+      request({ host: '127.0.0.1', port, method, path, headers }, (reply) => {
+        reply.pipe(response.writeHead(reply.statusCode!, reply.headers));
+      })
+        .on('error', () => response.destroy())
+        .end(body);
+    });
+  });
+  const stop = (): Promise<void> => {
+    proxy.close();
+    return localstripe.stop();
+  };
+  return { ...localstripe, url: proxy.url, stop };
+}
+
+async function start(port: number, program: string, args: readonly string[]): Promise<StandIn> {
+  const url = `http://127.0.0.1:${port}`;
+  const { pid, exitCode } = launchProgram(program, args, {});
+  const stop = async (): Promise<void> => {
+    process.kill(pid, 'SIGKILL');
+    await exitCode;
+  };
+  await until(() => fetch(url).then(Boolean, () => false));
+  return { url, secretKey: 'sk_test_123', stop };
+}

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { Client } from '@temporalio/client';
+import { NativeConnection } from '@temporalio/worker';
+import { eagerClientOn } from '../../src/worker/eager-start.js';
+import { sharedTemporal } from '../support/temporal.js';
+
+describe('the eager start', () => {
+  afterEach(() => mock.restoreAll());
+
+  it('avoids the worker’s connection for a minute after a start has hung on it', async () => {
+    const connection = await NativeConnection.connect(await sharedTemporal());
+    const eagerClient = eagerClientOn(connection, new Client({ connection }));
+    let nowMs = 0;
+    mock.method(performance, 'now', () => nowMs);
+    const failAfter = async (ms: number) => {
+      mock.method(connection.workflowService, 'startWorkflowExecution', () => {
+        nowMs += ms;
+        return Promise.reject(new Error('no response'));
+      });
+      await assert.rejects(
+        eagerClient()!.workflow.start('none', { taskQueue: 'none', workflowId: 'none' }),
+      );
+    };
+
+    await failAfter(100);
+    await failAfter(5_000);
+    assert.equal(eagerClient(), undefined);
+    nowMs += 60_000;
+    assert.notEqual(eagerClient(), undefined);
+    await connection.close();
+  });
+});

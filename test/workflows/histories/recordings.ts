@@ -1,0 +1,196 @@
+import type { SagaProgress } from '../../../src/saga/common/index.js';
+import { DONE, eventsOf, SOLD_OUT, untilStuck } from '../../support/order-runs.js';
+import type { OrderHandle } from '../../support/order-runs.js';
+import { until } from '../../support/until.js';
+import type { Call, Operation, Scenario } from '../../support/world.js';
+
+export interface Recording extends Scenario {
+  /** The workflow type, if it is not `placeOrder`. */
+  readonly workflow?:
+    'repairOrder' | 'refundOrder' | 'reconcileOrders' | 'purgeClaims' | 'deliverWebhook';
+  /** What the receiver of a webhook does with each attempt. The last entry repeats. */
+  readonly receiver?: readonly ('succeeded' | 'obsolete' | 'down')[];
+  readonly isManual?: true;
+  readonly stepExecution?: 'local';
+  /** Cancels the order at the first call of this operation. */
+  readonly cancelAt?: Operation;
+  /** Plays the operator. */
+  readonly operator?: (handle: OrderHandle, heal: () => void) => Promise<void>;
+  /** Whether the refund is rejected until healed. */
+  readonly poison?: true;
+}
+
+const COMMAND = { step: 'payment', who: 'ada', why: 'seen in the ledger' } as const;
+
+/** Each way that an order can end. */
+const ORDERS = {
+  confirmed: DONE,
+  'confirmed-after-retries': { payment: 'done-later', inventory: 'done-later' },
+  'payment-declined': { ...DONE, payment: 'refused' },
+  'payment-declined-after-retries': { ...DONE, payment: 'refused-later' },
+  'out-of-stock': SOLD_OUT,
+  'out-of-stock-after-retries': { payment: 'done-later', inventory: 'refused-later' },
+  'payment-unavailable': { ...DONE, payment: 'unknown-happened' },
+  'inventory-unavailable': { ...DONE, inventory: 'unknown-not-happened' },
+  'cancelled-at-payment': { ...DONE, payment: 'done-later', cancelAt: 'charge' },
+  'cancelled-at-inventory': { ...DONE, inventory: 'done-later', cancelAt: 'reserve' },
+  'cancelled-at-undo': { ...DONE, inventory: 'refused-later', cancelAt: 'refund' },
+  'undone-after-failures': {
+    ...SOLD_OUT,
+    undoFails: ({ nth }: Call) => (nth <= 5 ? 'pass' : undefined),
+  },
+  'undone-after-attention': {
+    ...SOLD_OUT,
+    undoFails: ({ nth }: Call) => (nth <= 40 ? 'pass' : undefined),
+  },
+  'undone-by-operator-retry': {
+    ...SOLD_OUT,
+    poison: true,
+    operator: async (handle, heal) => {
+      await untilStuck(handle);
+      heal();
+      await handle.signal('retryUndo', COMMAND);
+    },
+  },
+  'resolved-by-operator': {
+    ...SOLD_OUT,
+    poison: true,
+    operator: async (handle) => {
+      await untilStuck(handle);
+      await handle.signal('resolveUndo', COMMAND);
+    },
+  },
+} satisfies Record<string, Recording>;
+
+const atFirst = (calls: number, does: 'pending' | 'down' | 'never') => (call: Call) =>
+  ['charge', 'partial refund'].includes(call.operation) && call.nth <= calls ? does : undefined;
+
+const REFUND = { ...DONE, workflow: 'refundOrder' } as const;
+
+/** Orders that wait or capture, and refunds. */
+const PAYMENTS = {
+  'confirmed-after-a-wait': { ...DONE, instead: atFirst(2, 'pending') },
+  'cancelled-in-a-wait': { ...DONE, instead: atFirst(Infinity, 'pending'), cancelAt: 'charge' },
+  'payment-expired': { ...DONE, instead: atFirst(Infinity, 'pending') },
+  captured: { ...DONE, isManual: true },
+  'capture-declined': { ...DONE, isManual: true, capture: 'refused' },
+  'refund-after-a-wait': { ...REFUND, instead: atFirst(2, 'pending') },
+  'refund-after-attention': { ...REFUND, instead: atFirst(25, 'down') },
+  'refund-failed': { ...REFUND, refund: 'refused' },
+  'refund-resolved-by-operator': {
+    ...REFUND,
+    instead: atFirst(1, 'never'),
+    operator: async (handle) => {
+      await until(
+        async () => (await handle.query<SagaProgress>('sagaProgress')).status === 'needs_attention',
+      );
+      await handle.signal('resolveUndo', { ...COMMAND, step: 'refund' });
+    },
+  },
+} satisfies Record<string, Recording>;
+
+const stuckStepOf = (handle: OrderHandle, query: string, step: string) =>
+  until(async () => {
+    const { steps } = await handle.query<SagaProgress>(query);
+    return steps.some(
+      (one) => one.name === step && [one.state, one.compensationState].includes('stuck'),
+    );
+  });
+
+/** Operator actions that meet each other, or a call that is still being retried. */
+const OPERATORS = {
+  'resolved-while-retrying': {
+    ...SOLD_OUT,
+    undoFails: () => 'pass',
+    operator: async (handle) => {
+      await untilStuck(handle);
+      await handle.signal('retryUndo', COMMAND);
+      await handle.signal('resolveUndo', COMMAND);
+    },
+  },
+  'resolved-after-a-rejected-retry': {
+    ...SOLD_OUT,
+    poison: true,
+    operator: async (handle) => {
+      await untilStuck(handle);
+      await handle.signal('retryUndo', COMMAND);
+      await until(
+        async () =>
+          (await eventsOf(handle)).filter((event) => event.activityTaskFailedEventAttributes)
+            .length === 3,
+      );
+      await handle.signal('resolveUndo', COMMAND);
+    },
+  },
+  'both-compensations-stuck': {
+    ...DONE,
+    inventory: 'unknown-happened',
+    undoFails: ({ operation, nth }: Call) =>
+      operation === 'refund' || nth === 1 ? 'never' : undefined,
+    operator: async (handle) => {
+      await stuckStepOf(handle, 'orderProgress', 'payment');
+      await handle.signal('retryUndo', { ...COMMAND, step: 'inventory' });
+      await handle.signal('resolveUndo', COMMAND);
+    },
+  },
+  'refund-retried-and-restock-resolved': {
+    ...REFUND,
+    instead: atFirst(1, 'never'),
+    undoFails: () => 'never',
+    operator: async (handle) => {
+      await stuckStepOf(handle, 'sagaProgress', 'refund');
+      await handle.signal('retryUndo', { ...COMMAND, step: 'refund' });
+      await stuckStepOf(handle, 'sagaProgress', 'restock');
+      await handle.signal('resolveUndo', { ...COMMAND, step: 'restock' });
+    },
+  },
+} satisfies Record<string, Recording>;
+
+const WEBHOOK = { ...DONE, workflow: 'deliverWebhook' } as const;
+
+const WEBHOOKS = {
+  'webhook-delivered': { ...WEBHOOK, receiver: ['succeeded'] },
+  'webhook-delivered-after-retries': { ...WEBHOOK, receiver: ['down', 'down', 'succeeded'] },
+  'webhook-obsolete': { ...WEBHOOK, receiver: ['down', 'obsolete'] },
+  'webhook-given-up': { ...WEBHOOK, receiver: ['down'] },
+  'webhook-cancelled': {
+    ...WEBHOOK,
+    receiver: ['down'],
+    operator: (handle) => handle.cancel().then(() => undefined),
+  },
+} satisfies Record<string, Recording>;
+
+const LOCAL = Object.fromEntries(
+  (
+    [
+      'confirmed',
+      'confirmed-after-retries',
+      'out-of-stock',
+      'cancelled-at-payment',
+      'confirmed-after-a-wait',
+    ] as const
+  ).map((name) => [
+    `local-${name}`,
+    { ...{ ...ORDERS, ...PAYMENTS }[name], stepExecution: 'local' as const },
+  ]),
+);
+
+const REPAIR = { ...DONE, workflow: 'repairOrder' } as const;
+
+/** Each way that a workflow can end, by the name of its history. */
+export const RECORDINGS: Readonly<Record<string, Recording>> = {
+  ...ORDERS,
+  ...LOCAL,
+  ...PAYMENTS,
+  ...OPERATORS,
+  ...WEBHOOKS,
+  repair: REPAIR,
+  'repair-of-confirmed': { ...REPAIR, decided: 'keep' },
+  'repair-of-compensating': { ...REPAIR, decided: 'out-of-stock' },
+  'repair-cancelled': { ...REPAIR, cancelAt: 'release' },
+  'repair-after-attention': { ...ORDERS['undone-after-attention'], ...REPAIR },
+  'repair-retried-by-operator': { ...ORDERS['undone-by-operator-retry'], ...REPAIR },
+  'repair-resolved-by-operator': { ...ORDERS['resolved-by-operator'], ...REPAIR },
+  reconcile: { ...DONE, workflow: 'reconcileOrders' },
+  purge: { ...DONE, workflow: 'purgeClaims' },
+};
