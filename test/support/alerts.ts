@@ -21,7 +21,7 @@ export async function alertRules(): Promise<readonly Rule[]> {
   return groups.flatMap(({ rules }) => rules);
 }
 
-/** Where Prometheus' own tool for rules is. @throws Error where it can't be had. */
+/** The path of promtool. @throws Error if it is missing and cannot be downloaded. */
 export async function promtool(): Promise<string> {
   const answers = promisify(execFile)('promtool', ['--version']);
   const isOnPath = await answers.then(

@@ -3,11 +3,11 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-/** 3 times half a minute, within the three minutes that such a test gives a fresh machine. */
+/** Three attempts of half a minute fit into the test's timeout of three minutes. */
 const MAX_DOWNLOADS = 3;
 
 /**
- * Resolves the jars that a `pom.xml` pins, which Maven keeps once it has them.
+ * Resolves the jars that a `pom.xml` pins. Maven caches them.
  *
  * @param folder where the list may be written.
  */
@@ -18,7 +18,7 @@ export async function classPathOf(pom: string, folder: string): Promise<string> 
   return (await readFile(file, 'utf8')).trim();
 }
 
-/** Has Maven go on where a file did not come: there are hundreds, and it gives up at the first that fails. */
+/** Resumes after a failed download. There are hundreds of files, and Maven stops at the first failure. */
 async function download(args: readonly string[]): Promise<void> {
   for (let tries = 1; ; tries += 1) {
     try {

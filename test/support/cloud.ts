@@ -3,15 +3,15 @@ import { connect, constants, createServer } from 'node:http2';
 import type { ServerHttp2Session } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 
-/** What Temporal Cloud says to every call of the operator service, whoever makes it. */
-const REFUSED = {
+/** Temporal Cloud's response to every call of the operator service. */
+const REJECTION = {
   ':status': 200,
   'content-type': 'application/grpc',
   'grpc-status': '7',
   'grpc-message': 'Request unauthorized.',
 };
 
-/** A Temporal server as Temporal Cloud shows it: all is passed on to a real one, but for its operator service. */
+/** Stands in for Temporal Cloud: a proxy to a real server that rejects calls of the operator service. */
 export async function cloudBefore(address: string) {
   const upstream = connect(`http://${address}`);
   const sessions = new Set<ServerHttp2Session>();
@@ -22,17 +22,17 @@ export async function cloudBefore(address: string) {
   });
   server.on('stream', (stream, headers) => {
     if (headers[':path']?.startsWith('/temporal.api.operatorservice.') === true) {
-      stream.respond(REFUSED, { endStream: true });
+      stream.respond(REJECTION, { endStream: true });
       return;
     }
     const call = upstream.request({ ...headers, ':authority': address });
-    call.on('response', (answer, flags) => {
-      // A refusal is nothing but headers.
+    call.on('response', (response, flags) => {
+      // A gRPC error consists only of headers.
       if ((flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0) {
-        stream.respond(answer, { endStream: true });
+        stream.respond(response, { endStream: true });
         return;
       }
-      stream.respond(answer, { waitForTrailers: true });
+      stream.respond(response, { waitForTrailers: true });
       let trailers: object = {};
       call.on('trailers', (sent: object) => void (trailers = sent));
       stream.on('wantTrailers', () => stream.sendTrailers({ ...trailers }));

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 
-/** A span as OTLP's JSON has it, with the attributes as a record and the name of who sent it. */
+/** An OTLP span, with its attributes as a record and the name of its service. */
 export interface CollectedSpan {
   readonly service: string;
   readonly name: string;
@@ -18,7 +18,7 @@ export interface CollectedSpan {
 export interface Collector {
   readonly url: string;
   readonly spans: () => readonly CollectedSpan[];
-  /** All that was received, as it came. */
+  /** The raw request bodies. */
   readonly received: () => string;
   readonly stop: () => Promise<void>;
 }
@@ -44,7 +44,7 @@ interface Export {
   }[];
 }
 
-/** Takes spans by OTLP over HTTP, in JSON, on a free port. */
+/** Collects spans over OTLP/HTTP in JSON, on a free port. */
 export async function startCollector(): Promise<Collector> {
   const bodies: string[] = [];
   const server = createServer((request, response) => {

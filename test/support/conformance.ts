@@ -3,7 +3,7 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import formats from 'ajv-formats';
 import type { OpenAPIV3_1 } from 'openapi-types';
 
-/** An answer and the request that it was given to. */
+/** A request and its response. */
 interface Exchange {
   readonly method: string;
   /** With its query, if any. */
@@ -13,10 +13,10 @@ interface Exchange {
   readonly body: string;
 }
 
-/** @throws AssertionError where the document does not have an answer like this. */
+/** @throws AssertionError if the document does not describe this response. */
 export type Conformance = (exchange: Exchange) => void;
 
-/** Holds answers against the API's own document: status, media type, headers, and no member too many. */
+/** Checks responses against the OpenAPI document: status, media type, headers, and no undocumented field. */
 export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
   const ajv = new Ajv2020({ strict: false, validateSchema: false, allErrors: true });
   formats.default(ajv);
@@ -27,36 +27,36 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
   };
 
   return ({ method, path, status, header, body }) => {
-    const said = `${method} ${path} answered ${status} ${body.slice(0, 300)}`;
+    const label = `${method} ${path} returned ${status} ${body.slice(0, 300)}`;
     const [bare = ''] = path.split('?');
-    // Pages, and what is for them alone.
+    // Pages and their own routes are not in the document.
     if (bare === '/' || /^\/(?:docs|desk)(?:\/|$)/.test(bare)) return;
     const template = templateOf(document, bare);
     const verb = method.toLowerCase();
     if (template === undefined) {
-      assert.equal(status, 404, `${said}: an unknown address`);
+      assert.equal(status, 404, `${label}: an unknown path`);
       return;
     }
     const item = document.paths?.[template] as Record<string, OpenAPIV3_1.OperationObject>;
     if (!(verb in item) && !(verb === 'head' && 'get' in item)) {
-      assert.equal(status, 405, `${said}: a method that the document does not have`);
-      assert.ok(header('allow'), `${said} without Allow`);
+      assert.equal(status, 405, `${label}: a method that the document does not have`);
+      assert.ok(header('allow'), `${label} without Allow`);
       return;
     }
     const operation = item[verb] ?? item['get'];
     const response = operation?.responses?.[String(status)] as OpenAPIV3_1.ResponseObject;
-    assert.ok(response, `${said}: a status that the document does not have`);
+    assert.ok(response, `${label}: a status that the document does not have`);
     for (const [name, described] of Object.entries(response.headers ?? {})) {
       const { required, schema } = described as OpenAPIV3_1.HeaderObject;
       const value = header(name) ?? undefined;
-      assert.ok(value !== undefined || !required, `${said} without ${name}`);
+      assert.ok(value !== undefined || !required, `${label} without ${name}`);
       if (value === undefined) continue;
-      assert.ok(ajv.validate(schema as object, value), `${said} with ${name}: ${value}`);
+      assert.ok(ajv.validate(schema as object, value), `${label} with ${name}: ${value}`);
     }
     if (verb === 'head' || (status === 204 && response.content === undefined)) return;
     const [type = ''] = (header('content-type') ?? '').split(';');
     const media = response.content?.[type];
-    assert.ok(media, `${said}: ${type}, which the document does not have`);
+    assert.ok(media, `${label}: ${type}, which the document does not have`);
     const isStream = type === 'text/event-stream';
     const validate = isStream
       ? validatorAt('components', 'schemas', 'OrderEvent')
@@ -70,18 +70,18 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
           type,
           'schema',
         );
-    assert.ok(validate, `${said}: ${type} without a schema`);
+    assert.ok(validate, `${label}: ${type} without a schema`);
     const values = isStream ? eventsOf(body) : [JSON.parse(body) as unknown];
     for (const value of values) {
-      assert.ok(validate(value), `${said}: ${ajv.errorsText(validate.errors)}`);
+      assert.ok(validate(value), `${label}: ${ajv.errorsText(validate.errors)}`);
     }
     if (type !== 'application/problem+json') return;
-    // One schema is for all problems; what each has, its example shows.
+    // All problems share one schema, so each one's example defines its fields.
     const problem = values[0] as { readonly type: string; readonly status: number };
     const slug = problem.type.replace('/problems/', '');
-    assert.ok(media.examples?.[slug], `${said}: a problem that the document does not have there`);
+    assert.ok(media.examples?.[slug], `${label}: a problem that the document does not have there`);
     const example = document.components?.examples?.[slug] as OpenAPIV3_1.ExampleObject;
-    assert.equal(problem.status, status, said);
+    assert.equal(problem.status, status, label);
     // It names no order if the key may belong to an earlier one.
     const isUnnamed = slug === 'engine-unavailable' && header('location') === undefined;
     const namesRefund = slug === 'engine-unavailable' && header('location')?.includes('/refunds/');
@@ -91,12 +91,12 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
         .filter((field) => !(isUnnamed && field === 'orderId'))
         .map((field) => (namesRefund && field === 'orderId' ? 'refundId' : field))
         .sort(),
-      said,
+      label,
     );
   };
 }
 
-/** The address of the document that a path is of. One without parameters goes first. */
+/** The document's path template that matches a path. A template without parameters wins. */
 function templateOf({ paths = {} }: OpenAPIV3_1.Document, path: string): string | undefined {
   if (path in paths) return path;
   return Object.keys(paths).find((template) => {
@@ -105,7 +105,7 @@ function templateOf({ paths = {} }: OpenAPIV3_1.Document, path: string): string 
   });
 }
 
-/** The events of a stream; what has no data is none. */
+/** The events of a stream that have data. */
 function eventsOf(stream: string): readonly object[] {
   return stream
     .split('\n\n')
@@ -119,7 +119,7 @@ function eventsOf(stream: string): readonly object[] {
     .filter((event) => 'data' in event);
 }
 
-/** Clients must bear new members; here one that the document lacks is an error. */
+/** Clients must accept new fields, but here an undocumented field is an error. */
 function closed(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(closed);
   if (typeof value !== 'object' || value === null) return value;

@@ -7,10 +7,10 @@ import { cacheFolder } from '../../src/launcher/temporal-cli.js';
 const execute = promisify(execFile);
 
 /**
- * A file of a Debian package: installed, or else unpacked once and kept in the cache folder, which takes no root.
+ * Finds a file of a Debian package. A package that is not installed is unpacked into the cache, without root.
  *
  * @param find looks for the file below a root folder.
- * @throws Error where it is missing and the package can't be had.
+ * @throws Error if it is missing and the package cannot be downloaded.
  */
 export async function fileOfPackage(
   name: string,
@@ -23,18 +23,18 @@ export async function fileOfPackage(
     await mkdir(cache, { recursive: true });
     const staging = await mkdtemp(join(cache, 'staging-'));
     const download = () => execute('apt-get', ['download', name], { cwd: staging });
-    // A fresh machine may not know yet which packages there are.
+    // A fresh machine may have no package lists.
     await download().catch(() => execute('apt-get', ['update']).then(download));
     const [archive = ''] = await readdir(staging);
     await execute('dpkg-deb', ['--extract', join(staging, archive), cache]);
     await rm(staging, { recursive: true, force: true });
   } catch (cause) {
     throw new Error(
-      `${name} is missing, and its package could not be had: "apt-get install ${name}".`,
+      `${name} is missing, and its package could not be downloaded. Run "apt-get install ${name}".`,
       { cause },
     );
   }
   const unpacked = await find(cache);
-  if (unpacked === undefined) throw new Error(`The package of ${name} lacks what is needed of it.`);
+  if (unpacked === undefined) throw new Error(`The package ${name} lacks the expected file.`);
   return unpacked;
 }

@@ -13,9 +13,9 @@ export interface ReceivedStream {
   readonly status: number;
   readonly headers: IncomingMessage['headers'];
   readonly response: IncomingMessage;
-  /** All so far. */
+  /** The events so far. */
   readonly events: readonly ReceivedEvent[];
-  /** Comes when the server has ended the stream as it should; fails where the stream was cut. */
+  /** Resolves when the server ends the stream, and rejects if the stream is cut. */
   readonly ended: Promise<void>;
   readonly close: () => void;
 }
@@ -46,7 +46,7 @@ export async function openEvents(
   const ended = once(response, 'end').then(() => {
     assert.ok(response.complete, 'the stream was cut');
   });
-  // Whoever never asks for the end must not be told of it by a crash.
+  // Avoids an unhandled rejection in tests that never await the end.
   ended.catch(() => undefined);
   response.on('error', () => undefined);
   return {

@@ -1,9 +1,9 @@
 import type { WorkflowHandle } from '@temporalio/client';
 
-/** 70 s: the server answers a poll in vain after a minute. */
+/** Longer than the minute after which the server returns an empty poll. */
 const POLL_MS = 70_000;
 
-/** Fails tasks of a workflow, so many of them, as a worker that can't get on with it; and others of its task queue. */
+/** Fails `count` tasks of a workflow, as a broken worker would. Other tasks on its queue fail too. */
 export async function failTasks(workflow: WorkflowHandle, count: number): Promise<void> {
   const { connection, workflowService } = workflow.client;
   const { taskQueue } = await workflow.describe();

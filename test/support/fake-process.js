@@ -2,8 +2,8 @@
 import { createServer } from 'node:http';
 
 /**
- * Process: stands for a role in the tests of the launcher. Answers 200 at the port that the variable in its first
- * argument names; says which signals it gets, and drains for a moment at SIGTERM.
+ * Process: stands in for a server in the launcher's tests. Its argument names the variable with its port. It responds
+ * with 200, prints each signal, and drains on SIGTERM.
  */
 const [, , portVariable] = process.argv;
 const server = createServer((_request, response) => response.end('ok'));

@@ -1,4 +1,4 @@
-/** Process: the launcher as `npm start` runs it, with real servers and fake roles. */
+/** Process: the launcher as `npm start` runs it, with real Postgres and Temporal but fake app processes. */
 import { fileURLToPath } from 'node:url';
 import { launch } from '../../src/launcher/launcher.js';
 import { stopOnSignal } from '../../src/launcher/stop-on-signal.js';
@@ -18,10 +18,10 @@ const say = (line: string): void => {
 process.exit(
   await launch({
     env: process.env,
-    programOf: (role) => ({
+    programOf: (name) => ({
       script: fileURLToPath(new URL('./fake-process.js', import.meta.url)),
       nodeOptions: [],
-      args: [PORT_VARIABLES[role]],
+      args: [PORT_VARIABLES[name]],
     }),
     say,
     signal: stopOnSignal(say),

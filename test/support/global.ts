@@ -15,7 +15,7 @@ export async function mochaGlobalTeardown(): Promise<void> {
   await Promise.all([stopStack(), stopRigs(), stopPostgres(), stopTemporal(), removeTestServer()]);
 }
 
-/** Where TESTS_RAN_FILE names a file, each test is noted there, for `npm run test:named`. */
+/** If TESTS_RAN_FILE is set, each test is recorded in that file, for `npm run test:named`. */
 export const mochaHooks = {
   afterEach(this: Context): void {
     const report = process.env['TESTS_RAN_FILE'];

@@ -2,12 +2,12 @@ import type { RunningStack } from './stack.js';
 
 type Services = Pick<RunningStack, 'payment' | 'inventory'>;
 
-/** Takes every fault back from both services; calls that they hold stay held. */
+/** Clears the faults of both services. Held calls stay held. */
 export async function takeFaultsBack({ payment, inventory }: Services): Promise<void> {
   await Promise.all([payment.faults([]), inventory.faults([])]);
 }
 
-/** Leaves both services without a fault and without a call that they hold. */
+/** Clears the faults of both services, and releases their held calls. */
 export async function heal(services: Services): Promise<void> {
   await takeFaultsBack(services);
   await Promise.all([services.payment.release(), services.inventory.release()]);

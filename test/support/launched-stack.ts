@@ -24,7 +24,7 @@ export interface LauncherOptions {
   readonly gid?: number;
 }
 
-/** Starts the launcher with fake roles, in a process group of its own, as a terminal would. */
+/** Starts the launcher with fake app processes, in a process group of its own, as a terminal would. */
 export function launchStack(
   env: Readonly<Record<string, string>>,
   options: LauncherOptions = {},
@@ -66,10 +66,10 @@ export function launchProgram(
   };
 }
 
-/** An environment of free ports and a data folder that is not there yet. */
+/** An environment of free ports and a data folder that does not exist yet. */
 export async function stackEnvironment(): Promise<Record<string, string> & { DATA_DIR: string }> {
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-stack-')));
-  // Where root runs the tests, Postgres runs as another user and must get through.
+  // Under root, Postgres runs as another user, who must be able to enter.
   await chmod(folder, 0o711);
   const { path } = await temporalCli();
   return {
@@ -86,7 +86,7 @@ export function folderOf(env: { readonly DATA_DIR: string }): string {
   return dirname(env.DATA_DIR);
 }
 
-/** Removes all that a stack of this environment has kept, wherever it had to keep it. */
+/** Removes the stack's folders, including a Postgres cluster outside the data folder. */
 export async function removeFolders(env: { readonly DATA_DIR: string }): Promise<void> {
   for (const folder of [folderOf(env), folderElsewhere(env.DATA_DIR)]) {
     await rm(folder, { recursive: true, force: true });

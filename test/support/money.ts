@@ -1,7 +1,7 @@
 import type { RunningStack } from './stack.js';
 import { until } from './until.js';
 
-/** What an order holds of money and of goods, by the ledgers: what was taken less what was given back. */
+/** The money and the reservations that an order still holds, according to the ledgers. */
 export async function held(
   { payment, inventory }: Pick<RunningStack, 'payment' | 'inventory'>,
   orderId: string,

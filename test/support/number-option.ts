@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander';
 
-/** Reads the number that an option of a program takes: `least` or more. */
+/** Parses a numeric option that must be `least` or more. */
 export function atLeast(least: number): (value: string) => number {
   return (value) => {
     const number = value.trim() === '' ? NaN : Number(value);

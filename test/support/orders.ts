@@ -26,7 +26,7 @@ const SILENT = createLogger('test', 'silent', { write: () => undefined });
 
 export const PLAN = ['payment', 'inventory'];
 
-/** A new order that nobody has seen. */
+/** An order with a new ID. */
 export function anOrder(change: Partial<Order> = {}): Order {
   return {
     orderId: `ORD-${randomUUID().replaceAll('-', '')}`,

@@ -6,7 +6,7 @@ import type { WorkerOptions } from '@temporalio/worker';
 import { sharedTemporal } from './temporal.js';
 
 /**
- * Runs a worker of workflows that are a test's own for as long as `act` takes.
+ * Runs a worker with a test's own workflows until `act` ends.
  *
  * @param file with the workflows, in this folder.
  */

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { RunningStack, WireAnswer } from './stack.js';
 import { retried } from './wire.js';
 
-/** An order as its client knows it, to be asked for again. */
+/** What a client needs to repeat an order's request. */
 export interface Placed {
   readonly key: string;
   readonly body: object;
@@ -11,10 +11,10 @@ export interface Placed {
   readonly sagaId: string;
 }
 
-type Entrance = Pick<RunningStack, 'post'>;
+type Api = Pick<RunningStack, 'post'>;
 
 /** Places an order under a new key, without waiting for its end. */
-export async function place(stack: Entrance, body: object): Promise<Placed> {
+export async function place(stack: Api, body: object): Promise<Placed> {
   const key = randomUUID();
   const headers = { prefer: 'respond-async' };
   const { json, status } = await retried(() => stack.post(body, { key, headers }));
@@ -23,6 +23,6 @@ export async function place(stack: Entrance, body: object): Promise<Placed> {
 }
 
 /** Repeats the request of an order. */
-export function ask(stack: Entrance, { key, body }: Placed, prefer: string): Promise<WireAnswer> {
+export function ask(stack: Api, { key, body }: Placed, prefer: string): Promise<WireAnswer> {
   return stack.post(body, { key, headers: { prefer } });
 }

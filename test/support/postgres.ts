@@ -18,11 +18,11 @@ interface Server {
 let starting: Promise<Server> | undefined;
 const templates = new Map<DatabaseName, Promise<string>>();
 
-/** A database of its own for one test file, migrated; made from a template, some 50 ms. */
+/** A migrated database for one test file, copied from a template. */
 export interface TestDatabase {
   readonly url: string;
   readonly pool: pg.Pool;
-  /** What holds for sessions that begin later: those that are open stay as they are. */
+  /** Affects only sessions that begin later. */
   readonly makeReadOnly: (isReadOnly: boolean) => Promise<void>;
   readonly drop: () => Promise<void>;
 }
@@ -44,8 +44,8 @@ export async function createDatabase(name: DatabaseName): Promise<TestDatabase> 
 }
 
 /**
- * A pool as the product has them, but who waits for a connection has a minute in place of three seconds: a crowd gets
- * there also where the machine stands still meanwhile.
+ * The product's pool, but with a minute to get a connection instead of three seconds, so that tests with many
+ * concurrent requests pass on a busy machine.
  */
 export function openPool(connectionString: string, options: Partial<PoolOptions> = {}): pg.Pool {
   return createPool({
@@ -91,7 +91,7 @@ async function admin(server: Server, statement: string): Promise<void> {
 
 async function startServer(): Promise<Server> {
   const folder = await mkdtemp(join(tmpdir(), 'order-saga-test-'));
-  // Where root runs the tests, Postgres runs as another user and must get through.
+  // Under root, Postgres runs as another user, who must be able to enter.
   await chmod(folder, 0o755);
   const {
     url,
@@ -102,7 +102,7 @@ async function startServer(): Promise<Server> {
     port: await freePort(),
     logFile: join(folder, 'postgres.log'),
     say: () => undefined,
-    // A test file's pools, many files of them.
+    // Many test files keep pools open.
     settings: ['max_connections=300'],
   });
   return {

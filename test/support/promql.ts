@@ -7,7 +7,7 @@ interface Matcher {
   readonly value: string;
 }
 
-/** A selector of a query: which series it asks for. */
+/** A series selector in a query. */
 export interface Selector {
   readonly metric: string;
   readonly matchers: readonly Matcher[];
@@ -15,7 +15,7 @@ export interface Selector {
 
 export interface Query {
   readonly selectors: readonly Selector[];
-  /** The labels that its result has, by its `by (…)`. */
+  /** The labels in its `by (…)` clauses. */
   readonly grouped: readonly string[];
 }
 
@@ -24,9 +24,9 @@ export interface Series {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Reads a query by Prometheus' own grammar. @throws AssertionError where it is none. */
+/** Parses a query with Prometheus' grammar. @throws AssertionError if it is invalid. */
 export function parseQuery(expression: string): Query {
-  // Grafana's variables: a window that fits the zoom, and the task queue that the dashboard begins with.
+  // Grafana's variables: the rate interval, and the dashboard's default task queue.
   const text = expression.replaceAll('$__rate_interval', '5m').replaceAll('$task_queue', 'orders');
   const selectors: { metric: string; matchers: Matcher[] }[] = [];
   const grouped: string[] = [];
@@ -69,7 +69,7 @@ export function seriesOf(text: string): readonly Series[] {
   );
 }
 
-/** Whether a selector takes a series. */
+/** Whether a selector matches a series. */
 export function takes({ metric, matchers }: Selector, series: Series): boolean {
   return (
     metric === series.metric &&

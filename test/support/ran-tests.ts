@@ -5,12 +5,12 @@ import type { Test } from 'mocha';
 /** A test that ran to its end. */
 export interface RanTest {
   readonly file: string;
-  /** Its own title, after those of the suites that it is in. */
+  /** The titles of its suites, then its own. */
   readonly titles: readonly string[];
   readonly passed: boolean;
 }
 
-/** Notes a test in a file: one line each, so that several processes can share it. */
+/** Appends one line per test, so that several processes can share the file. */
 export function noteTest(report: string, test: Test): void {
   const ran: RanTest = {
     file: relative(process.cwd(), test.file ?? ''),

@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
 
-/** An answer as it came over a bare socket. */
+/** A response read from a raw socket. */
 export interface RawAnswer {
   readonly status: number;
   /** By lower-case name. */
@@ -9,11 +9,11 @@ export interface RawAnswer {
 }
 
 export interface ExchangeOptions {
-  /** How many answers are awaited before the connection is tried once more. */
+  /** How many responses to wait for before sending the valid request. */
   readonly answers: number;
   /** Ends the client's side at once. */
   readonly end?: boolean;
-  /** Waits for the server to close, however many answers there are. */
+  /** Waits for the server to close, however many responses there are. */
   readonly untilClosed?: boolean;
   /** Sends this every half second until the server closes. */
   readonly drip?: string;
@@ -21,23 +21,23 @@ export interface ExchangeOptions {
 
 const DRIP_INTERVAL_MS = 500;
 
-/** 25 s, twice what a server waits for a request: a connection that is open then is left open for ever. */
+/** Twice the server's request timeout. A connection that is still open then will never close. */
 const PATIENCE_MS = 25_000;
 
-/** Shows that a connection is still in step: its answer is the last, and the connection ends. */
+/** A valid request, which shows that the connection is still usable, and then closes it. */
 const STILL_IN_STEP = 'GET /healthz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n';
 
 export interface Exchanged {
-  /** Every final answer; the one to the good request is the last, where it was sent. */
+  /** The final responses. If the valid request was sent, its response is last. */
   readonly answers: readonly RawAnswer[];
-  /** Whether the good request was sent. */
+  /** Whether the valid request was sent. */
   readonly stayedOpen: boolean;
   /** Whether the server has closed the connection, as it was asked to. */
   readonly closed: boolean;
 }
 
 /**
- * Sends bytes as they are on a connection of their own, and then, where the server keeps it open, a good request.
+ * Sends raw bytes on a new connection. If the server keeps it open, a valid request follows.
  */
 export function exchange(
   port: number,
@@ -61,7 +61,7 @@ export function exchange(
     const dripping = setInterval(() => {
       if (options.drip !== undefined && socket.writable) socket.write(options.drip);
     }, DRIP_INTERVAL_MS);
-    // A reset where the server closes while we send: what it has answered is judged.
+    // The connection resets if the server closes it mid-send. Its responses until then still count.
     socket.on('error', () => undefined);
     const settle = (): void => {
       clearInterval(dripping);
@@ -76,7 +76,7 @@ export function exchange(
   });
 }
 
-/** The whole answers among what was received; interim ones, such as `100 Continue`, are left out. */
+/** Parses the complete responses, without interim ones such as `100 Continue`. */
 function parse(received: string): readonly RawAnswer[] {
   const answers: RawAnswer[] = [];
   let rest = received;

@@ -2,15 +2,15 @@ import type { Client } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
 import { replayFailures } from '../../hammer/replay.js';
 import type { ReplayFailure } from '../../hammer/replay.js';
-// Quiet: the SDK warns of each history that ends in the middle of a call.
+// Silences the SDK's warning about each history that ends in the middle of a call.
 import './temporal.js';
 import { workflowBundle } from './workflow-bundle.js';
 import type { BundleName } from './workflow-bundle.js';
 
 /**
- * Replays histories as a worker with this bundle would, all in one, as each worker takes half a second to read it.
+ * Replays histories in one worker, because each worker takes half a second to load the bundle.
  *
- * @returns what each failed with, by the name that it is given here: a DeterminismViolationError, or nothing.
+ * @returns each history's error by name, or undefined if it replays.
  */
 export async function replayAll(
   bundle: BundleName,
@@ -25,7 +25,7 @@ export async function replayAll(
   return results;
 }
 
-/** The same for one. @throws what it failed with. */
+/** Replays one history. @throws its replay error. */
 export async function replay(bundle: BundleName, history: unknown): Promise<void> {
   const error = (await replayAll(bundle, { replayed: history })).get('replayed');
   if (error !== undefined) throw error;
@@ -36,5 +36,5 @@ export async function unreplayable(client: Client): Promise<readonly ReplayFailu
   return replayFailures(client, (await workflowBundle()).codePath);
 }
 
-/** Spans of a replay go nowhere. */
+/** Discards the spans of a replay. */
 const SINKS = { exporter: { export: { fn: () => undefined, callDuringReplay: false } } };

@@ -10,7 +10,7 @@ interface ResetOptions {
   readonly dropsSignals?: boolean;
 }
 
-/** Resets a workflow to its first task, as `temporal workflow reset` does: it goes on in another run. */
+/** Resets a workflow to its first task, as `temporal workflow reset` does: it continues in a new run. */
 export function resetToStart(
   client: Client,
   workflowId: string,
@@ -32,7 +32,7 @@ export async function resetTo(
 ): Promise<void> {
   const { events } = await client.workflow.getHandle(workflowId).fetchHistory();
   const last = Number(events?.at(-1)?.eventId);
-  // The event after a task's start is its end; a task under way has none yet.
+  // The event after a task's start is its end; a running task has none yet.
   const points = (events ?? [])
     .filter(({ workflowTaskStartedEventAttributes: task }) => Boolean(task))
     .map(({ eventId }) => Math.min(Number(eventId) + 1, last));
@@ -41,7 +41,7 @@ export async function resetTo(
     workflowExecution: { workflowId },
     reason: 'test',
     requestId: randomUUID(),
-    // An int64 as a number: protobuf takes both, its types know only Long.
+    // protobuf accepts a number for an int64, but its types allow only Long.
     workflowTaskFinishEventId: pick(points) as never,
     resetReapplyExcludeTypes: dropsSignals ? [SIGNALS] : [],
   });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type pg from 'pg';
 
-/** Acts while whoever would write to the order's row has to wait. */
+/** Locks the order's row until `act` ends. */
 export async function whileRowIsLocked<T>(
   pool: pg.Pool,
   orderId: string,

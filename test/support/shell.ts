@@ -1,29 +1,29 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
-/** The variables that have the ports of a test, in the order of those in the documents: 3000, 3001 and so on. */
+/** The variables that replace the manual's ports 3000, 3001 and so on. */
 const PORTS = ['PORT', 'PAYMENT_PORT', 'INVENTORY_PORT', 'POINTS_PORT'] as const;
 
 export interface Shell {
-  /** What the last block that sets `ORDER_ID` has set. */
+  /** The last value that a block gave `ORDER_ID`. */
   orderId: string;
-  /** Runs a block as it stands, but for the ports. @returns its output. @throws Error where a command fails. */
+  /** Runs a block, with only its ports changed. @returns its output. @throws Error if a command fails. */
   readonly paste: (block: string, options?: { readonly cwd?: string }) => Promise<string>;
 }
 
-/** Every block of a document that a reader pastes into a shell, in their order. */
+/** The `sh` blocks of a document. */
 export const blocksOf = (markdown: string): readonly string[] =>
   [...markdown.matchAll(/^```sh\n([\s\S]*?)^```$/gm)].map(([, block = '']) => block);
 
-/** A block with the ports of a stack that runs on others. */
+/** Replaces the ports in a block with those of a stack. */
 export const moved = (block: string, env: Readonly<Record<string, string>>): string =>
-  // In one go: a port that is put in may itself begin with 3001.
+  // One pass, because a replacement may itself begin with 3001.
   block.replaceAll(
     /(?<=127\.0\.0\.1:)300([0-3])(?!\d)/g,
     (port, index: string) => env[PORTS[Number(index)] ?? ''] ?? port,
   );
 
-/** A reader's shell beside a stack: an order id that one block sets is there for the next. */
+/** A reader's shell for a stack. `ORDER_ID` carries over from one block to the next. */
 export function openShell(
   env: Readonly<Record<string, string>>,
   base: Readonly<Record<string, string | undefined>> = { PATH: process.env['PATH'] },

@@ -28,16 +28,16 @@ export interface RunningStack {
   readonly ordersPool: pg.Pool;
   /** `POST /orders`; a new key unless one is given. */
   readonly post: (body: object | string, options?: PostOptions) => Promise<WireAnswer>;
-  /** Any other request, with a JSON body where one is given. */
+  /** Any other request, with a JSON body if one is given. */
   readonly send: (path: string, options?: SendOptions) => Promise<WireAnswer>;
   readonly get: (path: string, token?: string) => Promise<WireAnswer>;
-  readonly pid: (role: RoleName) => Promise<number>;
-  readonly log: (role: RoleName) => Promise<string>;
-  /** Kills a role outright and waits until the launcher has started it again. */
-  readonly kill: (role: RoleName) => Promise<void>;
-  /** Kills a role outright and acts before the launcher starts it again. */
-  readonly whileGone: <T>(role: RoleName, act: () => Promise<T>) => Promise<T>;
-  /** Acts while the Temporal server stands still: its port takes connections, and nothing answers. */
+  readonly pid: (name: RoleName) => Promise<number>;
+  readonly log: (name: RoleName) => Promise<string>;
+  /** Kills a process, and waits until the launcher has restarted it. */
+  readonly kill: (name: RoleName) => Promise<void>;
+  /** Kills a process, and acts before the launcher restarts it. */
+  readonly whileGone: <T>(name: RoleName, act: () => Promise<T>) => Promise<T>;
+  /** Acts while the Temporal server is paused. Its port accepts connections, but nothing responds. */
   readonly whileTemporalStands: <T>(act: () => Promise<T>) => Promise<T>;
   /** Kills the launcher and everything it started, at once. */
   readonly killAll: () => Promise<void>;
@@ -45,11 +45,11 @@ export interface RunningStack {
   readonly startAgain: () => Promise<void>;
   /** Stops the stack gracefully and starts the current build on its data. */
   readonly upgrade: () => Promise<void>;
-  /** Loses all that Temporal knows: its data, then the server starts again on nothing. */
+  /** Deletes Temporal's data, and restarts the server. */
   readonly loseTemporal: () => Promise<void>;
   /** Starts one more API process beside the stack's, with settings of its own. @returns its base address. */
   readonly startApi: (settings?: Readonly<Record<string, string>>) => Promise<string>;
-  /** Starts one more worker beside the stack's, until it has said something. @returns all that it has said. */
+  /** Starts one more worker beside the stack's, until it prints a text. @returns its output. */
   readonly startWorker: (
     settings: Readonly<Record<string, string>>,
     says: string,
@@ -59,34 +59,34 @@ export interface RunningStack {
   readonly stop: () => Promise<void>;
 }
 
-/** A minute, the most there is: tests ask for final answers, which on a busy machine take their time. */
-const PATIENT = { WAIT_SECONDS: '60' };
+/** The maximum, so that tests get final responses on a busy machine too. */
+const LONG_WAIT = { WAIT_SECONDS: '60' };
 
 let running: RunningStack | undefined;
 /** The settings of the running stack, if test files share it. */
 let sharedSettings: object | undefined;
-let hasty: Promise<string> | undefined;
+let secondApi: Promise<string> | undefined;
 
 const SHARED = {
   API_KEYS: 'demo:demo-token,other:other-token,hostile:hostile-token',
   SPLIT_ROLES: 'off',
 };
 
-const IMPATIENT = {
+const SHORT_TIMEOUTS = {
   STEP_TIMEOUT_MS: '1000',
   STEP_DEADLINE_MS: '60000',
   ATTENTION_AFTER_SECONDS: '5',
   RECONCILE_INTERVAL_SECONDS: '1',
 };
 
-/** The stack of `npm start`, API and worker in one, with two more tenants, for all tests that do no harm to it. */
+/** The stack of `npm start`, API and worker in one, with two more tenants, for tests that break nothing. */
 export const sharedStack = (): Promise<RunningStack> => share(SHARED);
 
 /**
  * A stack that retries a call after a second, asks for an operator after five, and reconciles each second. Its
  * processes may be killed, as they come back. Its step deadline is long, so a slow machine cancels no order.
  */
-export const impatientStack = (): Promise<RunningStack> => share(IMPATIENT);
+export const impatientStack = (): Promise<RunningStack> => share(SHORT_TIMEOUTS);
 
 async function share(settings: Readonly<Record<string, string>>): Promise<RunningStack> {
   if (running !== undefined && sharedSettings === settings) return running;
@@ -95,10 +95,10 @@ async function share(settings: Readonly<Record<string, string>>): Promise<Runnin
   return stack;
 }
 
-/** Another API of the impatient stack, whose orders give a step up after five seconds: for tests in which they must. */
+/** A second API for that stack, whose orders give up on a step after five seconds. */
 export async function hastyEntrance(stack: RunningStack): Promise<Pick<RunningStack, 'post'>> {
-  hasty ??= stack.startApi({ ...IMPATIENT, STEP_DEADLINE_MS: '5000' });
-  const api = await hasty;
+  secondApi ??= stack.startApi({ ...SHORT_TIMEOUTS, STEP_DEADLINE_MS: '5000' });
+  const api = await secondApi;
   return { post: (body, options = {}) => stack.post(body, { ...options, api }) };
 }
 
@@ -107,7 +107,7 @@ export async function stopStack(): Promise<void> {
 }
 
 /**
- * Starts the whole stack as `npm start` does, API and worker apart unless told otherwise, on free ports and a folder
+ * Starts the whole stack as `npm start` does, by default with a separate API and worker, on free ports and a folder
  * of its own. Stops the previous stack first, so that two never compete for the machine.
  *
  * @param root the folder of the build to start.
@@ -121,7 +121,7 @@ export async function startStack(
   const base = await stackEnvironment();
   const env: Record<string, string> = {
     SPLIT_ROLES: 'on',
-    ...PATIENT,
+    ...LONG_WAIT,
     ...base,
     ...(await clusterEnvironment()),
     ...settings,
@@ -144,30 +144,30 @@ export async function startStack(
     post: (body, options = {}) => post(options.api ?? apiUrl, body, options),
     send: (path, options) => send(apiUrl, path, options),
     get: (path, token) => get(apiUrl, path, token),
-    pid: async (role) => {
+    pid: async (name) => {
       const { roles } = await stackOf(base.DATA_DIR);
-      const pid = roles[role]?.pid ?? (role === 'temporal' ? clusterPid() : undefined);
-      assert.ok(pid !== undefined, `${role} has no process`);
+      const pid = roles[name]?.pid ?? (name === 'temporal' ? clusterPid() : undefined);
+      assert.ok(pid !== undefined, `${name} has no process`);
       return pid;
     },
-    log: (role) => {
-      const isInApp = env['SPLIT_ROLES'] === 'off' && (role === 'api' || role === 'worker');
-      return readFile(join(base.DATA_DIR, 'logs', `${isInApp ? 'app' : role}.log`), 'utf8');
+    log: (name) => {
+      const isInApp = env['SPLIT_ROLES'] === 'off' && (name === 'api' || name === 'worker');
+      return readFile(join(base.DATA_DIR, 'logs', `${isInApp ? 'app' : name}.log`), 'utf8');
     },
-    kill: async (role) => {
-      const pid = await stack.pid(role);
+    kill: async (name) => {
+      const pid = await stack.pid(name);
       process.kill(pid, 'SIGKILL');
-      await until(async () => (await stack.pid(role)) !== pid);
+      await until(async () => (await stack.pid(name)) !== pid);
     },
-    whileGone: async (role, act) => {
-      const pid = await stack.pid(role);
-      const { launcher: keeper } = await stackOf(base.DATA_DIR);
-      process.kill(keeper.pid, 'SIGSTOP');
+    whileGone: async (name, act) => {
+      const pid = await stack.pid(name);
+      const { launcher: parent } = await stackOf(base.DATA_DIR);
+      process.kill(parent.pid, 'SIGSTOP');
       try {
         process.kill(pid, 'SIGKILL');
         return await act();
       } finally {
-        process.kill(keeper.pid, 'SIGCONT');
+        process.kill(parent.pid, 'SIGCONT');
       }
     },
     whileTemporalStands: async (act) => {
@@ -180,7 +180,7 @@ export async function startStack(
       }
     },
     killAll: async () => {
-      // Each once: two roles may be one process.
+      // A set, because the API and the worker may be one process.
       const pids = new Set(pidsOf(await stackOf(base.DATA_DIR)));
       const ended = once(launcher, 'exit');
       launcher.kill('SIGKILL');
@@ -231,7 +231,7 @@ export async function startStack(
     },
     stop: async () => {
       if (running !== stack) return;
-      running = sharedSettings = hasty = undefined;
+      running = sharedSettings = secondApi = undefined;
       await ordersPool.end();
       await connection.close();
       await Promise.all([...extra, launcher].map(end));
@@ -242,29 +242,29 @@ export async function startStack(
   return stack;
 }
 
-/** `npm run test:cluster` has a Temporal server of its own: a stack joins it with a namespace for itself. */
+/** `npm run test:cluster` has a Temporal server of its own: each stack gets a namespace on it. */
 async function clusterEnvironment(): Promise<Record<string, string>> {
   const address = process.env['CLUSTER_TEMPORAL_ADDRESS'];
   if (address === undefined) return {};
   return { TEMPORAL_ADDRESS: address, TEMPORAL_NAMESPACE: await createNamespace(address) };
 }
 
-/** That server may be halted and let go on, but not killed: no launcher starts it again. */
+/** That server may be paused but not killed, because no launcher restarts it. */
 function clusterPid(): number | undefined {
   const pid = process.env['CLUSTER_TEMPORAL_PID'];
   return pid === undefined ? undefined : Number(pid);
 }
 
 /**
- * What the loss of its database would leave of a namespace. What begins after the loss stays: the worker puts its
- * Schedule back, which starts lost orders again while we delete.
+ * Empties a namespace, as the loss of its database would. Workflows that start later stay, because the worker
+ * restores its Schedule and restarts lost orders during the deletion.
  */
 async function forgetEverything(client: Client): Promise<void> {
   const query = `StartTime <= "${new Date().toISOString()}"`;
   for await (const { scheduleId } of client.schedule.list()) {
     await client.schedule.getHandle(scheduleId).delete();
   }
-  // Lists are late: what was started a moment ago is in a later one, and what was deleted may still be in it.
+  // Visibility lags: it may omit a new workflow, and still list a deleted one.
   await until(async () => {
     for await (const { workflowId, runId } of client.workflow.list({ query })) {
       await client.workflowService

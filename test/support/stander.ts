@@ -1,6 +1,6 @@
 import { CancellationScope, condition, isCancellation } from '@temporalio/workflow';
 
-/** Stands still in the middle of its code for so long, as it does on a machine that is paused. */
+/** Blocks the workflow thread, as a paused machine would. */
 export function standStill(forMs: number): Promise<void> {
   return CancellationScope.cancellable(() => {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, forMs);

@@ -15,13 +15,13 @@ const TIME_SKIPPING = [
   'history.timerProcessorMaxTimeShift="1ms"',
 ];
 
-/** Lists what was started at once, and deletes what has closed within a second, not half a minute. */
+/** Updates visibility at once, and deletes a closed workflow within a second instead of half a minute. */
 const PROMPT = [
   'history.visibilityProcessorMaxPollRPS=2000',
   'history.transferProcessorUpdateAckInterval="1s"',
 ];
 
-// The worker's own lines would bury the report of the tests.
+// The worker's log would bury the test report.
 Runtime.install({
   logger: new DefaultLogger('ERROR'),
   telemetryOptions: {

@@ -18,12 +18,12 @@ let wrapper: Promise<string> | undefined;
 let folder: string | undefined;
 
 /**
- * The SDK's own time-skipping test server: its download, otherwise the same server from Maven Central. Its
- * maintainers mean to retire it, so only a marked subset of the tests runs on it beside the dev server.
+ * Starts the SDK's time-skipping test server, from the SDK's download or else from Maven Central. Its
+ * maintainers plan to retire it, so only a few tests use it.
  *
- * One environment is one server, whose clock all its workflows share; tear it down after the test.
+ * All workflows of one environment share its clock. Tear it down after the test.
  *
- * @throws Error that says what to install, where neither can be had: such a test fails, it is never skipped.
+ * @throws Error that says what to install, if neither source is available.
  */
 export async function createTimeSkippingEnvironment(): Promise<TestWorkflowEnvironment> {
   const failures: string[] = [];
@@ -50,8 +50,8 @@ export async function createTimeSkippingEnvironment(): Promise<TestWorkflowEnvir
 }
 
 /**
- * Starts the server and has the SDK join it. By itself it would give it five seconds to listen, too few for Java on a
- * busy machine; so what it starts, with the port as its only argument, does nothing.
+ * Starts the server and connects the SDK to it. The SDK would wait only five seconds for it, too little for Java on
+ * a busy machine. So the SDK gets `sleep` as its executable.
  */
 async function joinServer(path: string): Promise<TestWorkflowEnvironment> {
   const port = await freePort();
@@ -81,7 +81,7 @@ export async function removeTestServer(): Promise<void> {
   if (folder !== undefined) await rm(folder, { recursive: true, force: true });
 }
 
-/** Resolves the pinned jars and makes of them the one executable that the SDK wants, called with the port. */
+/** Resolves the pinned jars, and writes a script that starts the server on the port in its argument. */
 async function writeWrapper(): Promise<string> {
   folder = await mkdtemp(join(tmpdir(), 'order-saga-test-server-'));
   const pom = fileURLToPath(new URL('./test-server/pom.xml', import.meta.url));

@@ -10,8 +10,8 @@ export async function timeSkippingConnection(address: string): Promise<Connectio
 }
 
 /**
- * Makes every workflow that is started through this connection skip time: a timer it waits for fires at
- * once, as long as no activity of it runs. So tests use the product's own start, and run side by side.
+ * Makes every workflow that is started through this connection skip time: a timer fires at once unless
+ * an activity is running. Tests can therefore use the product's own start, and run side by side.
  *
  * The server skips time per workflow and on request; the SDK's client does not offer the field yet.
  *

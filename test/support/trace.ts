@@ -4,15 +4,15 @@ import type { CollectedSpan } from './collector.js';
 export interface Trace {
   readonly traceId: string;
   readonly all: (name: string) => readonly CollectedSpan[];
-  /** The one span of a name. */
+  /** The only span with this name. */
   readonly find: (name: string) => CollectedSpan;
-  /** From the first span below the client's to the first one of a name: role and name of each. */
+  /** The process and name of each span on the path from the client to the first span with this name. */
   readonly pathTo: (name: string) => readonly string[];
   /** The spans that are marked as errors. */
   readonly failed: () => readonly string[];
 }
 
-/** Reads a trace whose first span is called by `client`, a span of the client's own. */
+/** Reads a trace whose root is a child of the span `client`. */
 export function traceOf(spans: readonly CollectedSpan[], client: string): Trace {
   const bySpanId = new Map(spans.map((span) => [span.spanId, span]));
   const all = (name: string): readonly CollectedSpan[] =>

@@ -1,20 +1,20 @@
-/** 100 s: below the time limit of a test, which could not say what was waited for. */
-const PATIENCE_MS = 100_000;
+/** Below mocha's timeout, whose error would not name the condition. */
+const TIMEOUT_MS = 100_000;
 
-/** 20 ms at first, as most is there at once; 200 ms at last, as each look takes time from what is waited for. */
-const FIRST_LOOK_MS = 20;
-const LAST_LOOK_MS = 200;
+/** Most conditions hold at once. Polling then slows down, because it competes with the product for CPU. */
+const FIRST_POLL_MS = 20;
+const SLOWEST_POLL_MS = 200;
 
-/** Waits for a condition, looked at less and less often. */
+/** Polls until a condition holds. */
 export async function until(
   condition: () => Promise<boolean> | boolean,
-  patienceMs = PATIENCE_MS,
+  timeoutMs = TIMEOUT_MS,
 ): Promise<void> {
-  const deadline = Date.now() + patienceMs;
-  let waitMs = FIRST_LOOK_MS;
+  const deadline = Date.now() + timeoutMs;
+  let waitMs = FIRST_POLL_MS;
   while (!(await condition())) {
-    if (Date.now() > deadline) throw new Error(`Waited in vain until ${condition.toString()}`);
+    if (Date.now() > deadline) throw new Error(`Timed out waiting for ${condition.toString()}`);
     await new Promise((resolve) => setTimeout(resolve, waitMs));
-    waitMs = Math.min(waitMs * 1.25, LAST_LOOK_MS);
+    waitMs = Math.min(waitMs * 1.25, SLOWEST_POLL_MS);
   }
 }

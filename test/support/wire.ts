@@ -5,7 +5,7 @@ import { conformanceTo } from './conformance.js';
 import type { Conformance } from './conformance.js';
 import { until } from './until.js';
 
-/** An answer as it came over the wire. */
+/** An HTTP response with its body read. */
 export interface WireAnswer {
   readonly status: number;
   readonly headers: Headers;
@@ -13,7 +13,7 @@ export interface WireAnswer {
   readonly json: Record<string, unknown>;
 }
 
-/** All that a replay must repeat. */
+/** The parts that a replay must repeat. */
 export const bytesOf = ({ status, text, headers }: WireAnswer) => [
   status,
   text,
@@ -45,7 +45,7 @@ export interface SeenCall {
   readonly at: string;
 }
 
-/** A downstream service as a test sees it: over HTTP, like anybody. */
+/** A downstream service as a test sees it over HTTP. */
 export interface ServiceProbe {
   readonly ledger: (orderId: string) => Promise<readonly LedgerLine[]>;
   readonly kinds: (orderId: string) => Promise<readonly string[]>;
@@ -83,7 +83,7 @@ export async function post(
   return toWireAnswer('POST', response);
 }
 
-/** Any other request, with a JSON body where one is given. */
+/** Any other request, with a JSON body if one is given. */
 export async function send(
   api: string,
   path: string,
@@ -110,23 +110,23 @@ export async function get(api: string, path: string, token = 'demo-token'): Prom
 
 /** Repeats a request as a client should: on 503 and on a lost connection, with the same key. */
 export async function retried(request: () => Promise<WireAnswer>): Promise<WireAnswer> {
-  let answer: WireAnswer | undefined;
+  let response: WireAnswer | undefined;
   await until(async () => {
-    answer = await unlessLost(request());
-    return answer !== undefined && answer.status !== 503;
+    response = await unlessLost(request());
+    return response !== undefined && response.status !== 503;
   });
-  return answer!;
+  return response!;
 }
 
 /**
- * What was answered; undefined where the connection was lost, which a repetition may mend. It mends no other error,
- * such as an answer that breaks the API's own document.
+ * Returns undefined if the connection was lost, which a retry may fix. Any other error is thrown, such as a response
+ * that violates the OpenAPI document.
  */
-export async function unlessLost<T>(answer: Promise<T>): Promise<T | undefined> {
+export async function unlessLost<T>(response: Promise<T>): Promise<T | undefined> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
-    // As `fetch` tells of a connection: the socket's own error is behind it.
+    // `fetch` reports a lost connection as a TypeError with the socket's error as its cause.
     if (error instanceof TypeError && error.cause !== undefined) return undefined;
     throw error;
   }
@@ -175,7 +175,7 @@ async function documentOf(origin: string): Promise<OpenAPIV3_1.Document> {
   return (await response.json()) as OpenAPIV3_1.Document;
 }
 
-/** A service's test side, at its base address. */
+/** A client for a service's inspection and fault routes. */
 export function probe(url: string): ServiceProbe {
   const json = async (path: string, init?: RequestInit): Promise<Record<string, unknown>> => {
     const response = await fetch(`${url}${path}`, {
@@ -183,7 +183,7 @@ export function probe(url: string): ServiceProbe {
       headers: { 'content-type': 'application/json' },
     });
     const text = await response.text();
-    assert.ok(response.ok, `${path} answered ${response.status}: ${text}`);
+    assert.ok(response.ok, `${path} returned ${response.status}: ${text}`);
     return (text === '' ? {} : JSON.parse(text)) as Record<string, unknown>;
   };
   const list = async <T>(path: string): Promise<readonly T[]> =>

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { built } from './build.js';
 
-/** The bundles that the build makes, by whether a worker traces. */
+/** The build's bundles, without and with tracing. */
 const FILES = {
   untraced: 'workflow-bundle.js',
   traced: 'traced-workflow-bundle.js',

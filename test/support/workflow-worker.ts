@@ -13,7 +13,7 @@ import { timeSkippingConnection } from './time-skipping.js';
 import { workflowBundle } from './workflow-bundle.js';
 
 /** A real orders database, and stand-ins for the calls to the services. */
-export interface Surroundings {
+export interface WorkerDependencies {
   readonly pool: pg.Pool;
   readonly activities: Activities;
   readonly interceptor?: ActivityInterceptorsFactory;
@@ -27,7 +27,7 @@ export interface WorkflowWorker {
 }
 
 /** The options of a worker that runs both workflow versions with the product's plugin and store. */
-export async function workerOptions(orders: Orders, { activities, interceptor }: Surroundings) {
+export async function workerOptions(orders: Orders, { activities, interceptor }: WorkerDependencies) {
   const { store, client, taskQueue } = orders.options;
   const sagas = [orders, boundRefunds(store.pool, client, taskQueue)] as const;
   return {
@@ -41,15 +41,15 @@ export async function workerOptions(orders: Orders, { activities, interceptor }:
 
 export async function startWorkflowWorker(
   taskQueue: string,
-  surroundings: Surroundings,
+  dependencies: WorkerDependencies,
   dataConverter: DataConverter = {},
 ): Promise<WorkflowWorker> {
   const { address } = await sharedTemporal();
   const connection = await timeSkippingConnection(address);
   const native = await NativeConnection.connect({ address });
   const client = new Client({ connection, dataConverter });
-  const orders = boundOrders(surroundings.pool, client, taskQueue);
-  const options = await workerOptions(orders, surroundings);
+  const orders = boundOrders(dependencies.pool, client, taskQueue);
+  const options = await workerOptions(orders, dependencies);
   const worker = await Worker.create({ ...options, connection: native, dataConverter });
   const running = worker.run();
   return {

@@ -172,7 +172,7 @@ export async function createWorld() {
     interceptor,
     drop: () => database.drop(),
 
-    /** Sets the scene for an order that is about to start. */
+    /** Stores the row and the scenario of an order that is about to start. */
     async prepare(start: SagaStart<Order>, scenario: Scenario): Promise<OrderWorld> {
       const { id, workflowId, record } = start;
       const world: OrderWorld = { scenario, calls: [], effects: new Map() };
@@ -209,6 +209,6 @@ export const operationsOf = ({ calls }: OrderWorld): string =>
 export const countOf = ({ calls }: OrderWorld, operation: Operation): number =>
   calls.filter((call) => call.operation === operation).length;
 
-/** How many charges and reservations stand. */
+/** How many charges and reservations are in effect. */
 export const effectsHeld = ({ effects }: OrderWorld): number =>
   [...effects.values()].filter((effect) => effect === 'done').length;

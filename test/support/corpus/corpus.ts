@@ -4,62 +4,61 @@ import keys from './keys.json' with { type: 'json' };
 import requests from './requests.json' with { type: 'json' };
 
 /**
- * What a client, a proxy, a bug or an attacker may put on the wire, with the answer that it gets: for the tests of
- * the parts that read it and for a raw socket alike.
+ * Valid and malformed input, with the expected responses. Unit tests and raw socket tests share it.
  *
- * Its texts hold `{{text*n}}` for n times the text, where `%` in the text counts from 0; `{{key}}` for a key that
- * is new for each request; `{{token}}` for the token.
+ * `{{text*n}}` repeats the text n times, and a `%` in it counts from 0. `{{key}}` is a new key for each request, and
+ * `{{token}}` is the token.
  */
 
-/** Values of the `Idempotency-Key` header, one a line; a character is a byte. */
+/** Values of the `Idempotency-Key` header, one per line. Each character is a byte. */
 export interface KeyCase {
   readonly what: string;
   readonly values: readonly string[];
   /** The key that is read. */
   readonly reads?: string;
-  /** The slug of the problem that is answered, by whoever looks at the key. */
+  /** The slug of the problem that the key parser returns. */
   readonly refused?: string;
-  /** What is answered where HTTP itself does not carry such a value. */
+  /** The response if HTTP cannot carry this value. */
   readonly onTheWire?: string;
 }
 
-/** Bodies of `POST /orders`; one that is not refused places an order. */
+/** Bodies of `POST /orders`. One that is not rejected places an order. */
 export interface BodyCase {
   readonly what: string;
   /** Sent in UTF-8. */
   readonly body?: string;
-  /** Instead: a character is a byte. */
+  /** Replaces `body`. Each character is a byte. */
   readonly bytes?: string;
   readonly refused?: string;
-  /** Who refuses it: the JSON parser, the schema with the rules behind it, or the server that counts bytes. */
+  /** What rejects it: the JSON parser, validation, or the server's size limit. */
   readonly by?: string;
 }
 
-/** Whole requests: that of an order, but for what they name. A character is a byte. */
+/** Whole requests, as changes to a valid order request. Each character is a byte. */
 export interface RequestCase {
   readonly what: string;
   /** The request line. */
   readonly line?: string;
   /** By lower-case name; null leaves the header out. */
   readonly headers?: Readonly<Record<string, string | null | undefined>>;
-  /** Header lines behind the others. */
+  /** Header lines to append. */
   readonly more?: readonly string[];
   readonly body?: string;
-  /** Instead of all that. */
+  /** Replaces the whole request. */
   readonly raw?: string;
   /** What follows at once on the same connection. */
   readonly then?: string;
-  /** Status, and slug where it is a problem, of every answer on the connection. */
+  /** The status and any problem slug of each response on the connection. */
   readonly answers: readonly string[];
   /** Places one order. */
   readonly accepted?: boolean;
   /** The client ends its side at once. */
   readonly end?: boolean;
-  /** The client leaves out the rest, for longer than it may take. */
+  /** The client stalls until the request times out. */
   readonly slow?: boolean;
   /** It sends this every half second instead. */
   readonly drip?: string;
-  /** The answer comes before the request is whole, so the connection serves no other. */
+  /** The response comes before the request is complete, so the connection closes. */
   readonly unfinished?: boolean;
 }
 
@@ -69,7 +68,7 @@ export const REQUEST_CASES: readonly RequestCase[] = requests;
 
 const STATUSES: Readonly<Record<string, number>> = { 'body-too-large': 413 };
 
-/** The answer to a refused key or body. */
+/** The response to a rejected key or body. */
 export const answerOf = (slug: string): string => `${STATUSES[slug] ?? 400} ${slug}`;
 
 /** 36 letters: digits would pass for a card number now and then. */
