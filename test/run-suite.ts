@@ -1,7 +1,62 @@
-/** `tsx test/run-suite.ts <suite> [mocha options]`: runs one suite of `suites.ts`. */
+/**
+ * `tsx test/run-suite.ts <suite> [mocha options]`: builds the product and runs one suite of `suites.ts`.
+ * With options, such as `--grep`, the suite runs in one process.
+ */
 import { spawnSync } from 'node:child_process';
-import { filesOf } from './suites.js';
+import { availableParallelism } from 'node:os';
+import { createInterface } from 'node:readline';
+import pLimit from 'p-limit';
+import { groupsOf } from './suites.js';
+import { built, ROOT } from './support/build.js';
+import { startProcess } from './support/process.js';
+
+interface Result {
+  readonly passing: number;
+  readonly failing: number;
+  readonly failures: string;
+}
+
+const MOCHA = 'node_modules/mocha/bin/mocha.js';
+
+/** One more than the cores, because a group spends about half of its time waiting. */
+const JOBS = Number(process.env['TEST_JOBS'] || availableParallelism() + 1);
+if (!Number.isInteger(JOBS) || JOBS < 1) throw new Error('TEST_JOBS must be a positive integer.');
 
 const [suite = '', ...options] = process.argv.slice(2);
-const args = ['node_modules/mocha/bin/mocha.js', ...filesOf(suite), ...options];
-process.exitCode = spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1;
+const groups = groupsOf(suite);
+await built();
+const env = { ...process.env, TESTS_BUILT: ROOT };
+
+if (options.length > 0 || groups.length === 1) {
+  const args = [MOCHA, ...groups.flat(), ...options];
+  process.exitCode = spawnSync(process.execPath, args, { env, stdio: 'inherit' }).status ?? 1;
+} else {
+  const results = await pLimit(JOBS).map(groups, runGroup);
+  const sum = (count: 'passing' | 'failing'): number =>
+    results.reduce((total, result) => total + result[count], 0);
+  print(`\n  ${sum('passing')} passing (${Math.round(process.uptime())}s)`);
+  if (sum('failing') > 0) {
+    print(`  ${sum('failing')} failing\n${results.map(({ failures }) => failures).join('')}`);
+    process.exitCode = 1;
+  }
+}
+
+/** Runs a group, and prints its lines with its number. A crash counts as one failure. */
+async function runGroup(files: readonly string[], index: number): Promise<Result> {
+  const label = `[${index + 1}]`;
+  const mocha = startProcess(process.execPath, [MOCHA, '--no-color', ...files], { env });
+  for (const stream of [mocha.child.stdout, mocha.child.stderr]) {
+    createInterface(stream).on('line', (line) => print(`${label} ${line}`));
+  }
+  const exitCode = await mocha.exitCode;
+  const summary = /^ {2}(\d+) passing .*\n(?: {2}(\d+) failing\n([^]*))?/m.exec(mocha.stdout());
+  const [, passing = 0, failing = 0, failures = ''] = summary ?? [];
+  const result = { passing: Number(passing), failing: Number(failing), failures };
+  if (result.failing > 0 || (exitCode === 0 && result.passing > 0)) return result;
+  const crash = `\n${label} ended with ${exitCode ?? 'a signal'}:\n${mocha.output().slice(-4_000)}`;
+  return { ...result, failing: 1, failures: crash };
+}
+
+function print(line: string): void {
+  process.stdout.write(`${line}\n`);
+}

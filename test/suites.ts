@@ -2,55 +2,59 @@ import { readdirSync } from 'node:fs';
 
 /**
  * Which test file runs when; docs/testing.md explains the tiers. An entry is a file without `.test.ts`, or a folder.
- * A file belongs to its most specific entry, and to `quick` if it has none. Entries run in this order.
+ * A file belongs to its most specific entry, and to the entry '' if it has none.
+ *
+ * A suite is a list of groups, the slowest first. Groups run side by side, each in one process with its own servers.
+ * Within a group, entries run in order.
  */
 const SUITES = {
-  quick: ['', 'e2e/compatibility/rules', 'e2e/smoke'],
+  quick: [
+    ['workflows/', 'saga/'],
+    ['', 'e2e/compatibility/rules', 'e2e/smoke'],
+  ],
 
   integration: [
+    // These share the stack with short timeouts.
+    ['e2e/cancel-and-operator', 'e2e/watched-orders', 'e2e/interrupted/'],
+    // These compile, pack and install. They may rebuild `dist`, so they must not overlap each other.
+    ['cli/processes', 'e2e/compatibility/library', 'e2e/packages/', 'saga/test-kit'],
+    // Each of these starts its own stack.
+    ['e2e/interrupted/killed-processes', 'services/stripe/stack', 'e2e/upgrade/data-folder'],
+    // These share the stack of `npm start`.
+    [
+      'e2e/compatibility/releases',
+      'e2e/compatibility/released-cli',
+      'e2e/',
+      'cli/explain',
+      'cli/orders',
+      'cli/refunds',
+      'cli/stock',
+      'e2e/monitoring/dashboard',
+      'console/smoke',
+      'webhooks/end-to-end',
+      'e2e/readme',
+    ],
     // No stack, but they wait for a real timeout, start processes, put load on the API, or may need Java.
-    'workflows/time-skipping-server',
-    'worker/paused-worker',
-    'workflows/missing-key',
-    'api/outages',
-    'api/overload',
-    'api/order-events',
-    'saga/outcome-feed',
-    'platform/postgres/pool',
-    'platform/postgres/transaction',
-    'platform/tracing/loaded',
-    'launcher/temporal-cli',
-    'cli/processes',
-    'e2e/examples/',
-    'saga/test-kit',
-    'webhooks/delivery',
-    'services/stripe/',
-    'e2e/compatibility/library',
-    // Grouped by stack, because each change of stack is a restart. The shared one:
-    'e2e/compatibility/releases',
-    'e2e/compatibility/released-cli',
-    'e2e/',
-    'cli/explain',
-    'cli/orders',
-    'cli/refunds',
-    'cli/stock',
-    'e2e/monitoring/dashboard',
-    'console/smoke',
-    'webhooks/end-to-end',
-    'e2e/readme',
-    // The impatient one:
-    'e2e/cancel-and-operator',
-    'e2e/watched-orders',
-    'e2e/interrupted/',
-    // Their own:
-    'e2e/interrupted/killed-processes',
-    'services/stripe/stack',
-    'e2e/upgrade/data-folder',
-    'e2e/packages/',
+    [
+      'workflows/time-skipping-server',
+      'worker/paused-worker',
+      'workflows/missing-key',
+      'api/outages',
+      'api/overload',
+      'api/order-events',
+      'saga/outcome-feed',
+      'platform/postgres/pool',
+      'platform/postgres/transaction',
+      'platform/tracing/loaded',
+      'launcher/temporal-cli',
+      'e2e/examples/',
+      'webhooks/delivery',
+      'services/stripe/',
+    ],
   ],
 
   // Slow, dependent on timing, or in need of root or of more programs.
-  extended: [
+  extended: [[
     'cli/conformance/',
     'launcher/launcher',
     'launcher/launcher-accounts',
@@ -72,33 +76,34 @@ const SUITES = {
     'e2e/upgrade/library',
     'e2e/upgrade/rolling',
     'e2e/packages/app-from-git',
-  ],
+  ]],
 
-  faults: ['faults/'],
-  tutorial: ['e2e/tutorial/'],
-} satisfies Record<string, readonly string[]>;
+  faults: [['faults/']],
+  tutorial: [['e2e/tutorial/']],
+} satisfies Record<string, readonly (readonly string[])[]>;
 
 const SUFFIX = '.test.ts';
 
-/** The files of a suite, from the root of the repository. @throws Error for an unknown suite or a stale entry. */
-export function filesOf(suite: string): string[] {
-  const entries = new Map(Object.entries(SUITES)).get(suite);
-  if (entries === undefined) {
+/** The files of each group of a suite, from the root of the repository. @throws Error for an unknown suite or a stale entry. */
+export function groupsOf(suite: string): string[][] {
+  const groups = new Map(Object.entries(SUITES)).get(suite);
+  if (groups === undefined) {
     throw new Error(`"${suite}" is not a suite. Use one of: ${Object.keys(SUITES).join(', ')}.`);
   }
   const all = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith(SUFFIX))
     .sort();
-  return entries.flatMap((entry) => {
+  const filesOf = (entry: string): string[] => {
     const files = all.filter((file) => entryOf(file) === entry);
     if (files.length === 0) throw new Error(`"${entry}" in test/suites.ts matches no test file.`);
     return files.map((file) => `test/${file}`);
-  });
+  };
+  return groups.map((entries) => entries.flatMap(filesOf));
 }
 
 function entryOf(file: string): string {
   const matching = Object.values(SUITES)
-    .flat()
+    .flat(2)
     .filter((entry) => (entry.endsWith('/') ? file.startsWith(entry) : file === entry + SUFFIX));
   return matching.sort((a, b) => b.length - a.length)[0] ?? '';
 }

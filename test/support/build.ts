@@ -1,13 +1,13 @@
-import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { execute } from './process.js';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 let building: Promise<unknown> | undefined;
 
-/** Builds the product, once per process. */
+/** Builds the product once per process, unless `run-suite.ts` has built this checkout already. */
 export async function built(): Promise<void> {
-  building ??= promisify(execFile)('npm', ['run', '--silent', 'build'], { cwd: ROOT });
+  if (process.env['TESTS_BUILT'] === ROOT) return;
+  building ??= execute('npm', ['run', '--silent', 'build'], { cwd: ROOT });
   await building;
 }
