@@ -7,7 +7,7 @@ import type { Rig } from './rig.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** A change of `placeOrder`: a pause before each step. Made with a patch, as must be, or without. */
+/** Adds a pause before each step of `placeOrder`, with the required `patched()` call or without. */
 export type Change = 'patched' | 'unpatched';
 
 const STEP = /await saga\.step\('(\w+)'/g;
@@ -16,7 +16,7 @@ const PAUSE: Readonly<Record<Change, string>> = {
   unpatched: 'await pause(10); $&',
 };
 
-/** Builds the product with a change of its workflow beside the real build. @returns its folder. */
+/** Builds a copy of the product with a changed workflow. @returns the folder of the copy. */
 export async function changedBuild(rig: Pick<Rig, 'folder'>, change: Change): Promise<string> {
   const folder = join(rig.folder, `build-${change}`);
   await mkdir(folder);

@@ -17,7 +17,7 @@ describe('faults: a clock jumps', () => {
   });
   after(() => rig.stop());
   afterEach(async () => {
-    // Started again by the clock of everybody.
+    // `heal` restarts the killed processes on the real clock.
     await Promise.all([rig.roles.api.kill(), rig.roles.worker.kill()]);
     await rig.databases.orders.end(FAST);
     await rig.heal();
@@ -40,7 +40,7 @@ describe('faults: a clock jumps', () => {
     return rowCount ?? 0;
   };
 
-  it('F23 expires no key when the clocks of API and worker go a day ahead, and back', async () => {
+  it('expires no key when the API and worker clocks jump a day ahead and back', async () => {
     const clock = await createClock(rig.folder, 'roles');
     for (const role of ['api', 'worker'] as const) {
       await rig.roles[role].stop();
@@ -53,7 +53,7 @@ describe('faults: a clock jumps', () => {
     for (const offset of ['+25h', '+0', '-25h', '+0']) {
       await clock.set(offset);
       await untilPurged();
-      // Looked at first: a request under a purged key writes the claim anew.
+      // Check this first, because a request with a purged key recreates the idempotency record.
       assert.equal(await claims(key), 1, offset);
       const again = await rig.post(ORDER, { key });
       const other = await rig.post({ ...ORDER, amount: 1 }, { key });
@@ -70,7 +70,7 @@ describe('faults: a clock jumps', () => {
     }
   }).timeout(240_000);
 
-  it('F24 purges finished keys alone when the clock of Postgres goes a day ahead, and drives orders on when it is back', async () => {
+  it('purges only finished keys when the Postgres clock jumps a day ahead, and resumes orders when it jumps back', async () => {
     const clock = await createClock(rig.folder, 'postgres');
     const [finished, open] = [randomUUID(), randomUUID()];
     const first = await rig.post(ORDER, { key: finished, headers: WAIT });
@@ -86,7 +86,7 @@ describe('faults: a clock jumps', () => {
     const again = await rig.post(ORDER, { key: finished });
     assert.equal(await claims(open), 1);
     assert.deepEqual([again.status, again.text], [201, first.text]);
-    // Rows that are written now have a time that is to come when the clock is back.
+    // Rows written now have future timestamps once the clock is set back.
     const ahead = await rig.post(ORDER, { headers: ASYNC });
     await clock.set('+0');
     for (const { workflowId, id } of [

@@ -11,7 +11,7 @@ import { claimed, NOTHING, ORDER, SOLD_OUT } from './orders.js';
 import { sharedRig } from './rig.js';
 import type { Rig } from './rig.js';
 
-describe('faults: a workflow ends before its order, or goes on for very long', () => {
+describe('faults: a workflow closes before its order ends, or runs for a long time', () => {
   let rig: Rig;
 
   before(async function () {
@@ -20,24 +20,24 @@ describe('faults: a workflow ends before its order, or goes on for very long', (
   });
   afterEach(() => rig.heal());
 
-  it('F39 undoes an order whose workflow timed out with money taken', async () => {
-    // No product code sets such a limit, so the workflow is started here, before the API can.
+  it('compensates an order whose workflow timed out after the charge', async () => {
+    // The product sets no execution timeout, so the test starts the workflow before the API can.
     const key = randomUUID();
-    // It must not end before its worker goes; from then on nothing but its time limit can end it.
+    // Keep the workflow open until its worker stops. After that, only the timeout can close it.
     await rig.inventory.faults([{ operation: 'reserve', fault: 'error-before' }]);
     await rig.roles.worker.stop();
     await rig.links['api-temporal'].close();
     const refused = await rig.post(ORDER, { key });
     assert.equal(refused.status, 503);
     const { orderId, workflowId } = await claimed(rig, key);
-    // Locked, the order is left alone by the worker's reconciler.
+    // The reconciler skips an order whose row is locked.
     await whileRowIsLocked(rig.ordersPool, orderId, async () => {
       await rig.roles.worker.start();
       await rig.temporal.workflow.start('placeOrder', {
         workflowId,
         taskQueue: 'orders',
         ...(await startOf(key, orderId, workflowId)),
-        // Long enough to charge, on a machine that is busy as well.
+        // Long enough for the charge, even on a busy machine.
         workflowExecutionTimeout: '20s',
       });
       await until(async () => (await rig.payment.kinds(orderId)).includes('charge'));
@@ -58,7 +58,7 @@ describe('faults: a workflow ends before its order, or goes on for very long', (
     assert.deepEqual([answer.status, answer.json['type']], [422, '/problems/order-cancelled']);
   }).timeout(240_000);
 
-  it('keeps to what a person has said of an undo, though no worker gets on with the workflow', async () => {
+  it('keeps an operator’s resolve when the workflow’s tasks keep failing', async () => {
     await rig.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
     const { json } = await rig.post(SOLD_OUT);
     const orderId = String(json['orderId']);
@@ -79,7 +79,7 @@ describe('faults: a workflow ends before its order, or goes on for very long', (
     assert.deepEqual([said.status, cancelled.status], [202, 202]);
     assert.equal(await ended(rig, orderId), 'cancelled');
     assert.equal((await workflow.describe()).status.name, 'TERMINATED');
-    assert.deepEqual(await rig.payment.kinds(orderId), ['charge'], 'not paid back once more');
+    assert.deepEqual(await rig.payment.kinds(orderId), ['charge'], 'no second refund');
     const { reason, steps } = await order();
     const [payment] = steps as StepRecord[];
     assert.deepEqual([reason, payment?.compensationState], ['resolved-by-operator', 'resolved']);
@@ -89,7 +89,7 @@ describe('faults: a workflow ends before its order, or goes on for very long', (
     );
   }).timeout(240_000);
 
-  it('F57 keeps a history short through a hundred attempts of an undo', async () => {
+  it('keeps the history short through 100 attempts of a compensation', async () => {
     const failures = 100;
     const runs = await startOrderRuns();
     try {
@@ -102,7 +102,7 @@ describe('faults: a workflow ends before its order, or goes on for very long', (
       const outcome = await handle.result();
 
       assert.equal(outcome.status, 'cancelled');
-      // The test server writes down each skip of time; a server where time runs has no such events.
+      // The time-skipping server records an event for each skip. A real server does not.
       const { events = [] } = await handle.fetchHistory();
       const written = (events ?? []).filter(
         (event) => !event.workflowExecutionTimeSkippingTransitionedEventAttributes,
@@ -113,7 +113,7 @@ describe('faults: a workflow ends before its order, or goes on for very long', (
     }
   }).timeout(240_000);
 
-  /** The input and memo that the API would have started the workflow of a claim with. */
+  /** Returns the input and memo that the API would use to start the workflow for this key. */
   async function startOf(key: string, orderId: string, workflowId: string) {
     const { rows } = await rig.ordersPool.query<{
       tenant: string;

@@ -10,23 +10,26 @@ import type { Rig } from './rig.js';
 import { createSpoiler } from './spoiler.js';
 import type { HttpAnswer, HttpCall, Spoiler } from './spoiler.js';
 
-/** What a service may answer to a call that it has taken, other than what it should. */
+/** Ways to corrupt the response to a call that the service has already processed. */
 const LIES: Readonly<Record<string, (truth: HttpAnswer) => HttpAnswer>> = {
-  'a page of HTML': () => ({
+  'an HTML page': () => ({
     status: 200,
     headers: { 'content-type': 'text/html' },
     body: '<html><body>Welcome to the proxy</body></html>',
   }),
-  'cut JSON': ({ body, ...truth }) => ({ ...truth, body: body.slice(0, body.length / 2) }),
-  nothing: (truth) => ({ ...truth, body: '' }),
-  'another key': ({ body, ...truth }) => ({ ...truth, body: body.replaceAll('ORD-', 'ORD-0') }),
+  'truncated JSON': ({ body, ...truth }) => ({ ...truth, body: body.slice(0, body.length / 2) }),
+  'an empty body': (truth) => ({ ...truth, body: '' }),
+  'a response for another key': ({ body, ...truth }) => ({
+    ...truth,
+    body: body.replaceAll('ORD-', 'ORD-0'),
+  }),
   'JSON of another shape': (truth) => ({ ...truth, body: '[true]' }),
 };
 
-describe('faults: a service takes a call and answers wrongly, or a call comes more than once', () => {
+describe('faults: a service’s response is corrupted, or a call is duplicated', () => {
   let rig: Rig;
   let api: Program & { readonly url: string };
-  /** Gives a step up after 20 s, not after five minutes. */
+  /** An API whose steps have a deadline of 20 s instead of five minutes. */
   let hasty: Program & { readonly url: string };
   let worker: Program;
   let payment: Spoiler;
@@ -39,12 +42,12 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
     inventory = await createSpoiler(
       `http://127.0.0.1:${rig.environment('inventory')['INVENTORY_PORT']}`,
     );
-    // On a task queue of their own: the worker of the rig calls the services themselves.
-    const queue = { TASK_QUEUE: 'spoiled' };
+    // Use a separate task queue, because the rig's worker bypasses these proxies.
+    const queue = { TASK_QUEUE: 'corrupted' };
     const urls = { PAYMENT_URL: payment.url, INVENTORY_URL: inventory.url };
     [api, hasty, worker] = await Promise.all([
       rig.another('api', {
-        // What hangs is held for a minute, or until the test lets it go.
+        // A hanging call stays open for a minute, or until the test releases it.
         env: { ...queue, STEP_TIMEOUT_MS: '60000', STEP_DEADLINE_MS: '300000' },
       }),
       rig.another('api', { env: { ...queue, STEP_DEADLINE_MS: '20000' } }),
@@ -64,7 +67,7 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
 
   const place = (body: object, { url } = api) => rig.post(body, { api: url, headers: WAIT });
 
-  /** Spoils the first `times` calls of a path, after they have taken effect. */
+  /** Corrupts the responses to the first `times` calls of a path. The calls still take effect. */
   const first =
     (times: number, path: string, lie: (truth: HttpAnswer) => HttpAnswer) =>
     async (call: HttpCall): Promise<HttpAnswer> => {
@@ -75,7 +78,7 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
     };
 
   for (const [what, lie] of Object.entries(LIES)) {
-    it(`F18 takes ${what} in place of the answer for no answer, and asks again under the same key`, async () => {
+    it(`treats ${what} as a lost response, and retries with the same key`, async () => {
       payment.spoil = first(2, '/charges', lie);
       inventory.spoil = first(1, '/reservations', lie);
       const bought = await place(ORDER);
@@ -91,7 +94,7 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
     }).timeout(240_000);
   }
 
-  it('F19 has one effect when a service answers 500 after its commit', async () => {
+  it('has one effect when a service returns 500 after its commit', async () => {
     const failed = (truth: HttpAnswer): HttpAnswer => ({ ...truth, status: 500 });
     payment.spoil = first(2, '/charges', failed);
     inventory.spoil = first(2, '/reservations', failed);
@@ -107,7 +110,7 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
     }
   }).timeout(240_000);
 
-  it('F20 comes back no sooner than a 429 and a 503 ask for', async () => {
+  it('waits at least as long as the Retry-After of a 429 and a 503', async () => {
     const statuses = [429, 503];
     payment.spoil = first(2, '/charges', (truth) => ({
       ...truth,
@@ -124,7 +127,7 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
     for (const gap of gaps.slice(0, 2)) assert.ok(gap >= 7_000, `${gap} ms`);
   }).timeout(240_000);
 
-  it('F20 gives up neither step nor undo though a 503 asks for an hour', async () => {
+  it('abandons neither a step nor a compensation when a 503 has a Retry-After of an hour', async () => {
     const closed = (truth: HttpAnswer): HttpAnswer => ({
       ...truth,
       status: 503,
@@ -140,7 +143,7 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
     assert.deepEqual(await rig.payment.kinds(orderId), ['charge', 'refund']);
   }).timeout(240_000);
 
-  it('lets no order wait for the calls of 130 others, which hang', async () => {
+  it('completes an order while the calls of 130 other orders hang', async () => {
     const order = (prefer: string) => {
       const key = randomUUID();
       return retried(() => rig.post(ORDER, { api: api.url, key, headers: { prefer } }));
@@ -154,7 +157,8 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
     };
     const hanging = Array.from({ length: 130 }, () => order('respond-async'));
     const orderIds = (await Promise.all(hanging)).map(({ json }) => String(json['orderId']));
-    // Each has given up its first, short attempt, and all that a worker makes at a time by default are under way.
+    // Wait until each order's short first attempt has timed out, and retries fill the worker's 100
+    // default activity slots.
     await until(() => charges >= orderIds.length + 100);
 
     payment.spoil = undefined;
@@ -169,7 +173,7 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
     });
   }).timeout(240_000);
 
-  it('F35 moves money and goods once when every call is delivered five times at once', async () => {
+  it('moves money and stock once when every call is delivered five times concurrently', async () => {
     const fiveTimes = async ({ deliver }: HttpCall): Promise<HttpAnswer> => {
       const answers = await Promise.all([deliver(), deliver(), deliver(), deliver(), deliver()]);
       return answers[2];

@@ -22,9 +22,9 @@ import type { Program } from './program.js';
 import { LINKS, sharedRig } from './rig.js';
 import type { Rig } from './rig.js';
 
-describe('faults: a line between two processes is cut, slow or spoiled', () => {
+describe('faults: a connection between two processes is cut, slow or corrupted', () => {
   let rig: Rig;
-  /** Takes orders whose steps give up after seconds. */
+  /** An API whose steps have a deadline of a few seconds. */
   let hasty: Program & { readonly url: string };
 
   before(async function () {
@@ -52,7 +52,7 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
     ['truncated', 'truncate'],
   ] as const) {
     for (const service of ['payment', 'inventory'] as const) {
-      it(`F06 has one effect when answers of ${service} are ${name}`, async () => {
+      it(`has one effect when responses from ${service} are ${name}`, async () => {
         const link = rig.links[`worker-${service}`];
         link.disturb(disturbance);
         const { orderId } = await place();
@@ -68,7 +68,7 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
     }
   }
 
-  it('F08 writes no ledger line while connections are refused, and buys when they are not', async () => {
+  it('writes no ledger entry while connections are refused, and confirms the order afterwards', async () => {
     await rig.links['worker-payment'].close();
     const { orderId, workflowId } = await place();
     await until(async () => (await attemptsOf(rig, workflowId)) >= 2);
@@ -81,10 +81,11 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
     await assertBoughtOnce(rig, orderId);
   }).timeout(240_000);
 
-  it('F09 moves no money when charges and their voids arrive late and in one lump', async () => {
+  it('moves no money when charges and their voids arrive late and together', async () => {
     rig.links['worker-payment'].disturb('stall');
     const orders = await Promise.all(Array.from({ length: 5 }, () => place(hasty.url)));
-    // The order has given up; two attempts of the undo are on the line, behind those of the charge.
+    // Wait until each step has timed out and two attempts of its compensation are queued behind the
+    // charge.
     await until(async () => {
       const states = await Promise.all(orders.map(({ orderId }) => rig.get(`/orders/${orderId}`)));
       return states.every(({ json }) => json['status'] !== 'processing');
@@ -104,10 +105,10 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
     }
   }).timeout(240_000);
 
-  for (const way of ['by a closed line', 'by a silent one in a network of its own'] as const) {
-    it(`F14 charges once when the worker is cut from Temporal in the middle of a charge, ${way}`, async () => {
+  for (const way of ['by a closed connection', 'by dropped packets'] as const) {
+    it(`charges once when the worker is cut off from Temporal during a charge, ${way}`, async () => {
       const line =
-        way === 'by a closed line'
+        way === 'by a closed connection'
           ? { ...rig.links['worker-temporal'], remove: () => Promise.resolve() }
           : await workerBehindCable(rig);
       try {
@@ -116,7 +117,7 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
         await until(async () => (await rig.payment.calls(orderId)).length > 0);
         await line.close();
         await heal(rig);
-        // Of the workflow's task, or of its activity, where the order had come that far.
+        // Wait for a timeout of the workflow task, or of the activity if the order got that far.
         await until(async () => {
           const { events } = await rig.temporal.workflow.getHandle(workflowId).fetchHistory();
           const isTimedOut = events?.some((event) => event.workflowTaskTimedOutEventAttributes);
@@ -133,12 +134,12 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
     }).timeout(240_000);
   }
 
-  it('F17 loses and doubles nothing when all lines are cut one by one and mended in another order', async () => {
+  it('loses and duplicates nothing when all connections are cut one by one and restored in another order', async () => {
     const seed = Number(process.env['FAULTS_SEED'] ?? SEED);
     const everyLink = fc.shuffledSubarray([...LINKS], { minLength: LINKS.length });
     const [cutting = [], mending = []] = fc.sample(everyLink, { seed, numRuns: 2 });
     const keys = Array.from({ length: 16 }, () => randomUUID());
-    // Cuts that meet no order show nothing: one stays open until all are made.
+    // Keep one order open until all connections are cut. Otherwise the cuts might affect nothing.
     await rig.inventory.faults([{ operation: 'reserve', fault: 'hold' }]);
     const placing = keys.map((key) => retried(() => rig.post(ORDER, { key, headers: WAIT })));
     const { orderId } = await claimed(rig, keys[0]!);
@@ -146,7 +147,7 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
 
     for (const name of cutting) {
       await rig.links[name].close();
-      // Some orders get further before the next line goes.
+      // Let some orders make progress before the next cut.
       await rig.payment.json('/calls');
     }
     const open = await rig.ordersPool.query(
@@ -163,7 +164,7 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
     for (const orderId of ids) await assertHolds(rig, orderId, await ended(rig, orderId));
   }).timeout(240_000);
 
-  it('F48 refunds what was charged when no answer of the charge ever came', async () => {
+  it('refunds a charge whose response never arrived', async () => {
     rig.links['worker-payment'].disturb('swallow-replies');
     const { orderId } = await place(hasty.url);
     await until(async () => (await rig.payment.kinds(orderId)).includes('refund'));
@@ -175,7 +176,7 @@ describe('faults: a line between two processes is cut, slow or spoiled', () => {
     assert.equal(json['reason'], 'payment-unavailable');
     assert.deepEqual(await rig.payment.kinds(orderId), ['charge', 'refund']);
     assert.deepEqual(await held(rig, orderId), NOTHING);
-    // The key is free of all that for another order.
+    // A later order is not affected.
     const after = await rig.post(ORDER, { headers: WAIT });
     assert.deepEqual(await held(rig, String(after.json['orderId'])), ALL);
   }).timeout(240_000);

@@ -39,7 +39,7 @@ describe('faults: a deploy in the middle of orders', () => {
   after(() => rig.stop());
   afterEach(() => rig.heal());
 
-  it('loses and doubles nothing when the workers are restarted one by one under load', async () => {
+  it('loses and duplicates nothing during a rolling restart of the workers under load', async () => {
     const second = await rig.another('worker');
     await second.start();
     const clients = load(rig, 8);
@@ -59,7 +59,7 @@ describe('faults: a deploy in the middle of orders', () => {
     }
   }).timeout(240_000);
 
-  it('F49 ends an order on a new build that began on the old one, whose workflow has changed', async () => {
+  it('finishes an order from the old build on a new build with a changed workflow', async () => {
     await rig.roles.worker.stop();
     const [old, next] = [await builtAs('A'), await builtAs('B', patchedBuild)];
     await startAs(old, 'A');
@@ -73,12 +73,12 @@ describe('faults: a deploy in the middle of orders', () => {
     await assertBoughtOnce(rig, orderId);
     const { events } = await rig.temporal.workflow.getHandle(workflowId).fetchHistory();
     const timers = events?.filter((event) => event.timerStartedEventAttributes).length;
-    // The step that began on the old build has no pause, the one after it has.
+    // Only the step that started on the new build has a pause.
     assert.equal(timers, 1);
     await next.stop();
   }).timeout(240_000);
 
-  it('F50 leaves an order of a new build to that build while an old one polls the same queue', async () => {
+  it('keeps a new build’s order on that build while an old build polls the same queue', async () => {
     await rig.roles.worker.stop();
     const [old, next] = [await builtAs('C'), await builtAs('D', patchedBuild)];
     await startAs(old, 'C');
@@ -86,7 +86,7 @@ describe('faults: a deploy in the middle of orders', () => {
     const { orderId, workflowId } = await heldAtCharge();
     await next.kill();
     await letGo();
-    // Its attempt has timed out and stands in the queue again, which the old build polls.
+    // The attempt has timed out and is back in the queue that the old build polls.
     await until(async () => (await attemptsOf(rig, workflowId)) >= 2);
 
     await next.start();
@@ -98,7 +98,7 @@ describe('faults: a deploy in the middle of orders', () => {
     await Promise.all([old.stop(), next.stop()]);
   }).timeout(240_000);
 
-  it('F50 leaves an order that a new build takes to the current one, where API and worker are one process', async () => {
+  it('runs an order on the current build when a newer combined API and worker accepts it', async () => {
     await rig.roles.worker.stop();
     const current = await builtAs('E');
     await startAs(current, 'E');
@@ -114,7 +114,7 @@ describe('faults: a deploy in the middle of orders', () => {
 
     assert.equal(status, 201);
     const handle = rig.temporal.workflow.getHandle(String(json['sagaId']));
-    // The answer comes before its task has ended.
+    // The response arrives before the workflow task completes.
     await handle.result();
     const { events = [] } = await handle.fetchHistory();
     const builds = events!.flatMap(
@@ -124,7 +124,7 @@ describe('faults: a deploy in the middle of orders', () => {
     await Promise.all([current.stop(), next.stop()]);
   }).timeout(240_000);
 
-  it('F49 fails the replay of a stored history when a workflow is changed without a patch', async () => {
+  it('fails the replay of a stored history when a workflow is changed without a patch', async () => {
     const history: unknown = JSON.parse(await readFile(HISTORY, 'utf8'));
     const replay = async (build: string): Promise<void> => {
       const codePath = join(build, 'dist/workflow-bundle.js');
@@ -136,7 +136,7 @@ describe('faults: a deploy in the middle of orders', () => {
     await assert.rejects(() => replay(unpatched), DeterminismViolationError);
   }).timeout(240_000);
 
-  /** A worker of a build, which it is told by its environment as a deployment would. */
+  /** Creates a worker whose build ID comes from its environment, as in a deployment. */
   function builtAs(buildId: string, root?: string): Promise<Program> {
     return rig.another('worker', {
       env: buildOf(buildId),
@@ -144,12 +144,12 @@ describe('faults: a deploy in the middle of orders', () => {
     });
   }
 
-  /** Starts it, and makes its build the one that takes new orders and those that are open. */
+  /** Starts the worker and makes its build the current one for new and open orders. */
   async function startAs(worker: Program, buildId: string): Promise<void> {
     const { workflowService, options } = rig.temporal;
     const build = { namespace: options.namespace, deploymentName: DEPLOYMENT, buildId };
     await worker.start();
-    // Temporal learns of a build by its worker's first poll.
+    // Temporal registers a build at its worker's first poll.
     await until(() =>
       workflowService.setWorkerDeploymentCurrentVersion({ ...build, identity: 'test' }).then(
         () => true,
@@ -160,9 +160,9 @@ describe('faults: a deploy in the middle of orders', () => {
   }
 
   /**
-   * Whether all partitions of the task queue have learnt of the build, which they do later: until then the one before
-   * may get an order. They are asked themselves, as Temporal's account of them may say "in progress" for ever
-   * (temporalio/temporal#11842).
+   * Whether every partition of the task queue routes to the build. Partitions update with a delay,
+   * and until then the previous build can get an order. This queries each partition, because
+   * Temporal's summary can stay "in progress" forever (temporalio/temporal#11842).
    */
   async function isRoutedTo(buildId: string): Promise<boolean> {
     const { workflowService, options } = rig.temporal;

@@ -2,31 +2,31 @@ import { chmod, copyFile, readdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileOfPackage } from '../support/debian-package.js';
 
-/** For programs with threads, as Node has. */
+/** The multi-threaded variant, which Node needs. */
 const LIBRARY = 'libfaketimeMT.so.1';
 
-/** A clock of its own for a process, which a test sets while it runs. */
+/** A fake clock for a process. A test can set it while the process runs. */
 export interface Clock {
-  /** What the process has to be started with. */
+  /** The environment to start the process with. */
   readonly env: Readonly<Record<string, string>>;
-  /** @param offset as `faketime` takes it: `+25h`, `-90m`, `+0`. */
+  /** @param offset in the format of `faketime`: `+25h`, `-90m`, `+0`. */
   readonly set: (offset: string) => Promise<void>;
 }
 
 /**
- * Makes a clock that is right at first.
+ * Creates a clock that starts at the real time.
  *
- * @param folder of the clock's file, which the process must be able to enter.
- * @throws Error where libfaketime is missing and Debian's package of it can't be had.
+ * @param folder holds the clock's file. The process must have access to it.
+ * @throws Error if libfaketime is missing and its Debian package is unavailable.
  */
 export async function createClock(folder: string, name: string): Promise<Clock> {
   const library = join(folder, LIBRARY);
-  // Copied: the account of Postgres can't enter the cache folder of whoever runs the tests.
+  // Copy the library, because the Postgres user can't read the test user's cache folder.
   await copyFile(await findLibrary(), library);
   await chmod(library, 0o755);
   const file = join(folder, `clock-${name}`);
   const set = async (offset: string): Promise<void> => {
-    // Renamed: a process that looks meanwhile must not find half an offset.
+    // Write and rename, so that the process never reads a partial offset.
     await writeFile(`${file}.new`, `${offset}\n`, { mode: 0o644 });
     await rename(`${file}.new`, file);
   };
@@ -36,7 +36,7 @@ export async function createClock(folder: string, name: string): Promise<Clock> 
       LD_PRELOAD: library,
       FAKETIME_TIMESTAMP_FILE: file,
       FAKETIME_NO_CACHE: '1',
-      // A clock that is set does not change what time limits are measured by.
+      // Timeouts use the monotonic clock, which a real clock change does not affect.
       FAKETIME_DONT_FAKE_MONOTONIC: '1',
     },
     set,
@@ -46,7 +46,7 @@ export async function createClock(folder: string, name: string): Promise<Clock> 
 const findLibrary = (): Promise<string> =>
   fileOfPackage('libfaketime', (root) => findBelow(join(root, 'usr/lib')));
 
-/** In Debian's folders there is one of the machine's architecture in between. */
+/** Debian installs the library in a subfolder that is named after the architecture. */
 async function findBelow(folder: string): Promise<string | undefined> {
   for (const architecture of await readdir(folder).catch(() => [])) {
     const found = join(folder, architecture, 'faketime', LIBRARY);

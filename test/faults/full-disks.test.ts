@@ -39,10 +39,10 @@ describe('faults: a disk is full', () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  it('F21 says no false yes while the disk of the payment ledger is full, and recovers', async () => {
+  it('confirms no unpaid order while the payment ledger’s disk is full, and recovers', async () => {
     await payment.fill();
     const answers = [];
-    // Until the ledger needs a page that it can't have.
+    // Place orders until the ledger fails to allocate a page.
     for (let refused = false; !refused;) {
       const batch = await Promise.all(
         Array.from({ length: 10 }, () => rig.post(ORDER, { headers: { prefer: 'wait=2' } })),
@@ -66,7 +66,7 @@ describe('faults: a disk is full', () => {
     assert.equal(after.status, 201);
   }).timeout(240_000);
 
-  it('F22 takes no order that it can not start while the disk of Temporal is full, and recovers', async () => {
+  it('accepts no order that it cannot start while Temporal’s disk is full, and recovers', async () => {
     const before = await Promise.all(
       Array.from({ length: 5 }, () => rig.post(ORDER, { headers: ASYNC })),
     );
@@ -91,7 +91,7 @@ describe('faults: a disk is full', () => {
       assert.equal(status, 201);
       assert.ok(ids.has(String(json['orderId'])));
     }
-    // What was taken was started before it was answered, not by the retry.
+    // Each accepted order was started before its response, not by the retry.
     for (const { json, atMs } of answers.filter(({ status }) => status === 202)) {
       const workflow = rig.temporal.workflow.getHandle(String(json['sagaId']));
       assert.ok((await workflow.describe()).startTime.getTime() <= atMs);

@@ -11,7 +11,7 @@ import type { Program } from './program.js';
 import { sharedRig } from './rig.js';
 import type { Rig } from './rig.js';
 
-describe('faults: keys are raced, expire and are left alone', () => {
+describe('faults: idempotency keys race, expire or are abandoned', () => {
   let rig: Rig;
 
   before(async function () {
@@ -20,7 +20,7 @@ describe('faults: keys are raced, expire and are left alone', () => {
   });
   afterEach(() => rig.heal());
 
-  describe('with a time to live of one second, purged each second,', () => {
+  describe('with a TTL of one second and a purge every second,', () => {
     let api: Program & { readonly url: string };
     let worker: Program;
 
@@ -35,7 +35,7 @@ describe('faults: keys are raced, expire and are left alone', () => {
         rig.another('worker', { env }),
       ]);
       await Promise.all([api.start(), worker.start()]);
-      // A worker that has begun to poll makes its schedules next.
+      // A worker creates its schedules after it starts polling.
       await until(() =>
         purges().then(
           () => true,
@@ -56,13 +56,13 @@ describe('faults: keys are raced, expire and are left alone', () => {
       await until(async () => (await purges()) >= before + times);
     };
 
-    it('F32 purges no key whose order is under way, and replays a purged one as long as Temporal knows it', async () => {
+    it('purges no key of an open order, and replays a purged key while Temporal retains its workflow', async () => {
       const key = randomUUID();
       await rig.payment.faults([{ operation: 'charge', fault: 'hold' }]);
       await rig.post(ORDER, { key, api: api.url, headers: ASYNC });
       const { orderId } = await claimed(rig, key);
       await untilPurged(3);
-      // Looked at first: a request under a purged key writes the claim anew.
+      // Check this first, because a request with a purged key recreates the idempotency record.
       assert.equal(await claimRows(key), 1);
       const meanwhile = await rig.post(ORDER, { key, api: api.url });
       const other = await rig.post({ ...ORDER, amount: 1 }, { key, api: api.url });
@@ -80,7 +80,7 @@ describe('faults: keys are raced, expire and are left alone', () => {
       await assertBoughtOnce(rig, orderId);
     }).timeout(240_000);
 
-    it('F56 answers every request that races the purge of its key, with the same bytes', async () => {
+    it('returns the same bytes to every request that races the purge of its key', async () => {
       const keys = Array.from({ length: 4 }, () => randomUUID());
       const before = await purges();
       const texts = await Promise.all(
@@ -113,7 +113,7 @@ describe('faults: keys are raced, expire and are left alone', () => {
     }
   });
 
-  it('F53 leaves nothing of a request that broke off, and one order of one whose client went away', async () => {
+  it('stores nothing for a truncated request, and one order if the client disconnects after a complete one', async () => {
     const whole = (key: string): string => {
       const body = JSON.stringify(ORDER);
       return [
@@ -153,13 +153,14 @@ describe('faults: keys are raced, expire and are left alone', () => {
     assert.equal(left.rowCount, 0);
   }).timeout(240_000);
 
-  it('F54 holds neither a transaction nor a connection for clients that do not read', async () => {
+  it('holds neither a transaction nor a connection for clients that do not read', async () => {
     const order = await rig.post(ORDER, { headers: WAIT });
     const descriptors = async () => (await readdir(`/proc/${rig.roles.api.pid()}/fd`)).length;
     const before = await descriptors();
     const get = (path: string): string =>
       `GET ${path} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer demo-token\r\n\r\n`;
-    // An answer from the database, and a long one after it, so that what is not read fills every buffer.
+    // Pair a response from the database with a large one, so that the unread data fills every
+    // buffer.
     const pair = get(order.headers.get('location') ?? '') + get('/openapi.json');
     const sockets = await Promise.all(
       Array.from({ length: 50 }, async () => {
@@ -182,7 +183,7 @@ describe('faults: keys are raced, expire and are left alone', () => {
     await until(async () => (await descriptors()) <= before + 5);
   }).timeout(240_000);
 
-  it('F55 starts each order once when clients and the reconciler start forty at the same moment', async () => {
+  it('starts each of 40 orders once when clients race the reconciler', async () => {
     const keys = Array.from({ length: 40 }, () => randomUUID());
     await Promise.all([rig.links['api-temporal'].close(), rig.links['worker-temporal'].close()]);
     const refused = await Promise.all(keys.map((key) => rig.post(ORDER, { key })));
@@ -213,7 +214,9 @@ describe('faults: keys are raced, expire and are left alone', () => {
 
 const REUSED = '/problems/idempotency-key-reused';
 
-/** Waits until the other side has closed it too, hence has seen how far the request went. */
+/**
+ * Waits until the server closes the socket, which means that it has read the whole partial request.
+ */
 function closed(socket: Socket): Promise<void> {
   socket.resume();
   return new Promise((resolve) => socket.once('close', () => resolve()));

@@ -8,7 +8,7 @@ import { assertBoughtOnce, ASYNC, claimed, isStarted, ORDER, WAIT } from './orde
 import { sharedRig } from './rig.js';
 import type { Rig } from './rig.js';
 
-describe('faults: a role is killed, halted or stopped', () => {
+describe('faults: a process is killed, suspended or stopped', () => {
   let rig: Rig;
 
   before(async function () {
@@ -17,8 +17,8 @@ describe('faults: a role is killed, halted or stopped', () => {
   });
   afterEach(() => rig.heal());
 
-  it('F01 starts an order whose API was killed between claim and start, on a retry or by itself', async () => {
-    // The reconciler would start both before the retry comes.
+  it('starts an order, on a retry or unprompted, if the API died between the idempotency record and the workflow start', async () => {
+    // Otherwise the reconciler would start both orders before the retry.
     rig.roles.worker.halt();
     const [retriedKey, forgottenKey] = [randomUUID(), randomUUID()];
     rig.links['api-temporal'].disturb('swallow-requests');
@@ -44,7 +44,7 @@ describe('faults: a role is killed, halted or stopped', () => {
     }
   }).timeout(240_000);
 
-  it('F02 finds the workflow again whose start was never acknowledged to an API that died', async () => {
+  it('finds the workflow if the API died before Temporal acknowledged its start', async () => {
     const key = randomUUID();
     await rig.payment.faults([{ operation: 'charge', fault: 'hold' }]);
     rig.links['api-temporal'].disturb('swallow-replies');
@@ -69,7 +69,7 @@ describe('faults: a role is killed, halted or stopped', () => {
     await assertBoughtOnce(rig, orderId);
   }).timeout(240_000);
 
-  it('F03 replays the answer that was saved when the API died before it reached the client', async () => {
+  it('replays a stored response if the API died before the client received it', async () => {
     const key = randomUUID();
     rig.links['client-api'].disturb('swallow-replies');
     const lost = rig.post(ORDER, { key, headers: WAIT }).catch(() => undefined);
@@ -93,11 +93,12 @@ describe('faults: a role is killed, halted or stopped', () => {
     await assertBoughtOnce(rig, orderId);
   }).timeout(240_000);
 
-  it('F04 charges once when the worker is killed before its charge has left', async () => {
+  it('charges once when the worker is killed before the charge reaches the service', async () => {
     rig.links['worker-payment'].disturb('swallow-requests');
     const { json } = await rig.post(ORDER, { headers: ASYNC });
     const [orderId, workflowId] = [String(json['orderId']), String(json['sagaId'])];
-    // From there to the call it is some milliseconds, and a call that never arrives takes its whole time limit.
+    // The call follows the task's start within milliseconds, and a dropped call hangs until its
+    // timeout.
     await until(async () => {
       const { events } = await rig.temporal.workflow.getHandle(workflowId).fetchHistory();
       return events?.some((event) => Boolean(event.workflowTaskStartedEventAttributes)) ?? false;
@@ -112,7 +113,7 @@ describe('faults: a role is killed, halted or stopped', () => {
     await assertBoughtOnce(rig, orderId);
   }).timeout(240_000);
 
-  it('F10 charges once when a halted worker wakes up after another has done its work', async () => {
+  it('charges once when a suspended worker resumes after another has done its work', async () => {
     const second = await rig.another('worker');
     await rig.payment.faults([{ operation: 'charge', fault: 'hold' }]);
     const { json } = await rig.post(ORDER, { headers: ASYNC });
@@ -127,7 +128,8 @@ describe('faults: a role is killed, halted or stopped', () => {
     rig.roles.worker.goOn();
 
     assert.equal(status, 'confirmed');
-    // The one that woke up still works; what it went on with is in the books by then.
+    // The resumed worker must still work. Once it completes a new order, its stale call has reached
+    // the service too.
     await second.kill();
     const after = await retried(() => rig.post(ORDER, { headers: WAIT }));
     assert.equal(after.status, 201);
@@ -138,7 +140,7 @@ describe('faults: a role is killed, halted or stopped', () => {
     await assertBoughtOnce(rig, orderId);
   }).timeout(240_000);
 
-  it('F25 loses and doubles nothing when API and worker are stopped in turn under load', async () => {
+  it('loses and duplicates nothing when the API and the worker are stopped in turn under load', async () => {
     const clients = load(rig, 8);
     const exits = [];
     for (const role of ['api', 'worker'] as const) {

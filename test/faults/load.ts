@@ -4,18 +4,18 @@ import type { WireAnswer } from '../support/wire.js';
 import { ORDER, WAIT } from './orders.js';
 import type { Rig } from './rig.js';
 
-/** Clients that place one order after another, and repeat what was not answered. */
+/** Clients that place orders in a loop and retry failed requests. */
 export interface Load {
-  /** Every status that was seen, those of repeated requests too. */
+  /** Every status received, including those of retried requests. */
   readonly statuses: ReadonlySet<number>;
   readonly answers: readonly WireAnswer[];
-  /** Lets the clients come to an end. @returns the orders that were placed. */
+  /** Waits for the clients to finish. @returns the IDs of the placed orders. */
   readonly stop: () => Promise<readonly string[]>;
 }
 
 const going = new Set<() => void>();
 
-/** Lets the clients of a test that has failed go, or they would ask for ever. */
+/** Stops the clients of a failed test, which would otherwise run forever. */
 export function endLoads(): void {
   for (const leave of going) leave();
 }

@@ -6,24 +6,24 @@ import type { Rig } from './rig.js';
 
 const execute = promisify(execFile);
 
-/** A line that can be cut in silence. */
+/** A network link that can be cut silently. */
 export interface Cut {
-  /** Nothing gets through, and nobody is told: as with a pulled cable. */
+  /** Drops all packets without notifying either side, like a pulled cable. */
   readonly close: () => Promise<void>;
   readonly heal: () => Promise<void>;
-  /** Removes what was made for it. */
+  /** Removes the worker, the proxies and the namespace. */
   readonly remove: () => Promise<void>;
 }
 
 /**
- * Replaces the worker by one in a network of its own, with one cable to ours.
+ * Replaces the worker with one in its own network namespace, connected by a veth pair.
  *
- * @throws Error where network namespaces can't be made: that takes Linux, root and iproute2.
+ * @throws Error if network namespaces are unavailable. They need Linux, root and iproute2.
  */
 export async function workerBehindCable(rig: Rig): Promise<Cut> {
   const id = `os${process.pid}`;
   const [ours, theirs] = [`${id}a`, `${id}b`];
-  // Of 16,384 networks of four addresses, one by our pid: two test runs at a time get two.
+  // Pick one of 16,384 /30 subnets by PID, so that concurrent test runs do not collide.
   const block = process.pid % 16_384;
   const address = (host: number): string =>
     `10.231.${Math.floor(block / 64)}.${(block % 64) * 4 + host}`;
@@ -47,7 +47,7 @@ export async function workerBehindCable(rig: Rig): Promise<Cut> {
     await ip(`link set ${ours} up`);
     await ip(`-n ${id} addr add ${address(2)}/30 dev ${theirs}`);
     await ip(`-n ${id} link set ${theirs} up`);
-    // Where it shows its metrics.
+    // The worker serves its metrics on loopback.
     await ip(`-n ${id} link set lo up`);
 
     const link = async (port: number): Promise<TcpProxy> => {

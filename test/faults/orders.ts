@@ -16,7 +16,7 @@ export interface Claimed {
   readonly workflowId: string;
 }
 
-/** Waits until a key has an order, which is read from the database: no answer tells while the API is cut off. */
+/** Waits until a key has an order. Reads the database, because the API may be cut off. */
 export async function claimed(rig: Rig, key: string): Promise<Claimed> {
   let found: Claimed | undefined;
   await until(async () => {
@@ -42,19 +42,19 @@ export function isStarted(rig: Rig, workflowId: string): Promise<boolean> {
     );
 }
 
-/** Attempts that the order's pending activity has made. */
+/** The attempt number of the order's pending activity. */
 export async function attemptsOf(rig: Rig, workflowId: string): Promise<number> {
   const { raw } = await rig.temporal.workflow.getHandle(workflowId).describe();
   return raw.pendingActivities?.[0]?.attempt ?? 0;
 }
 
-/** Checks that an order was charged once and reserved once, by the ledgers. */
+/** Checks that the ledgers have exactly one charge and one reservation for the order. */
 export async function assertBoughtOnce(rig: Rig, orderId: string): Promise<void> {
   assert.deepEqual(await rig.payment.kinds(orderId), ['charge']);
   assert.deepEqual(await rig.inventory.kinds(orderId), ['reserve']);
 }
 
-/** Checks that an order holds what its status says: all, or nothing. */
+/** Checks that a confirmed order holds its money and stock, and that any other holds nothing. */
 export async function assertHolds(rig: Rig, orderId: string, status: string): Promise<void> {
   assert.deepEqual(await held(rig, orderId), status === 'confirmed' ? ALL : NOTHING);
 }

@@ -3,27 +3,27 @@ import { startChild } from '../../src/launcher/child.js';
 import type { Child, Exit } from '../../src/launcher/child.js';
 import { until } from '../support/until.js';
 
-/** A minute: above the roles' own hard exit, which says what kept them. */
+/** Longer than the processes' own shutdown timeout, which logs what blocked the shutdown. */
 const STOP_GRACE_MS = 60_000;
 
 export interface ProgramOptions {
-  /** A program, after what runs it where there is something. */
+  /** The executable, preceded by its wrapper command if it has one. */
   readonly command: readonly string[];
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly logFile: string;
-  /** Whether it is ready to serve, given what it wrote since it was started. */
+  /** Whether the process is ready, given its output since the last start. */
   readonly ready: (output: string) => Promise<boolean> | boolean;
 }
 
-/** A process that a test starts, kills, halts and starts again; nobody else does. */
+/** A process that a test starts, kills, suspends and restarts. It has no supervisor. */
 export interface Program {
   readonly pid: () => number;
   readonly running: () => boolean;
-  /** Starts it where it is not running, and waits until it is ready. */
+  /** Starts the process unless it is running, and waits until it is ready. */
   readonly start: (env?: Readonly<Record<string, string>>) => Promise<void>;
   readonly kill: () => Promise<void>;
-  /** Asks it to end. @returns how it ended. */
+  /** Sends SIGTERM and waits for the exit. */
   readonly stop: () => Promise<Exit>;
   readonly halt: () => void;
   readonly goOn: () => void;
@@ -46,7 +46,7 @@ export function createProgram(options: ProgramOptions): Program {
       const begun = await startChild({ command, args, logFile, env: { ...options.env, ...env } });
       child = begun;
       await until(async () => {
-        if (!begun.running()) throw new Error(`it ended:\n${await begun.output()}`);
+        if (!begun.running()) throw new Error(`The process exited:\n${await begun.output()}`);
         return options.ready(await begun.output());
       });
     },

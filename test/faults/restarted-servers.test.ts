@@ -10,7 +10,7 @@ import { sharedRig } from './rig.js';
 import type { Rig } from './rig.js';
 import { FAST, IMMEDIATE } from './servers.js';
 
-describe('faults: a server stops, or has no room for more', () => {
+describe('faults: a server stops or is overloaded', () => {
   let rig: Rig;
 
   before(async function () {
@@ -20,7 +20,7 @@ describe('faults: a server stops, or has no room for more', () => {
   afterEach(() => rig.heal());
 
   for (const name of ['orders', 'payment', 'inventory'] as const) {
-    it(`F11 loses and doubles nothing when the ${name} database stops at once, under load`, async () => {
+    it(`loses and duplicates nothing when the ${name} database stops abruptly under load`, async () => {
       const clients = load(rig, 8);
       await until(() => clients.answers.length > 8);
       await rig.databases[name].end(IMMEDIATE);
@@ -39,7 +39,7 @@ describe('faults: a server stops, or has no room for more', () => {
     }).timeout(240_000);
   }
 
-  it('F12 says that it is not ready while Postgres is down, takes nothing, and ends what was open', async () => {
+  it('reports not ready and accepts no order while Postgres is down, then finishes open orders', async () => {
     await rig.inventory.faults([{ operation: 'reserve', fault: 'hold' }]);
     const open = await rig.post(ORDER, { headers: ASYNC });
     const orderId = String(open.json['orderId']);
@@ -48,7 +48,7 @@ describe('faults: a server stops, or has no room for more', () => {
     await until(async () => (await rig.readiness()) === 503);
     await heal(rig);
     const refused = await rig.post(ORDER);
-    // The workflow is past its steps and tries to write its end.
+    // The workflow has finished its steps and is retrying the write of its outcome.
     await until(async () => {
       const { raw } = await rig.temporal.workflow.getHandle(String(open.json['sagaId'])).describe();
       return raw.pendingActivities?.some(({ attempt }) => (attempt ?? 0) >= 2) ?? false;
@@ -64,7 +64,7 @@ describe('faults: a server stops, or has no room for more', () => {
   }).timeout(240_000);
 
   for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
-    it(`F13 resumes open orders when Temporal is ended by ${signal} and started again`, async () => {
+    it(`resumes open orders when Temporal is stopped by ${signal} and restarted`, async () => {
       await rig.payment.faults([{ operation: 'charge', fault: 'hold' }]);
       const [open, undone] = await Promise.all([
         rig.post(ORDER, { headers: ASYNC }),
@@ -95,8 +95,8 @@ describe('faults: a server stops, or has no room for more', () => {
     }).timeout(240_000);
   }
 
-  it('F26 answers 200 clients, all of them, when each statement takes long and connections are few', async () => {
-    // All at once on one busy machine: no order is to be given up because its turn comes late.
+  it('responds to all 200 clients when statements are slow and connections are few', async () => {
+    // With 200 orders on one machine, an order can wait long for its turn. It must not time out.
     const patient = await rig.another('api', { env: { STEP_DEADLINE_MS: '600000' } });
     await patient.start();
     const post = (key: string) => rig.post(ORDER, { key, headers: ASYNC, api: patient.url });

@@ -16,7 +16,7 @@ import type { Server } from './servers.js';
 interface Placed {
   readonly key: string;
   readonly orderId: string;
-  /** The final answer, undefined of an order that is under way. */
+  /** The final response. Undefined while the order is open. */
   readonly text?: string;
 }
 
@@ -30,7 +30,7 @@ describe('faults: a backup is restored', () => {
   after(() => rig.stop());
   afterEach(() => rig.heal());
 
-  it('restores Postgres with Temporal ahead: rows are written anew, and open orders go on', async () => {
+  it('restores Postgres with Temporal ahead: rows are recreated, and open orders continue', async () => {
     const early = await finished(4);
     const orders = rig.databases.orders;
     await backup(orders, 'orders', FAST);
@@ -67,11 +67,11 @@ describe('faults: a backup is restored', () => {
     await assertSameAnswers([order!]);
   }).timeout(240_000);
 
-  it('restores Temporal with Postgres ahead: what was finished stays, what was open ends once', async () => {
+  it('restores Temporal with Postgres ahead: finished orders stay, and open orders end once', async () => {
     const atBackup = await heldAtCharge(3);
     const [cancelled] = atBackup.splice(0, 1);
     await backup(rig.temporalServer, 'temporal', 'SIGTERM');
-    // After the backup these end, one of them with its money given back.
+    // These orders end after the backup, one of them with a refund.
     await rig.send(`/orders/${cancelled!.orderId}/cancel`);
     await letGo();
     assert.equal(await ended(rig, cancelled!.orderId), 'cancelled');
@@ -87,14 +87,14 @@ describe('faults: a backup is restored', () => {
       assert.equal(await ended(rig, orderId), 'confirmed');
       await assertBoughtOnce(rig, orderId);
     }
-    // The runs of the backup begin where they stood, and follow what was decided since.
+    // The restored runs continue from the backup, and follow the outcomes stored since.
     await until(async () => (await running()) === 0);
     await assertHolds(rig, cancelled!.orderId, 'cancelled');
     for (const { orderId } of atBackup) await assertBoughtOnce(rig, orderId);
     await assertSameAnswers([...late, ...open]);
   }).timeout(240_000);
 
-  it('restores both with the ledgers ahead: undone by hand, an order of neither is charged once', async () => {
+  it('restores both with the ledgers ahead: a lost order that is compensated manually and retried is charged once', async () => {
     await Promise.all([
       backup(rig.databases.orders, 'orders', FAST),
       backup(rig.temporalServer, 'temporal', 'SIGTERM'),
@@ -159,7 +159,9 @@ describe('faults: a backup is restored', () => {
     await rig.payment.release();
   }
 
-  /** Every key gives the answer that its client had, or a final one where it had none. */
+  /**
+   * Checks that each key replays its client's response, or returns a final one if there was none.
+   */
   async function assertSameAnswers(orders: readonly Placed[]): Promise<void> {
     for (const { key, orderId, text } of orders) {
       const again = await retried(() => rig.post(ORDER, { key, headers: WAIT }));
@@ -173,7 +175,7 @@ describe('faults: a backup is restored', () => {
     return (await rig.temporal.workflow.count(query)).count;
   }
 
-  /** As docs/deployment.md says: stopped, copied, started. */
+  /** Stops the server, copies its data and restarts it, as docs/deployment.md describes. */
   async function backup(server: Server, name: string, signal: NodeJS.Signals): Promise<void> {
     await server.end(signal);
     await copy(server.data(), `${rig.folder}/backup-${name}`);
@@ -188,7 +190,7 @@ describe('faults: a backup is restored', () => {
   }
 });
 
-/** With owners and modes, as Postgres insists on them. */
+/** Preserves owners and modes, which Postgres requires. */
 async function copy(from: string, to: string): Promise<void> {
   await rm(to, { recursive: true, force: true });
   await promisify(execFile)('cp', ['--archive', from, to]);

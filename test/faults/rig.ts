@@ -20,7 +20,7 @@ import type { Program } from './program.js';
 import { databaseServer, FAST, temporalServer } from './servers.js';
 import type { DatabaseServer, Server } from './servers.js';
 
-/** Every line between two processes, named by who calls and who answers. */
+/** Every connection between two processes, named caller first. */
 export const LINKS = [
   'client-api',
   'api-postgres',
@@ -40,15 +40,15 @@ export type RoleName = (typeof ROLES)[number];
 type Environment = Readonly<Record<string, string>>;
 
 /**
- * Every process of an order, each started by the test, and every line between two of them through a TCP
- * proxy. Nobody but the test starts again what it has killed.
+ * The whole system, with a TCP proxy on every connection between two processes. There is no
+ * supervisor: a killed process stays down until the test restarts it.
  */
 export interface Rig {
   readonly links: Readonly<Record<LinkName, TcpProxy>>;
   readonly roles: Readonly<Record<RoleName, Program>>;
   readonly databases: Readonly<Record<'orders' | 'payment' | 'inventory', DatabaseServer>>;
   readonly temporalServer: Server;
-  /** Past every proxy, as are the probes and the pool: a test must see what it has cut off. */
+  /** This client, the pool and the probes bypass the proxies, so they work during a fault. */
   readonly temporal: Client;
   readonly ordersPool: pg.Pool;
   readonly payment: ServiceProbe;
@@ -58,30 +58,29 @@ export interface Rig {
   readonly get: (path: string, token?: string) => Promise<WireAnswer>;
   /** Status of `/readyz`. */
   readonly readiness: () => Promise<number>;
-  /** Base address of the API behind its proxy, which clients use. */
+  /** The base URL for clients. It goes through the API's proxy. */
   readonly apiUrl: string;
-  /** One more process of a role, not started yet. It listens on a free port. */
+  /** Creates another process on a free port, without starting it. */
   readonly another: (
     role: RoleName,
     options?: ProcessOptions,
   ) => Promise<Program & { readonly url: string }>;
   /** Runs `npm run migrate` of a build, by default the current one. */
   readonly migrate: (root?: string) => Promise<void>;
-  /** The environment of a role. */
   readonly environment: (role: RoleName) => Environment;
   readonly folder: string;
-  /** Ends all faults: every link, fault endpoint, server and role is as it was at first. */
+  /** Ends all faults: restores every link, clears injected faults and restarts what is down. */
   readonly heal: () => Promise<void>;
   readonly stop: () => Promise<void>;
 }
 
 interface ProcessOptions {
   readonly env?: Environment;
-  /** A command that runs the one that follows it, and becomes it. */
+  /** A wrapper command that execs the process. */
   readonly within?: readonly string[];
   /** The folder of another build. */
   readonly root?: string;
-  /** Another program than the role's own. */
+  /** Replaces the default entry point. */
   readonly script?: string;
 }
 
@@ -89,14 +88,16 @@ export interface RigOptions {
   /** The folder of the build that creates the schemas and runs the first processes. */
   readonly root?: string;
   readonly env?: Environment;
-  /** Servers that a test has made itself, in place of the rig's own. */
+  /** Servers that the test has started itself. They replace the rig's own. */
   readonly servers?: {
     readonly payment?: DatabaseServer;
     readonly temporal?: Server;
   };
 }
 
-/** Impatient but for its steps, which on a loaded machine must outlast what a test does in between. */
+/**
+ * Short timeouts, except for the step deadline: it must outlast a test's actions on a busy machine.
+ */
 const SETTINGS: Environment = {
   STEP_TIMEOUT_MS: '1000',
   STEP_DEADLINE_MS: '60000',
@@ -120,7 +121,7 @@ const SCRIPTS: Readonly<Record<RoleName, string>> = {
 let shared: Promise<Rig> | undefined;
 const rigs = new Set<Rig>();
 
-/** The rig of all tests that heal what they break. */
+/** Returns the rig shared by all tests that heal their own faults. */
 export function sharedRig(): Promise<Rig> {
   shared ??= startRig();
   return shared;
@@ -133,7 +134,7 @@ export async function stopRigs(): Promise<void> {
 export async function startRig(options: RigOptions = {}): Promise<Rig> {
   await stopStack();
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-faults-')));
-  // Where root runs the tests, Postgres runs as another user and must get through.
+  // If root runs the tests, Postgres runs as another user and needs to traverse this folder.
   await chmod(folder, 0o711);
   const own = options.servers;
   const [orders, payment, inventory, temporal] = await Promise.all([
@@ -277,14 +278,14 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
       await ordersPool.end();
       await connection.close();
       const programs = [...Object.values(roles), ...more].filter((one) => one.running());
-      // What is halted hears nothing; nothing is left to be drained.
+      // Use SIGKILL: a suspended process does not handle SIGTERM, and nothing needs draining.
       await Promise.all(programs.map((one) => one.kill()));
       await Promise.all([
         ...Object.values(databases).map((server) => server.end(FAST)),
         temporal.end('SIGTERM'),
         ...Object.values(links).map((link) => link.close()),
       ]);
-      // Where the account of Postgres can't enter our folder, its clusters are elsewhere.
+      // If the Postgres user can't access our folder, its clusters are elsewhere.
       const folders = [folder, ...Object.values(databases).map((one) => dirname(one.data()))];
       await Promise.all(folders.map((one) => rm(one, { recursive: true, force: true })));
     },
@@ -299,7 +300,7 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
   return rig;
 }
 
-/** The same database, behind a link. */
+/** Rewrites a database URL to go through a proxy. */
 function through(link: TcpProxy, url: string): string {
   const behind = new URL(url);
   behind.host = `${link.host}:${link.port}`;

@@ -1,4 +1,4 @@
-/** Process: one server whose data is on a disk of some megabytes, in a mount namespace of its own. */
+/** A process that runs one server with its data on a small tmpfs, in its own mount namespace. */
 import { execFile } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
@@ -20,7 +20,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   else if (line.startsWith('SIG')) await server.end(line as NodeJS.Signals);
   reply();
 }
-// Whoever asked is gone.
+// The parent process has closed stdin.
 await server.end(kind === 'temporal' ? 'SIGTERM' : FAST);
 process.exit(0);
 

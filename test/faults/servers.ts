@@ -12,33 +12,38 @@ import type { TemporalServer } from '../../src/launcher/temporal.js';
 import { temporalCli } from '../support/temporal.js';
 import { until } from '../support/until.js';
 
-/** A server that a test stops and starts again on the same port and data. */
+/** A server that a test can stop and restart with the same port and data. */
 export interface Server {
   readonly port: number;
-  /** Where its data is, while it is stopped as well. */
+  /** The data folder. Also valid while the server is stopped. */
   readonly data: () => string;
   readonly pid: () => number;
   readonly running: () => boolean;
   readonly start: () => Promise<void>;
-  /** Ends it by a signal, and waits. */
+  /** Sends the signal and waits for the exit. */
   readonly end: (signal: NodeJS.Signals) => Promise<void>;
 }
 
 export interface DatabaseServer extends Server {
   readonly url: () => string;
-  /** @param env added to its environment until it ends. */
+  /** @param env extra environment variables, for this run only. */
   readonly start: (env?: Readonly<Record<string, string>>) => Promise<void>;
 }
 
-/** What `pg_ctl stop -m immediate` sends: no checkpoint, no goodbye; the next start recovers from the log. */
+/**
+ * The signal of `pg_ctl stop -m immediate`. There is no checkpoint, so the next start recovers from
+ * the WAL.
+ */
 export const IMMEDIATE: NodeJS.Signals = 'SIGQUIT';
 /** What `pg_ctl stop -m fast` sends. */
 export const FAST: NodeJS.Signals = 'SIGINT';
 
-/** A minute: a server that has lost its disk may take its time. */
+/** A server whose disk is full can be slow to stop. */
 const STOP_GRACE_MS = 60_000;
 
-/** A Postgres of its own for one database, as services of other teams have it; without a schema. */
+/**
+ * Starts a separate Postgres server with one empty database, as another team's service would have.
+ */
 export async function databaseServer(folder: string, name: DatabaseName): Promise<DatabaseServer> {
   const dataDir = join(folder, `postgres-${name}`);
   await mkdir(dataDir, { mode: 0o711 });
@@ -83,7 +88,7 @@ interface Command {
   readonly gid: number;
 }
 
-/** How a process was started, from what the system knows of it. */
+/** Reads the command line and owner of a process from /proc. */
 async function commandOf(pid: number): Promise<Command> {
   const [words, { uid, gid }] = await Promise.all([
     readFile(`/proc/${pid}/cmdline`, 'utf8'),
@@ -93,7 +98,7 @@ async function commandOf(pid: number): Promise<Command> {
   return { command, args, uid, gid };
 }
 
-/** Whether Postgres takes a query: it listens sooner. */
+/** Whether Postgres accepts queries. It opens its port before it does. */
 async function answers(connectionString: string): Promise<boolean> {
   const client = new pg.Client({ connectionString });
   client.on('error', () => undefined);
@@ -116,7 +121,7 @@ function startAgain(
   return startChild({ ...command, env: { LC_ALL: 'C', ...env }, logFile, cwd: '/' });
 }
 
-/** A Temporal dev server that keeps its data on disk, as the embedded stack's does. */
+/** Starts a Temporal dev server that keeps its data on disk, like the local stack's. */
 export async function temporalServer(folder: string): Promise<Server> {
   const { path } = await temporalCli();
   const port = await freePort();

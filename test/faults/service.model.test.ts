@@ -9,11 +9,11 @@ import { assertHolds, ASYNC, ORDER, SOLD_OUT } from './orders.js';
 import { sharedRig } from './rig.js';
 import type { Rig, RoleName } from './rig.js';
 
-/** A run is some seconds on real processes: five by default; more by hand, as the seed is printed. */
+/** Each run takes seconds on real processes, so the default is low. Failures print their seed. */
 const RUNS = Number(process.env['MODEL_RUNS'] ?? 5);
 const MAX_COMMANDS = 12;
 
-/** What is ordered, and the final answers that it may have when nobody cancels it. */
+/** Each order body, and its final status if it is not cancelled. */
 const BODIES = {
   bought: { body: ORDER, status: 201 },
   declined: { body: { ...ORDER, paymentMethod: 'pm_declined' }, status: 402 },
@@ -21,11 +21,13 @@ const BODIES = {
 } as const;
 type BodyName = keyof typeof BODIES;
 
-/** What is known of a key: a set of allowed answers, not a copy of the product. */
+/**
+ * What the model knows about a key. It restricts the responses without reimplementing the product.
+ */
 interface KeyModel {
   readonly body: BodyName;
   isCancelled: boolean;
-  /** The final answer, once a client has had it. */
+  /** The final response, once a client has received it. */
   final?: string;
 }
 type Model = Map<number, KeyModel>;
@@ -64,7 +66,9 @@ class Post implements Command {
   toString = (): string => `Post(${this.#key}, ${this.#body}, ${JSON.stringify(this.#headers)})`;
 }
 
-/** Four at once, one of them with another body where the key is new: whichever comes first wins. */
+/**
+ * Sends four concurrent requests, one with a different body. If the key is new, the first one wins.
+ */
 class PostAtOnce implements Command {
   readonly #key: number;
   readonly #body: BodyName;
@@ -81,7 +85,7 @@ class PostAtOnce implements Command {
     const bodies = [this.#body, this.#body, other, this.#body];
     const answers = await Promise.all(bodies.map((body) => post(real, this.#key, body, LONG)));
     const won = bodies.find((_body, index) => answers[index]?.status !== 409);
-    assert.ok(won !== undefined || model.has(this.#key), 'one of them is let in');
+    assert.ok(won !== undefined || model.has(this.#key), 'one request is accepted');
     const known = model.get(this.#key) ?? { body: won!, isCancelled: false };
     model.set(this.#key, known);
     for (const [index, answer] of answers.entries()) {
@@ -109,7 +113,7 @@ class Cancel implements Command {
     );
     if (status === 409) {
       assert.equal(json['type'], '/problems/order-not-cancellable');
-      assert.equal(known.body, 'bought', 'only a confirmed order refuses it');
+      assert.equal(known.body, 'bought', 'only a confirmed order rejects a cancel');
     } else {
       assert.equal(status, 202);
       known.isCancelled = true;
@@ -151,10 +155,10 @@ class LoseAnswers implements Command {
     await service.faults([{ operation: this.#operation, fault: 'drop-after', times: 2 }]);
   }
 
-  toString = (): string => `LoseAnswers(${this.#operation})`;
+  toString = (): string => `LoseResponses(${this.#operation})`;
 }
 
-describe('faults: the service against a model of what it may answer', () => {
+describe('faults: the service against a model of its allowed responses', () => {
   let rig: Rig;
 
   before(async function () {
@@ -163,7 +167,7 @@ describe('faults: the service against a model of what it may answer', () => {
   });
   afterEach(() => rig.heal());
 
-  it('answers as it may, and holds what it says, through any requests, kills and lost answers', async () => {
+  it('returns allowed responses that match the ledgers, through random requests, kills and lost responses', async () => {
     const key = fc.nat({ max: 2 });
     const body = fc.constantFrom<BodyName>('bought', 'bought', 'declined', 'soldOut');
     const commands = fc.commands(
@@ -196,13 +200,13 @@ describe('faults: the service against a model of what it may answer', () => {
         await fc.asyncModelRun(() => ({ model, real }), list);
         await settle(model, real);
       }),
-      // What is printed on a failure repeats it; a minute of shrinking on real processes would find little.
+      // Skip shrinking, which is slow on real processes. The printed seed reproduces a failure.
       { numRuns: RUNS, seed, endOnFailure: true },
     );
   }).timeout(300_000);
 });
 
-/** Every order has ended, holds what its status says, and its key replays one answer. */
+/** Checks that every order ends, matches the ledgers and replays one response. */
 async function settle(model: Model, real: Real): Promise<void> {
   for (const [key, known] of model) {
     const orderId = real.orderIds.get(key)!;
@@ -226,24 +230,24 @@ function post(
   return retried(() => rig.post(BODIES[body].body, { key: keys[key]!, headers }));
 }
 
-/** Whether a key may answer so. */
+/** Asserts that the model allows this response for the key. */
 function accept(known: KeyModel, body: BodyName, { status, json, text }: WireAnswer): void {
   if (body !== known.body) {
     assert.deepEqual([status, json['type']], [409, '/problems/idempotency-key-reused']);
     return;
   }
   if (status === 202) {
-    assert.equal(known.final, undefined, 'what is final stays');
+    assert.equal(known.final, undefined, 'no 202 after a final response');
     return;
   }
   const isCancel = known.isCancelled && json['type'] === '/problems/order-cancelled';
   if (!isCancel) assert.equal(status, BODIES[body].status, text);
   known.final ??= `${status} ${text}`;
-  assert.equal(`${status} ${text}`, known.final, 'the same bytes for ever');
+  assert.equal(`${status} ${text}`, known.final, 'the final response never changes');
 }
 
 function noteOrder({ orderIds }: Real, key: number, { json }: WireAnswer): void {
   const orderId = String(json['orderId']);
-  assert.equal(orderIds.get(key) ?? orderId, orderId, 'one order a key');
+  assert.equal(orderIds.get(key) ?? orderId, orderId, 'one order per key');
   orderIds.set(key, orderId);
 }

@@ -5,29 +5,29 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { DatabaseServer, Server } from './servers.js';
 
-/** What the process of `server-on-small-disk.ts` answers to each line that it is sent. */
+/** The reply of `server-on-small-disk.ts` to each command. */
 export interface Reply {
   readonly port: number;
   readonly data: string;
   readonly pid: number;
   readonly running: boolean;
-  /** Undefined of a Temporal server. */
+  /** Undefined for a Temporal server. */
   readonly url?: string;
 }
 
 /** A server whose disk a test can fill. */
 export interface SmallDisk<T extends Server> {
   readonly server: T;
-  /** Takes all the space that is left. */
+  /** Uses up all free space. */
   readonly fill: () => Promise<void>;
   readonly free: () => Promise<void>;
   readonly remove: () => Promise<void>;
 }
 
 /**
- * Starts a server with its data on a disk of its own, in memory and of some megabytes.
+ * Starts a server with its data on a small in-memory disk.
  *
- * @throws Error where mount namespaces can't be made: that takes Linux, root and util-linux.
+ * @throws Error if mount namespaces are unavailable. They need Linux, root and util-linux.
  */
 export async function onSmallDisk(
   folder: string,
@@ -79,7 +79,7 @@ export async function onSmallDisk(
   };
   const first = await hear();
   last = first;
-  // The disk is mounted for that process alone, and seen through it by whoever is root.
+  // The mount exists only in that process's namespace. Root can reach it through /proc.
   const ballast = join(`/proc/${holder.pid}/root`, disk, 'ballast');
   return {
     server: {
@@ -96,7 +96,7 @@ export async function onSmallDisk(
       },
     },
     fill: async () => {
-      // In pieces, the smaller ones last: a write that does not fit leaves the rest of the space unused.
+      // Write large chunks, then small ones, because a write that does not fit leaves space unused.
       for (const bytes of [1_048_576, 4_096]) {
         while (await fits(ballast, bytes));
       }

@@ -3,7 +3,6 @@ import { createServer } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-/** An answer on its way back. */
 export interface HttpAnswer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
@@ -12,14 +11,14 @@ export interface HttpAnswer {
 
 export interface HttpCall {
   readonly path: string;
-  /** Delivers the call to the service, as often as it is called. */
+  /** Forwards the call to the service. Each invocation sends it again. */
   readonly deliver: () => Promise<HttpAnswer>;
 }
 
-/** A server in front of a service that a test can make repeat what it is asked and lie about what it is told. */
+/** A proxy in front of a service. A test can use it to duplicate calls and corrupt responses. */
 export interface Spoiler {
   readonly url: string;
-  /** Undefined lets everything through as it is. */
+  /** If undefined, calls and responses pass through unchanged. */
   spoil: ((call: HttpCall) => Promise<HttpAnswer>) | undefined;
   readonly close: () => Promise<void>;
 }

@@ -4,9 +4,9 @@ import { unreplayable } from '../support/replay.js';
 import { ORDER } from './orders.js';
 import { sharedRig } from './rig.js';
 
-/** Its file is the last one of the folder, so that it sees what all others left in the servers that they share. */
-describe('faults: whatever has befallen the orders so far', () => {
-  it('leaves each with a history that another worker can go on with', async () => {
+/** This file sorts last in the folder, so it sees the workflows of all tests on the shared rig. */
+describe('faults: after all earlier faults', () => {
+  it('every order has a history that replays', async () => {
     const rig = await sharedRig();
     const { json } = await rig.post(ORDER);
     await ended(rig, String(json['orderId']));
