@@ -9,14 +9,14 @@ import { sharedStack } from '../support/stack.js';
 import type { RunningStack, WireAnswer } from '../support/stack.js';
 import { until } from '../support/until.js';
 
-/** A number of the form of a card's, which no network publishes: what is found of it comes from here. */
+/** A valid card number that is not a published test number, so any match comes from this test. */
 const CARD = '4539578763621486';
 const SPACED_CARD = '4539 5787 6362 1486';
 const DASHED_CARD = '4539-5787-6362-1486';
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
 
-/** Marks that are put where a caller may write; a mark is found wherever its text is. */
+/** Unique strings for every input that a caller controls. The test searches for each one. */
 const MARKS = {
   user: `ada-${newKey()}@example.com, Ada L.`,
   key: `key-${newKey()}`,
@@ -34,7 +34,7 @@ const MARKS = {
   refusedCall: `refused-call-${newKey()}`,
   card: CARD,
   spacedCard: SPACED_CARD,
-  // As good as the number: there are few enough to try them all.
+  // A digest leaks the number too, because card numbers are few enough to brute-force.
   cardDigest: sha256(CARD),
   dashedCardDigest: sha256(DASHED_CARD),
   token: 'demo-token',
@@ -42,7 +42,9 @@ const MARKS = {
 } as const;
 type Mark = keyof typeof MARKS;
 
-/** The only places that a mark is meant for; what is in none of them is meant for none. */
+/**
+ * The only places where each marker may appear. A marker that is not listed must appear nowhere.
+ */
 const MEANT_FOR: Readonly<Partial<Record<Mark, readonly string[]>>> = {
   user: ['orders.orders.user_id'],
   key: ['orders.claims.idempotency_key'],
@@ -60,7 +62,7 @@ const MEANT_FOR: Readonly<Partial<Record<Mark, readonly string[]>>> = {
   callKey: ['payment.charges.charge_key', 'payment.idempotency_keys.key'],
 };
 
-describe('promise: nothing leaks', () => {
+describe('guarantee: nothing leaks', () => {
   let stack: RunningStack;
   let base: string;
   const refusals: string[] = [];
@@ -89,7 +91,7 @@ describe('promise: nothing leaks', () => {
     return answer;
   };
 
-  it('what callers write is found in the columns that are meant for it, and nowhere else', async () => {
+  it('stores caller input only in the columns that are meant for it', async () => {
     const orderId = await placeOrders();
     await sendRefused();
     await settleUndo();
@@ -102,7 +104,7 @@ describe('promise: nothing leaks', () => {
       Object.keys(MARKS).map((mark) => [mark, MEANT_FOR[mark as Mark] ?? []]),
     );
     assert.deepEqual(found, wanted);
-    // What is meant for the logs is found there, so the logs were searched.
+    // The order ID belongs in the logs. Finding it proves that they were searched.
     assert.ok(places.get('payment.log')?.includes(orderId));
   });
 
@@ -124,7 +126,7 @@ describe('promise: nothing leaks', () => {
     return orderId;
   }
 
-  /** Everything that is refused, with marks in all that it holds. */
+  /** Sends invalid requests with a marker in every part. */
   async function sendRefused(): Promise<void> {
     const key = MARKS.refusedKey;
     const marked = MARKS.refusedBody;
@@ -189,7 +191,10 @@ describe('promise: nothing leaks', () => {
     }
   }
 
-  /** The services stand for other teams; what they are sent beside a call is not theirs to keep either. */
+  /**
+   * The services represent other teams' systems. They must not store headers or rejected input
+   * either.
+   */
   async function callServices(): Promise<void> {
     const charge = (change: object, key: string): Promise<number> =>
       fetch(`http://127.0.0.1:${stack.env['PAYMENT_PORT'] ?? ''}/charges`, {
@@ -208,7 +213,7 @@ describe('promise: nothing leaks', () => {
     assert.equal(await charge({}, `${MARKS.refusedCall} x`), 400);
   }
 
-  /** A POST with a body for the orders' addresses, a GET for others. */
+  /** Sends a POST to a `/cancel` path, and a GET to any other. */
   async function fetchAs(
     token: string,
     path: string,
@@ -224,12 +229,12 @@ describe('promise: nothing leaks', () => {
   }
 });
 
-/** Every place that outlives a request, by name, with all that is in it. */
+/** Returns the contents of everything that outlives a request, by name. */
 async function everyPlace(
   stack: RunningStack,
   refusals: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
-  const places = new Map([['refusals', refusals.join('\n')]]);
+  const places = new Map([['rejections', refusals.join('\n')]]);
   for (const database of Object.keys(DATABASES) as (keyof typeof DATABASES)[]) {
     for (const [column, text] of await columnsOf(stack, database)) places.set(column, text);
   }
@@ -271,12 +276,12 @@ async function columnsOf(
   );
 }
 
-/** The histories of all workflows, and what lists and descriptions tell of them. */
+/** Returns the history, visibility record and description of every workflow. */
 async function workflowsOf(
   stack: RunningStack,
 ): Promise<{ readonly histories: string; readonly workflows: string }> {
   const { workflow, workflowService, options } = stack.temporal;
-  // Visibility lags, and a workflow that it does not list yet would not be searched.
+  // Visibility lags, and a workflow that is not listed yet would not be searched.
   const marked = 'select workflow_id as id from orders where user_id = $1';
   for (const { id } of await query<{ id: string }>(stack, 'orders', marked, [MARKS.user])) {
     await until(async () => (await workflow.count(`WorkflowId = '${id}'`)).count > 0);
@@ -297,7 +302,9 @@ async function workflowsOf(
   return { histories: histories.join('\n'), workflows: workflows.join('\n') };
 }
 
-/** Every text in a message, however deep. Payloads are bytes, and their JSON is text; `toJSON` would hide it. */
+/**
+ * Returns all text in a message, at any depth. Decodes payload bytes, which `toJSON` would hide.
+ */
 function textOf(value: unknown): string {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('utf8');
   if (typeof value === 'string') return value;
@@ -307,7 +314,7 @@ function textOf(value: unknown): string {
     .join('\n');
 }
 
-/** Where each mark is found, in order. */
+/** Returns the sorted places where each marker appears. */
 function findMarks(
   places: ReadonlyMap<string, string>,
 ): Readonly<Record<string, readonly string[]>> {

@@ -22,7 +22,7 @@ interface StepView {
   }[];
 }
 
-describe('promise: an order can be called off, and a stuck undo ended by a person', () => {
+describe('guarantee: an order can be cancelled, and an operator can end a stuck compensation', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -32,7 +32,7 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
   afterEach(() => heal(stack));
 
   for (const operation of ['charge', 'reserve'] as const) {
-    it(`cancels an order whose ${operation} is under way, twice as well as once`, async () => {
+    it(`cancels an order whose ${operation} is in flight, and accepts repeated cancels`, async () => {
       const service = operation === 'charge' ? stack.payment : stack.inventory;
       await service.faults([{ operation, fault: 'hold' }]);
       const accepted = await stack.post(ORDER, { headers: ASYNC });
@@ -51,7 +51,7 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
     });
   }
 
-  it('refuses to cancel a confirmed order, and an unknown one', async () => {
+  it('rejects the cancel of a confirmed order and of an unknown one', async () => {
     const { json } = await stack.post(ORDER);
     const path = `/orders/${String(json['orderId'])}/cancel`;
 
@@ -64,7 +64,7 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
     assert.equal(withBody.status, 400);
   });
 
-  it('cancels while Temporal is away, and undoes when it is back', async () => {
+  it('accepts a cancel while Temporal is down, and compensates when it is back', async () => {
     await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
     const accepted = await stack.post(ORDER, { headers: ASYNC });
     const orderId = String(accepted.json['orderId']);
@@ -76,8 +76,8 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
     assert.deepEqual(await held(stack, orderId), NOTHING);
   });
 
-  it('stays open, and shows it, while an undo fails, and ends when it heals', async () => {
-    // The reservation is made and never confirmed, so both steps are undone.
+  it('keeps an order open and flagged while a compensation fails, and ends it when the service recovers', async () => {
+    // The reservation succeeds but its response is lost, so both steps are compensated.
     await stack.inventory.faults([
       { operation: 'reserve', fault: 'drop-after' },
       { operation: 'release', fault: 'error-before', status: 503 },
@@ -89,7 +89,7 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
     await stack.send(`/orders/${orderId}/cancel`);
     const statusOf = async () => (await stack.get(`/orders/${orderId}`)).json['status'];
     await until(async () => (await statusOf()) === 'needs_attention');
-    // The other undo goes on.
+    // The other compensation still runs.
     await until(async () => (await stack.payment.kinds(orderId)).includes('refund'));
     assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve']);
 
@@ -100,7 +100,7 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
     assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve', 'release']);
   });
 
-  it('shows an undo that needs a person, retries it on a word, and says who asked', async () => {
+  it('shows a compensation that needs an operator, retries it on request, and records who asked', async () => {
     const orderId = await stuckOrder();
     const command = { step: 'payment', who: 'ada', why: 'the payment service is repaired' };
     assert.deepEqual(await held(stack, orderId), { money: 1_000, reservations: 0 });
@@ -127,7 +127,7 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
     );
   });
 
-  it('cancels an order that goes on, and comes to its end, after its cancel was taken', async () => {
+  it('cancels an order whose steps succeed after its cancel was accepted', async () => {
     await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
     const accepted = await stack.post(ORDER, { headers: ASYNC });
     const orderId = String(accepted.json['orderId']);
@@ -141,7 +141,7 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
     assert.deepEqual(await held(stack, orderId), NOTHING);
   });
 
-  it('ends an order whose undo a person has settled, and tells its client', async () => {
+  it('ends an order whose compensation an operator has resolved, and shows that to its client', async () => {
     const orderId = await stuckOrder();
 
     const answer = await stack.send(`/orders/${orderId}/undo/resolve`, {
@@ -158,7 +158,7 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
     assert.equal(payment.interventions?.[0]?.who, 'ops');
   });
 
-  it('takes a person at their word only with an operator token, and only for a stuck undo', async () => {
+  it('accepts a resolve only with an operator token, and only for a stuck compensation', async () => {
     const { json } = await stack.post(SOLD_OUT);
     const path = `/orders/${String(json['orderId'])}/undo/resolve`;
     const body = { step: 'payment', why: 'because' };
@@ -170,10 +170,10 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
     assert.deepEqual([asTenant.status, notStuck.status, noReason.status], [403, 409, 400]);
   });
 
-  it('takes no word on an order that has ended for one on the next order of its key', async () => {
+  it('does not apply the resolve of a finished order to the next order with its key', async () => {
     const earlier = String((await stack.post(SOLD_OUT)).json['orderId']);
     const later = await stuckOrder();
-    // As when a key is used again after its life: both orders have the workflow ID of the key.
+    // Simulate a key that is reused after it expired: both orders have the same workflow ID.
     await stack.ordersPool.query(
       `update orders set workflow_id = later.workflow_id from orders as later
        where orders.order_id = $1 and later.order_id = $2`,
@@ -191,7 +191,7 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
     assert.equal(await ended(stack, later), 'cancelled');
   });
 
-  /** An order that was sold out and whose refund fails until it needs a person. */
+  /** Places a sold-out order whose refund fails until it needs an operator. */
   async function stuckOrder(): Promise<string> {
     await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
     const accepted = await stack.post(SOLD_OUT, { headers: ASYNC });
@@ -200,7 +200,7 @@ describe('promise: an order can be called off, and a stuck undo ended by a perso
       const { json } = await stack.get(`/orders/${orderId}`);
       return json['status'] === 'needs_attention';
     });
-    // What an operator looks for in the Web UI.
+    // Operators use this query in the Web UI.
     await until(async () => {
       const query = `OrderStatus = 'needs_attention' and OrderId = '${orderId}'`;
       for await (const workflow of stack.temporal.workflow.list({ query })) {

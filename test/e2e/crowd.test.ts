@@ -7,11 +7,11 @@ import type { RunningStack, WireAnswer } from '../support/stack.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 
-/** 200 posts, ten a key, in every run; `CROWD=2000` for the size that the issue of a busy day has. */
+/** The number of requests, ten per key. Set `CROWD=2000` for a larger run. */
 const POSTS = Number(process.env['CROWD'] ?? 200);
 const KEYS = POSTS / 10;
 
-describe('promise: a crowd', () => {
+describe('guarantee: many concurrent requests', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -19,7 +19,7 @@ describe('promise: a crowd', () => {
     stack = await sharedStack();
   });
 
-  it('makes one order a key of a crowd of posts over two API processes', async () => {
+  it('creates one order per key from many concurrent requests to two API processes', async () => {
     const second = await stack.startApi();
     const keys = Array.from({ length: KEYS }, () => randomUUID());
     const order = { ...ORDER, userId: newKey() };
@@ -49,7 +49,7 @@ describe('promise: a crowd', () => {
       assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
       assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve']);
     }
-    // A second one of a key need not have been named in any answer.
+    // Count the rows, because a duplicate order might not appear in any response.
     const placed = await stack.ordersPool.query('select from orders where user_id = $1', [
       order.userId,
     ]);
@@ -58,7 +58,7 @@ describe('promise: a crowd', () => {
   }).timeout(300_000);
 });
 
-/** Repeats a post as a client must: after the time in Retry-After, until there is a final answer. */
+/** Retries a request after its Retry-After, as a client must, until the response is final. */
 async function untilFinal(
   post: () => Promise<WireAnswer>,
   seen: Map<string, number>,

@@ -8,7 +8,7 @@ import { until } from '../support/until.js';
 const ORDER = { userId: 'u1', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 
-describe('promise: a step that fails is undone exactly', () => {
+describe('guarantee: a failed order is compensated exactly', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -18,7 +18,7 @@ describe('promise: a step that fails is undone exactly', () => {
 
   afterEach(() => takeFaultsBack(stack));
 
-  it('refunds the charge once when the goods are sold out', async () => {
+  it('refunds the charge once when the items are sold out', async () => {
     const key = randomUUID();
     const answer = await stack.post(SOLD_OUT, { key });
     const again = await stack.post(SOLD_OUT, { key });
@@ -53,8 +53,8 @@ describe('promise: a step that fails is undone exactly', () => {
     assert.deepEqual(await stack.inventory.kinds(orderId), []);
   });
 
-  it('refunds once when the refund runs twice, and says that it skipped one', async () => {
-    // The first refund takes effect and its answer is lost, so the undo runs again.
+  it('refunds once when the refund runs twice, and logs that it skipped one', async () => {
+    // The first refund takes effect but its response is lost, so the compensation runs again.
     await stack.payment.faults([{ operation: 'refund', fault: 'drop-after', times: 1 }]);
 
     const answer = await stack.post(SOLD_OUT);
@@ -72,7 +72,10 @@ describe('promise: a step that fails is undone exactly', () => {
   });
 });
 
-/** None, unless a slow answer had it asked for again: the first call may then have gone through. */
+/**
+ * A rejected step is compensated only if a slow response caused a retry, because the first call may
+ * then have taken effect.
+ */
 function undoOfRefused(calls: readonly string[], step: 'charge' | 'reserve'): readonly string[] {
   if (calls.filter((one) => one === step).length < 2) return [];
   return [step === 'charge' ? 'refund' : 'release'];

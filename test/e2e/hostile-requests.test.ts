@@ -20,15 +20,15 @@ import { until } from '../support/until.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const WAITING = { headers: { prefer: 'wait=60' } };
-/** A tenant for what is refused: it must have nothing at the end. */
+/** The tenant for rejected requests. It must own nothing at the end. */
 const HOSTILE = 'hostile-token';
 
 const CONNECTIONS_AT_ONCE = 40;
-/** Where each request places an order: that many a machine has done in time, however slow. */
+/** Concurrency for requests that place orders. Even a slow machine finishes this many in time. */
 const ORDERS_AT_ONCE = 4;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
-/** One exchange of the corpus: what is sent, and all that is answered. */
+/** One case of the corpus: the bytes to send and all expected responses. */
 interface Exchange {
   readonly what: string;
   readonly request: Buffer;
@@ -37,7 +37,7 @@ interface Exchange {
   readonly options: Pick<RequestCase, 'end' | 'slow' | 'drip' | 'unfinished'>;
 }
 
-describe('promise: hostile requests', () => {
+describe('guarantee: hostile requests', () => {
   let stack: RunningStack;
   let port: number;
   const keysSent = new Map<string, string>();
@@ -58,7 +58,7 @@ describe('promise: hostile requests', () => {
     return { what, key, answers, options: request, request: requestOf(request, { key, token }) };
   };
 
-  /** Sends all, many at once. @returns what went otherwise than the corpus says. */
+  /** Sends the cases concurrently. @returns the differences from the corpus. */
   const sendAll = async (
     exchanges: readonly Exchange[],
     atOnce = CONNECTIONS_AT_ONCE,
@@ -83,18 +83,18 @@ describe('promise: hostile requests', () => {
       ...(drip === undefined ? {} : { drip }),
       untilClosed: unfinished === true || slow === true,
     });
-    // A 202 of an order that takes long on a busy machine is as good.
+    // On a busy machine, a slow order gets 202 instead of 201.
     const got = answers.map(nameOf).map((name) => (name === '202' ? '201' : name));
     if (!closed) return [`${sent.what}: ${got.join(', ')}, and left open`];
     const wanted = stayedOpen ? [...sent.answers, '200'] : sent.answers;
     if (got.join() !== wanted.join())
       return [`${sent.what}: ${got.join(', ')}, not ${wanted.join(', ')}`];
     return answers.flatMap((answer) =>
-      answer.body.includes(sent.key) ? [`${sent.what}: the key is in the answer`] : [],
+      answer.body.includes(sent.key) ? [`${sent.what}: the key is in the response`] : [],
     );
   };
 
-  /** Each request that places an order: its key, exactly as it is read, has one claim and one order. */
+  /** Counts the orders whose idempotency record has exactly one of these keys. */
   const ordersOf = async (keys: readonly string[]): Promise<number> => {
     const rows = await query<{ resource_id: string }>(
       stack,
@@ -106,7 +106,7 @@ describe('promise: hostile requests', () => {
     return rows.length;
   };
 
-  it('are each answered as the contract says, in step, while good orders go through', async () => {
+  it('get the documented responses in order, while valid orders succeed', async () => {
     const started = new Date();
     const keyCases = KEY_CASES.flatMap(({ what, values, refused, onTheWire }) =>
       refused === undefined
@@ -149,7 +149,7 @@ describe('promise: hostile requests', () => {
     await assertNothingOf(stack, 'hostile', started, keysSent);
   });
 
-  it('that are odd, but mean one thing, place one order each', async () => {
+  it('that are unusual but unambiguous place one order each', async () => {
     const token = 'demo-token';
     const requests = REQUEST_CASES.filter(({ accepted }) => accepted === true);
     const exchanges = requests.map((request) =>
@@ -170,7 +170,7 @@ describe('promise: hostile requests', () => {
     assert.equal(await ordersOf(keys), keys.length);
   });
 
-  it('bodies that are odd, but mean one thing, place one order each', async () => {
+  it('with unusual but unambiguous bodies place one order each', async () => {
     const bodies = BODY_CASES.filter(({ refused }) => refused === undefined);
     const keys = bodies.map(newKey);
 
@@ -182,7 +182,7 @@ describe('promise: hostile requests', () => {
       return `${body.what}: ${answers[0]?.status ?? 'nothing'}`;
     });
 
-    // Some ask for goods that are not there.
+    // Some bodies order items that are not in stock.
     assert.deepEqual(
       statuses.filter((status) => !/: (?:201|202|422)$/.test(status)),
       [],
@@ -191,7 +191,7 @@ describe('promise: hostile requests', () => {
   });
 });
 
-/** Status, and slug where it is a problem that is in order; otherwise what is wrong with it. */
+/** Returns the status, plus the slug of a valid problem or the defect of an invalid one. */
 function nameOf({ status, headers, body }: RawAnswer): string {
   if (status < 400) return String(status);
   if (!UUID.test(headers['x-request-id'] ?? '')) return `${status} without X-Request-Id`;
@@ -203,7 +203,10 @@ function nameOf({ status, headers, body }: RawAnswer): string {
   return `${status} ${String(problem['type']).replace('/problems/', '')}`;
 }
 
-/** No row, no workflow and no line of a ledger of this tenant, or of nobody, since `started`. */
+/**
+ * Checks that the tenant has no row or workflow, and that no ledger entry since `started` lacks an
+ * order.
+ */
 async function assertNothingOf(
   stack: RunningStack,
   tenant: string,
@@ -217,11 +220,11 @@ async function assertNothingOf(
     [tenant],
   );
   const kept = claims.map(({ idempotency_key: key }) => keysSent.get(key) ?? key);
-  assert.deepEqual(kept, [], 'claims');
+  assert.deepEqual(kept, [], 'idempotency records');
   const orders = await query(stack, 'orders', 'select from orders where tenant = $1', [tenant]);
   assert.equal(orders.length, 0, 'orders');
 
-  // The list of workflows lags: one that was started later is in it first.
+  // Visibility lags, so place one more order and wait until it is listed.
   const last = await stack.post(ORDER);
   const orderIds = new Set<string>();
   await until(async () => {

@@ -14,7 +14,7 @@ import { until } from '../support/until.js';
 
 const TOKEN = 'pm_ok';
 
-describe('a stack with one database behind PgBouncer, and encrypted payloads,', () => {
+describe('a stack with one database behind PgBouncer and with encrypted payloads', () => {
   let database: TestDatabase;
   let pgBouncer: Awaited<ReturnType<typeof startPgBouncer>>;
   let stack: RunningStack;
@@ -55,7 +55,7 @@ describe('a stack with one database behind PgBouncer, and encrypted payloads,', 
     order = idsOf(responses[0]!);
   });
 
-  it('leaves nothing on the sessions that PgBouncer lends to others', async () => {
+  it('leaves no state on the sessions that PgBouncer shares', async () => {
     const sql = `select (select count(*) from pg_prepared_statements) + (select count(*) from pg_listening_channels())
       + (select count(*) from pg_locks where locktype = 'advisory') as left, current_setting('statement_timeout') as timeout`;
 

@@ -9,7 +9,7 @@ const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 
 type Metrics = ReadonlyMap<string, number>;
 
-describe('promise: what happened can be counted', () => {
+describe('guarantee: metrics and logs report what happened', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -17,7 +17,7 @@ describe('promise: what happened can be counted', () => {
     stack = await sharedStack();
   });
 
-  it('counts each order, replay, conflict and undo once, at the process that saw it', async () => {
+  it('counts each order, replay, conflict and compensation once, in the process that handled it', async () => {
     const [before, paymentBefore] = await Promise.all([settled('PORT'), settled('PAYMENT_PORT')]);
     const key = randomUUID();
     const orderId = String((await stack.post(ORDER, { key })).json['orderId']);
@@ -26,7 +26,7 @@ describe('promise: what happened can be counted', () => {
     assert.equal((await stack.post(SOLD_OUT)).status, 422);
     assert.equal((await stack.post({ ...ORDER, paymentMethod: 'pm_declined' })).status, 402);
 
-    // The last order's client may have its answer before the worker hears that the outcome is saved.
+    // The client can get its response before the worker learns that the outcome is saved.
     let after: Metrics = before;
     const ended = 'order_saga_orders_ended_total{outcome="cancelled",reason="payment-declined"}';
     await until(async () => {
@@ -59,7 +59,7 @@ describe('promise: what happened can be counted', () => {
     );
     const charges = 'order_saga_service_calls_total{operation="charge",effect="true",status="201"}';
     assert.equal((paymentAfter.get(charges) ?? 0) - (paymentBefore.get(charges) ?? 0), 2);
-    // The SDK's own, of the worker in the same process.
+    // The SDK's metrics come from the worker in the same process.
     assert.ok([...after.keys()].some((series) => series.startsWith('temporal_')));
     const names = [...after.keys(), ...paymentAfter.keys()].join('\n');
     assert.deepEqual(
@@ -68,7 +68,7 @@ describe('promise: what happened can be counted', () => {
     );
   });
 
-  it('tells in one log line how an order ended', async () => {
+  it('logs the outcome of an order in one entry', async () => {
     const orderId = String((await stack.post(SOLD_OUT)).json['orderId']);
     const lines = async (): Promise<readonly Record<string, unknown>[]> =>
       (await stack.log('api'))
@@ -85,7 +85,10 @@ describe('promise: what happened can be counted', () => {
     assert.ok(typeof line['steps'] === 'object' && line['steps'] !== null);
   });
 
-  /** The metrics of a role once two reads count the same: an order is counted after its client has the answer. */
+  /**
+   * Reads a process's metrics until the counters stop changing. An order is counted after its
+   * response.
+   */
   async function settled(portVariable: string): Promise<Metrics> {
     const countsOf = (all: Metrics): string =>
       JSON.stringify([...all].filter(([series]) => /^order_saga_[a-z_]+_total\b/.test(series)));
@@ -98,7 +101,7 @@ describe('promise: what happened can be counted', () => {
     return last;
   }
 
-  /** The metrics of a role, by their series as they are written. */
+  /** Returns a process's metrics, keyed by name and labels. */
   async function metrics(portVariable: string): Promise<Metrics> {
     const response = await fetch(`http://127.0.0.1:${stack.env[portVariable] ?? ''}/metrics`);
     assert.equal(response.status, 200);

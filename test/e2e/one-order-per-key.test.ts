@@ -7,7 +7,7 @@ import { retried } from '../support/wire.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 
-describe('promise: one order a key', () => {
+describe('guarantee: one order per key', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -58,13 +58,13 @@ describe('promise: one order a key', () => {
     );
   });
 
-  it('answers a repeated request with the same bytes and a mark, and does nothing more', async () => {
+  it('replays the same bytes with Idempotent-Replayed for a repeated request, and makes no new call', async () => {
     const key = randomUUID();
     const first = await stack.post(ORDER, { key });
     const calls = () => stack.payment.calls(String(first.json['orderId']));
     const before = await calls();
 
-    // Equal as JSON: members in another order, white space, the key in quotes.
+    // The same request with reordered fields, extra whitespace and a quoted key.
     const again = await stack.post('{ "amount": 1000,\n "userId": "u1" }', { key: `"${key}"` });
 
     assert.deepEqual([again.status, again.text], [first.status, first.text]);
@@ -76,7 +76,7 @@ describe('promise: one order a key', () => {
     assert.deepEqual(await calls(), before);
   });
 
-  it('refuses another body under the same key, 1000 then 2000, and leaves the first order alone', async () => {
+  it('rejects a different amount under the same key, and leaves the first order unchanged', async () => {
     const key = randomUUID();
     const first = await stack.post(ORDER, { key });
 
@@ -93,7 +93,7 @@ describe('promise: one order a key', () => {
     );
   });
 
-  it('makes one order of 100 parallel posts of one key over two API processes', async () => {
+  it('creates one order from 100 parallel requests with one key to two API processes', async () => {
     const key = randomUUID();
     const order = { ...ORDER, userId: newKey() };
     const second = await stack.startApi();
@@ -117,12 +117,12 @@ describe('promise: one order a key', () => {
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
     const afterwards = await stack.post(order, { key, api: second });
     assert.deepEqual([afterwards.status, afterwards.text], [201, final[0]?.text]);
-    // A second one need not have been named in any answer.
+    // List the orders, because a duplicate might not appear in any response.
     const { json } = await stack.get(`/orders?userId=${order.userId}`);
     assert.equal((json['orders'] as readonly unknown[]).length, 1);
   });
 
-  it('answers all of 100 parallel posts with the one order when they ask to wait', async () => {
+  it('returns the same order to 100 parallel requests that ask to wait', async () => {
     const key = randomUUID();
 
     const answers = await Promise.all(
@@ -135,7 +135,7 @@ describe('promise: one order a key', () => {
     assert.equal(started.length, 1);
   });
 
-  it('lets one of two bodies have each key, however they are spelled and sent at once, for each tenant', async () => {
+  it('accepts one of two concurrent bodies per tenant and key, however they are encoded', async () => {
     const second = await stack.startApi();
     const keys = Array.from({ length: 8 }, () => randomUUID());
     const sendOne = async (key: string, token: string, index: number) => {
@@ -180,7 +180,7 @@ describe('promise: one order a key', () => {
     }
   });
 
-  it('takes a key of another tenant for another order', async () => {
+  it('creates a separate order when another tenant uses the same key', async () => {
     const key = randomUUID();
     const ours = await stack.post(ORDER, { key });
 
@@ -194,7 +194,7 @@ describe('promise: one order a key', () => {
     assert.equal((await stack.get(path, 'other-token')).status, 200);
   });
 
-  it('sells ten of ten to fifty buyers', async () => {
+  it('sells exactly the ten items in stock to fifty buyers', async () => {
     const sku = `TEN-${randomUUID()}`;
     await stack.inventory.json(`/stock/${sku}`, { method: 'PUT', body: '{"onHand":10}' });
 
@@ -224,7 +224,7 @@ describe('promise: one order a key', () => {
     ['without a token', { token: '' }],
     ['with a wrong token', { token: 'demo-tokem' }],
   ] as const) {
-    it(`refuses a request ${name}, and leaves nothing behind`, async () => {
+    it(`rejects a request ${name}, and stores nothing`, async () => {
       const before = await rows();
 
       const answer = await stack.post(ORDER, options);
@@ -239,7 +239,7 @@ describe('promise: one order a key', () => {
     });
   }
 
-  /** How many claims and orders there are, of anybody. */
+  /** Counts the idempotency records and orders of all tenants. */
   async function rows(): Promise<readonly unknown[]> {
     const counted = await stack.ordersPool.query<object>(
       'select (select count(*) from claims) as claims, (select count(*) from orders) as orders',

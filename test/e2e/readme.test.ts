@@ -34,7 +34,7 @@ describe('the README', function () {
     ]);
   });
 
-  // Each test goes on where the one before it stopped.
+  // Each test depends on the previous one.
   describe('pasted into a shell', () => {
     let stack: RunningStack;
     let first = '';

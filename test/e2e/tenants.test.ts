@@ -9,7 +9,7 @@ import type { RunningStack, WireAnswer } from '../support/stack.js';
 import { until } from '../support/until.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
-describe('promise: tenants', () => {
+describe('guarantee: tenants', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -18,7 +18,7 @@ describe('promise: tenants', () => {
   });
   afterEach(() => heal(stack));
 
-  /** Runs the command as `npm run clients` does, beside the stack. @returns what it wrote. */
+  /** Runs `npm run clients` against the stack. @returns its output. */
   const clients = async (...args: string[]): Promise<string> => {
     const { PATH = '', DATA_DIR = '' } = stack.env;
     const { stdout } = await promisify(execFile)(
@@ -29,7 +29,7 @@ describe('promise: tenants', () => {
     return stdout.trim();
   };
 
-  it('a client that is added places orders at once, and none within seconds of being revoked', async () => {
+  it('a new client can place orders immediately, and is rejected within seconds of being revoked', async () => {
     const name = `t-${randomUUID()}`;
     const token = await clients('add', name);
     const key = randomUUID();
@@ -39,7 +39,7 @@ describe('promise: tenants', () => {
     const placed = await stack.post(ORDER, { key, token });
     const fresh = await clients('rotate', name);
     const again = await stack.post(ORDER, { key, token: fresh });
-    // Each by itself: a client that is revoked has no token left that could still be good.
+    // Check the rotation before the revocation, which would invalidate both tokens.
     await untilRefused(token);
     await clients('revoke', name);
     await untilRefused(fresh);
@@ -49,10 +49,10 @@ describe('promise: tenants', () => {
     assert.deepEqual(await stack.payment.kinds(String(placed.json['orderId'])), ['charge']);
   });
 
-  it('the command says what is wrong, and exits 1 or 2', async () => {
+  it('the clients command explains an error, and exits with 1 or 2', async () => {
     const failed = async (...args: string[]): Promise<[number, string]> => {
       const error = await clients(...args).then(
-        () => assert.fail('it went through'),
+        () => assert.fail('the command succeeded'),
         (thrown: unknown) => thrown as { code: number; stdout: string; stderr: string },
       );
       assert.equal(error.stdout, '');
@@ -70,8 +70,8 @@ describe('promise: tenants', () => {
     );
   });
 
-  it('another tenant’s order is an unknown order, byte for byte, at every address', async () => {
-    // Open, so that a cancel would change it.
+  it('another tenant’s order gets the same response as an unknown order, on every route', async () => {
+    // Keep the order open, so that a cancel would change it.
     await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
     const placed = await stack.post(ORDER, { headers: { prefer: 'respond-async' } });
     const theirs = String(placed.json['orderId']);
@@ -97,7 +97,7 @@ describe('promise: tenants', () => {
   });
 });
 
-/** What an answer tells, without what every answer has of its own. */
+/** Returns a response without its date and request ID. */
 function told({ status, text, headers, json }: WireAnswer) {
   const requestId = String(json['requestId']);
   const all = Object.fromEntries(headers);

@@ -14,7 +14,7 @@ import type { PostOptions } from '../support/wire.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
-/** What the trace of an order that was kept has at least, when all of it has come. */
+/** The spans that the complete trace of a confirmed order must have. */
 const KEPT = ['POST /orders', 'RunWorkflow:placeOrder', 'ledger: charge', 'ledger: reserve'];
 
 interface Placed {
@@ -24,10 +24,10 @@ interface Placed {
 }
 
 for (const { what, splitRoles, api, worker } of [
-  { what: 'API and worker in one', splitRoles: 'off', api: 'app', worker: 'app' },
-  { what: 'API and worker apart', splitRoles: 'on', api: 'api', worker: 'worker' },
+  { what: 'API and worker in one process', splitRoles: 'off', api: 'app', worker: 'app' },
+  { what: 'API and worker in separate processes', splitRoles: 'on', api: 'api', worker: 'worker' },
 ]) {
-  describe(`promise: one trace tells one order, ${what}`, () => {
+  describe(`guarantee: one trace covers one order, ${what}`, () => {
     let collector: Collector;
     let stack: RunningStack;
 
@@ -37,10 +37,10 @@ for (const { what, splitRoles, api, worker } of [
       stack = await startStack({
         SPLIT_ROLES: splitRoles,
         OTEL_EXPORTER_OTLP_ENDPOINT: collector.url,
-        // Sent each 50 ms, not each 5 s.
+        // Export every 50 ms instead of every 5 s.
         OTEL_BSP_SCHEDULE_DELAY: '50',
       });
-      // The first order opens every connection, and may need a second attempt for it.
+      // Warm up: the first order opens every connection, which can cause a retry.
       await stack.post(SOLD_OUT);
     });
 
@@ -49,7 +49,7 @@ for (const { what, splitRoles, api, worker } of [
       await collector.stop();
     });
 
-    /** A test of what is the same whether API and worker are one process or two. */
+    /** Declares a test that does not depend on the process layout, so it runs only once. */
     const itInOne = (title: string, test: () => Promise<void>): void => {
       if (splitRoles === 'off') it(title, test);
     };
@@ -91,7 +91,7 @@ for (const { what, splitRoles, api, worker } of [
       assert.deepEqual(trace.failed(), []);
     });
 
-    it('shows an attempt whose answer was lost, and the one that got it', async () => {
+    it('shows the attempt whose response was lost, and the one that succeeded', async () => {
       await stack.payment.faults([{ operation: 'charge', fault: 'drop-after', times: 1 }]);
       const { trace } = await place(ORDER, 201, [...KEPT, 'ledger: charge']);
 
@@ -104,7 +104,7 @@ for (const { what, splitRoles, api, worker } of [
       assert.ok(failed.includes(`${worker} RunActivity:chargePayment`), failed.join());
     });
 
-    itInOne('begins a trace where a client sends none, or none that can be read', async () => {
+    itInOne('starts a trace if the client’s traceparent is missing or invalid', async () => {
       const headers = [{}, { traceparent: 'none' }, { traceparent: `00-${'0'.repeat(32)}-1-01` }];
       for (const sent of headers) {
         const { json } = await stack.post(ORDER, { headers: sent });
@@ -114,7 +114,7 @@ for (const { what, splitRoles, api, worker } of [
       }
     });
 
-    itInOne('leaves an order out whose client says that it is not sampled', async () => {
+    itInOne('does not trace an order whose traceparent is not sampled', async () => {
       const traceId = randomBytes(16).toString('hex');
       const headers = { traceparent: `00-${traceId}-${randomBytes(8).toString('hex')}-00` };
       assert.equal((await stack.post(ORDER, { headers })).status, 201);
@@ -123,47 +123,52 @@ for (const { what, splitRoles, api, worker } of [
       assert.ok(!collector.received().includes(traceId));
     });
 
-    itInOne('tells neither the collector nor a history what a client sent', async () => {
-      const marks = {
-        user: `user-${newKey()}`,
-        key: `key-${newKey()}`,
-        sku: `sku-${newKey()}`,
-        paymentMethod: `pm-${newKey()}`,
-        header: `header-${newKey()}`,
-        address: `address-${newKey()}`,
-      };
-      const items = [{ sku: marks.sku, quantity: 1 }];
-      await stack.inventory.json(`/stock/${marks.sku}`, { method: 'PUT', body: '{"onHand":5}' });
-      const headers = {
-        'user-agent': marks.header,
-        baggage: `a=${marks.header}`,
-        tracestate: `a=${marks.header}`,
-        'x-request-id': marks.header,
-      };
-      const options = { key: marks.key, headers };
-      const order = { ...ORDER, userId: marks.user, items };
-      const { sagaId } = await place(order, 201, KEPT, options);
-      await place({ ...order, paymentMethod: marks.paymentMethod }, 402, ['ledger: charge']);
-      const unknown = await stack.get(`/orders/${marks.address}?a=${marks.address}`);
-      assert.equal(unknown.status, 400);
-      await place(ORDER, 201, KEPT);
+    itInOne(
+      'keeps client input out of spans, and client headers and IDs out of the history',
+      async () => {
+        const marks = {
+          user: `user-${newKey()}`,
+          key: `key-${newKey()}`,
+          sku: `sku-${newKey()}`,
+          paymentMethod: `pm-${newKey()}`,
+          header: `header-${newKey()}`,
+          address: `address-${newKey()}`,
+        };
+        const items = [{ sku: marks.sku, quantity: 1 }];
+        await stack.inventory.json(`/stock/${marks.sku}`, { method: 'PUT', body: '{"onHand":5}' });
+        const headers = {
+          'user-agent': marks.header,
+          baggage: `a=${marks.header}`,
+          tracestate: `a=${marks.header}`,
+          'x-request-id': marks.header,
+        };
+        const options = { key: marks.key, headers };
+        const order = { ...ORDER, userId: marks.user, items };
+        const { sagaId } = await place(order, 201, KEPT, options);
+        await place({ ...order, paymentMethod: marks.paymentMethod }, 402, ['ledger: charge']);
+        const unknown = await stack.get(`/orders/${marks.address}?a=${marks.address}`);
+        assert.equal(unknown.status, 400);
+        await place(ORDER, 201, KEPT);
 
-      const received = collector.received();
-      const secrets = [...Object.values(marks), 'demo-token', 'ops-token', 'keyDigest', 'pm_ok'];
-      assert.deepEqual(
-        secrets.filter((secret) => received.includes(secret)),
-        [],
-      );
-      const history = historyToJSON(await stack.temporal.workflow.getHandle(sagaId).fetchHistory());
-      assert.ok(history.includes('_tracer-data'));
-      const carried = [marks.header, marks.key, marks.user].map((mark) => [
-        mark,
-        Buffer.from(mark).toString('base64').slice(0, 24),
-      ]);
-      assert.ok(!carried.flat().some((mark) => history.includes(mark)));
-    });
+        const received = collector.received();
+        const secrets = [...Object.values(marks), 'demo-token', 'ops-token', 'keyDigest', 'pm_ok'];
+        assert.deepEqual(
+          secrets.filter((secret) => received.includes(secret)),
+          [],
+        );
+        const history = historyToJSON(
+          await stack.temporal.workflow.getHandle(sagaId).fetchHistory(),
+        );
+        assert.ok(history.includes('_tracer-data'));
+        const carried = [marks.header, marks.key, marks.user].map((mark) => [
+          mark,
+          Buffer.from(mark).toString('base64').slice(0, 24),
+        ]);
+        assert.ok(!carried.flat().some((mark) => history.includes(mark)));
+      },
+    );
 
-    itInOne('traces no round of the reconciler, and no question', async () => {
+    itInOne('traces neither reconciler runs nor Temporal queries', async () => {
       const { orderId } = await place(ORDER, 201, KEPT);
       await stack.get(`/orders/${orderId}`);
       const schedule = stack.temporal.schedule.getHandle('reconcileOrders-orders');
@@ -182,7 +187,7 @@ for (const { what, splitRoles, api, worker } of [
       assert.deepEqual(others, []);
     });
 
-    it('names its trace in the line that tells the end of an order', async () => {
+    it('includes the trace ID in the log entry for the end of an order', async () => {
       const { trace, orderId } = await place(ORDER, 201, KEPT);
       const lines = async (): Promise<readonly Record<string, unknown>[]> =>
         (await stack.log('worker'))
@@ -194,7 +199,7 @@ for (const { what, splitRoles, api, worker } of [
       assert.equal((await lines())[0]?.['trace_id'], trace.traceId);
     });
 
-    itInOne('goes on with an order in a worker that is traced and in one that is not', async () => {
+    itInOne('replays a traced order with and without tracing', async () => {
       for (const [body, status] of [
         [ORDER, 201],
         [SOLD_OUT, 422],
@@ -227,7 +232,7 @@ for (const { what, splitRoles, api, worker } of [
         );
     }
 
-    /** Places an order within a span of the client's, and waits until so much of its trace has come. */
+    /** Places an order inside a client span, and waits until the named spans have arrived. */
     async function place(
       body: object,
       status: number,
@@ -245,7 +250,7 @@ for (const { what, splitRoles, api, worker } of [
       const spans = () => collector.spans().filter((span) => span.traceId === traceId);
       await until(() => {
         const seen = spans().map(({ name }) => name);
-        // Spans come in batches, a child's perhaps before its parent's.
+        // Spans arrive in batches, so a child can arrive before its parent.
         const known = new Set([undefined, client, ...spans().map(({ spanId }) => spanId)]);
         return (
           names.every((name) => timesOf(name, seen) >= timesOf(name, names)) &&

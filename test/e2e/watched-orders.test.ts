@@ -7,7 +7,7 @@ import { until } from '../support/until.js';
 
 const SOLD_OUT = { userId: 'u1', amount: 1_000, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 
-describe('promise: an order can be watched to its end', () => {
+describe('guarantee: an order can be watched to its end', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -20,7 +20,7 @@ describe('promise: an order can be watched to its end', () => {
     ['is stopped', 'SIGTERM'],
     ['is killed', 'SIGKILL'],
   ] as const) {
-    it(`goes on where it was when the API ${what} under an open stream`, async () => {
+    it(`resumes the stream when the API ${what} while it is open`, async () => {
       await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
       const accepted = await stack.post(SOLD_OUT, { headers: { prefer: 'respond-async' } });
       const location = accepted.headers.get('location') ?? '';
@@ -47,7 +47,7 @@ describe('promise: an order can be watched to its end', () => {
     }).timeout(180_000);
   }
 
-  /** An operator's word, which gets through once the API has found Temporal again. */
+  /** Retries an operator's resolve until the API has reconnected to Temporal. */
   const resolve = (location: string) =>
     until(async () => {
       const body = { step: 'payment', why: 'refunded by bank transfer' };
