@@ -7,7 +7,7 @@ import { until } from '../../support/until.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 
-describe('promise: a cancelled workflow is undone or confirmed, never between', () => {
+describe('guarantee: a cancelled workflow is either fully compensated or confirmed', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -17,7 +17,7 @@ describe('promise: a cancelled workflow is undone or confirmed, never between', 
   afterEach(() => takeFaultsBack(stack));
 
   for (const operation of ['charge', 'reserve'] as const) {
-    it(`undoes an order that is cancelled while its ${operation} is under way, and bars a late one`, async () => {
+    it(`compensates an order that is cancelled while its ${operation} is in flight, and blocks the late call`, async () => {
       const service = operation === 'charge' ? stack.payment : stack.inventory;
       await service.faults([{ operation, fault: 'hold' }]);
       const accepted = await stack.post(ORDER, { headers: { prefer: 'respond-async' } });
@@ -36,7 +36,7 @@ describe('promise: a cancelled workflow is undone or confirmed, never between', 
     });
   }
 
-  it('undoes what a worker had called that died, where a cancel comes before it is called again', async () => {
+  it('compensates the calls of a dead worker if the cancel arrives before their retry', async () => {
     await stack.inventory.faults([{ operation: 'reserve', fault: 'hold' }]);
     const accepted = await stack.post(ORDER, { headers: { prefer: 'respond-async' } });
     const orderId = String(accepted.json['orderId']);
@@ -51,7 +51,7 @@ describe('promise: a cancelled workflow is undone or confirmed, never between', 
     assert.deepEqual(await held(stack, orderId), { money: 0, reservations: 0 });
   });
 
-  it('finishes an undo that a second cancel meets', async () => {
+  it('finishes a compensation that is cancelled twice', async () => {
     await stack.payment.faults([{ operation: 'refund', fault: 'error-before' }]);
     const accepted = await stack.post(
       { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] },
@@ -65,7 +65,8 @@ describe('promise: a cancelled workflow is undone or confirmed, never between', 
     await takeFaultsBack(stack);
 
     assert.equal(await ended(stack, orderId), 'cancelled');
-    // Of a workflow that gives its undo up, a repair would do the rest.
+    // The workflow itself must complete. If it abandoned the compensation, a repair would hide
+    // that.
     await stack.temporal.workflow.result(String(accepted.json['sagaId']));
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
   });

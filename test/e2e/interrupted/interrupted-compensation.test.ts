@@ -19,7 +19,7 @@ const INTERRUPTIONS: Record<string, (client: Client, workflowId: string) => Prom
   deleted: deleteWorkflow,
 };
 
-describe('promise: an operator cannot lose or double a refund', () => {
+describe('guarantee: an operator cannot lose or double a refund', () => {
   let stack: RunningStack;
 
   before(async () => {

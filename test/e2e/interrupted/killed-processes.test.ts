@@ -11,7 +11,7 @@ import type { SeenCall } from '../../support/wire.js';
 const ORDER = { userId: 'u1', amount: 1_000 };
 const WAIT = { prefer: 'wait=60' };
 
-describe('promise: nothing is answered 2xx that is not started', () => {
+describe('guarantee: a 2xx response means that the order has started', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -19,16 +19,16 @@ describe('promise: nothing is answered 2xx that is not started', () => {
     stack = await impatientStack();
   });
 
-  it('answers 503 while Temporal is away, keeps the claim, and starts it on the next request', async () => {
+  it('returns 503 while Temporal is down, keeps the idempotency record, and starts the order on the next request', async () => {
     await answersUnavailableThenStarts(stack);
   }).timeout(180_000);
 
-  it('answers 503 while Postgres is away, and takes the order when it is back', async () => {
+  it('returns 503 while Postgres is down, and accepts the order when it is back', async () => {
     const { key, refused } = await stack.whileGone('postgres', async () => {
       for (;;) {
         const options = { key: randomUUID(), headers: { prefer: 'respond-async' } };
         const answer = await stack.post(ORDER, options);
-        // Its last backends may answer for some milliseconds more.
+        // Postgres backends can keep responding for a few milliseconds after the kill.
         if (answer.status !== 202) return { key: options.key, refused: answer };
       }
     });
@@ -42,18 +42,18 @@ describe('promise: nothing is answered 2xx that is not started', () => {
   }).timeout(180_000);
 });
 
-describe('promise: a process may be killed at any line', () => {
+describe('guarantee: a process can be killed at any point', () => {
   let stack: RunningStack;
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    // As `npm start` runs it: API and worker are one process and die together.
+    // As with `npm start`, the API and the worker are one process and die together.
     stack = await startStack({ SPLIT_ROLES: 'off' });
   });
   after(() => stack.stop());
   afterEach(() => takeFaultsBack(stack));
 
-  it('charges once when the worker dies while a charge is answered late', async () => {
+  it('charges once when the worker dies while the response to a charge is delayed', async () => {
     await stack.payment.faults([{ operation: 'charge', fault: 'delay-after', delayMs: 60_000 }]);
     const isCharging = await newCallUnderWay('payment');
     const key = randomUUID();
@@ -64,20 +64,20 @@ describe('promise: a process may be killed at any line', () => {
 
     const { status, headers, json } = await answer;
     assert.equal(status, 201);
-    // API and worker died as one, and the client asked again.
+    // The API died with the worker, so the client retried.
     assert.equal(headers.get('idempotent-replayed'), 'true');
     const orderId = String(json['orderId']);
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
     assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve']);
-    assert.ok((await stack.payment.calls(orderId)).length >= 2, 'the charge was asked for again');
+    assert.ok((await stack.payment.calls(orderId)).length >= 2, 'the charge was retried');
   }).timeout(180_000);
 
-  it('answers 503 while Temporal stands, and starts the claim on the next request', async () => {
+  it('returns 503 while Temporal is suspended, and starts the order on the next request', async () => {
     await answersUnavailableThenStarts(stack);
   }).timeout(180_000);
 
   for (const role of ['payment', 'inventory'] as const) {
-    it(`has one effect when ${role} dies between its commit and its answer`, async () => {
+    it(`has one effect when ${role} dies between its commit and its response`, async () => {
       const operation = role === 'payment' ? 'charge' : 'reserve';
       await stack[role].faults([{ operation, fault: 'delay-after', delayMs: 60_000 }]);
       const isUnderWay = await newCallUnderWay(role);
@@ -94,7 +94,7 @@ describe('promise: a process may be killed at any line', () => {
     }).timeout(180_000);
   }
 
-  it('ends the order when the whole stack is killed in the middle of it and started again', async () => {
+  it('finishes an open order after the whole stack is killed and restarted', async () => {
     await stack.inventory.faults([{ operation: 'reserve', fault: 'hold' }]);
     const key = randomUUID();
     const accepted = await stack.post(ORDER, { key, headers: { prefer: 'respond-async' } });
@@ -104,7 +104,7 @@ describe('promise: a process may be killed at any line', () => {
     await stack.killAll();
     await stack.startAgain();
 
-    // By itself: the client's retry would start a lost one again.
+    // Check before the client retries, because the retry would restart a lost order.
     assert.equal(await ended(stack, orderId), 'confirmed');
     const retry = await stack.post(ORDER, { key, headers: WAIT });
     assert.deepEqual([retry.status, retry.json['orderId']], [201, orderId]);
@@ -112,7 +112,10 @@ describe('promise: a process may be killed at any line', () => {
     assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve']);
   }).timeout(180_000);
 
-  /** @returns whether a call has taken effect since now and is not answered yet; those of earlier tests may be. */
+  /**
+   * @returns a check for a new call that has taken effect but has no response yet. It ignores the
+   * calls of earlier tests.
+   */
   async function newCallUnderWay(role: 'payment' | 'inventory'): Promise<() => Promise<boolean>> {
     const underWay = async (): Promise<readonly string[]> => {
       const calls = (await stack[role].json('/calls')) as unknown as readonly SeenCall[];

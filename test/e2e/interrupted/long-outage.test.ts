@@ -12,7 +12,7 @@ const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 const NOTHING = { money: 0, reservations: 0 };
 const ALL = { money: 1_000, reservations: 1 };
 
-describe('promise: workers may be away for longer than every limit', () => {
+describe('guarantee: workers can be down for longer than every timeout', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -21,8 +21,8 @@ describe('promise: workers may be away for longer than every limit', () => {
   });
   afterEach(() => heal(stack));
 
-  it('ends every order right when the worker is away past the deadlines of steps, undos and clients', async () => {
-    // Held as often as they are asked for: however long it takes until the worker stands, none gets through.
+  it('ends every order correctly when the worker is down past the step, compensation and client deadlines', async () => {
+    // Hold every attempt, so that none succeeds before the worker is suspended.
     const hold = { fault: 'hold' };
     const hasty = await hastyEntrance(stack);
     await stack.inventory.faults([{ operation: 'reserve', ...hold }]);
@@ -76,8 +76,9 @@ describe('promise: workers may be away for longer than every limit', () => {
   }).timeout(180_000);
 
   /**
-   * Whether all attempts of the step or the undo together have taken too long. One that had failed when the worker
-   * stood still, and could not be tried again in time, has `failed` for its last event.
+   * Whether the step or compensation has passed its overall deadline. If an attempt failed before
+   * the worker was suspended and no retry ran in time, the last event is a failure instead of a
+   * timeout.
    */
   async function isOutOfTime({ sagaId }: Placed): Promise<boolean> {
     const { events } = await stack.temporal.workflow.getHandle(sagaId).fetchHistory();

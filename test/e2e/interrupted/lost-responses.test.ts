@@ -6,9 +6,9 @@ import type { RunningStack, ServiceProbe } from '../../support/stack.js';
 const ORDER = { userId: 'u1', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 
-describe('promise: a call has one effect, whatever becomes of its answers', () => {
+describe('guarantee: a call has one effect, even if its responses are lost', () => {
   let stack: RunningStack;
-  /** For orders that are to give a step up. */
+  /** An API with a short step deadline, for orders whose step must time out. */
   let hasty: Pick<RunningStack, 'post'>;
 
   before(async function () {
@@ -25,7 +25,8 @@ describe('promise: a call has one effect, whatever becomes of its answers', () =
         const service = serviceOf(operation);
         const isUndo = operation === 'refund' || operation === 'release';
         await service.faults([{ operation, fault, times: 2, delayMs: 60_000 }]);
-        // A release needs a reservation that was made and could not be confirmed in time.
+        // A release needs a reservation that succeeded but whose responses were lost until the
+        // deadline.
         if (operation === 'release') {
           await service.faults([
             { operation: 'reserve', fault: 'drop-after' },
@@ -64,7 +65,7 @@ describe('promise: a call has one effect, whatever becomes of its answers', () =
   }
 
   for (const operation of ['charge', 'reserve'] as const) {
-    it(`undoes an order whose ${operation} never gets through, and says that it is final`, async () => {
+    it(`compensates an order whose ${operation} never succeeds, and marks the response as final`, async () => {
       await serviceOf(operation).faults([{ operation, fault: 'error-before' }]);
 
       const answer = await hasty.post(ORDER, { headers: { prefer: 'wait=60' } });
@@ -86,7 +87,7 @@ describe('promise: a call has one effect, whatever becomes of its answers', () =
       assert.deepEqual([...new Set(undos.map((call) => call.operation))], ['release', 'refund']);
     });
 
-    it(`refuses a ${operation} that arrives after its undo`, async () => {
+    it(`rejects a ${operation} that arrives after its compensation`, async () => {
       const service = serviceOf(operation);
       await service.faults([{ operation, fault: 'hold' }]);
       const answer = await hasty.post(ORDER, { headers: { prefer: 'wait=60' } });

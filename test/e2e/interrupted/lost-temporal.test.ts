@@ -13,7 +13,7 @@ const WAIT = 'wait=60';
 const NOTHING = { money: 0, reservations: 0 };
 const ALL = { money: 1_000, reservations: 1 };
 
-describe('promise: what Temporal has forgotten still ends', () => {
+describe('guarantee: orders end even if Temporal loses their workflows', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -22,7 +22,7 @@ describe('promise: what Temporal has forgotten still ends', () => {
   });
   afterEach(() => heal(stack));
 
-  it('ends every order right, under the same keys, when Temporal loses its data', async () => {
+  it('ends every order correctly, with the same keys, when Temporal loses its data', async () => {
     const bought = await place(stack, ORDER);
     const soldOut = await place(stack, SOLD_OUT);
     const answers = [await ask(stack, bought, WAIT), await ask(stack, soldOut, WAIT)];
@@ -33,7 +33,7 @@ describe('promise: what Temporal has forgotten still ends', () => {
     await stack.inventory.faults([{ operation: 'reserve', fault: 'hold' }]);
     const atReserve = await place(stack, ORDER);
     await until(async () => (await stack.inventory.calls(atReserve.orderId)).length > 0);
-    // The last, as it would hold the others.
+    // Add this fault last, because it would hold the other orders too.
     await stack.payment.faults([failing, { operation: 'charge', fault: 'hold' }]);
     const atCharge = await place(stack, ORDER);
     await until(async () => (await stack.payment.calls(atCharge.orderId)).length > 0);
@@ -41,7 +41,7 @@ describe('promise: what Temporal has forgotten still ends', () => {
     await stack.loseTemporal();
     await heal(stack);
 
-    // With no request of their clients: the reconciler's Schedule is lost as well, and comes again.
+    // No client retries. The reconciler's Schedule was lost too, so the worker must recreate it.
     const open = [atCharge, atReserve, atRefund];
     for (const { orderId } of open) await until(() => hasEnded(orderId));
     const again = [await ask(stack, bought, WAIT), await ask(stack, soldOut, WAIT)];
@@ -66,7 +66,7 @@ describe('promise: what Temporal has forgotten still ends', () => {
     return status === 'confirmed' || status === 'cancelled';
   }
 
-  /** The keys of all lines in both ledgers. */
+  /** Returns the keys of the order's entries in both ledgers. */
   async function keysOf(orderId: string): Promise<string[]> {
     const lines = await Promise.all([
       stack.payment.ledger(orderId),

@@ -113,7 +113,7 @@ describe('guarantee: a payment that needs the customer', () => {
     );
   });
 
-  it('takes notifications about any order, and does nothing', async () => {
+  it('accepts a notification about any order without changing it', async () => {
     const confirmed = await stack.post({ ...ORDER, paymentMethod: 'pm_ok' });
     for (const orderId of [idOf(confirmed), idOf(confirmed), `ORD-${'0'.repeat(32)}`, 'other']) {
       const { status } = await fetch(`${api}/payment-notifications`, {

@@ -13,9 +13,9 @@ const ASYNC = { prefer: 'respond-async' };
 const WAIT = { prefer: 'wait=60' };
 const ALL = { money: 1_000, reservations: 1 };
 
-describe('promise: a key lives for its time, and an unfinished order for ever', () => {
+describe('guarantee: a key expires after its TTL, but never while its order is open', () => {
   let stack: RunningStack;
-  /** Keeps answers for a second only. */
+  /** An API that stores responses for only one second. */
   let api: string;
 
   before(async function () {
@@ -48,7 +48,7 @@ describe('promise: a key lives for its time, and an unfinished order for ever', 
     assert.deepEqual([status, json['orderId']], [201, open.json['orderId']]);
   });
 
-  it('replays a purged key, and refuses another body, as long as Temporal remembers the order', async () => {
+  it('replays a purged key, and rejects a different body, while Temporal retains the workflow', async () => {
     const key = randomUUID();
     const first = await post(ORDER, key);
     await purged([key]);
@@ -70,7 +70,7 @@ describe('promise: a key lives for its time, and an unfinished order for ever', 
     await ended(stack, String(accepted.json['orderId']));
     const first = await post(ORDER, key);
     assert.equal(first.status, 422);
-    // A repair keeps its answer for as long as the worker that started it is set to.
+    // A repair uses the worker's TTL instead of this API's, so expire the record directly.
     await stack.ordersPool.query(
       'update claims set expires_at = now() where idempotency_key = $1',
       [key],
@@ -82,7 +82,7 @@ describe('promise: a key lives for its time, and an unfinished order for ever', 
     assert.deepEqual(bytesOf(again), bytesOf(first));
   });
 
-  it('says at start where Temporal forgets orders sooner than keys expire, and what to run', async () => {
+  it('warns at startup if Temporal’s retention is shorter than the key TTL, and shows the fix', async () => {
     const said = await stack.startWorker(
       { IDEMPOTENCY_TTL_SECONDS: '31536000' },
       'IDEMPOTENCY_TTL_SECONDS is above the retention',
@@ -97,15 +97,15 @@ describe('promise: a key lives for its time, and an unfinished order for ever', 
     );
   });
 
-  /** Has the purge's Schedule run until it has taken these keys. */
+  /** Triggers the purge Schedule and waits until it has deleted these keys. */
   async function purged(keys: readonly string[]): Promise<void> {
-    // Some may be gone already: it runs by itself each hour.
+    // The hourly purge may have deleted some already.
     await until(async () => (await expired(keys)) === (await claimed(keys)).size);
     await stack.temporal.schedule.getHandle('purgeClaims-orders').trigger();
     await until(async () => (await claimed(keys)).size === 0);
   }
 
-  /** Which of these keys have a claim; only the database knows. */
+  /** Returns the keys that have an idempotency record. The API does not expose that. */
   async function claimed(keys: readonly string[]): Promise<ReadonlySet<string>> {
     const { rows } = await stack.ordersPool.query<{ key: string }>(
       'select idempotency_key as key from claims where idempotency_key = any($1)',

@@ -8,10 +8,10 @@ import type { RunningStack, WireAnswer } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 import { retried } from '../../support/wire.js';
 
-/** Enough that their cancels, 60 ms apart, outlast the longest order. */
+/** Enough orders that their cancels, 60 ms apart, outlast the slowest order. */
 const ORDERS = 40;
 
-describe('promise: a cancel may race any step', () => {
+describe('guarantee: a cancel can race any step', () => {
   let stack: RunningStack;
 
   before(async () => {
@@ -19,8 +19,8 @@ describe('promise: a cancel may race any step', () => {
   });
   afterEach(() => takeFaultsBack(stack));
 
-  it('keeps money, goods and answer together whenever the cancel comes', async () => {
-    // Late answers stretch the orders out, so that cancels meet every part.
+  it('keeps money, stock and status consistent whenever the cancel arrives', async () => {
+    // Delayed responses slow the orders down, so that cancels hit every stage.
     const late = { fault: 'delay-after', delayMs: 100 };
     const later = { fault: 'delay-after', delayMs: 1_100, times: 20 };
     await stack.payment.faults([
@@ -50,7 +50,7 @@ describe('promise: a cancel may race any step', () => {
       }),
     );
 
-    // The first comes early for certain, and one more too late for certain.
+    // The first cancel above is always early enough. Add one that is always too late.
     await takeFaultsBack(stack);
     const confirmed = await stack.post(ORDER, { headers: { prefer: 'wait=60' } });
     await cancel(confirmed);
@@ -58,7 +58,10 @@ describe('promise: a cancel may race any step', () => {
     assert.deepEqual(seen, new Set(['confirmed', 'cancelled']));
   });
 
-  /** As an operator would, past the API; a cancel that comes too late is no error. */
+  /**
+   * Cancels directly in Temporal, as an operator would. A cancel that comes too late is not an
+   * error.
+   */
   async function cancel({ json }: WireAnswer): Promise<void> {
     const handle = stack.temporal.workflow.getHandle(String(json['sagaId']));
     await handle.cancel().catch((error: unknown) => {
@@ -67,7 +70,7 @@ describe('promise: a cancel may race any step', () => {
   }
 });
 
-describe('promise: what a killed worker has called is undone, whatever comes of the order instead', () => {
+describe('guarantee: the calls of a killed worker are compensated if the order then fails', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -76,18 +79,18 @@ describe('promise: what a killed worker has called is undone, whatever comes of 
   });
   afterEach(() => takeFaultsBack(stack));
 
-  /** What happens between the death of the worker and the next look at the order. */
+  /** What happens after the worker dies and before the order resumes. */
   const otherWays = {
     'is cancelled': async (orderId: string) => {
       await retried(() => stack.send(`/orders/${orderId}/cancel`));
     },
-    'can not be charged any more': async (orderId: string) => {
+    'can no longer be charged': async (orderId: string) => {
       await stack.payment.faults([{ operation: 'charge', orderId, fault: 'error-before' }]);
     },
   };
   for (const [what, happen] of Object.entries(otherWays)) {
-    it(`undoes the steps that a killed worker has made when the order ${what}`, async () => {
-      // Both steps are made in one workflow task; what it has done is in no history when its worker dies.
+    it(`compensates the steps of a killed worker when the order ${what}`, async () => {
+      // Both steps run in one workflow task, so the history has neither when the worker dies.
       await stack.inventory.faults([
         { operation: 'reserve', fault: 'delay-after', delayMs: 60_000 },
       ]);
@@ -107,8 +110,8 @@ describe('promise: what a killed worker has called is undone, whatever comes of 
   }
 });
 
-describe('promise: a kill may race any step', () => {
-  it('keeps the goods and the money together while everything is killed in turn', async () => {
+describe('guarantee: a kill can race any step', () => {
+  it('keeps money and stock consistent while each process is killed in turn', async () => {
     const stack = await startStack({ SPLIT_ROLES: 'off' });
     const keys = Array.from({ length: 30 }, () => randomUUID());
     const placing = Promise.all(

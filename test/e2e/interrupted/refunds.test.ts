@@ -52,7 +52,7 @@ describe('guarantee: a refund happens once', () => {
     );
     return rows[0]!.id;
   };
-  /** What the restore of an older backup leaves of the order's refunds. */
+  /** Deletes the order's refunds, as the restore of an older backup would. */
   const loseRows = () =>
     stack.ordersPool.query(
       `with lost as (delete from order_refunds where order_id = $1 returning refund_id)
@@ -111,7 +111,7 @@ describe('guarantee: a refund happens once', () => {
     assert.deepEqual(bytesOf(await stack.post(ORDER, { key: orderKey })), bytesOf(placed));
   });
 
-  it('gives exactly three of twenty parallel refunds of 300', async () => {
+  it('accepts exactly three of twenty parallel refunds of 300', async () => {
     const responses = await Promise.all(Array.from({ length: 20 }, () => refund({ amount: 300 })));
 
     const types = responses.map(({ json }) => json['type'] ?? json['status']).sort();
@@ -144,7 +144,7 @@ describe('guarantee: a refund happens once', () => {
     assert.deepEqual([amounts, await money()], [[300, 700], 0]);
   });
 
-  it('gives one refund to twenty parallel requests under one key', async () => {
+  it('creates one refund from twenty parallel requests with one key', async () => {
     const responses = await Promise.all(
       Array.from({ length: 20 }, () => refund({ amount: 300 }, 'k')),
     );

@@ -16,7 +16,7 @@ const ASYNC = { prefer: 'respond-async' };
 const NOTHING = { money: 0, reservations: 0 };
 const ALL = { money: 1_000, reservations: 1 };
 
-describe('promise: nothing stays half done', () => {
+describe('guarantee: no order stays half done', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -25,7 +25,7 @@ describe('promise: nothing stays half done', () => {
   });
   afterEach(() => heal(stack));
 
-  /** An order whose step is held: its workflow is in the middle of it. */
+  /** Places an order whose workflow is blocked in the given step. */
   async function orderHeldAt(operation: 'charge' | 'reserve', key = randomUUID()) {
     const service = operation === 'charge' ? stack.payment : stack.inventory;
     await service.faults([{ operation, fault: 'hold' }]);
@@ -39,7 +39,7 @@ describe('promise: nothing stays half done', () => {
     stack.temporal.workflow.getHandle(String(json['sagaId']));
 
   for (const operation of ['charge', 'reserve'] as const) {
-    it(`undoes an order that is terminated while its ${operation} is under way, with no one's help`, async () => {
+    it(`automatically compensates an order that is terminated while its ${operation} is in flight`, async () => {
       const { accepted, orderId, key, service } = await orderHeldAt(operation);
 
       await workflowOf(accepted).terminate('by an operator');
@@ -67,7 +67,9 @@ describe('promise: nothing stays half done', () => {
     assert.deepEqual(await held(stack, orderId), NOTHING);
   });
 
-  /** An order with both of its undos stuck, as the services refuse these operations for good. */
+  /**
+   * Places an order with both compensations stuck, because the services keep rejecting the calls.
+   */
   async function stuckOrder(...refused: readonly ('charge' | 'reserve')[]) {
     const refuse = (operation: 'charge' | 'refund' | 'reserve' | 'release') =>
       ({ operation, fault: 'error-before', status: 400 }) as const;
@@ -88,7 +90,7 @@ describe('promise: nothing stays half done', () => {
     return { accepted, orderId, path, steps, resolve };
   }
 
-  it('does not do again what a person has settled, when the order is repaired, nor when its rows are lost then', async () => {
+  it('does not repeat a resolved compensation when the order is repaired, or when its rows are then lost', async () => {
     const { accepted, orderId, path, steps, resolve } = await stuckOrder('reserve');
     await resolve('payment');
     const isKept = `select from orders where order_id = $1 and steps -> 0 ->> 'compensationState' = 'resolved'`;
@@ -106,7 +108,7 @@ describe('promise: nothing stays half done', () => {
     );
     assert.equal((await stack.get(path)).json['reason'], 'resolved-by-operator');
 
-    // As a backup would be that was made before the order.
+    // Simulate the restore of a backup from before the order.
     await stack.ordersPool.query('delete from orders where order_id = $1', [orderId]);
     await stack.ordersPool.query('delete from claims where resource_id = $1', [orderId]);
 
@@ -119,7 +121,7 @@ describe('promise: nothing stays half done', () => {
     ['charge', []],
     ['reserve', ['charge']],
   ] as const) {
-    it(`does not do again what a person has settled, when the order is reset: ${refused} refused`, async () => {
+    it(`does not repeat a resolved compensation when the order is reset: ${refused} rejected`, async () => {
       const { accepted, orderId, resolve } = await stuckOrder(refused);
       await resolve('inventory');
       await resolve('payment');
@@ -137,7 +139,7 @@ describe('promise: nothing stays half done', () => {
     });
   }
 
-  /** Newest first: each reset makes a run that has gone through fewer of the events. */
+  /** Resets to each reset point, newest first, so each new run starts from an earlier event. */
   async function resetToEach(workflowId: string, settled: () => Promise<unknown>): Promise<void> {
     let left = Number.POSITIVE_INFINITY;
     while (left > 0) {
@@ -149,11 +151,12 @@ describe('promise: nothing stays half done', () => {
     }
   }
 
-  it('starts an order again whose workflow was deleted, and charges once', async () => {
+  it('restarts an order whose workflow was deleted, and charges once', async () => {
     const { accepted, orderId } = await orderHeldAt('reserve');
     const { sagaId } = accepted.json;
 
-    // Temporal terminates it first; the reconciler, which leaves a locked row alone, is not to see it so.
+    // Temporal terminates a workflow before it deletes it. The lock keeps the reconciler from
+    // seeing the terminated state.
     await whileRowIsLocked(stack.ordersPool, orderId, async () => {
       await deleteWorkflow(stack.temporal, String(sagaId));
       await until(async () => (await lookUp(stack.temporal, String(sagaId))).kind === 'unknown');
@@ -165,7 +168,7 @@ describe('promise: nothing stays half done', () => {
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
   });
 
-  it('starts an order that was claimed and never started', async () => {
+  it('starts an order that has an idempotency record but no workflow', async () => {
     const key = randomUUID();
     const refused = await stack.whileTemporalStands(() => stack.post(ORDER, { key }));
     assert.equal(refused.status, 503);
@@ -176,11 +179,11 @@ describe('promise: nothing stays half done', () => {
     assert.deepEqual(await held(stack, orderId), ALL);
   });
 
-  it('writes the rows anew that Postgres has lost', async () => {
+  it('recreates the rows that Postgres has lost', async () => {
     const keys = Array.from({ length: 10 }, () => randomUUID());
     const answers = await Promise.all(keys.map((key) => stack.post(ORDER, { key })));
     const ids = answers.map(({ json }) => String(json['orderId']));
-    // As a backup would be that was made ten orders ago.
+    // Simulate the restore of a backup from before these ten orders.
     await stack.ordersPool.query('delete from orders where order_id = any($1)', [ids]);
     await stack.ordersPool.query('delete from claims where resource_id = any($1)', [ids]);
 
@@ -210,7 +213,7 @@ describe('promise: nothing stays half done', () => {
     assert.equal(await ended(stack, String(sold.json['orderId'])), 'cancelled');
   });
 
-  it('needs no person when an order that has ended is reset, and a service refuses its undo', async () => {
+  it('needs no operator when a finished order is reset and a service rejects its compensation', async () => {
     const declined = await stack.post({ ...ORDER, paymentMethod: 'pm_declined' });
     const sold = await stack.post({ ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] });
     assert.deepEqual([declined.status, sold.status], [402, 422]);
@@ -250,14 +253,14 @@ describe('promise: nothing stays half done', () => {
     });
   }
 
-  it('ends an order in one way when it is terminated while its confirming commit is held', async () => {
+  it('ends an order with one outcome when it is terminated while its confirming commit is blocked', async () => {
     const { accepted, orderId, key, service } = await orderHeldAt('reserve');
     await whileRowIsLocked(stack.ordersPool, orderId, async () => {
       await service.faults([]);
       await service.release();
       await until(async () => (await waiters('is_unheard')) > 0);
       await workflowOf(accepted).terminate('by an operator');
-      // The client's retry starts the repair, whose decision stands in line behind the commit.
+      // The client's retry starts the repair, whose decision waits for the lock behind the commit.
       await stack.post(ORDER, { key, headers: ASYNC });
       await until(async () => (await waiters('updated_at = o.updated_at')) > 0);
     });
@@ -272,7 +275,7 @@ describe('promise: nothing stays half done', () => {
     assert.deepEqual(await held(stack, orderId), status === 'confirmed' ? ALL : NOTHING);
   });
 
-  it('heals an order once that its client and two reconcilers take up at the same moment', async () => {
+  it('recovers an order once when its client and two reconcilers race', async () => {
     const terminated = await Promise.all(
       Array.from({ length: 3 }, async () => {
         const { accepted, orderId, key } = await orderHeldAt('reserve');
@@ -286,7 +289,7 @@ describe('promise: nothing stays half done', () => {
     );
     const orders = [...unstarted, ...terminated];
 
-    // None of the terminated ones can end before a reconciler has taken it up too.
+    // Keep the terminated orders open until a reconciler has picked them up too.
     await stack.payment.faults([{ operation: 'refund', fault: 'hold' }]);
     const letThemEnd = async (): Promise<void> => {
       const terminatedIds = terminated.map(({ orderId }) => orderId);
@@ -310,7 +313,7 @@ describe('promise: nothing stays half done', () => {
         );
         const answer = await stack.post(ORDER, { key, headers: { prefer: 'wait=2' } });
         await Promise.all(rounds);
-        // Right after it has stood still, Temporal may not be ready to answer.
+        // Temporal may not respond right after it resumes.
         if (answer.status !== 202 && answer.status !== 503) return answer;
       }
     };
@@ -330,14 +333,14 @@ describe('promise: nothing stays half done', () => {
     }
   });
 
-  /** An order that is claimed while Temporal can not take it. */
+  /** Creates an order's idempotency record while Temporal cannot start its workflow. */
   async function claimOnly() {
     const key = randomUUID();
     const { json } = await stack.post(ORDER, { key });
     return { key, orderId: String(json['orderId']) };
   }
 
-  /** How many sessions wait for a lock with a statement that has these words. */
+  /** Counts the sessions that wait for a lock in a statement that contains this text. */
   async function waiters(words: string): Promise<number> {
     const { rows } = await stack.ordersPool.query(
       `select from pg_stat_activity where wait_event_type = 'Lock' and strpos(query, $1) > 0`,

@@ -93,7 +93,7 @@ describe('guarantee: the services and an operator together return money and stoc
       await watchUntil('the original is gone or restarted', async () => {
         return !(await runs.exists('original')) || (await runs.open()).length > 1;
       });
-      // A round may have looked for the original before it was gone, so the test waits for later ones.
+      // A reconciler run may have checked the original before its deletion, so wait for later runs.
       const before = checks();
       await watchUntil('the reconciler has checked it again', () => checks() >= before + 3);
       assert.deepEqual(await runs.open(), ['repair'], 'The refund has two open workflows.');
