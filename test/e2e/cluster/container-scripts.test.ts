@@ -10,7 +10,7 @@ import { sharedStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { runStep } from './deploy-step.js';
 
-describe('what the containers run beside the roles', () => {
+describe('the containers’ helper scripts', () => {
   let stack: RunningStack;
   let env: Readonly<Record<string, string>>;
 
@@ -20,22 +20,22 @@ describe('what the containers run beside the roles', () => {
     env = { ...stack.env, ...(await stackOf(stack.env['DATA_DIR'] ?? '')).env };
   });
 
-  it('calls a role healthy that says it is ready', async () => {
+  it('report a ready process as healthy', async () => {
     const output = await run('ready.js', [`http://127.0.0.1:${env['PORT'] ?? ''}/readyz`]);
 
     assert.match(output, /^200 /);
   });
 
-  it('calls a role unhealthy that refuses, and one that is not there', async () => {
+  it('report a process as unhealthy if it returns an error or is down', async () => {
     await assert.rejects(run('ready.js', [`http://127.0.0.1:${env['PORT'] ?? ''}/nowhere`]), /404/);
     await assert.rejects(run('ready.js', [`http://127.0.0.1:${await freePort()}/readyz`]));
   });
 
-  it('calls a worker healthy that polls', async () => {
+  it('report a polling worker as healthy', async () => {
     assert.equal(await run('worker-polls.js'), '');
   });
 
-  it('calls a worker healthy that polls, though the clock of its machine is wrong', async () => {
+  it('report a polling worker as healthy even if its machine’s clock is wrong', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'order-saga-clock-'));
     const clock = await createClock(folder, 'worker');
 
@@ -46,7 +46,7 @@ describe('what the containers run beside the roles', () => {
     await rm(folder, { recursive: true });
   }).timeout(180_000); // may download libfaketime
 
-  it('calls a worker unhealthy whose task queue nobody polls, or whose Temporal is away', async () => {
+  it('report a worker as unhealthy if nobody polls its task queue, or if Temporal is down', async () => {
     const nowhere = `127.0.0.1:${await freePort()}`;
     await Promise.all([
       assert.rejects(
@@ -60,7 +60,7 @@ describe('what the containers run beside the roles', () => {
     ]);
   });
 
-  it('stocks a new SKU once, and leaves one alone that has been stocked', async () => {
+  it('stock a new SKU once, and leave an existing one unchanged', async () => {
     const sku = `NEW-${randomUUID()}`;
 
     await run('seed-stock.js', [`${sku}=3`]);

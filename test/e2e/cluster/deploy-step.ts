@@ -10,10 +10,10 @@ export interface StepOptions {
 }
 
 /**
- * Runs a command of the deployment as it stands.
+ * Runs one of the deployment's commands, unmodified.
  *
- * @returns what it wrote on standard output.
- * @throws Error with all that it wrote, when it fails.
+ * @returns its standard output.
+ * @throws Error with all its output, if it fails.
  */
 export async function runStep(command: string, options: StepOptions): Promise<string> {
   const child = spawn(command, options.args ?? [], {

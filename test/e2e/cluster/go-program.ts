@@ -12,15 +12,15 @@ export interface GoProgram {
   readonly version: string;
 }
 
-/** Builds take minutes and all cores: two compilers at a time, behind whatever else the machine does. */
+/** Builds take minutes and would use all cores, so run two compilers at a low priority. */
 const POLITELY = ['-n', '15'] as const;
 const GOFLAGS = '-p=2';
 
 /**
  * Builds a program once and keeps it in the user's cache folder.
  *
- * @returns where it is.
- * @throws Error where there is no Go, or it can't build it.
+ * @returns the program's path.
+ * @throws Error if Go is missing or the build fails.
  */
 export async function goProgram(
   { package: path, version }: GoProgram,
@@ -32,7 +32,7 @@ export async function goProgram(
   if (await exists(program)) return program;
   await requireGo(path);
   await mkdir(cache, { recursive: true });
-  // Built elsewhere and then renamed: a build that is cut short leaves nothing that passes for a program.
+  // Build in a staging folder, so that an interrupted build is never taken from the cache.
   const staging = await mkdtemp(join(cache, 'staging-'));
   try {
     say(`building ${path}@${version}, once; that takes minutes …`);
@@ -47,7 +47,7 @@ export async function goProgram(
 async function build(target: string, folder: string): Promise<void> {
   const child = spawn('nice', [...POLITELY, 'go', 'install', target], {
     env: { ...process.env, GOFLAGS: `${process.env['GOFLAGS'] ?? ''} ${GOFLAGS}`, GOBIN: folder },
-    // Outside of any module: this project's folders must not decide on versions.
+    // Build outside any module, so that this project's files cannot affect versions.
     cwd: folder,
     stdio: ['ignore', 'inherit', 'inherit'],
   });

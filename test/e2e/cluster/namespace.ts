@@ -3,12 +3,12 @@ import { dirname, delimiter } from 'node:path';
 import { temporalCli } from '../../support/temporal.js';
 import { runStep } from './deploy-step.js';
 
-/** What docker-compose.yml says: three days, against the one that an answer is kept. */
+/** The value in docker-compose.yml: three days, while a stored response lasts one. */
 const RETENTION = '72h';
 
 /**
- * Makes a namespace as the deployment does, with a name of its own: stacks that shared one would take one
- * another's orders.
+ * Creates a namespace as the deployment does. Its name is unique, because stacks that shared a
+ * namespace would process each other's orders.
  */
 export async function createNamespace(address: string): Promise<string> {
   const namespace = `order-saga-${randomUUID()}`;

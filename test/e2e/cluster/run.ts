@@ -1,6 +1,7 @@
 /**
- * `npm run test:cluster`: the deployment's own steps, its Temporal server on Postgres, and the promises of the README
- * held against it. Needs Go and psql; builds the server once, which takes minutes.
+ * `npm run test:cluster`: runs the deployment's own steps, and tests the README's guarantees
+ * against its Temporal server on Postgres. Needs Go and psql. The first run builds the server,
+ * which takes minutes.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,13 +11,13 @@ import { createNamespace } from './namespace.js';
 import { startServers } from './servers.js';
 import type { Servers } from './servers.js';
 
-/** The loader that `docker compose config` is made of. */
+/** The loader that `docker compose config` uses. */
 const COMPOSE_LOADER = {
   package: 'github.com/compose-spec/compose-go/v2/cmd',
   version: 'v2.16.2',
 } as const;
 
-/** All that the README promises: whatever holds on one machine's dev server must hold on a cluster. */
+/** Every guarantee that holds on the dev server must also hold on a cluster. */
 const TESTS = ['test/e2e/{.,cluster,interrupted}/*.test.ts'];
 
 /** They need the dev server's Web UI, or kill Temporal, which no launcher would restart here. */
@@ -27,7 +28,7 @@ const say = (line: string): void => {
   const seconds = ((Date.now() - started) / 1_000).toFixed(0);
   process.stdout.write(`[${seconds} s] ${line}\n`);
 };
-// A signal ends the step or the tests under way, and then everything is stopped as at any failure.
+// A signal ends the current step or the tests. Cleanup then runs as after any failure.
 const stopping = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.on(signal, () => stopping.abort(new Error(`Stopped by ${signal}.`)));
@@ -36,13 +37,13 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
 let servers: Servers | undefined;
 try {
   await checkCompose();
-  say('building the roles …');
+  say('building the app …');
   await runStep('npm', { args: ['run', '--silent', 'build'], env: process.env });
   servers = await startServers(say);
   stopping.signal.throwIfAborted();
   await migrate(servers);
   say('waiting for the Temporal server …');
-  // The first one waits until it serves; each stack of the tests makes its own.
+  // This waits until the server is ready. Each test stack creates its own namespace later.
   await createNamespace(servers.temporalAddress);
   stopping.signal.throwIfAborted();
   process.exitCode = await mocha(servers);
@@ -65,13 +66,13 @@ async function checkCompose(): Promise<void> {
   for (const [name, { image, ports = [] }] of Object.entries(services)) {
     if (!/:[\w.-]*\d+\.\d+/.test(image)) throw new Error(`${name}: ${image} is not pinned.`);
     if (ports.some(({ host_ip: ip }) => ip !== '127.0.0.1')) {
-      throw new Error(`${name} listens to more than this machine.`);
+      throw new Error(`${name} publishes a port beyond loopback.`);
     }
   }
-  say(`docker-compose.yml is sound: ${Object.keys(services).join(', ')}`);
+  say(`docker-compose.yml is valid: ${Object.keys(services).join(', ')}`);
 }
 
-/** Each database by its own owner, as the service "migrate" does. */
+/** Migrates each database as its owner, like the Compose service "migrate". */
 async function migrate({ databaseUrl }: Servers): Promise<void> {
   say('migrating each database as its owner, and again …');
   const env = {

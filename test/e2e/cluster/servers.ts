@@ -17,10 +17,10 @@ const POSTGRES_SETTINGS = ['max_connections=300'];
 const OWNERS = ['orders', 'payment', 'inventory', 'temporal'] as const;
 const PORTS = ['FRONTEND', 'INTERNAL_FRONTEND', 'MATCHING', 'HISTORY', 'WORKER'] as const;
 
-/** Half a minute to hand its shards back and end; it takes some seconds. */
+/** The server needs a few seconds to release its shards and exit. */
 const STOP_GRACE_MS = 30_000;
 
-/** Often enough for somebody who waits. What it waits for ends it, or the person does. */
+/** The poll has no timeout. It ends when the server is up, exits or is interrupted. */
 const POLL_INTERVAL_MS = 100;
 
 export interface Servers {
@@ -45,7 +45,7 @@ export async function startServers(say: (line: string) => void): Promise<Servers
   try {
     const folder = await mkdtemp(join(tmpdir(), 'order-saga-cluster-'));
     cleanups.push(() => rm(folder, { recursive: true, force: true }));
-    // Where root runs the tests, Postgres runs as another user and must get through.
+    // If root runs the tests, Postgres runs as another user and needs to traverse this folder.
     await chmod(folder, 0o711);
     await linkPrograms(folder, bin);
     const postgres = await startDatabases(folder, cleanups, say);
@@ -87,7 +87,7 @@ async function binaries(say: (line: string) => void): Promise<Programs> {
   };
 }
 
-/** Under the names that they have in the images. */
+/** Links the programs under the names that they have in the images. */
 async function linkPrograms(folder: string, programs: Programs): Promise<void> {
   for (const [name, path] of Object.entries(programs) as [string, string][]) {
     await symlink(path, join(folder, name));
@@ -112,7 +112,7 @@ async function startDatabases(
     say('stopping Postgres …');
     return Promise.resolve();
   });
-  say('making databases and their owners, and again with new passwords …');
+  say('creating databases and their owners, and again with new passwords …');
   let superuserPassword = new URL(postgres.url('postgres')).password;
   for (const prefix of ['old-', '']) {
     const env = {
@@ -131,14 +131,14 @@ async function startDatabases(
   return { port, pid: postgres.child.pid };
 }
 
-/** `server.env` as compose reads it, and over it what must differ where nothing is in a container. */
+/** Returns `server.env` as Compose reads it, with overrides for running outside containers. */
 async function serverEnvironment(
   folder: string,
   postgresPort: number,
 ): Promise<Record<string, string>> {
   const settings = parseEnv(await readFile(join(ROOT, 'deploy/temporal/server.env'), 'utf8'));
   const ports: Record<string, string> = {};
-  // Temporal's table of members holds a smallint; `freePort` gives none above 32,000.
+  // Temporal's membership table stores ports as smallint. `freePort` returns none above 32,000.
   for (const service of PORTS) {
     ports[`${service}_GRPC_PORT`] = String(await freePort());
     ports[`${service}_MEMBERSHIP_PORT`] = String(await freePort());
@@ -166,7 +166,7 @@ async function startTemporalServer(
   const program = join(folder, 'temporal-server');
   const dynamicConfig = env['DYNAMIC_CONFIG_FILE_PATH'] ?? '';
   const report = await runStep(program, { args: ['validate-dynamic-config', dynamicConfig], env });
-  // A key that the server does not know is a warning to it.
+  // The server only warns about an unknown key.
   if (/error:|warning:/.test(report)) throw new Error(`dynamic-config.yaml:\n${report}`);
   const logFile = join(folder, 'temporal.log');
   const child = await startChild({ command: program, args: ['start'], env, logFile });
