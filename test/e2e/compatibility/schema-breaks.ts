@@ -95,7 +95,7 @@ function* variantBreaks(
   }
 }
 
-/** A request must not need more than before, and a response must not guarantee less. */
+/** A request must not require more than before, and a response must not guarantee less. */
 export function presenceBreaks(
   wasRequired: boolean | undefined,
   isRequired: boolean | undefined,
