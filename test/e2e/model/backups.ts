@@ -32,7 +32,7 @@ export async function takeBackup({ stack, id }: Subject): Promise<Backup> {
   return { takenAt, rows: rows[0]! };
 }
 
-/** Sets all rows of one saga back together, and leaves the other sagas alone. */
+/** Restores all rows of one saga in one transaction, and leaves the other sagas alone. */
 export async function restoreBackup(
   { stack, id }: Subject,
   { takenAt, rows }: Backup,

@@ -13,8 +13,9 @@ interface Accepted {
 export type Operator = ReturnType<typeof operatorOf>;
 
 /**
- * An operator who follows the runbook, and trusts the API. What they return by hand is not seen by the services.
- * Each look at the saga also checks the invariants that must always hold.
+ * Simulates an operator who follows the runbook and trusts the API. The services do not see what
+ * the operator returns by hand. Each read of the saga also checks the invariants that must always
+ * hold.
  *
  * @param namesRefundSteps false for a release whose refund routes take no `step`.
  */

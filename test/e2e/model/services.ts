@@ -20,7 +20,9 @@ const UNKNOWN_ORDERS = { operation: 'charge', ...BEHAVIORS['fails with 503'] };
 
 export type Services = Awaited<ReturnType<typeof controlServices>>;
 
-/** Gives each order its own behaviors. A service has one list of faults, so the changes take turns. */
+/**
+ * Gives each order its own behaviors. A service has one list of faults, so updates are serialized.
+ */
 export async function controlServices({ payment, inventory }: RunningStack) {
   const byOrder = new Map<string, Behaviors>();
   const inTurn = pLimit(1);

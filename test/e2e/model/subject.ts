@@ -49,7 +49,7 @@ export interface Subject {
   readonly id: string;
   readonly orderId: string;
   readonly workflowId: string;
-  /** Of its document in the API. */
+  /** The path of its document in the API. */
   readonly path: string;
   readonly debts: readonly [Debt, ...Debt[]];
   readonly log: string[];

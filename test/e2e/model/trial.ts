@@ -15,7 +15,7 @@ import type { Kind, Start, Subject, View } from './subject.js';
 const PATIENCE_MS = 90_000;
 const LOOK_INTERVAL_MS = 300;
 
-/** After the services have healed, the operator retries a stuck step once in this many looks. */
+/** After the services have healed, the operator retries a stuck step once per this many reads. */
 const LOOKS_PER_RETRY = 10;
 
 export interface Setting {
@@ -36,9 +36,9 @@ export interface Trial {
    * nor a history, so this does nothing while a history lacks one. @returns whether it restored.
    */
   readonly restore: (backup?: Backup) => Promise<boolean>;
-  /** The operator keeps looking at the saga until the condition holds. */
+  /** Polls the saga as the operator until the condition holds. */
   readonly watchUntil: (what: string, holds: Condition) => Promise<void>;
-  /** How often the reconciler has taken the saga while the operator watched. */
+  /** How often the reconciler has checked the saga while the operator watched. */
   readonly checks: () => number;
 }
 
@@ -72,7 +72,7 @@ export async function runTrial(
     async watchUntil(what, holds) {
       const deadline = Date.now() + PATIENCE_MS;
       while (!(await holds(await operator.look()))) {
-        assert.ok(Date.now() < deadline, `Waited in vain until ${what}.`);
+        assert.ok(Date.now() < deadline, `Timed out waiting until ${what}.`);
         if (await makeCheckDue(subject)) checks += 1;
         await sleep(LOOK_INTERVAL_MS);
       }
@@ -100,7 +100,7 @@ async function makeCheckDue({ stack, type, id }: Subject): Promise<boolean> {
 export const hasEnded = (view: View | undefined): boolean =>
   ['confirmed', 'cancelled', 'succeeded', 'failed'].includes(view?.status ?? '');
 
-/** Only a saga that asks for an operator gets one. */
+/** The stuck steps, but only if the saga reports that it needs an operator. */
 export const stuckSteps = (view: View | undefined): string[] =>
   view?.needsOperator
     ? view.steps.filter((one) => one.state === 'stuck').map((one) => one.name)
