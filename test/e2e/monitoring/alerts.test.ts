@@ -6,14 +6,16 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { alertRules, promtool, RULES_FILE } from '../../support/alerts.js';
 
-/** Series by their names and labels, with a sample a minute, which is how often Prometheus looks by default. */
+/**
+ * Series by name and labels, with one sample per minute, which is Prometheus's default interval.
+ */
 type Samples = Readonly<Record<string, string>>;
 
 interface Case {
   readonly what: string;
-  /** What differs from an hour in which all is well. */
+  /** The series that differ from a healthy hour. */
   readonly samples: Samples;
-  /** Every alert that has fired by a minute, the trouble being there from the tenth on. */
+  /** All alerts that have fired by each minute. The fault usually starts at minute 10. */
   readonly fired: Readonly<Record<number, readonly string[]>>;
 }
 
@@ -67,7 +69,7 @@ const WELL: Samples = {
 };
 
 const CASES: readonly Case[] = [
-  { what: 'all is well', samples: {}, fired: { 59: [] } },
+  { what: 'everything is healthy', samples: {}, fired: { 59: [] } },
   {
     what: 'a refund is stuck',
     samples: { [needing('refund-stuck')]: gauge(0, 10) },
@@ -79,7 +81,7 @@ const CASES: readonly Case[] = [
     fired: { 9: [], 14: ['PaymentNeedsOperator'] },
   },
   {
-    what: 'payment is away, before the first order is given up',
+    what: 'the payment service is down, before the first order fails',
     samples: {
       [attempts('done')]: counter([60, 10], [0, 50]),
       [attempts('unknown')]: counter([0, 10], [20, 50]),
@@ -87,7 +89,7 @@ const CASES: readonly Case[] = [
     fired: { 17: [], 21: ['ServiceFails'] },
   },
   {
-    what: 'payment answers every charge with 404',
+    what: 'the payment service returns 404 for every charge',
     samples: {
       [attempts('done')]: counter([60, 10], [0, 50]),
       [attempts('rejected')]: counter([0, 10], [60, 50]),
@@ -95,7 +97,7 @@ const CASES: readonly Case[] = [
     fired: { 17: [], 21: ['ServiceFails'] },
   },
   {
-    what: 'payment is started again',
+    what: 'the payment service restarts',
     samples: {
       [attempts('done')]: counter([60, 10], [0, 2], [60, 48]),
       [attempts('unknown')]: counter([0, 10], [20, 2], [0, 48]),
@@ -112,7 +114,7 @@ const CASES: readonly Case[] = [
     fired: { 59: [] },
   },
   {
-    what: 'the only charge of an hour fails until its order is given up',
+    what: 'the only charge of an hour fails until its deadline',
     samples: {
       [attempts('done')]: NOTHING,
       [attempts('unknown')]: counter([0, 10], [2, 5], [0, 45]),
@@ -120,7 +122,7 @@ const CASES: readonly Case[] = [
     fired: { 59: [] },
   },
   {
-    what: 'the only charge of an hour fails once, and is called off',
+    what: 'the only charge of an hour fails once, and is cancelled',
     samples: {
       [attempts('done')]: NOTHING,
       [attempts('unknown')]: counter([0, 10], [1, 1], [0, 49]),
@@ -128,12 +130,12 @@ const CASES: readonly Case[] = [
     fired: { 59: [] },
   },
   {
-    what: 'orders are given up',
+    what: 'orders fail at their step deadline',
     samples: { [GIVEN_UP]: counter([0, 10], [1, 50]) },
     fired: { 9: [], 12: ['ServiceUnavailable'] },
   },
   {
-    what: 'undos fail, and then need a person',
+    what: 'compensations fail, and then need an operator',
     samples: {
       [attempts('unknown', 'undo')]: counter([0, 10], [2, 50]),
       [STUCK]: gauge(0, 25),
@@ -151,7 +153,7 @@ const CASES: readonly Case[] = [
     fired: { 9: [], 12: ['OrdersDoNotEnd'] },
   },
   {
-    what: 'Postgres takes no writes: the rounds fail, and the workers are there',
+    what: 'Postgres is read-only: reconciler runs fail, but the workers are up',
     samples: {
       [DONE_ROUNDS]: counter([3, 10], [0, 50]),
       [FAILED_ROUNDS]: counter([0, 10], [3, 50]),
@@ -159,17 +161,17 @@ const CASES: readonly Case[] = [
     fired: { 23: [], 27: ['ReconcilerFails'] },
   },
   {
-    what: 'Postgres is started again, and a few rounds fail',
+    what: 'Postgres restarts, and a few reconciler runs fail',
     samples: { [FAILED_ROUNDS]: counter([0, 10], [3, 3], [0, 47]) },
     fired: { 59: [] },
   },
   {
-    what: 'the workers go away',
+    what: 'the workers stop',
     samples: { [ROUNDS]: counter([3, 10], [0, 50]) },
     fired: { 13: [], 21: ['NoWorker'] },
   },
   {
-    what: 'no worker was ever there',
+    what: 'no worker ever started',
     samples: { [ROUNDS]: NEVER },
     fired: { 4: [], 6: ['NoWorker'] },
   },
@@ -179,12 +181,12 @@ const CASES: readonly Case[] = [
     fired: { 3: [], 8: ['WorkersBehind'] },
   },
   {
-    what: 'one request of fifty fails',
+    what: 'one request in fifty fails',
     samples: { [requests(503)]: counter([0, 10], [1.2, 50]) },
     fired: { 13: [], 22: ['ApiFails'] },
   },
   {
-    what: 'clients are sent away',
+    what: 'the API is overloaded',
     samples: { [OVERLOADED]: counter([0, 10], [1, 50]) },
     fired: { 13: [], 17: ['Overloaded'] },
   },
@@ -194,12 +196,12 @@ const CASES: readonly Case[] = [
     fired: { 13: [], 17: ['Overloaded'] },
   },
   {
-    what: 'no API is there',
+    what: 'no API is running',
     samples: { [OPEN]: NEVER },
     fired: { 3: ['OpenOrdersUnknown'] },
   },
   {
-    what: 'Temporal forgets before keys expire',
+    what: 'the namespace retention is shorter than the key TTL',
     samples: { [RETENTION]: gauge(3_600) },
     fired: { 1: ['RetentionTooShort'] },
   },
@@ -223,19 +225,19 @@ describe('which alerts fire', () => {
       const file = join(folder, 'rules-test.json');
       await writeFile(file, JSON.stringify(rulesTest({ ...WELL, ...samples }, fired)));
 
-      // Says what it has found instead, and fails.
+      // On a mismatch, promtool prints the alerts that it found and fails.
       await promisify(execFile)(tool, ['test', 'rules', file]);
     });
   }
 
-  it('each of them in one case at least', async () => {
+  it('each alert in at least one case', async () => {
     const fired = new Set(CASES.flatMap((one) => Object.values(one.fired).flat()));
 
     assert.deepEqual([...fired].sort(), (await alertRules()).map(({ alert }) => alert).sort());
   });
 });
 
-/** The input of `promtool test rules`: YAML, of which JSON is a part. */
+/** Builds the input of `promtool test rules`. It expects YAML, and JSON is valid YAML. */
 function rulesTest(samples: Samples, fired: Case['fired']): object {
   return {
     rule_files: [RULES_FILE],
@@ -254,7 +256,7 @@ function rulesTest(samples: Samples, fired: Case['fired']): object {
   };
 }
 
-/** Grows by so much a minute, for so many minutes, one phase after the other. */
+/** A counter that grows at each phase's rate for that phase's duration. */
 function counter(...phases: readonly (readonly [perMinute: number, minutes: number])[]): string {
   let value = 0;
   return phases
@@ -262,7 +264,7 @@ function counter(...phases: readonly (readonly [perMinute: number, minutes: numb
     .join(' ');
 }
 
-/** The same value all the time; 1 more from a minute on, where one is given. */
+/** A constant gauge, which optionally rises by 1 at the given minute. */
 function gauge(value: number, risesAt = HOUR): string {
   return Array.from({ length: HOUR }, (_, minute) => value + Number(minute >= risesAt)).join(' ');
 }

@@ -33,7 +33,7 @@ interface Panel {
   readonly targets?: readonly { readonly expr: string; readonly legendFormat: string }[];
 }
 
-/** What a reader chooses at the top. */
+/** A dashboard variable. */
 interface Variable {
   readonly name: string;
   readonly current: { readonly value?: string };
@@ -76,7 +76,7 @@ describe('dashboard and alerts', () => {
     assert.deepEqual(without, []);
   });
 
-  it('every label that a panel groups by is one of its metrics’, and names its lines', () => {
+  it('every label that a panel groups by exists on its metrics and appears in its legend', () => {
     for (const { title, targets = [] } of panels) {
       for (const { expr, legendFormat } of targets) {
         const { selectors, grouped } = parseQuery(expr);
@@ -91,7 +91,7 @@ describe('dashboard and alerts', () => {
     }
   });
 
-  it('no panel and no alert counts the tasks of others who share the Temporal', () => {
+  it('no panel or alert counts the tasks of other applications on the same Temporal', () => {
     const foreign = series
       .filter(({ metric }) => isOfOneQueue(metric))
       .map(({ metric, labels }) => ({ metric, labels: { ...labels, task_queue: 'theirs' } }));
@@ -102,7 +102,7 @@ describe('dashboard and alerts', () => {
 
     assert.ok(foreign.length > 0);
     assert.deepEqual(counting, []);
-    // Rules have no variables: ours are the queues on which a workflow of ours runs.
+    // Rules have no variables. They identify our task queues by the workflow types that run there.
     const ofTasks = rules
       .map(({ alert, expr }) => ({ alert, ...parseQuery(expr) }))
       .filter(({ selectors }) => selectors.some(({ metric }) => isOfOneQueue(metric)));
@@ -116,7 +116,7 @@ describe('dashboard and alerts', () => {
     }
   });
 
-  it('the task queues to choose from are ours', () => {
+  it('the task queue variable offers only our queues', () => {
     const { query, current } = variables.find(({ name }) => name === 'task_queue')!;
     assert.ok(typeof query === 'object');
     const [, selector = '', label = ''] = /^label_values\((.+), (\w+)\)$/.exec(query.query) ?? [];
@@ -126,7 +126,7 @@ describe('dashboard and alerts', () => {
     assert.deepEqual([...new Set(offered)], [current.value]);
   });
 
-  it('no panel lies over another', () => {
+  it('no panels overlap', () => {
     assert.equal(new Set(panels.map(({ id }) => id)).size, panels.length);
     const cells = panels.flatMap(({ gridPos: { x, y, w, h } }) =>
       Array.from({ length: w * h }, (_, cell) => `${x + (cell % w)},${y + Math.floor(cell / w)}`),
@@ -134,17 +134,17 @@ describe('dashboard and alerts', () => {
     assert.equal(new Set(cells).size, cells.length);
   });
 
-  it('every alert asks for metrics and labels that there are', () => {
+  it('every alert uses only metrics and labels that exist', () => {
     assert.ok(rules.length >= 8);
     assert.equal(new Set(rules.map(({ alert }) => alert)).size, rules.length);
     for (const { alert, expr, labels, annotations, ...rule } of rules) {
-      // No round has failed, which is as it should be; test/e2e/monitoring/read-only-postgres.test.ts has those.
+      // No reconciler run has failed here. read-only-postgres.test.ts covers that metric.
       const { selectors, grouped } = parseQuery(
         expr.replace('workflow_failed', 'workflow_completed'),
       );
       for (const selector of selectors) {
         const message = `${alert}: ${JSON.stringify(selector)}`;
-        // No request was answered with a 5xx, which is as it should be.
+        // No request has returned a 5xx here.
         const matchers = selector.matchers.filter(({ value }) => value !== '5..');
         assert.ok(
           series.some((one) => takes({ ...selector, matchers }, one)),
@@ -186,7 +186,10 @@ describe('dashboard and alerts', () => {
     assert.ok(sections.every((section) => section.length > 150));
   });
 
-  /** The SDK's metrics of tasks are; those of its requests have a queue only now and then. */
+  /**
+   * Whether every series of a metric has a task queue. The SDK's task metrics do, but only some of
+   * its request metrics.
+   */
   function isOfOneQueue(name: string): boolean {
     const its = series.filter(({ metric }) => metric === name);
     return its.length > 0 && its.every(({ labels }) => 'task_queue' in labels);
@@ -199,7 +202,7 @@ describe('dashboard and alerts', () => {
   }
 });
 
-/** What every role tells after orders of each kind, while one needs a person. */
+/** Scrapes every process after orders of each kind, while one order needs an operator. */
 async function seriesOfEachKindOfOrder(stack: RunningStack): Promise<readonly Series[]> {
   const key = randomUUID();
   assert.equal((await stack.post(ORDER, { key })).status, 201);
@@ -214,7 +217,7 @@ async function seriesOfEachKindOfOrder(stack: RunningStack): Promise<readonly Se
     const scraped: Series[] = [];
     await until(async () => {
       scraped.splice(0, Infinity, ...(await scrape(stack)));
-      // The SDK's own are left out of an answer that would wait for them, and the reconciler begins after a while.
+      // A scrape omits the SDK's metrics if they are slow, and the reconciler starts after a delay.
       return [
         'order_saga_attention_amount_minor_units',
         'temporal_workflow_completed_total{workflow_type="reconcileOrders"}',

@@ -12,7 +12,7 @@ import { until } from '../../support/until.js';
 
 const TASK_QUEUE = 'standby';
 
-describe('a worker whose Postgres takes no writes', () => {
+describe('a worker whose Postgres is read-only', () => {
   let stack: RunningStack;
   let series: readonly Series[] = [];
   let doctor: Ran;
@@ -32,7 +32,7 @@ describe('a worker whose Postgres takes no writes', () => {
         series = seriesOf(await metrics.text());
         return isCounted('ReconcilerFails');
       });
-      // Temporal lists a workflow some time after it has ended.
+      // Visibility lags behind the end of a workflow.
       await until(async () => {
         doctor = await command({ ...env, ...settings }, ['doctor']);
         return doctor.out.includes('FAILED');
@@ -45,11 +45,11 @@ describe('a worker whose Postgres takes no writes', () => {
     }
   });
 
-  it('is not taken for one that is away: its rounds are counted, though they fail', async () => {
+  it('does not look down, because its failed reconciler runs are counted', async () => {
     assert.ok(await isCounted('NoWorker'));
   });
 
-  it('has doctor say what is wrong', () => {
+  it('is diagnosed by doctor', () => {
     assert.equal(doctor.exitCode, 5, doctor.out);
     assert.match(doctor.out, /^fail +schema of orders +is read-only\n +→ .*standby/m);
     assert.match(
@@ -59,7 +59,7 @@ describe('a worker whose Postgres takes no writes', () => {
     assert.match(doctor.out, /^ok +worker /m);
   });
 
-  /** Whether every series is there that a rule asks for. */
+  /** Whether every series that a rule uses exists. */
   async function isCounted(name: string): Promise<boolean> {
     const { expr } = (await alertRules()).find(({ alert }) => alert === name)!;
     const { selectors } = parseQuery(expr);
