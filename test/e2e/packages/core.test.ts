@@ -83,7 +83,7 @@ describe('@order-saga/core, installed in the subscription example,', function ()
     );
   });
 
-  it('makes one subscription of duplicate requests', async () => {
+  it('creates one subscription from duplicate requests', async () => {
     await start();
 
     const responses = await Promise.all(Array.from({ length: 20 }, () => post('twice')));
@@ -123,7 +123,7 @@ describe('@order-saga/core, installed in the subscription example,', function ()
     assert.equal(await seatsLeft(), seats);
   });
 
-  it('has made its Schedules, and exits at ctrl-c', async () => {
+  it('has created its Schedules, and exits on Ctrl-C', async () => {
     const connection = await Connection.connect(await sharedTemporal());
     const schedule = new Client({ connection }).schedule;
     for (const type of ['reconcileSagas', 'purgeRecords']) {

@@ -58,7 +58,7 @@ export function itRunsAsInstalled(project: () => Project): void {
     }
   });
 
-  it('takes an order for a SKU of its own', async () => {
+  it('accepts an order for a new SKU', async () => {
     await cli('stock', 'set', 'BOOK', '5');
 
     const placed = await cli('submit', '-u', 'ada', '-a', '100', '-i', 'BOOK=2', '-w', '60');
