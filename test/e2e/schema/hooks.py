@@ -1,4 +1,4 @@
-"""What JSON Schema can't say of a good order, and its description does."""
+"""Applies the rules for a valid request that JSON Schema cannot express."""
 
 import calendar
 
@@ -11,7 +11,7 @@ def before_call(context, case, kwargs):
         return
     body = written_plainly(case.body)
     if isinstance(body, dict) and isinstance(body.get("items"), list):
-        # No SKU twice: a schema compares whole items, not one member of them.
+        # No duplicate SKUs: uniqueItems compares whole items, not one field.
         body = {**body, "items": list({item["sku"]: item for item in body["items"]}.values())}
     if isinstance(body, dict) and body.get("restock") is True:
         # Only a refund of the whole remainder may restock.
@@ -30,7 +30,7 @@ def on_a_real_day(moment):
 
 
 def written_plainly(value):
-    """1000, not 1000.0: to a schema these are one number, and a number with a fraction is refused."""
+    """Writes 1000.0 as 1000. A schema treats them as equal, but the API rejects a fraction."""
     if isinstance(value, float) and value.is_integer():
         return int(value)
     if isinstance(value, dict):

@@ -11,8 +11,8 @@ import type { RunningStack } from '../../support/stack.js';
 const execute = promisify(execFile);
 const SHOP = fileURLToPath(new URL('./java-client/', import.meta.url));
 
-// The strictest of those that were tried: it throws at whatever its document does not have.
-describe('a client that openapi-generator makes for Java', () => {
+// The strictest generator that was tried: its client throws on anything that the document omits.
+describe('a Java client from openapi-generator', () => {
   let stack: RunningStack;
   let folder: string;
 
@@ -26,7 +26,7 @@ describe('a client that openapi-generator makes for Java', () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  it('places an order, is told why not twice, lists it, cancels it and follows it to its end', async function () {
+  it('places an order, gets conflicts for duplicates, lists it, cancels it and watches it to its end', async function () {
     this.timeout(300_000);
     const api = `http://127.0.0.1:${stack.env['PORT'] ?? ''}`;
     const classPath = await classPathOf(join(SHOP, 'pom.xml'), folder);
@@ -37,7 +37,7 @@ describe('a client that openapi-generator makes for Java', () => {
     await execute('javac', [...compile, join(SHOP, 'Shop.java')]);
     await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
 
-    // Fails with what the shop says where it exits with another code than 0.
+    // A nonzero exit code fails the test with the program's output.
     await execute('java', ['-cp', [folder, classPath].join(delimiter), 'Shop', api]);
   });
 });

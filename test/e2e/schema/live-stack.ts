@@ -9,13 +9,13 @@ import { until } from '../../support/until.js';
 import { runSchemathesis } from './schemathesis.js';
 import type { Interaction } from './schemathesis.js';
 
-/** 40 s a seed: most of what it finds it finds in the first half minute. SCHEMA_SECONDS sets another time. */
+/** The time per seed. Most findings come in the first 30 s. */
 const MAX_SECONDS = Number(process.env['SCHEMA_SECONDS'] ?? 40);
 
-/** What a run may take beyond its time: it finishes the scenario that it is at, and shrinks what it found. */
+/** A run can overrun: it finishes its current scenario and shrinks its findings. */
 const GRACE_SECONDS = 300;
 
-/** Two that stay, so that a finding stays as well; SCHEMA_SEED=random looks further. */
+/** Fixed seeds keep findings reproducible. SCHEMA_SEED=random explores further. */
 const SEEDS = [
   20_260_101,
   process.env['SCHEMA_SEED'] === 'random' ? randomInt(1, 2 ** 31) : 1_276_064_765,
@@ -56,7 +56,7 @@ describe('Schemathesis on a live stack, with all checks', () => {
     });
   }
 
-  it('has got past the door of every operation', () => {
+  it('got past authentication on every operation', () => {
     const entered = new Set(
       interactions
         .filter(({ status }) => ![401, 403, 405].includes(status))
@@ -90,7 +90,7 @@ describe('Schemathesis on a live stack, with all checks', () => {
     ]);
   });
 
-  it('leaves nothing behind but the orders that were answered with their address', async () => {
+  it('leaves behind only the orders whose responses had a Location', async () => {
     const named = new Set(
       interactions
         .filter(({ operation }) => operation === 'POST /orders')
@@ -121,7 +121,7 @@ describe('Schemathesis on a live stack, with all checks', () => {
     });
   });
 
-  it('leaves a server that takes a good order', async () => {
+  it('leaves a server that accepts a valid order', async () => {
     const answer = await stack.post({ userId: 'user-1', amount: 1000 });
 
     assert.equal(answer.status, 201, answer.text);
@@ -131,7 +131,7 @@ describe('Schemathesis on a live stack, with all checks', () => {
 const STUCK_ORDERS = 4;
 const stuck = new Set<string>();
 
-/** Orders whose refund is refused for good, for operators to settle. */
+/** Places orders whose refund is rejected, so that the operator routes have something to act on. */
 async function placeStuckOrders(stack: RunningStack): Promise<void> {
   await stack.payment.faults([
     { operation: 'refund', fault: 'error-before', status: 400, times: STUCK_ORDERS },

@@ -10,7 +10,7 @@ import { cacheFolder } from '../../../src/launcher/temporal-cli.js';
 const FOLDER = fileURLToPath(new URL('.', import.meta.url));
 
 export interface SchemathesisOptions {
-  /** Base address of the API. */
+  /** The base URL of the API. */
   readonly api: string;
   readonly seed: number;
   readonly maxSeconds: number;
@@ -18,11 +18,11 @@ export interface SchemathesisOptions {
   readonly folder: string;
 }
 
-/** A request that it made, and what came back. */
+/** One request that Schemathesis sent, and its result. */
 export interface Interaction {
   readonly operation: string;
   readonly status: number;
-  /** The order that the answer names. */
+  /** The order in the response's Location header. */
   readonly orderId: string | undefined;
 }
 
@@ -32,7 +32,7 @@ export interface SchemathesisRun {
   readonly interactions: readonly Interaction[];
 }
 
-/** Runs Schemathesis with all checks until its time is over. */
+/** Runs Schemathesis with all checks for the given time. */
 export async function runSchemathesis(options: SchemathesisOptions): Promise<SchemathesisRun> {
   const { api, seed, maxSeconds, folder } = options;
   const report = join(folder, `seed-${seed}.ndjson`);
@@ -53,7 +53,7 @@ export async function runSchemathesis(options: SchemathesisOptions): Promise<Sch
   return { exitCode, output, interactions: existsSync(report) ? await readReport(report) : [] };
 }
 
-/** A virtual environment of its own in the cache folder, by what is in it; made at the first call. */
+/** Returns a cached virtual environment for the current requirements, and creates it if needed. */
 async function installed(): Promise<string> {
   const requirements = await readFile(join(FOLDER, 'requirements.txt'));
   const digest = createHash('sha256').update(requirements).digest('hex').slice(0, 12);
@@ -90,7 +90,7 @@ interface Recorded {
   } | null;
 }
 
-/** The lines of its report are events; those that end a scenario have all that was sent in it. */
+/** The report has one event per line. A ScenarioFinished event lists the scenario's requests. */
 async function readReport(path: string): Promise<readonly Interaction[]> {
   const lines = (await readFile(path, 'utf8')).trimEnd().split('\n');
   return lines.flatMap((line) => {

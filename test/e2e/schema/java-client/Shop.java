@@ -7,7 +7,7 @@ import org.openapitools.client.model.PlaceOrderRequest;
 import org.openapitools.client.model.PlacedOrder;
 import org.openapitools.client.model.Problem;
 
-/** A shop that knows the API by its document alone. Its only order is held until the shop cancels it. */
+/** A shop that uses only the generated client. Its one order is held until it cancels it. */
 public class Shop {
   public static void main(String[] args) throws Exception {
     ApiClient client = new ApiClient().setBasePath(args[0]);
@@ -32,7 +32,7 @@ public class Shop {
     check(true, events.contains("\"status\":\"cancelled\""));
     api.watchOrder(id, null, null);
     check("/problems/order-cancelled", problemOf(() -> api.placeOrder(key, order, null)));
-    // Connections that are kept would hold the process up.
+    // Keep-alive connections would delay the exit.
     System.exit(0);
   }
 

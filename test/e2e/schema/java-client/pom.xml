@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- openapi-generator, and what its clients for Java need. Last, as it brings old versions of much. -->
+<!-- The Java client's dependencies, then openapi-generator, which is last because it bundles old versions. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>order-saga</groupId>
