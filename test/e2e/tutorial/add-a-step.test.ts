@@ -24,7 +24,7 @@ import { createWorld, operationsOf } from '../../support/world.js';
 import type { World } from '../../support/world.js';
 import { openTerminal, openTutorial, stop } from './reader.js';
 
-// Each test goes on where the one before it stopped.
+// Each test depends on the previous one.
 describe('the last section of tutorial.md, pasted into a clone,', function () {
   this.timeout(240_000);
   this.bail(true);
@@ -46,7 +46,7 @@ describe('the last section of tutorial.md, pasted into a clone,', function () {
     env = { ...base, HOME: folder, POINTS_PORT: pointsPort };
     directory = join(folder, 'order-saga');
     shell = openShell(env, env);
-    // In place of the tutorial's first section, which tutorial.test.ts runs.
+    // Replaces the tutorial's first section, which tutorial.test.ts runs.
     await commitCheckout(directory);
     await symlink(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
   });
@@ -152,7 +152,7 @@ describe('the last section of tutorial.md, pasted into a clone,', function () {
       return worker.runUntil(act);
     }
 
-    it('ends an order that was open when the third step came without it, and says so', async () => {
+    it('finishes an order from before the third step without that step, and shows its two steps', async () => {
       const input = anInput();
       const { id, workflowId } = input;
       let isDown = true;

@@ -20,7 +20,7 @@ export function openTutorial(part: 'new saga' | 'added step') {
   assert.notEqual(at, -1);
   const blocks = [...blocksOf(part === 'new saga' ? page.slice(0, at) : page.slice(at))];
   return {
-    /** The next block, which must be the one that is meant. */
+    /** Returns the next block, which must match `expected`. */
     take: (expected: RegExp): string => {
       const block = blocks.shift() ?? '';
       assert.match(block, expected);
@@ -30,7 +30,7 @@ export function openTutorial(part: 'new saga' | 'added step') {
   };
 }
 
-/** Starts a command that has a terminal of its own, as a process group. */
+/** Starts a command in its own process group, as a separate terminal would. */
 export function openTerminal(command: string, cwd: string, env: NodeJS.ProcessEnv) {
   const child = spawn('sh', ['-c', command], {
     cwd,
@@ -50,7 +50,7 @@ export function openTerminal(command: string, cwd: string, env: NodeJS.ProcessEn
   return { child, says };
 }
 
-/** Ctrl-c in the terminal of a process. */
+/** Simulates Ctrl-C in the process's terminal. */
 export async function stop(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null || child.pid === undefined) return;
   const ended = once(child, 'close');

@@ -9,7 +9,7 @@ import type { Project } from '../../support/packages.js';
 import { openShell } from '../../support/shell.js';
 import { openTerminal, openTutorial, stop } from './reader.js';
 
-// Each test goes on where the one before it stopped.
+// Each test depends on the previous one.
 describe('tutorial.md, pasted into an empty folder,', function () {
   this.timeout(400_000);
   this.bail(true);
