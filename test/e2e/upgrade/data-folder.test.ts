@@ -87,7 +87,7 @@ for (const release of RELEASES) {
       assert.equal(reserved, confirmed.length + refunded.length + others);
     });
 
-    it('has switched to the newest level, and takes new orders on workflow version 2', async () => {
+    it('has switched to the newest level, and starts new orders on workflow version 2', async () => {
       const response = await stack.post(ORDER);
 
       assert.equal(await levelOf(stack.ordersPool), NEWEST_LEVEL);

@@ -12,13 +12,16 @@ export interface Scenario {
   readonly isHold?: true;
   /** Set if its payment is pending: what the customer does after the upgrade. */
   readonly customerAction?: 'approve' | 'decline' | 'cancel';
-  /** Keep the order open. It runs into them in this order; without any it finishes, unless it is pending. */
+  /**
+   * Faults that keep the order open, in the order that it hits them. Without any it finishes,
+   * unless it is pending.
+   */
   readonly faults?: readonly ServiceFault[];
-  /** Done when the order has reached its first fault. */
+  /** Applied when the order has reached its first fault. */
   readonly interruption?: 'cancel' | 'terminate';
   /** Its status at the time of the upgrade. */
   readonly status: string;
-  /** How often an operator retries its refund in vain before the upgrade. */
+  /** How often an operator retries its refund without success before the upgrade. */
   readonly earlierRetries?: number;
   /** What an operator does about its refund after the upgrade. */
   readonly operatorAction?: 'retry' | 'resolve';

@@ -5,7 +5,7 @@ import { startReceiver, verify } from '../../webhooks/support.js';
 import type { Received } from '../../webhooks/support.js';
 import type { System } from './system.js';
 
-/** A tenant of their own, so that no other order has an event. */
+/** A separate tenant, so that no other order has an event. */
 const token = 'other-token';
 
 export interface StagedWebhooks {

@@ -11,7 +11,7 @@ export type Audit = NonNullable<StepDocument['interventions']>;
 
 /** An order's payment compensation, or a step of a refund. */
 export interface Call {
-  /** Of the order or the refund. */
+  /** The path of the order or the refund. */
   readonly path: string;
   readonly step: 'payment' | 'refund' | 'restock';
 }
