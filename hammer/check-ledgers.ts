@@ -4,8 +4,8 @@ import { broken } from './violation.js';
 import type { Rule } from './violation.js';
 
 /**
- * 1.5 s: the product gives an undo up when its next attempt would come too late, and a service may ask for a second's
- * wait. Undos in the wrong order are milliseconds apart.
+ * The product abandons a compensation early if its next attempt would be too late, and a service
+ * can ask for a one-second wait. Compensations in the wrong order are only milliseconds apart.
  */
 const GIVES_UP_EARLY_MS = 1_500;
 
@@ -28,7 +28,7 @@ export const LEDGER_RULES: readonly Rule[] = [
   function* statusAgreesWithMoney({ orders }) {
     for (const { orderId, net, amount, document } of orders.values()) {
       if (document?.status === 'confirmed' && net !== amount) {
-        yield broken('I3', `confirmed over ${amount ?? '?'} and holds ${net}`, orderId);
+        yield broken('I3', `confirmed for ${amount ?? '?'} and holds ${net}`, orderId);
       }
       if (document?.status === 'cancelled' && net !== 0) {
         yield broken('I3', `cancelled and holds ${net}`, orderId);
@@ -90,7 +90,7 @@ export const LEDGER_RULES: readonly Rule[] = [
     for (const { sku, onHand, reserved, available } of stock) {
       const held = sum(inventory.map((line) => sign(line.kind) * quantityOf(line, sku)));
       if (held !== reserved || available !== onHand - held || available < 0) {
-        const books = `books ${held}, reserved ${reserved}, available ${available} of ${onHand}`;
+        const books = `ledger ${held}, reserved ${reserved}, available ${available} of ${onHand}`;
         yield { invariant: 'I6', what: `${sku}: ${books}`, orderIds: [] };
       }
     }
@@ -114,7 +114,7 @@ export const LEDGER_RULES: readonly Rule[] = [
     }
   },
 
-  // An undo that needs a person lets those before it go first, so only the others must keep the order.
+  // A stuck compensation no longer blocks those of earlier steps, so it is exempt from this rule.
   function* undoneNewestFirst({ orders, helped, attentionAfterMs }) {
     for (const { orderId, refunds, releases, reserves } of orders.values()) {
       const [refund, release, reserve] = [refunds[0], releases[0], reserves[0]];

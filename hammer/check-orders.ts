@@ -33,7 +33,7 @@ export const ORDER_RULES: readonly Rule[] = [
           ? status === 'confirmed'
           : status === 'cancelled' && (PROBLEM_OF_REASON[reason ?? ''] ?? reason) === end;
       if (!agrees) {
-        yield broken('I3', `answered ${end}, and is ${status} (${reason ?? '–'})`, order.orderId);
+        yield broken('I3', `returned ${end}, and is ${status} (${reason ?? '–'})`, order.orderId);
       }
     }
   },
@@ -43,7 +43,7 @@ export const ORDER_RULES: readonly Rule[] = [
       if (mayConfirm === false && answer?.status === 201) {
         yield broken(
           'I3',
-          'confirmed what was declined, abandoned or sold out',
+          'confirmed an order that was declined, abandoned or sold out',
           orderIdOf(answer) ?? '?',
         );
       }
@@ -66,8 +66,12 @@ export const ORDER_RULES: readonly Rule[] = [
     for (const { name, requests, orderIds } of keys) {
       const last = requests.findLast(({ intent }) => intent === ownerOf(requests));
       if (last?.answer === undefined || endOf(last.answer) === undefined) {
-        const what = last?.answer?.status ?? 'no answer';
-        yield broken('I10', `${name}: the last request got ${what}, no end`, ...orderIds);
+        const what = last?.answer?.status ?? 'no response';
+        yield broken(
+          'I10',
+          `${name}: the last request got ${what}, which is not final`,
+          ...orderIds,
+        );
       }
     }
   },
@@ -83,7 +87,8 @@ export const ORDER_RULES: readonly Rule[] = [
         yield broken('I11', `${name}: ${[...answers].join(' and ')}`, ...orderIds);
       }
       const bodies = new Set(accepted.map(({ intent }) => intent));
-      if (bodies.size > 1) yield broken('I11', `${name}: ${bodies.size} bodies taken`, ...orderIds);
+      if (bodies.size > 1)
+        yield broken('I11', `${name}: ${bodies.size} bodies accepted`, ...orderIds);
     }
   },
 
@@ -94,7 +99,7 @@ export const ORDER_RULES: readonly Rule[] = [
       if (orders.get(orderId)?.status !== 200) {
         yield broken(
           'I12',
-          `answered ${answer.status}, and GET says ${orders.get(orderId)?.status ?? 'nothing'}`,
+          `returned ${answer.status}, and GET says ${orders.get(orderId)?.status ?? 'nothing'}`,
           orderId,
         );
       }
@@ -109,10 +114,10 @@ export const ORDER_RULES: readonly Rule[] = [
         if (request?.intent === undefined || document === undefined) continue;
         const asked = JSON.parse(request.intent) as { amount: number; userId: string };
         if (document.amount !== asked.amount || document.userId !== asked.userId) {
-          const shown = `${document.userId ?? 'nobody'} over ${document.amount}`;
+          const shown = `${document.userId ?? 'nobody'} for ${document.amount}`;
           yield broken(
             'I12',
-            `shown as an order of ${shown}, asked by ${asked.userId} over ${asked.amount}`,
+            `shown as an order of ${shown}, requested by ${asked.userId} for ${asked.amount}`,
             orderId,
           );
         }
@@ -120,7 +125,7 @@ export const ORDER_RULES: readonly Rule[] = [
     }
   },
 
-  // An end that a client has seen is the end.
+  // A final status that a client has seen never changes.
   function* endsStay({ requests, orders }) {
     for (const { request, answer, orderId } of requests) {
       if (request !== 'read' || answer?.status !== 200 || orderId === undefined) continue;
@@ -198,7 +203,7 @@ type Responses = Readonly<Record<number, readonly string[]>>;
 const OF_KEYED_REQUESTS: Responses = {
   201: [],
   202: [],
-  // A process that stood still may find a request too old when it goes on.
+  // A process that resumes after a pause can time out a request.
   408: ['request-timeout'],
   503: ['store-unavailable', 'engine-unavailable', 'overloaded'],
 };

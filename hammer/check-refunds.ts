@@ -27,7 +27,8 @@ export const REFUND_RULES: readonly Rule[] = [
   function* refundsFailOnlyForAReason({ orders, requests, helped }) {
     const mayFail = new Set(requests.flatMap((one) => (one.mayFail === true ? [one.orderId] : [])));
     for (const { orderId, listedRefunds } of orders.values()) {
-      // An operator's refund in the Dashboard counts at the provider beside the one that it stands in for.
+      // The provider counts an operator's Dashboard refund in addition to the refund that it
+      // replaces.
       if (mayFail.has(orderId) || helped.has(`${orderId} refund`)) continue;
       for (const { refundId, status } of listedRefunds) {
         if (status === 'failed')
@@ -103,7 +104,7 @@ export const REFUND_RULES: readonly Rule[] = [
   },
 ];
 
-/** @param requests all of one key. */
+/** @param requests all requests with one key. */
 function flawOf(
   requests: readonly Request[],
   refund: RefundDocument | undefined,
@@ -119,7 +120,7 @@ function flawOf(
   return finals.size > 1 ? `got ${[...finals].join(' and ')}` : undefined;
 }
 
-/** The refund's status by a stored response. Undefined for any other response. */
+/** The refund status that a stored response implies. Undefined for any other response. */
 function statusOf(response: Answered): string | undefined {
   if (response.status === 201) return 'succeeded';
   return problemOf(response) === 'refund-failed' ? 'failed' : undefined;

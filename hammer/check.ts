@@ -9,8 +9,8 @@ import type { Violation } from './violation.js';
 const RULES = [...LEDGER_RULES, ...ORDER_RULES, ...REFUND_RULES, ...WEBHOOK_RULES];
 
 /**
- * Judges a run by what clients saw, by the ledgers and by whether its histories replay. It reads no table of the
- * product and shares no code with it: what the product believes of itself is no evidence.
+ * Checks a run against the clients' responses, the ledgers and the history replays. The checker
+ * reads none of the product's tables and shares no code with it, so a bug cannot hide itself.
  */
 export function check(journal: Journal): readonly Violation[] {
   const facts = factsOf(journal);

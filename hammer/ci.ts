@@ -3,18 +3,18 @@ import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 
 /**
- * `npm run hammer:ci`: one seed that is always the same and one drawn from the commit, so that every commit meets
- * faults that none before it has met. The second run uses local steps. Closes with "N passed, N failed" on a line of its own.
+ * `npm run hammer:ci`: runs one fixed seed and one derived from the commit, so that every commit
+ * gets a new fault plan. The second run uses local steps. The last line is "N passed, N failed".
  */
 const FIXED_SEED = 'fixed';
 
-/** What the hammer exits with when too little was seen to prove anything. */
+/** The hammer's exit code for a run with too little coverage to prove anything. */
 const INVALID = 3;
 
-/** And when it could not run at all: a server that did not start in time is no broken invariant either. */
+/** The exit code for a run that could not start or finish. It does not mean a broken invariant. */
 const NOT_RUN = 2;
 
-/** Three plans: a fault of a minute's run misses every order now and then, and then another plan must show it. */
+/** In a one-minute run, a fault sometimes hits no order. Another plan then gets a chance. */
 const MAX_PLANS = 3;
 
 const script = fileURLToPath(new URL('./run.ts', import.meta.url));
@@ -32,7 +32,7 @@ for (const [seed, steps] of [
 process.stdout.write(`${passed} passed, ${failed} failed\n`);
 process.exit(failed === 0 ? 0 : 1);
 
-/** A broken invariant is never tried again; a run that proves nothing is followed by one with another plan. */
+/** Retries an inconclusive run with another plan. Never retries a broken invariant. */
 async function runValid(seed: string, steps: string): Promise<number | null> {
   let exit: number | null = INVALID;
   const proves = (): boolean => exit !== INVALID && exit !== NOT_RUN;
@@ -42,7 +42,7 @@ async function runValid(seed: string, steps: string): Promise<number | null> {
   return exit;
 }
 
-/** From the commit, so that a second run of it repeats the plan; by chance where there is no git. */
+/** Uses the commit hash, so that a rerun repeats the plan. Without git, the seed is random. */
 function drawnSeed(): string {
   try {
     return execFileSync('git', ['rev-parse', '--short=10', 'HEAD'], { encoding: 'utf8' }).trim();

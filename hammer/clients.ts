@@ -16,42 +16,42 @@ import { pause } from './until.js';
 /** An order as its client knows it. */
 export interface ClientOrder {
   readonly planned: PlannedOrder;
-  /** Ids that answers have named; more than one is a violation. */
+  /** The IDs that responses have contained. More than one is a violation. */
   readonly orderIds: Set<string>;
-  /** The first final answer. */
+  /** The first final response. */
   final: Wire | undefined;
   begun: boolean;
 }
 
 export interface Clients {
   readonly orders: readonly ClientOrder[];
-  /** Plays the whole plan, the requests of each order at their times. */
+  /** Sends the requests of every planned order at their planned times. */
   readonly play: (signal: AbortSignal) => Promise<void>;
-  /** Clients that ask again go on until this: then each request that is under way is the last one. */
+  /** Stops all retries, and waits for the requests in flight. */
   readonly stop: () => Promise<void>;
-  /** Orders that were begun and have no final answer yet. */
+  /** Counts the orders that have started and have no final response yet. */
   readonly inFlight: () => number;
-  /** Sends an order once more, with patience for its end. */
+  /** Resends an order's request, or its other body, and asks to wait for the outcome. */
   readonly replay: (order: ClientOrder, other: boolean) => Promise<Sent>;
   readonly cancel: (tenant: string, orderId: string) => Promise<void>;
-  /** Any other request of the contract, put on record. */
+  /** Sends any other request, and writes it to the journal. */
   readonly sendRecorded: SendRecorded;
   readonly refunds: RefundClients;
 }
 
-/** 60 orders open at once: more, and a slow product would be flooded rather than watched. */
+/** Limits the open orders, so that a slow product is not flooded. */
 const MAX_OPEN = 60;
 
-/** Above the number that any client needs whose order can end. */
+/** More attempts than a client needs if its order can end. */
 const MAX_TRIES = 40;
 
-/** What a client takes for the end of its order; the rest says to wait or to ask again. */
+/** Whether a response is final. Any other tells the client to wait or retry. */
 export function isFinal({ status, body }: Wire): boolean {
   if (status === 201 || status === 402 || status === 502) return true;
   return status === 422 && /"\/problems\/(out-of-stock|order-cancelled)"/.test(body);
 }
 
-/** The clients of a run: they only know what answers tell them, and put each of those on record. */
+/** Creates the clients of a run. They know only their responses, and journal each one. */
 export function createClients(
   product: Product,
   recorder: Recorder,
@@ -60,7 +60,7 @@ export function createClients(
 ): Clients {
   const random = createRandom(seed, 'clients');
   const stopping = new AbortController();
-  // As many as there are clients that wait.
+  // Every waiting client adds a listener.
   setMaxListeners(0, stopping.signal);
   const sendRecorded = createSender(recorder);
   const refunds = createRefundClients(product, sendRecorded, seed, stopping.signal);
@@ -97,7 +97,7 @@ export function createClients(
       },
     );
     if (sent.kind !== 'ok') return sent;
-    // Which order has the key, whichever body was first.
+    // Record the order that owns the key, whichever body came first.
     const orderId = orderIdOf(sent.wire);
     if (orderId !== undefined) order.orderIds.add(orderId);
     if (isFinal(sent.wire)) order.final ??= sent.wire;
@@ -135,7 +135,7 @@ export function createClients(
     if (orderId !== undefined) await refunds.play(orderId, plan, order.final?.status === 201);
   }
 
-  /** @returns undefined if the order has ended, or if its client has left without the id. */
+  /** @returns undefined if the order has ended, or if its client gave up before it got the ID. */
   async function idOnceKnown(
     order: ClientOrder,
     hasLeft: AbortSignal,
@@ -155,7 +155,7 @@ export function createClients(
     await actAsCustomer(customer, shop, stopping.signal);
   }
 
-  /** Asks again until there is a final answer. */
+  /** Retries until the response is final. */
   async function persist(order: ClientOrder): Promise<void> {
     for (let tries = 0; tries < MAX_TRIES && order.final === undefined; tries += 1) {
       await pause(random.between(300, 1_500), stopping.signal);
@@ -169,7 +169,7 @@ export function createClients(
     }
   }
 
-  /** Cancels where it is planned, as soon as the order's id is known; a client that left without one never knows it. */
+  /** Sends a planned cancel once the order's ID is known, unless the client gives up first. */
   async function cancelSoon(order: ClientOrder, hasLeft: AbortSignal): Promise<void> {
     const { cancelAfterMs, tenant } = order.planned;
     if (cancelAfterMs === undefined) return;
@@ -180,7 +180,7 @@ export function createClients(
     if (random.chance(0.3)) await cancel(tenant, orderId);
   }
 
-  /** Requests that are refused before anything is done; the amount would be found in a ledger. */
+  /** Sends invalid requests. If one were accepted, its unique amount would appear in a ledger. */
   async function sendMalformed({ tenant, key, body }: PlannedOrder): Promise<void> {
     const authorization = `Bearer ${product.tokenOf(tenant)}`;
     const variants: Sending[] = [

@@ -17,20 +17,20 @@ import type { Tenant } from './plan.js';
 import type { Product } from './product.js';
 import { until } from './until.js';
 
-/** As many lines as a ledger gives at once, its newest. A run of 20 minutes leaves some 10,000. */
+/** The most entries that a ledger returns. A 20-minute run creates about 10,000. */
 const MAX_LINES = 100_000;
 
-/** 8 at once: as fast as two cores go. */
+/** Enough to saturate two cores. */
 const IN_FLIGHT = 8;
 
-/** 20 s: everything is healed when it is read. */
+/** All faults have ended by the time of the collection. */
 const PATIENCE_MS = 20_000;
 
 /**
- * Gathers what the checker judges: every order with its refunds, both ledgers and the stock. With Stripe, the money
- * comes from the fake's own records and not from the payment service.
+ * Collects the checker's input: every order with its refunds, both ledgers and the stock. With
+ * Stripe, the money comes from the fake's own records instead of the payment service.
  *
- * @throws Error where a ledger may have more lines than it gives: half the books are no evidence.
+ * @throws Error if a ledger may be truncated, because a partial ledger proves nothing.
  */
 export async function collectBooks(
   product: Product,
@@ -59,7 +59,7 @@ export async function collectBooks(
   recorder.record({ type: 'stock', stock });
 }
 
-/** An order and its refunds, as the tenant that placed it sees them and as the others do. */
+/** Reads an order and its refunds as its own tenant and as every other tenant. */
 async function readOrderForAll(
   product: Product,
   orderId: string,
@@ -118,11 +118,12 @@ async function untilFoundOrNot(url: string, headers: Wire['headers']): Promise<W
 
 async function readLedger<Line>(url: string): Promise<readonly Line[]> {
   const lines = await untilRead<readonly Line[]>(`${url}/ledger`);
-  if (lines.length >= MAX_LINES) throw new Error(`${url}/ledger may have more than it gives.`);
+  if (lines.length >= MAX_LINES)
+    throw new Error(`${url}/ledger may have more entries than it returned.`);
   return lines;
 }
 
-/** Asks until there is an answer: without one of them, the checker would find nothing wrong. */
+/** Retries until it gets a response. With missing data, the checker would pass wrongly. */
 async function untilRead<T>(url: string): Promise<T> {
   let answer: T | undefined;
   const isRead = async (): Promise<boolean> =>

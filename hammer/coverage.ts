@@ -4,13 +4,14 @@ import { ENDS, isOfRefund } from './facts.js';
 import { LANES } from './faults.js';
 import type { Entry, Journal } from './journal.js';
 
-/** 60 % of the orders that nothing but faults spoke against: with fewer, there was nothing there to be hurt. */
+/** The share of plain orders that must be confirmed. With fewer, the run tests too little. */
 const LEAST_CONFIRMED = 0.6;
 
 /**
- * What a run has not shown: a green run in which no fault met an order, or in which all orders failed, proves nothing.
+ * Lists the cases that a run did not cover. A passing run proves nothing if no fault hit an order,
+ * or if all orders failed.
  *
- * @returns one line for each sight that is missing; a run with any is invalid.
+ * @returns one line per missing case. A run with any is invalid.
  */
 export function missingSights(
   journal: Journal,
@@ -27,7 +28,7 @@ export function missingSights(
     ),
   );
   for (const { name } of Object.values(LANES).flat()) {
-    demand(`the fault ${name} while an order was under way`, struck.has(name));
+    demand(`the fault ${name} while an order was in flight`, struck.has(name));
   }
   const answers = journal.flatMap((entry) => (entry.type === 'ok' ? [entry] : []));
   for (const [what, pattern] of ANSWERS) {
@@ -53,15 +54,15 @@ export function missingSights(
   demand('a second attempt of a reservation', repeated('reserve'));
   demand('a replayed charge', replayed('charge', 201));
   demand('a replayed refund', replayed('refund', 200) || replayed('refund', 201));
-  demand('a late charge that was refused', replayed('charge', 409));
-  demand('a late reservation that was refused', replayed('reserve', 409));
+  demand('a late charge that was rejected', replayed('charge', 409));
+  demand('a late reservation that was rejected', replayed('reserve', 409));
   const kinds = journal.flatMap((entry) =>
     entry.type === 'payment-ledger' || entry.type === 'inventory-ledger'
       ? entry.lines.map(({ kind }) => kind)
       : [],
   );
   for (const kind of ['authorize', 'charge', 'refund', 'reserve', 'release', 'void'] as const) {
-    demand(`a ${kind} in the books`, kinds.includes(kind));
+    demand(`a ${kind} in a ledger`, kinds.includes(kind));
   }
   for (const [what, isSeen] of ENTRIES) demand(what, journal.some(isSeen));
   const plain = orders.filter(({ planned, begun }) => planned.isPlain && begun);
@@ -75,11 +76,11 @@ export function missingSights(
 
 const ANSWERS: readonly (readonly [string, RegExp])[] = [
   ['a 202', /^202 /],
-  ['a key refused for another body', /^409 .*idempotency-key-reused/],
+  ['a key rejected for a different body', /^409 .*idempotency-key-reused/],
   ['a duplicate of a running order', /^409 .*request-in-progress/],
-  ['a 503 for want of Postgres', /^503 .*store-unavailable/],
-  ['a 503 for want of Temporal', /^503 .*engine-unavailable/],
-  ['an order that needs a person', /^200 .*"needs_attention"/],
+  ['a 503 while Postgres was down', /^503 .*store-unavailable/],
+  ['a 503 while Temporal was down', /^503 .*engine-unavailable/],
+  ['an order that needs an operator', /^200 .*"needs_attention"/],
   ['a cancel that came too late', /^409 .*order-not-cancellable/],
   ['a pending refund', /^202 .*refundId/],
   ['a refund beyond the charge', /^422 .*refund-exceeds-charge/],

@@ -1,13 +1,13 @@
 import { ask, send } from './http.js';
 import { came } from './until.js';
 
-/** Both services demand it, as the payment service must with Stripe. */
+/** Both services require this token. With Stripe, the payment service must have one. */
 export const SERVICE_TOKEN = 'hammer-service';
 export const AS_WORKER = { authorization: `Bearer ${SERVICE_TOKEN}` };
 
 export type Operation = 'charge' | 'capture' | 'refund' | 'reserve' | 'release';
 
-/** As `PUT /faults` of both services takes it. */
+/** The format of `PUT /faults` in both services. */
 export interface ServiceFault {
   readonly operation: Operation;
   readonly orderId?: string;
@@ -26,20 +26,20 @@ export interface SeenCall {
   readonly at: string;
 }
 
-/** The fault endpoints and the call log of one service. All requests go past the links. */
+/** The fault endpoints and the call log of one service. Requests bypass the proxies. */
 export interface FaultDesk {
   readonly set: (faults: readonly ServiceFault[]) => Promise<boolean>;
-  /** Whether every fault that has a number of times is used up. */
+  /** Waits until every fault with a `times` limit is used up. @returns false on timeout. */
   readonly usedUp: (patienceMs: number) => Promise<boolean>;
   readonly release: () => Promise<number>;
   readonly calls: () => Promise<readonly SeenCall[]>;
   /**
-   * Lets a fault befall every call of its operation until there is one, and from then on that order's alone.
+   * Applies a fault to every call of its operation until one arrives, and then only to that order.
    *
-   * @returns the order; undefined where no call came by, and then there is no fault any more.
+   * @returns the order's ID, or undefined if no call arrived. The fault is then removed.
    */
   readonly catchOrder: (fault: ServiceFault, patienceMs: number) => Promise<string | undefined>;
-  /** All calls seen so far, over restarts of the service too, as far as they were looked at before. */
+  /** Every call that `calls` has returned so far, including those from before a restart. */
   readonly seen: () => readonly SeenCall[];
 }
 
@@ -49,7 +49,7 @@ export function createFaultDesk(url: string): FaultDesk {
   let setAt = '';
   const calls = async (): Promise<readonly SeenCall[]> => {
     const all = (await ask<SeenCall[]>(`${url}/calls`, { headers })) ?? [];
-    // Two calls of one key in the same millisecond are one here: this is a tally of sights, no book.
+    // Two calls with one key in the same millisecond count as one, which is enough for coverage.
     for (const call of all) seen.set(`${call.operation} ${call.key} ${call.at}`, call);
     return all;
   };

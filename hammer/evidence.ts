@@ -6,10 +6,13 @@ import type { Journal } from './journal.js';
 import type { Product } from './product.js';
 import type { Violation } from './violation.js';
 
-/** 30 histories: the first offenders of each kind show what happened. */
+/** The first few violating orders are enough to show what happened. */
 const MAX_HISTORIES = 30;
 
-/** Keeps what it takes to understand a failure: the journal with the ledgers, logs, histories of the offenders. */
+/**
+ * Saves what is needed to debug a failure: the journal, the logs and the violating orders'
+ * histories.
+ */
 export async function keepEvidence(
   folder: string,
   journalFile: string,

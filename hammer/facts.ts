@@ -12,7 +12,7 @@ import type {
 } from './journal.js';
 import type { ReplayFailure } from './replay.js';
 
-/** Begins the key of a refund that was made at the provider, past the product. */
+/** The key prefix of a refund that was made directly at the provider. */
 export const OUTSIDE = 'outside:';
 
 /** Whether a ledger entry belongs to the refund of a confirmed order, and not to a compensation. */
@@ -22,11 +22,11 @@ export interface Request extends Invoke {
   readonly answer: Answered | undefined;
 }
 
-/** One (tenant, key): everything that was sent under it. */
+/** All requests with one tenant and key. */
 interface KeyFacts {
   readonly name: string;
   readonly requests: readonly Request[];
-  /** Those that got an answer which says that the key is theirs: 2xx, or the end of a saga. */
+  /** The requests whose response shows that they own the key: a 2xx or a final outcome. */
   readonly accepted: readonly Request[];
   readonly orderIds: ReadonlySet<string>;
 }
@@ -38,7 +38,7 @@ interface OrderFacts {
   readonly statusForOthers: number;
   readonly document: OrderDocument | undefined;
   readonly charges: readonly PaymentLine[];
-  /** Compensations only, as are `releases`. */
+  /** Compensations only. The same goes for `releases`. */
   readonly refunds: readonly PaymentLine[];
   readonly reserves: readonly InventoryLine[];
   readonly releases: readonly InventoryLine[];
@@ -46,12 +46,12 @@ interface OrderFacts {
   readonly listedRefunds: readonly RefundDocument[];
   /** Its charges less their compensations, in minor units. */
   readonly net: number;
-  /** What its client asked for; undefined where no answer told. */
+  /** The amount that its client requested. Undefined if no response identifies the request. */
   readonly amount: number | undefined;
 }
 
 export interface Facts {
-  /** Those to the product: what a service answers to an operator who goes past it is nothing that it said. */
+  /** Requests to the product only. An operator's direct calls to a service are excluded. */
   readonly requests: readonly Request[];
   readonly keys: readonly KeyFacts[];
   readonly orders: ReadonlyMap<string, OrderFacts>;
@@ -63,7 +63,7 @@ export interface Facts {
   readonly unreplayable: readonly ReplayFailure[];
   readonly unfinished: readonly { readonly orderId: string; readonly status: string }[];
   readonly attentionAfterMs: number;
-  /** Undos that a person had a hand in, as `orderId step`. */
+  /** The steps that an operator acted on, as `orderId step`. */
   readonly helped: ReadonlySet<string>;
   readonly byHandKeys: ReadonlySet<string>;
 }
@@ -116,7 +116,8 @@ function keyFacts(requests: readonly Request[]): readonly KeyFacts[] {
     accepted: all.filter(
       ({ answer }) => answer !== undefined && (answer.status < 300 || endOf(answer) !== undefined),
     ),
-    // A 503 names the order that the key was claimed for: past its expiry the workflow of an earlier one may have it.
+    // Ignore the order in a 503. If the key has expired, an earlier order's workflow may still own
+    // it.
     orderIds: new Set(
       all.flatMap(({ answer }) =>
         answer?.status === 503 ? [] : ((answer && orderIdOf(answer)) ?? []),
@@ -168,7 +169,7 @@ function orderFacts(
   );
 }
 
-/** How an answer says that the order ended; undefined where it does not. */
+/** The outcome that a response reports, or undefined if it is not final. */
 export function endOf({ status, body }: Answered): string | undefined {
   if (status === 201) return 'confirmed';
   const type = problemOf({ body });
@@ -185,7 +186,7 @@ export const refundIdOf = ({
 }: Pick<Answered, 'status' | 'headers'>): string | undefined =>
   status === 503 ? undefined : /REF-[0-9a-f]{32}/.exec(headers['location'] ?? '')?.[0];
 
-/** How an order may end, other than confirmed. */
+/** The final outcomes other than confirmed. */
 export const ENDS = new Set([
   'payment-declined',
   'payment-expired',
@@ -195,7 +196,7 @@ export const ENDS = new Set([
   'inventory-unavailable',
 ]);
 
-/** The body that the key belongs to, by the answers: the others are refused for ever. */
+/** The body that owns the key, according to the responses. Any other body is always rejected. */
 export function ownerOf(requests: readonly Request[]): string | undefined {
   const owner = requests.find(
     ({ answer }) => answer !== undefined && (answer.status < 300 || endOf(answer) !== undefined),
@@ -207,7 +208,7 @@ export function bytesOf({ status, headers, body }: Answered): string {
   return [status, headers['content-type'], headers['location'], body].join(' | ');
 }
 
-/** The order that an answer is about. */
+/** The order that a response is about. */
 export function orderIdOf(answer: Pick<Answered, 'headers' | 'body'>): string | undefined {
   return /ORD-[0-9a-f]{32}/.exec(answer.headers['location'] ?? answer.body)?.[0];
 }
@@ -233,7 +234,7 @@ export function groupBy<T>(
   return groups;
 }
 
-/** Gathers values by name; what gives undefined is left out. */
+/** Groups values into sets by name. Skips the items for which `pairOf` returns undefined. */
 export function collect<T>(
   items: Iterable<T>,
   pairOf: (item: T) => readonly [string, string] | undefined,

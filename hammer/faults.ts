@@ -10,28 +10,28 @@ import { deleteWorkflow, hasLostTask, resetWorkflow, workflowOf } from './workfl
 
 export type LaneName = keyof typeof LANES;
 
-/** 8 s for a call of the wanted operation to come by. */
+/** How long to wait for a call of the targeted operation. */
 const CALL_PATIENCE_MS = 8_000;
 
-/** 30 s for an order to give a step up: its deadline, and the outages of its worker meanwhile. */
+/** How long to wait for a step to fail: its deadline, plus any worker outages. */
 const GIVE_UP_PATIENCE_MS = 30_000;
 
-/** 2 s for calls that are let go to take effect, or to be refused. */
+/** How long to wait for released calls to take effect or be rejected. */
 const SIGHT_PATIENCE_MS = 2_000;
 
-/** 7 s for Temporal to time a workflow task out, which it does after five. */
+/** How long to wait for a workflow task to time out, which takes five seconds. */
 const TASK_TIMEOUT_PATIENCE_MS = 7_000;
 
 type Service = 'payment' | 'inventory';
 
-/** Calls that take effect and are never heard of. */
+/** The call takes effect, but its response arrives after the attempt's timeout. */
 const UNANSWERED: ServiceFault = { operation: 'reserve', fault: 'delay-after', delayMs: 3_000 };
 const UNANSWERED_CHARGE: ServiceFault = { ...UNANSWERED, operation: 'charge' };
 
 const terminate = ({ temporal }: Battlefield, workflowId: string): Promise<unknown> =>
   temporal.workflow.getHandle(workflowId).terminate('the hammer');
 
-/** Everything that is done to the product, by what would clash. */
+/** All faults, in lanes. Faults that would interfere with each other share a lane. */
 export const LANES = {
   payment: [
     befall('payment', { operation: 'charge', fault: 'error-before', status: 500, times: 2 }),
@@ -89,14 +89,14 @@ export const LANES = {
     stop('api'),
     disturb('api2-postgres', 'cut', 3_000),
     disturb('api2-postgres', 'stall', 3_000),
-    // Longer than an API waits for the engine: it answers 503, and the claim stays.
+    // Longer than the API waits for Temporal: it returns 503 and keeps the idempotency record.
     disturb('api2-temporal', 'cut', 6_500),
     disturb('api2-temporal', 'stall', 7_000),
   ],
   workers: [
     kill('worker'),
     kill('worker2'),
-    // Past the time-outs of a heartbeat and of a workflow task: another one takes over from the living dead.
+    // Can exceed the heartbeat and workflow task timeouts, so the other worker takes over.
     pause('worker', 2_000, 6_500),
     pause('worker2', 6_000, 7_500),
     stop('worker2'),
@@ -114,7 +114,7 @@ export const LANES = {
   ],
 } as const satisfies Readonly<Record<string, readonly PlannedFault[]>>;
 
-/** Faults that befall the next calls, whoever's they are. */
+/** Injects a fault into the next calls of any order. */
 function befall(service: Service, fault: ServiceFault): PlannedFault {
   const status = fault.status === undefined ? '' : ` ${fault.status}`;
   return {
@@ -129,7 +129,7 @@ function befall(service: Service, fault: ServiceFault): PlannedFault {
   };
 }
 
-/** An effect that happens long after its caller has given the attempt up. */
+/** Holds a call, so that it can take effect after its attempt has timed out. */
 function holdAndRelease(service: Service, operation: Operation): PlannedFault {
   return {
     name: `hold:${operation}`,
@@ -147,7 +147,7 @@ function holdAndRelease(service: Service, operation: Operation): PlannedFault {
   };
 }
 
-/** An undo that is refused: a person must make it go on. */
+/** Rejects a compensation, so that it needs an operator. */
 function poison(service: Service, operation: Operation): PlannedFault {
   return {
     name: `poison:${operation}`,
@@ -157,26 +157,31 @@ function poison(service: Service, operation: Operation): PlannedFault {
       const orderId = await desk.catchOrder(fault, CALL_PATIENCE_MS);
       if (orderId === undefined) return;
       await field.strike();
-      // The operator's first try may meet it again.
+      // The operator's first retry may hit the fault again.
       await sleep(field.random.between(0, 4_000));
       await desk.set([]);
     },
   };
 }
 
-/** Every attempt of one order's step hangs until the order has given it up and undone it; then all of them arrive. */
+/**
+ * Holds every attempt of one order's step until the order is compensated, then delivers them all.
+ */
 function lateStep(service: Service, operation: 'charge' | 'reserve'): PlannedFault {
   const isRefused = ({ effect, status }: SeenCall): boolean => !effect && status === 409;
   return giveUp('late', service, { operation, fault: 'hold' }, isRefused);
 }
 
-/** Every attempt takes effect and no answer ever comes: the order gives up a step that was done. */
+/** Every attempt takes effect but loses its response, so the order fails a step that succeeded. */
 function lostReplies(service: Service, operation: 'charge' | 'capture' | 'reserve'): PlannedFault {
   const tookEffect = ({ effect }: SeenCall): boolean => effect;
   return giveUp('lost-replies', service, { operation, fault: 'drop-after' }, tookEffect);
 }
 
-/** The fault has missed where the order ended for another reason, or no call of its shows `sight` afterwards. */
+/**
+ * Counts as a miss if the order ends for another reason, or if none of its calls is the expected
+ * one.
+ */
 function giveUp(
   what: string,
   service: Service,
@@ -209,7 +214,7 @@ function giveUp(
   };
 }
 
-/** Cancels an order while its reservation is under way, so that it has something to release, under a fault or none. */
+/** Cancels an order during its reservation, so that it must release, optionally under a fault. */
 function undoUnder(what: string, fault: ServiceFault | undefined): PlannedFault {
   return {
     name: `cancel-late:${what}`,
@@ -232,7 +237,7 @@ function undoUnder(what: string, fault: ServiceFault | undefined): PlannedFault 
   };
 }
 
-/** The undo of one order fails until the order says that it needs a person. */
+/** Fails one order's compensation until the order needs an operator. */
 function undoOutage(): PlannedFault {
   return {
     name: 'undo-outage:release',
@@ -258,7 +263,7 @@ function undoOutage(): PlannedFault {
   };
 }
 
-/** Meddles with the workflow of an order while one of its calls is under way. */
+/** Acts on an order's workflow while one of its calls is in flight. */
 function meddle(
   what: string,
   service: Service,
@@ -318,8 +323,9 @@ function interruptRepair(): PlannedFault {
 }
 
 /**
- * Pauses the workers mid-reservation until the order's workflow task times out, and cancels the order meanwhile. The
- * next task sees the cancel first, and no history tells it what the lost one has called.
+ * Pauses the workers mid-reservation until the order's workflow task times out, and cancels the
+ * order meanwhile. The next task sees the cancel first, and the history has no record of the lost
+ * task's calls.
  */
 function loseTask(): PlannedFault {
   const workers = ['worker', 'worker2'] as const;
@@ -347,7 +353,7 @@ function kill(role: Role): PlannedFault {
   return {
     name: `kill:${role}`,
     cause: async ({ product, strike, payment, inventory }) => {
-      // What a service has seen is forgotten with its process.
+      // Read the call log first, because it is lost with the process.
       if (role === 'payment') await payment.calls();
       if (role === 'inventory') await inventory.calls();
       await product.end(role, 'SIGKILL', strike);
@@ -362,7 +368,7 @@ function stop(role: Role): PlannedFault {
   };
 }
 
-/** Immediate: no goodbye to anyone, recovery from the log at the start. */
+/** An immediate shutdown: clients get no warning, and the next start recovers from the WAL. */
 function restartPostgres(): PlannedFault {
   return {
     name: 'restart:postgres',
@@ -394,7 +400,7 @@ function disturb(link: LinkName, disturbance: Disturbance, forMs: number): Plann
   };
 }
 
-/** All links fall still one after the other and come back in another order. */
+/** Stalls all links one by one, then restores them in another order. */
 function swizzle(): PlannedFault {
   return {
     name: 'swizzle:links',
@@ -413,7 +419,7 @@ function swizzle(): PlannedFault {
   };
 }
 
-/** Resets the workflow of an order that has ended: it must end the same way again. */
+/** Resets the workflow of a finished order. It must reach the same outcome again. */
 function resetClosed(): PlannedFault {
   return {
     name: 'reset:ended',
@@ -435,14 +441,14 @@ async function cancelWorkflow(field: Battlefield, orderId: string): Promise<void
   await field.temporal.workflow.getHandle(await sagaOf(field, orderId)).cancel();
 }
 
-/** The workflow of an order. @throws Error where no API tells: nothing can be done to it then. */
+/** Returns an order's workflow ID. @throws Error if no API returns the order. */
 async function sagaOf({ product }: Battlefield, orderId: string): Promise<string> {
   const order = await readOrder(product, orderId);
-  if (order === undefined) throw new Error(`no API tells of ${orderId}`);
+  if (order === undefined) throw new Error(`no API returns ${orderId}`);
   return order.sagaId;
 }
 
-/** Whether the order has ended, or waits for a person: it then has tried to undo what it had called. */
+/** Whether the order has ended or needs an operator. Any compensation has then been attempted. */
 async function hasGivenUp({ product }: Battlefield, orderId: string): Promise<boolean> {
   const status = (await readOrder(product, orderId))?.status ?? '';
   return /confirmed|cancelled|needs_attention/.test(status);

@@ -7,7 +7,7 @@ export interface Wire {
   readonly body: string;
 }
 
-/** What came of a request: an answer, surely nothing, or nobody knows. */
+/** The result of a request: a response (`ok`), not delivered (`fail`), or unknown (`info`). */
 export type Sent =
   | { readonly kind: 'ok'; readonly wire: Wire }
   | { readonly kind: 'fail' | 'info'; readonly why: string };
@@ -16,16 +16,16 @@ export interface Sending {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** The client goes away after this time. */
+  /** The client disconnects after this time. */
   readonly leaveAfterMs?: number;
 }
 
-/** 20 s: longer than any answer takes; a request to a process that stands still must end, too. */
+/** Longer than any response takes. It ends requests to a paused process. */
 const TIMEOUT_MS = 20_000;
 
 const agent = new Agent({ keepAlive: true, maxSockets: 64 });
 
-/** Sends one request and tells what is known of its fate. Never throws. */
+/** Sends one request and returns its result. Never throws. */
 export function send(url: string, sending: Sending = {}): Promise<Sent> {
   const { method = 'GET', headers = {}, body, leaveAfterMs } = sending;
   return new Promise((resolve) => {
@@ -33,15 +33,15 @@ export function send(url: string, sending: Sending = {}): Promise<Sent> {
     const outgoing = request(url, {
       method,
       headers: body === undefined ? headers : { 'content-type': 'application/json', ...headers },
-      // A connection that is cut on purpose must not be one that others are sent on.
+      // A request that is cut on purpose must not share its connection.
       ...(leaveAfterMs === undefined ? { agent } : { agent: false }),
       timeout: TIMEOUT_MS,
     });
     const leaving =
       leaveAfterMs === undefined
         ? undefined
-        : setTimeout(() => outgoing.destroy(new Error('the client left')), leaveAfterMs);
-    outgoing.on('timeout', () => outgoing.destroy(new Error(`no answer in ${TIMEOUT_MS} ms`)));
+        : setTimeout(() => outgoing.destroy(new Error('the client disconnected')), leaveAfterMs);
+    outgoing.on('timeout', () => outgoing.destroy(new Error(`no response in ${TIMEOUT_MS} ms`)));
     outgoing.on('error', (error: NodeJS.ErrnoException) => {
       clearTimeout(leaving);
       const refused = error.code === 'ECONNREFUSED' && !answering;
@@ -58,7 +58,7 @@ export function send(url: string, sending: Sending = {}): Promise<Sent> {
   });
 }
 
-/** For the hammer's own questions: the parsed body of a 2xx, undefined for anything else. */
+/** For the hammer's own requests. @returns the parsed body of a 2xx, otherwise undefined. */
 export async function ask<T>(url: string, sending: Sending = {}): Promise<T | undefined> {
   const sent = await send(url, sending);
   if (sent.kind !== 'ok' || sent.wire.status >= 300) return undefined;

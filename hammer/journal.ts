@@ -2,7 +2,7 @@ import { createWriteStream } from 'node:fs';
 import { once } from 'node:events';
 import type { ReplayFailure } from './replay.js';
 
-/** What a client can ask of the product; `by-hand` is an operator who settles an undo with the service itself. */
+/** The kinds of request. `by-hand` is an operator's direct call to a service. */
 type RequestKind =
   | 'place'
   | 'cancel'
@@ -21,21 +21,24 @@ export interface Invoke {
   readonly id: number;
   readonly request: RequestKind;
   readonly tenant: string;
-  /** Of a place: the client's key, the intent in canonical form, and what it asks for. */
+  /** For `place`: the idempotency key, the canonical body and the amount. */
   readonly key?: string;
   readonly intent?: string;
   readonly amount?: number;
   readonly mayConfirm?: boolean;
-  /** Of a refund, which also has a key and may have an amount: whether the provider has a reason to reject it. */
+  /**
+   * For `refund`, which also has a key and may have an amount: whether the provider has a reason to
+   * reject it.
+   */
   readonly mayFail?: boolean;
-  /** Of all others. */
+  /** For all other kinds. */
   readonly orderId?: string;
   readonly step?: string;
-  /** The key that goes downstream, of `by-hand`. */
+  /** For `by-hand`: the idempotency key that is sent to the service. */
   readonly downstreamKey?: string;
 }
 
-/** An answer, with the headers that are part of the contract. */
+/** A response, with the headers that are part of the contract. */
 export interface Answered {
   readonly type: 'ok';
   readonly id: number;
@@ -44,7 +47,7 @@ export interface Answered {
   readonly body: string;
 }
 
-/** `fail`: it surely was not taken. `info`: nobody knows; never counted as failed. */
+/** `fail`: certainly not delivered. `info`: unknown, and never counted as failed. */
 interface Unanswered {
   readonly type: 'fail' | 'info';
   readonly id: number;
@@ -53,11 +56,11 @@ interface Unanswered {
 
 interface FaultEdge {
   readonly type: 'fault';
-  /** One that failed has no end. */
+  /** A fault that failed to run has no `end` entry. */
   readonly edge: 'start' | 'end';
-  /** The class and, behind a colon, whom it befell. */
+  /** The kind of fault, a colon, and its target. */
   readonly name: string;
-  /** Orders whose clients had no final answer when it began. */
+  /** The number of orders without a final response when the fault began. */
   readonly inFlight: number;
 }
 
@@ -123,7 +126,7 @@ export interface OpenPayment {
 
 /** One request to the webhook receiver. */
 export interface ReceivedEvent {
-  /** Whose endpoint got it. */
+  /** The tenant whose endpoint received it. */
   readonly tenant: string;
   readonly eventId: string;
   readonly eventType: string;
@@ -150,11 +153,11 @@ export type Entry =
   | Answered
   | Unanswered
   | FaultEdge
-  /** An order that had not ended when all faults were healed and the time to recover was over. */
+  /** An order that was still open at the end of the recovery phase. */
   | { readonly type: 'unfinished'; readonly orderId: string; readonly status: string }
   /** A workflow run whose history the product's workers cannot replay. */
   | ({ readonly type: 'unreplayable' } & ReplayFailure)
-  /** What the last look at an order gave, with the token of the tenant that placed it and with another's. */
+  /** The final read of an order, with its own tenant's token and with another tenant's. */
   | {
       readonly type: 'order';
       readonly orderId: string;
@@ -171,11 +174,11 @@ export type Entry =
   | { readonly type: 'inventory-ledger'; readonly lines: readonly InventoryLine[] }
   | { readonly type: 'stock'; readonly stock: readonly Stock[] };
 
-/** An entry and when it was made, in ms since the run began. */
+/** An entry with its time, in ms since the run began. */
 export type Timed<E> = E & { readonly atMs: number };
 export type Journal = readonly Timed<Entry>[];
 
-/** What happened, in order: kept for the checker, and written line by line so that a crash leaves it. */
+/** Keeps the entries for the checker, and writes them line by line so that they survive a crash. */
 export interface Recorder {
   readonly record: (entry: Entry) => void;
   readonly nextId: () => number;

@@ -26,7 +26,7 @@ export async function copyProduct(root: string, folder: string): Promise<void> {
 }
 
 /**
- * Plants a mutant in the copy, builds it, acts, and takes the mutant out of the source again.
+ * Applies a mutant to the copy, builds it, runs `act`, and restores the source.
  *
  * @throws Error if the mutant does not apply or does not compile.
  */
@@ -42,7 +42,8 @@ export async function withMutant<T>(
       const source = await readFile(path, 'utf8');
       if (!originals.has(path)) originals.set(path, source);
       const parts = source.split(find);
-      if (parts.length !== 2) throw new Error(`${file} has ${parts.length - 1} times:\n${find}`);
+      if (parts.length !== 2)
+        throw new Error(`${file} contains this ${parts.length - 1} times:\n${find}`);
       await writeFile(path, parts.join(replace));
     }
     await build(folder, `"${name}"`);

@@ -1,4 +1,6 @@
-/** A judge returns what has caught a mutant, or undefined if it survived. It throws if it could not run. */
+/**
+ * A judge returns what caught a mutant, or undefined if it survived. It throws if it could not run.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -7,7 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { HammerMutant, Tests } from './mutant.js';
 
-/** The exit codes of the hammer that are a verdict. A run with only some faults never counts as complete. */
+/** The hammer's exit codes that are a verdict. A run with only some faults is never complete. */
 const HAMMER = { held: 0, broken: 1, incomplete: 3 };
 
 interface MochaTest {

@@ -1,18 +1,18 @@
-/** One deliberate bug: texts of the product that are replaced in a copy of it. */
+/** One deliberate bug: text replacements in a copy of the product. */
 export type Mutant = HammerMutant | TestMutant;
 
 interface Bug {
   readonly name: string;
-  /** What somebody who made this mistake would have believed. */
+  /** The wrong assumption behind the bug. */
   readonly mistake: string;
   readonly edits: readonly Edit[];
 }
 
 /** A bug that the hammer must catch. */
 export interface HammerMutant extends Bug {
-  /** A pattern for the hammer's faults that expose it. The others would only make its trial longer. */
+  /** A pattern for the hammer faults that expose it. The others would only slow the run down. */
   readonly faults: string;
-  /** How long the faults go on, at least. A response's time to live is 45 s. */
+  /** The minimum duration of the faults. A stored response expires after 45 s. */
   readonly minutes?: number;
 }
 
@@ -29,7 +29,7 @@ export interface Tests {
 
 export interface Edit {
   readonly file: string;
-  /** Must be there exactly once: a mutant that no longer applies fails the run. */
+  /** Must occur exactly once. A mutant that no longer applies fails the run. */
   readonly find: string;
   readonly replace: string;
 }

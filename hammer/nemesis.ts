@@ -10,7 +10,7 @@ import { createRandom } from './random.js';
 import type { Random } from './random.js';
 import { came } from './until.js';
 
-/** What a fault has to work with. */
+/** Everything that a fault can act on. */
 export interface Battlefield {
   readonly product: Product;
   readonly payment: FaultDesk;
@@ -18,43 +18,45 @@ export interface Battlefield {
   readonly temporal: Client;
   readonly clients: Clients;
   readonly random: Random;
-  /** Waits for an order to be in the middle of things, then puts the begin of the fault on record. */
+  /** Waits for an order to be in flight, then writes the fault's start to the journal. */
   readonly strike: () => Promise<void>;
-  /** Says that the fault didn't show what it is there for, as another one came between: it is caused again. */
+  /** Reports that another fault interfered and this one missed its goal, so that it runs again. */
   readonly miss: () => void;
 }
 
 export interface PlannedFault {
-  /** The class and, behind a colon, whom it befalls. */
+  /** The kind of fault, a colon, and its target. */
   readonly name: string;
   readonly cause: (field: Battlefield) => Promise<void>;
 }
 
-/** 3 s: with several orders a second there is one under way long before. */
+/** With several orders per second, one is in flight much sooner. */
 const MID_ORDER_PATIENCE_MS = 3_000;
 
-/** 3 at a time: with more, hardly an order is confirmed, and a product that does nothing does nothing wrong. */
+/** With more concurrent faults, hardly any order is confirmed, and the run proves little. */
 const AT_A_TIME = 3;
 
-/** 3 rounds: a fault that missed gets two more chances; then the coverage says that its sight is missing. */
+/** A fault that missed gets two more chances. After that, it shows up as missing coverage. */
 const MAX_ROUNDS_MISSED = 3;
 
 export interface Nemesis {
   /**
-   * Draws and causes faults until `signal`, and every fault once even if that takes longer.
+   * Injects random faults until `signal` aborts. Every fault runs once, even if that takes longer.
    *
-   * @param forServices ends the lanes of the two services instead. Unlike the others, they leave most orders running.
+   * @param forServices replaces `signal` for the two service lanes, whose faults leave most orders
+   * running.
    */
   readonly rage: (signal: AbortSignal, forServices?: AbortSignal) => Promise<void>;
   readonly count: () => number;
 }
 
 /**
- * Causes faults, several at a time: each lane goes through its own list in a drawn order, again and again. Two faults
- * of one lane would spoil each other (a service that is killed forgets its faults), those of different lanes may meet.
+ * Injects several faults at a time. Each lane repeats its own list in random order. The faults of
+ * one lane run in turn, because they would interfere: a killed service forgets its injected faults.
+ * Faults of different lanes can overlap.
  *
  * @param calmMs the longest pause between two faults of a lane.
- * @param wanted names the faults to cause.
+ * @param wanted selects the faults by name.
  */
 export function createNemesis(
   seed: string,
@@ -87,7 +89,7 @@ export function createNemesis(
     try {
       await fault.cause({ ...field, random, strike, miss });
     } catch (error) {
-      // It may not have befallen anybody: it does not count, and is caused again.
+      // The fault may have had no effect, so it does not count and runs again.
       say(`  ${fault.name}: ${error instanceof Error ? error.message : String(error)}`);
       return false;
     }
@@ -95,7 +97,7 @@ export function createNemesis(
     return struck.begun && !struck.missed;
   }
 
-  /** One round after the other until the signal; the first one is gone through to its end. */
+  /** Runs rounds until the signal aborts. The first round always completes. */
   async function runLane(name: LaneName, signal: AbortSignal): Promise<void> {
     const random = createRandom(seed, `faults/${name}`);
     const faults = LANES[name].filter((fault) => wanted.test(fault.name));
@@ -125,7 +127,7 @@ export function createNemesis(
   };
 }
 
-/** Lets some at a time go on, first come, first served. */
+/** A first-in, first-out semaphore. */
 function createTurns(atATime: number) {
   const waiting: (() => void)[] = [];
   let free = atATime;

@@ -8,15 +8,15 @@ import type { Product } from './product.js';
 import { createRandom } from './random.js';
 import { helpStuckRefunds } from './refund-operator.js';
 
-/** 30 looks a second at most: orders that need a person are few, and the product has other work. */
+/** Limits the operator's reads. Few orders need an operator, and the product has other work. */
 const LOOKS_PER_SECOND = 30;
 
 export interface Operator {
-  /** Watches the orders that have no end and helps those that need a person, until the signal. */
+  /** Polls the open orders and helps those that need an operator, until the signal aborts. */
   readonly watch: (signal: AbortSignal) => Promise<void>;
 }
 
-/** The person who ends stuck undos: by another try, or by settling the matter with the service and saying so. */
+/** Simulates an operator who retries a stuck compensation, or does it by hand and resolves it. */
 export function createOperator(product: Product, clients: Clients, seed: string): Operator {
   const random = createRandom(seed, 'operator');
   const authorization = `Bearer ${product.tokenOf('operator')}`;
@@ -45,8 +45,8 @@ export function createOperator(product: Product, clients: Clients, seed: string)
         body: JSON.stringify({ step, who: 'hammer', why }),
       });
     };
-    if (random.chance(0.65)) await tell('retry-undo', 'the service is mended');
-    // Only when it surely is settled: no order may be called cancelled with money out.
+    if (random.chance(0.65)) await tell('retry-undo', 'the service is fixed');
+    // Resolve only after a certain success. Otherwise a cancelled order could keep its money.
     else if (await settleByHand(orderId, step)) await tell('resolve-undo', 'settled by hand');
   }
 
@@ -89,7 +89,7 @@ export function createOperator(product: Product, clients: Clients, seed: string)
   };
 }
 
-/** The order as an operator reads it; undefined where no API answers. */
+/** Reads an order as an operator. Undefined if no API returns it. */
 export async function readOrder(
   product: Product,
   orderId: string,

@@ -11,7 +11,7 @@ export interface PlannedCustomer {
 
 /** One idempotency key of a refund. */
 export interface PlannedRefund {
-  /** Of the order's amount. Without it, the request asks for the remainder. */
+  /** A share of the order's amount. Without it, the request asks for the remainder. */
   readonly share?: number;
   readonly restock: boolean;
   /** How many requests are sent at once under the key. */

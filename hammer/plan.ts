@@ -6,7 +6,10 @@ import type { Random } from './random.js';
 export const TENANTS = ['north', 'south'] as const;
 export type Tenant = (typeof TENANTS)[number];
 
-/** SKUs: plenty, none, and one with fewer units than orders want, so that releases feed later orders. */
+/**
+ * Ample, sold-out and scarce SKUs. Demand for the scarce one exceeds its stock, so later orders
+ * depend on releases.
+ */
 export const SKUS = { plenty: 'DEFAULT', none: 'SOLD-OUT', scarce: 'SCARCE' } as const;
 
 /** Stripe's test card whose refunds stay pending until the bank decides. */
@@ -22,15 +25,15 @@ export interface OrderBody {
 
 /** One request of a client for its order. */
 export interface Delivery {
-  /** After the first one. */
+  /** The delay after the order's first request. */
   readonly afterMs: number;
   readonly api: number;
   readonly prefer?: string;
-  /** The client goes away this long after sending. */
+  /** The client disconnects this long after sending. */
   readonly leaveAfterMs?: number;
-  /** Another body under the same key: must be refused, or be the first. */
+  /** Sends a different body with the same key. It must be rejected unless it arrives first. */
   readonly hasOtherBody?: boolean;
-  /** Members in another order and with white space: the same request all the same. */
+  /** Sends the same body with reordered fields and extra whitespace. */
   readonly isRearranged?: boolean;
 }
 
@@ -41,27 +44,30 @@ export interface PlannedOrder {
   readonly body: OrderBody;
   readonly otherBody: OrderBody;
   readonly deliveries: readonly Delivery[];
-  /** Whether the client asks again until it has a final answer; if not, nobody helps the order on. */
+  /**
+   * Whether the client retries until it has a final response. If not, the order must end on its
+   * own.
+   */
   readonly persists: boolean;
   /** Cancels this long after the order's id is known. */
   readonly cancelAfterMs?: number;
   /** What the customer does about a pending payment. */
   readonly customer?: PlannedCustomer;
   readonly refunds?: PlannedRefunds;
-  /** Cancels once it is told that the order is confirmed. */
+  /** Cancels after the order is confirmed. */
   readonly cancelsTooLate: boolean;
-  /** Sends requests that must leave nothing behind, too. */
+  /** Also sends invalid requests, which must leave nothing behind. */
   readonly isMalformedToo: boolean;
-  /** Whether confirmed is a right end. */
+  /** Whether confirmed is a valid outcome. */
   readonly mayConfirm: boolean;
-  /** Nothing but faults speaks against its being confirmed. */
+  /** Only a fault can keep the order from being confirmed. */
   readonly isPlain: boolean;
 }
 
 /** Makes Stripe's action a redirect. Nobody visits it. */
 const RETURN_URL = 'https://shop.example/return';
 
-/** Draws all orders of a run. Distinct primes as amounts: a wrong sum names its orders. */
+/** Plans all orders of a run. Amounts are distinct primes, so a wrong sum identifies its orders. */
 export function planOrders(
   seed: string,
   count: number,
@@ -79,8 +85,9 @@ export function planOrders(
       first === undefined
         ? planOrder(random, seed, index, atMs, amounts, isStripe)
         : twinOf(random, first, atMs, amounts[index * 2] ?? 2);
-    // 2 %: the next order has the same key, and half of the time the same body, at another tenant. Not the twin of a
-    // twin, which would be back at the first one's tenant with a body that its key does not have.
+    // In 2% of cases, another tenant's next order reuses the key, half of the time with the same
+    // body. A twin gets no twin, which would reuse the key at the first tenant with a different
+    // body.
     sharedWithOther = first === undefined && random.chance(0.02) ? order : undefined;
     orders.push(order);
   }
@@ -113,7 +120,7 @@ function planOrder(
   return {
     atMs,
     tenant: random.pick(TENANTS),
-    // Dots, which end a number: with dashes some would pass for card numbers, and be refused.
+    // Separate with dots. With dashes, some keys would look like card numbers and be rejected.
     key: `hammer-${seed}.${index}.${random.between(0, 999_999_999).toString(36)}`,
     body,
     otherBody: { ...body, amount: amounts[index * 2 + 1] ?? 3 },

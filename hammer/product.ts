@@ -18,7 +18,10 @@ import { openProxy } from './tcp-proxy.js';
 import type { TcpProxy } from './tcp-proxy.js';
 import { came, until } from './until.js';
 
-/** Those of `npm start`, where API and worker may be one process, and one more of both behind links of their own. */
+/**
+ * The processes of `npm start`, whose API and worker may be one, plus a second API and worker
+ * behind their own proxies.
+ */
 const ROLES = [
   'api',
   'api2',
@@ -40,8 +43,8 @@ export type LinkName =
   | 'worker2-temporal';
 
 /**
- * Limits scaled down, so that every way to end fits into a minute. A step's deadline is longer than a crash with its
- * restart, so that both happen: orders that survive a fault, and orders that give up.
+ * Short timeouts, so that every outcome fits into a minute. The step deadline is longer than a
+ * crash and restart, so some orders survive a fault and others fail.
  */
 export const SETTINGS = {
   STEP_TIMEOUT_MS: '1000',
@@ -49,20 +52,22 @@ export const SETTINGS = {
   ATTENTION_AFTER_SECONDS: '5',
   RECONCILE_INTERVAL_SECONDS: '3',
   PURGE_INTERVAL_SECONDS: '2',
-  // Shorter than the run: replays after a purge are answered from Temporal's memory.
+  // Shorter than the run, so that some replays come from Temporal after a purge.
   IDEMPOTENCY_TTL_SECONDS: '45',
   WAIT_SECONDS: '4',
   PAYMENT_ACTION_TIMEOUT_SECONDS: '6',
   LOG_LEVEL: 'warn',
 } as const;
 
-/** 90 s to be ready: eight seconds on an idle machine, and others may share it. */
+/** Startup takes eight seconds on an idle machine, and much longer on a shared one. */
 const START_TIMEOUT_MS = 90_000;
 
-/** 45 s for a role that was killed to be back: the launcher doubles its patience for one that dies young. */
+/** How long a restart can take. The launcher doubles its delay for a process that dies early. */
 const COME_BACK_MS = 45_000;
 
-/** 11 s of life before a role is ended: one that dies within ten the launcher keeps down for ever longer. */
+/**
+ * The minimum uptime before a kill. The launcher backs off if a process dies within ten seconds.
+ */
 const SOUND_AFTER_MS = 11_000;
 
 const OPERATOR_TOKEN = 'hammer-operator';
@@ -76,11 +81,13 @@ export interface Product {
   readonly temporalAddress: string;
   readonly links: Readonly<Record<LinkName, TcpProxy>>;
   readonly tokenOf: (tenant: Tenant | 'operator') => string;
-  /** @throws Error where there is no process to take it. */
+  /** @throws Error if the process is not running. */
   readonly signal: (role: Role, signal: NodeJS.Signals) => Promise<void>;
-  /** Ends a role by a signal, once it has lived for a while, and waits until another process does its work. */
+  /**
+   * Waits for the minimum uptime, ends the process with a signal, and waits for its replacement.
+   */
   readonly end: (role: Role, signal: NodeJS.Signals, strike?: () => Promise<void>) => Promise<void>;
-  /** Copies the logs of all roles. */
+  /** Copies the logs of all processes. */
   readonly saveLogs: (folder: string) => Promise<void>;
   readonly stop: () => Promise<void>;
 }
@@ -92,11 +99,12 @@ interface StackFile {
 }
 
 /**
- * Starts the product as its users do, in a new temporary folder on ports that were free, with two processes each of
- * API and worker; the second ones reach Postgres and Temporal, and all workers the services, through links.
- * The second API captures manually, so every run has both capture modes.
+ * Starts the product as its users do, in a new temporary folder on free ports, with two APIs and
+ * two workers. The second API and worker reach Postgres and Temporal through proxies, and all
+ * workers reach the services through proxies. The second API captures manually, so every run has
+ * both capture modes.
  *
- * @param root the folder of the product: this repository, or a copy of it with a fault planted.
+ * @param root the product's folder: this repository, or a copy with a mutant.
  */
 export async function startProduct(
   root: string,
@@ -106,7 +114,7 @@ export async function startProduct(
 ): Promise<Product> {
   await promisify(execFile)('npm', ['run', '--silent', 'build'], { cwd: root });
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-hammer-')));
-  // Where root runs it, Postgres runs as another user and must get through.
+  // If root runs the hammer, Postgres runs as another user and needs to traverse this folder.
   await chmod(folder, 0o711);
   const dataDir = join(folder, 'data');
   const names = ['PORT', 'PAYMENT_PORT', 'INVENTORY_PORT', 'POSTGRES_PORT', 'TEMPORAL_PORT'];
@@ -137,7 +145,7 @@ export async function startProduct(
     PAYMENT_URL: `http://127.0.0.1:${links['workers-payment'].port}`,
     INVENTORY_URL: `http://127.0.0.1:${links['workers-inventory'].port}`,
   };
-  /** By process: an API and a worker may be one. */
+  /** Keyed by PID, because an API and a worker may be one process. */
   const firstSeen = new Map<number, number>();
   const extras = new Map<Role, Extra>();
   const launcher = spawn(process.execPath, ['dist/embedded/start.js'], { cwd: root, env });
@@ -156,7 +164,7 @@ export async function startProduct(
     }
     await Promise.all(Object.values(links).map((link) => link.close()));
     await rm(folder, { recursive: true, force: true });
-    // Where the account of Postgres can't reach the temporary folder, its cluster is elsewhere.
+    // If the Postgres user can't access the temporary folder, its cluster is elsewhere.
     if (postgresFolder?.includes('/order-saga/') === true) {
       await rm(dirname(postgresFolder), { recursive: true, force: true });
     }
@@ -199,7 +207,7 @@ export async function startProduct(
       () => undefined,
     );
   };
-  /** Whether a process has lived for long enough to be ended; the first look at it counts as its birth. */
+  /** Whether a process has reached the minimum uptime, counted from when it was first seen. */
   const isSound = (pid: number | undefined): boolean => {
     if (pid === undefined) return false;
     const since = firstSeen.get(pid) ?? Date.now();
@@ -261,7 +269,7 @@ interface Extra {
   readonly stop: () => Promise<void>;
 }
 
-/** Keeps one more process of a role running, as whoever deploys the roles would. */
+/** Runs an extra process and restarts it when it exits, as an orchestrator would. */
 function runExtra(
   root: string,
   script: string,
@@ -299,7 +307,7 @@ function runExtra(
   };
 }
 
-/** The environment as it is, less what would make the product join somebody's servers. */
+/** Removes the variables that would connect the product to existing servers. */
 function own(env: NodeJS.ProcessEnv): Record<string, string> {
   const ours =
     /^(TEMPORAL_(?!CLI_PATH)|DATABASE_URL|PAYMENT_|INVENTORY_|API_KEYS|OPERATOR_KEYS|FAULTS|STRIPE_|ORDER_SAGA_|OUTBOUND_PROXY)/;
@@ -329,7 +337,7 @@ function withPort(url: string, port: number): string {
   return parsed.href;
 }
 
-/** All held at once, so that no two are the same. */
+/** Holds all ports at once, so that they are distinct. */
 async function freePorts(names: readonly string[]): Promise<Readonly<Record<string, number>>> {
   const servers = await Promise.all(names.map(holdPort));
   const ports = servers.map((server) => (server.address() as AddressInfo).port);
@@ -338,8 +346,8 @@ async function freePorts(names: readonly string[]): Promise<Readonly<Record<stri
 }
 
 /**
- * Listens on a port below those that systems give to outgoing connections (Linux from 32768): one of these would take
- * the port of a server that was killed, and keep it from coming back.
+ * Listens on a port below the ephemeral range, which starts at 32768 on Linux. Otherwise an
+ * outgoing connection could take the port of a killed server and block its restart.
  */
 function holdPort(): Promise<Server> {
   const server = createServer();

@@ -1,4 +1,4 @@
-/** Random draws that a seed repeats. */
+/** A seeded random generator. */
 export interface Random {
   /** At least 0, below 1. */
   readonly next: () => number;
@@ -10,9 +10,9 @@ export interface Random {
 }
 
 /**
- * A generator of its own for each purpose, so that one more draw for the load moves no fault.
+ * Creates a separate generator per purpose, so that an extra draw for the load changes no fault.
  *
- * The algorithm is mulberry32: 32 bits of state, which is plenty for a plan and for nothing secret.
+ * The algorithm is mulberry32. Its 32 bits of state are enough for a plan, but not for secrets.
  */
 export function createRandom(seed: string, purpose: string): Random {
   let state = hash(`${seed}/${purpose}`);

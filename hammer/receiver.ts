@@ -13,7 +13,7 @@ import { came } from './until.js';
 
 const FAILURE_RATE = 0.1;
 
-/** Per event. A third failure would put the next attempt off for 20 s. */
+/** Per event. A third failure would delay the next attempt by 20 s. */
 const MAX_FAILURES = 2;
 
 /** A delivery whose worker died waits for a timeout of 30 s. */

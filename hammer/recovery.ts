@@ -10,21 +10,21 @@ import type { Product } from './product.js';
 import { readRefunds } from './refund-operator.js';
 import { came } from './until.js';
 
-/** 3 minutes after the last fault for orders to end without their clients: backoffs and time-outs are seconds. */
+/** How long orders get to end without their clients. Backoffs and timeouts are only seconds. */
 const RECOVERY_MS = 180_000;
 
-/** 2 minutes of asking again with a key until it has an end, and more where there are many keys. */
+/** The time for retrying all keys until they are final. Each key adds `REPLAY_KEY_MS`. */
 const REPLAY_MS = 120_000;
 const REPLAY_KEY_MS = 120;
 
-/** Each fault has been taken back by who caused it; this is for what got lost on the way, such as an unheard answer. */
+/** Clears leftover faults. Each fault cleans up after itself, but that request can get lost. */
 export async function heal(
   product: Product,
   ...desks: readonly { set: (faults: []) => Promise<boolean>; release: () => Promise<number> }[]
 ): Promise<void> {
   product.stripe?.heal();
   for (const desk of desks) {
-    if (!(await came(() => desk.set([]), 30_000))) throw new Error('a service does not come back');
+    if (!(await came(() => desk.set([]), 30_000))) throw new Error('a service did not recover');
     await desk.release();
   }
   for (const api of product.apis) {
@@ -54,13 +54,13 @@ export async function recover(
     RECOVERY_MS,
     500,
   );
-  // Who waits for a person has been seen by the operator meanwhile; whoever still does has just begun to.
+  // The operator is still running, so an order in `needs_attention` has only just become stuck.
   for (const [orderId, status] of open) {
     if (status !== 'needs_attention') recorder.record({ type: 'unfinished', orderId, status });
   }
 }
 
-/** Like orders, refunds must end without their clients. One that needs an operator is in the operator's hands. */
+/** Like orders, refunds must end without their clients, unless they need an operator. */
 export async function recoverRefunds(
   product: Product,
   recorder: Recorder,
@@ -82,14 +82,14 @@ export async function recoverRefunds(
 export async function replayAll(clients: Clients): Promise<void> {
   const begun = clients.orders.filter((order) => order.begun);
   const deadline = performance.now() + REPLAY_MS + begun.length * REPLAY_KEY_MS;
-  /** @returns whether it was the other body that got the end. */
+  /** @returns whether the other body got the final response. */
   const untilFinal = async (order: ClientOrder, first: boolean): Promise<boolean> => {
     let other = first;
     do {
       const sent = await clients.replay(order, other);
       if (sent.kind === 'ok' && isFinal(sent.wire)) break;
       const refused = sent.kind === 'ok' && sent.wire.body.includes('idempotency-key-reused');
-      // The other body was first: the key is its own.
+      // The other body arrived first, so it owns the key.
       if (refused) other = !other;
       else await sleep(500);
     } while (performance.now() < deadline);
@@ -97,7 +97,7 @@ export async function replayAll(clients: Clients): Promise<void> {
   };
   await inParallel(begun, async (order) => {
     const other = await untilFinal(order, false);
-    // The body that was refused is refused for ever.
+    // The rejected body must still be rejected.
     if (order.planned.deliveries.some(({ hasOtherBody }) => hasOtherBody === true)) {
       await clients.replay(order, !other);
       await untilFinal(order, other);

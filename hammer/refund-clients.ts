@@ -22,7 +22,7 @@ export interface RefundKey {
 
 export type RefundClients = ReturnType<typeof createRefundClients>;
 
-/** More than a refund that can end needs. */
+/** More attempts than a client needs if its refund can end. */
 const MAX_TRIES = 40;
 
 /** The clients that refund orders. They send the planned refunds whether or not the order was confirmed. */

@@ -9,7 +9,7 @@ import { refundWorkflowOf, resetWorkflow } from './workflows.js';
 /** Covers the outages of a worker or a service that other lanes cause. */
 const PATIENCE_MS = 20_000;
 
-/** The call takes effect, and its caller never learns of it. */
+/** The call takes effect, but its response arrives after the attempt's timeout. */
 const UNANSWERED = { fault: 'delay-after', delayMs: 3_000 } as const;
 
 interface RunningRefund {

@@ -48,7 +48,11 @@ export async function helpStuckRefunds(
   }
 }
 
-/** Makes the step's call under the step's own key. @returns whether the step has surely taken effect. */
+/**
+ * Makes the step's call with the step's own key.
+ *
+ * @returns whether the step has certainly taken effect.
+ */
 async function settleByHand(
   product: Product,
   sendRecorded: SendRecorded,

@@ -21,7 +21,7 @@ export interface ReplayFailure {
  * Replays every run on a server, as a worker must when it takes one over.
  *
  * @param codePath the workflow bundle.
- * @param types gets the workflow types that were replayed.
+ * @param types collects the workflow types that were replayed.
  * @throws Error if the server has no run, because that would prove nothing.
  */
 export async function replayFailures(

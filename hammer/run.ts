@@ -44,35 +44,34 @@ interface Options {
 }
 
 /**
- * `npm run hammer -- --seed S --minutes M`: breaks everything that can break under a load of orders, mends it, and
- * judges by the answers and the books whether every order happened once or not at all.
+ * `npm run hammer -- --seed S --minutes M`: injects faults under a load of orders, heals them, and
+ * checks against the responses and ledgers that every order happened once or not at all.
  *
- * A seed repeats the plan (orders, faults, their order and pauses), not the interleaving: these are real processes.
+ * A seed repeats the plan (orders, faults, their order and pauses). It does not repeat the
+ * interleaving, because the processes are real.
  *
- * Exit codes: 0 all invariants held; 1 one was broken; 2 it could not run; 3 the run did not show enough to count.
+ * Exit codes: 0 all invariants held; 1 one was broken; 2 it could not run; 3 too little coverage.
  */
 const values = new Command('npm run hammer --')
-  .description(
-    'Breaks everything under a load of orders, mends it, and judges by answers and books.',
-  )
+  .description('Injects faults under a load of orders, then checks the responses and the ledgers.')
   .option('--seed <text>', 'repeats the plan of an earlier run', randomBytes(4).toString('hex'))
-  .option('--minutes <number>', 'how long faults are caused', positive, 1)
+  .option('--minutes <number>', 'how long faults are injected', positive, 1)
   .option(
     '--orders <number>',
-    "the services' faults go on until this many orders were sent",
+    "the services' faults continue until this many orders were sent",
     positive,
   )
-  // Some 300 keys in a minute, 6,000 in 20 minutes; two cores bear them and the faults.
-  .option('--rate <number>', 'orders a second', positive, 5)
+  // About 300 keys per minute, which two cores can handle along with the faults.
+  .option('--rate <number>', 'orders per second', positive, 5)
   .addOption(
     new Option('--provider <name>', 'the demo payment service, or the adapter on a fake of Stripe')
       .choices(['demo', 'stripe'])
       .default('demo'),
   )
-  .option('--faults <pattern>', 'only those whose names match; such a run is never valid', '')
+  .option('--faults <pattern>', 'only the faults whose names match; such a run is never valid', '')
   .option(
     '--product <folder>',
-    'what is put to the test',
+    'the checkout to test',
     fileURLToPath(new URL('..', import.meta.url)),
   )
   .option('--report <file>', 'where the verdict is written, as JSON')
@@ -86,13 +85,13 @@ const values = new Command('npm run hammer --')
   .opts<Options>();
 const { seed, minutes, orders: leastOrders = 0, rate: ordersPerSecond, provider } = values;
 
-/** 4 s of load before the first fault: pools are open and code is warm, so that faults meet a working product. */
+/** Load before the first fault, so that the pools are open and the code is warm. */
 const WARM_UP_MS = 4_000;
 
-/** 0.3 s between faults of a lane where all must fit into a minute, 6 s where there is time. */
+/** The longest pause between the faults of a lane. It is short if all must fit into a minute. */
 const CALM_MS = minutes >= 5 ? 6_000 : 300;
 
-/** 9 minutes of orders beyond the time: every fault must have struck, which a slow machine takes long for. */
+/** Extra planned orders, because a slow machine needs longer to run every fault once. */
 const SPARE_MINUTES = 9;
 
 const begun = performance.now();
@@ -120,7 +119,7 @@ process.exit();
 
 function positive(value: string): number {
   if (Number(value) > 0) return Number(value);
-  throw new InvalidArgumentError('It takes a number above 0.');
+  throw new InvalidArgumentError('It must be a number above 0.');
 }
 
 async function hammer(): Promise<number> {
@@ -154,7 +153,7 @@ interface Result {
 async function run(product: Product, recorder: Recorder, temporal: Client): Promise<Result> {
   const attentionAfterMs = Number(SETTINGS.ATTENTION_AFTER_SECONDS) * 1_000;
   recorder.record({ type: 'plan', seed, minutes, attentionAfterMs });
-  // More than the time takes, as the faults may take longer than planned and must not meet an idle product.
+  // Plan spare orders, because the faults can overrun and must not hit an idle product.
   const count = Math.ceil((minutes + SPARE_MINUTES) * 60 * ordersPerSecond + leastOrders);
   const plan = planOrders(seed, count, ordersPerSecond, product.stripe !== undefined);
   const clients = createClients(product, recorder, plan, seed);
@@ -175,12 +174,12 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
   const watching = new AbortController();
   const watched = operator.watch(watching.signal);
   try {
-    phase('warm-up', `${ordersPerSecond} orders a second and no fault`);
+    phase('warm-up', `${ordersPerSecond} orders per second, no faults`);
     const ordering = new AbortController();
     const played = clients.play(ordering.signal);
     await sleep(WARM_UP_MS);
-    phase('faults', 'everything that can break, several at a time');
-    // Not AbortSignal.timeout: on Node 20 one that only AbortSignal.any knows may be collected and never fire.
+    phase('faults', 'all faults, several at a time');
+    // Avoid AbortSignal.timeout: inside AbortSignal.any, Node 20 may collect it before it fires.
     const raging = new AbortController();
     const loading = new AbortController();
     interrupted.signal.addEventListener('abort', () =>
@@ -201,14 +200,14 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
     await played;
     interrupted.signal.throwIfAborted();
 
-    phase('healing', 'every fault is taken back');
+    phase('healing', 'all faults are removed');
     receiver.heal();
     await heal(product, payment, inventory);
-    phase('recovery', 'clients are silent; orders end by themselves');
+    phase('recovery', 'the clients stop, and orders must end on their own');
     await clients.stop();
     await recover(product, recorder, clients);
     await recoverRefunds(product, recorder, clients);
-    phase('replay', 'every key once more');
+    phase('replay', 'every key is sent again');
     await replayAll(clients);
     await receiver.untilTold(clients);
     await closeAll(temporal, recorder, say);
@@ -246,7 +245,7 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
   };
 }
 
-/** Two of three orders for the scarce goods can have them. */
+/** Stocks enough of the scarce SKU for about two thirds of its orders. */
 async function stockUp(product: Product, orders: number): Promise<void> {
   const onHand = Math.ceil(orders * 0.07 * 1.3);
   const url = `${product.inventory}/stock/${SKUS.scarce}`;
@@ -263,7 +262,7 @@ function standOf(clients: Clients, faults: number): string {
   const confirmed = started.filter(({ final }) => final?.status === 201).length;
   const ended = started.filter(({ final }) => final !== undefined).length;
   const open = started.length - ended;
-  return `${started.length} orders: ${confirmed} confirmed, ${ended - confirmed} refused or undone, ${open} open; ${faults} faults`;
+  return `${started.length} orders: ${confirmed} confirmed, ${ended - confirmed} declined or compensated, ${open} open; ${faults} faults`;
 }
 
 async function report(
@@ -298,7 +297,11 @@ async function report(
   }
   const { keys = 0, refundKeys = 0, webhooks = 0, requests = 0, faults = 0 } = counts;
   const verdict =
-    violations.length > 0 ? 'BROKEN' : missing.length > 0 ? 'INVALID (too little seen)' : 'held';
+    violations.length > 0
+      ? 'BROKEN'
+      : missing.length > 0
+        ? 'INVALID (too little coverage)'
+        : 'held';
   say(
     `hammer: seed ${seed}: ${keys} keys, ${refundKeys} refund keys, ${webhooks} webhooks, ${requests} requests, ${faults} faults, ${violations.length} violations: ${verdict}`,
   );

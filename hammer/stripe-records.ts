@@ -75,7 +75,10 @@ export function openPaymentsOf({ intents, refunds, confirmed }: StripeRecords): 
   }));
 }
 
-/** Stripe dates in seconds. The second's end keeps a refund from seeming to precede the release before it. */
+/**
+ * Stripe's timestamps are in seconds. Round up, so that a refund does not seem to precede an
+ * earlier release.
+ */
 function lineOf({ amount, currency, created }: IntentRecord | RefundRecord) {
   return {
     amount,

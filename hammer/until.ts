@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Thrown where a condition did not come true in time. */
+/** Thrown if a condition is not met in time. */
 class WaitedInVain extends Error {}
 
 /**
  * Waits for a condition.
  *
- * @param what the condition in words.
- * @throws WaitedInVain
+ * @param what describes the condition, for the error message.
+ * @throws WaitTimeoutError
  */
 export async function until(
   condition: () => Promise<boolean> | boolean,
@@ -18,12 +18,12 @@ export async function until(
   const deadline = Date.now() + patienceMs;
   while (!(await condition())) {
     if (Date.now() > deadline)
-      throw new WaitedInVain(`Waited ${patienceMs} ms in vain until ${what}.`);
+      throw new WaitedInVain(`Timed out after ${patienceMs} ms waiting until ${what}.`);
     await sleep(everyMs);
   }
 }
 
-/** As `until`, and tells whether it came true. */
+/** Like `until`, but returns false on timeout. */
 export async function came(
   condition: () => Promise<boolean> | boolean,
   patienceMs: number,
@@ -38,7 +38,7 @@ export async function came(
   }
 }
 
-/** Sleeps, at most until the signal. */
+/** Sleeps, and returns early if the signal aborts. */
 export async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await sleep(Math.max(0, ms), undefined, { signal }).catch(() => undefined);
 }

@@ -8,9 +8,9 @@ export type Invariant =
   | 'I4' // A compensating refund names a charge of its order, and equals it.
   | 'I5' // Each step and compensation takes effect once, under a key of its own order.
   | 'I6' // Available stock equals the stock minus the reservations, and is never negative.
-  | 'I7' // A cancelled order holds no goods, and a confirmed one holds its own.
+  | 'I7' // A cancelled order holds no stock, and a confirmed one holds its own.
   | 'I8' // Every ledger entry belongs to an order that a client knows.
-  | 'I9' // Goods are released before money is refunded, unless the release needs an operator.
+  | 'I9' // Stock is released before money is refunded, unless the release needs an operator.
   | 'I10' // After the faults, every order, refund and workflow ends by itself, and every key has a response.
   | 'I11' // All final responses for a key have the same bytes, and only one request body owns the key.
   | 'I12' // An order that got a 2xx exists as it was requested.

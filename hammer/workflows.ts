@@ -8,16 +8,21 @@ import { came, until } from './until.js';
 /** `EVENT_TYPE_WORKFLOW_TASK_COMPLETED` in Temporal's API. */
 const WORKFLOW_TASK_COMPLETED = 7;
 
-/** 10 s for the first task of a workflow to end. */
+/** How long to wait for the first task of a workflow to complete. */
 const TASK_PATIENCE_MS = 10_000;
 
-/** 3 s for visibility to list a new workflow: the embedded server writes it each second. */
+/**
+ * How long to wait for visibility to list a new workflow. The local server writes it every second.
+ */
 const LIST_PATIENCE_MS = 3_000;
 
-/** A refund is looked for as soon as it starts, and visibility lags more under load. */
+/** The search for a refund begins as soon as it starts, and visibility lags more under load. */
 const REFUND_LIST_PATIENCE_MS = 8_000;
 
-/** 3 minutes after all else has ended: what was cut short waits out its time-outs and backoffs. */
+/**
+ * How long to wait for the remaining runs. An interrupted run must wait out its timeouts and
+ * backoffs.
+ */
 const CLOSE_PATIENCE_MS = 180_000;
 
 export const WORKFLOW_TYPES = [
@@ -28,20 +33,23 @@ export const WORKFLOW_TYPES = [
   'deliverWebhook',
 ] as const;
 
-/** Resets a workflow to a drawn one of its completed tasks, as an operator may; a closed one runs again from there. */
+/**
+ * Resets a workflow to a random completed task, as an operator might. A closed workflow runs again
+ * from there.
+ */
 export async function resetWorkflow(
   client: Client,
   workflowId: string,
   random: Random,
 ): Promise<void> {
   let tasks: readonly temporal.api.history.v1.IHistoryEvent[] = [];
-  // The first task lasts as long as the first calls of the order do.
+  // The first task can last as long as the order's first calls.
   const hasTask = async (): Promise<boolean> => {
     const { events } = await client.workflow.getHandle(workflowId).fetchHistory();
     tasks = (events ?? []).filter(({ eventType }) => Number(eventType) === WORKFLOW_TASK_COMPLETED);
     return tasks.length > 0;
   };
-  await until(hasTask, TASK_PATIENCE_MS, `${workflowId} has a task to be set back to`);
+  await until(hasTask, TASK_PATIENCE_MS, `${workflowId} has a task to reset to`);
   await client.workflowService.resetWorkflowExecution({
     namespace: client.options.namespace,
     workflowExecution: { workflowId },
@@ -91,8 +99,9 @@ export async function deleteWorkflow(client: Client, workflowId: string): Promis
 }
 
 /**
- * Waits until no workflow of an order, a refund or a webhook is open, and puts on record which still are: an order may have ended for its
- * client long ago, and yet have a run that waits for ever, as after a reset.
+ * Waits until no order, refund or webhook workflow is open, and journals those that still are. An
+ * order can be final for its client and still have a run that waits forever, for example after a
+ * reset.
  */
 export async function closeAll(
   client: Client,

@@ -25,9 +25,11 @@ export interface RandomFaults {
   readonly seed: number;
   /** The share of requests that fail, from 0 to 1. */
   readonly rate: number;
-  /** By default all. A refund that meets `error-before` can never be sent again, so it needs an operator. */
+  /**
+   * Default: all. A refund that gets `error-before` can never be resent, so it needs an operator.
+   */
   readonly kinds?: readonly Fault[];
-  /** Rules out single pairs. */
+  /** Excludes specific combinations. */
   readonly except?: (operation: Operation, fault: Fault) => boolean;
 }
 

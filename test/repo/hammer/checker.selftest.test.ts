@@ -54,11 +54,11 @@ const PLANTED: Readonly<Record<string, readonly [readonly Invariant[], (run: Run
       run.inventory.push({ ...reserve(1), items: [{ sku: 'DEFAULT', quantity: 10 }] });
     },
   ],
-  'goods released twice': [
+  'stock released twice': [
     ['I6', 'I7'],
     (run) => run.inventory.push({ ...release(3), key: `${CANCELLED}:comp:inv:again` }),
   ],
-  'the wrong order of undos': [
+  'compensations in the wrong order': [
     ['I9'],
     (run) => {
       remove(run.inventory, ({ kind }) => kind === 'release');
@@ -86,11 +86,11 @@ const PLANTED: Readonly<Record<string, readonly [readonly Invariant[], (run: Run
   ],
 };
 
-/** Beyond the books: what only the answers show. */
+/** Violations that only the responses show, not the ledgers. */
 const PLANTED_ANSWERS: Readonly<Record<string, readonly [Invariant, (run: Run) => void]>> = {
-  'an answer that changes by a byte': ['I11', (run) => place(run, 1, `${confirmed(1)} `)],
-  'a second order of one key': ['I1', (run) => place(run, 1, confirmed(2))],
-  'two bodies taken under one key': [
+  'a response that changes by a byte': ['I11', (run) => place(run, 1, `${confirmed(1)} `)],
+  'a second order for one key': ['I1', (run) => place(run, 1, confirmed(2))],
+  'two bodies accepted for one key': [
     'I11',
     (run) => place(run, 1, confirmed(1), { intent: intentOf(1, 113), amount: 113 }),
   ],
@@ -99,12 +99,12 @@ const PLANTED_ANSWERS: Readonly<Record<string, readonly [Invariant, (run: Run) =
     'I12',
     (run) => place(run, 8, confirmed(8), {}, `/orders/${orderId(8)}`),
   ],
-  'a key without an end': ['I10', (run) => place(run, 7, '{}', {}, undefined, 503)],
-  'a confirmation of what was declined': [
+  'a key without a final response': ['I10', (run) => place(run, 7, '{}', {}, undefined, 503)],
+  'a confirmation of a declined order': [
     'I3',
     (run) => place(run, 1, confirmed(1), { mayConfirm: false }),
   ],
-  'a malformed request that is taken': [
+  'a malformed request that is accepted': [
     'I14',
     (run) =>
       run.others.push(
@@ -115,7 +115,7 @@ const PLANTED_ANSWERS: Readonly<Record<string, readonly [Invariant, (run: Run) =
   'a 500': ['API', (run) => place(run, 1, '{}', {}, undefined, 500)],
 };
 
-describe('checker.selftest: the oracle is tested before the system', () => {
+describe('checker.selftest: orders', () => {
   it('finds nothing in a clean run', () => {
     assert.deepEqual(check(journalOf(cleanRun())), []);
   });
@@ -146,7 +146,7 @@ describe('checker.selftest: the oracle is tested before the system', () => {
     });
   }
 
-  it('knows a lost refund by the join with what clients saw, and by nothing else', () => {
+  it('detects a lost refund only by comparing the ledger with what clients saw', () => {
     const run = cleanRun();
     remove(run.payment, ({ kind, orderId: id }) => kind === 'refund' && id === SOLD_OUT);
 
@@ -155,7 +155,7 @@ describe('checker.selftest: the oracle is tested before the system', () => {
     assert.deepEqual([...found], ['I3']);
   });
 
-  it('lets an undo that a person helped come last', () => {
+  it('allows a compensation that an operator acted on to come last', () => {
     const run = cleanRun();
     remove(run.inventory, ({ kind }) => kind === 'release');
     run.inventory.push(release(3, 40));
@@ -165,7 +165,7 @@ describe('checker.selftest: the oracle is tested before the system', () => {
     assert.deepEqual(check(journalOf(run)), []);
   });
 
-  it('does not hold against the product what a service answers to an operator', () => {
+  it('ignores a service’s response to an operator’s direct call', () => {
     const run = cleanRun();
     const asked = { request: 'by-hand', tenant: 'operator', step: 'payment' } as const;
     run.others.push(

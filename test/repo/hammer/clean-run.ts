@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { check } from '../../../hammer/check.js';
 import type { Entry, InventoryLine, Journal, PaymentLine, Timed } from '../../../hammer/journal.js';
 
-/** A clean run as the hammer records it, open to be damaged. */
+/** A clean run as the hammer records it. Tests mutate it to plant violations. */
 export interface Run {
   readonly payment: PaymentLine[];
   readonly inventory: InventoryLine[];
@@ -14,7 +14,7 @@ export const CONFIRMED = orderId(1);
 export const SOLD_OUT = orderId(2);
 export const CANCELLED = orderId(3);
 
-/** Three orders: confirmed over 101, sold out over 103, cancelled over 107 after both steps. */
+/** Three orders: 101 confirmed, 103 sold out, and 107 cancelled after both steps. */
 export function cleanRun(): Run {
   const run: Run = {
     payment: [charge(1, 101), charge(2, 103), refund(2, 103), charge(3, 107), refund(3, 107)],
@@ -178,7 +178,7 @@ function problem(order: number, slug: string): string {
 
 export function remove<T>(lines: T[], isRemoved: (line: T) => boolean): void {
   const kept = lines.filter((line) => !isRemoved(line));
-  assert.ok(kept.length < lines.length, 'there was nothing to damage');
+  assert.ok(kept.length < lines.length, 'there was nothing to remove');
   lines.splice(0, lines.length, ...kept);
 }
 

@@ -9,8 +9,8 @@ import type { Journal } from '../../../hammer/journal.js';
 import { SKUS } from '../../../hammer/plan.js';
 import type { Product } from '../../../hammer/product.js';
 
-describe('the books that the hammer is judged by', () => {
-  it('have the stock of every SKU, also where a service does not answer at once', async () => {
+describe('the ledgers that the hammer collects', () => {
+  it('include the stock of every SKU, even if a service fails at first', async () => {
     const asked = new Set<string>();
     const entries = await booksOf((url) => {
       if (asked.has(url)) return url.startsWith('/stock') ? '{}' : '[]';
@@ -22,7 +22,7 @@ describe('the books that the hammer is judged by', () => {
     assert.equal(read.length, Object.keys(SKUS).length);
   });
 
-  it('are refused where a ledger gives as many lines as it can, and may have more', async () => {
+  it('are rejected if a ledger may be truncated', async () => {
     const full = JSON.stringify(Array.from({ length: 100_000 }, () => 0));
 
     await assert.rejects(
@@ -32,7 +32,7 @@ describe('the books that the hammer is judged by', () => {
   });
 });
 
-/** What is read of services that answer so; 503 where they give nothing. */
+/** Collects from a fake service, which returns 503 if the callback returns undefined. */
 async function booksOf(answer: (url: string) => string | undefined): Promise<Journal> {
   const service = createServer(({ url = '' }, response) => {
     const body = answer(url);

@@ -13,7 +13,7 @@ describe('the mutants', () => {
     it(`"${mutant.name}" still has its text to replace, and a judge`, () => {
       for (const { file, find, replace } of mutant.edits) {
         const times = read(file).split(find).length - 1;
-        assert.equal(times, 1, `${file} has ${times} times:\n${find}`);
+        assert.equal(times, 1, `${file} contains this ${times} times:\n${find}`);
         assert.notEqual(find, replace);
       }
       if ('tests' in mutant) {

@@ -7,8 +7,8 @@ import { createNemesis } from '../../../hammer/nemesis.js';
 import type { Battlefield } from '../../../hammer/nemesis.js';
 import type { Product } from '../../../hammer/product.js';
 
-describe('a fault of the hammer', () => {
-  it('that fails does not count, and is caused again', async () => {
+describe('a hammer fault', () => {
+  it('that fails does not count, and runs again', async () => {
     const journal = openJournal(devNull);
     const isMissing = (): boolean =>
       missingSights(journal.entries, [], []).some((what) => what.startsWith('the fault kill:api '));

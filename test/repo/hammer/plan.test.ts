@@ -4,12 +4,12 @@ import { planOrders, TENANTS } from '../../../hammer/plan.js';
 describe('the plan of a hammer run', () => {
   const plan = planOrders('a seed', 2_000, 5);
 
-  it('is the same for the same seed, and another for another', () => {
+  it('is the same for one seed, and differs between seeds', () => {
     assert.deepEqual(planOrders('a seed', 2_000, 5), plan);
     assert.notDeepEqual(planOrders('another', 2_000, 5), plan);
   });
 
-  it('has an amount for each order and each other body, so that a wrong sum names its orders', () => {
+  it('has a distinct amount for every body, so that a wrong sum identifies its orders', () => {
     const own = plan.filter(({ key }, index) => plan.findIndex((one) => one.key === key) === index);
     const amounts = own.flatMap(({ body, otherBody }) => [body.amount, otherBody.amount]);
 
@@ -35,7 +35,7 @@ describe('the plan of a hammer run', () => {
   });
 
   it('lets no tenant use a key for two orders', () => {
-    // Long enough for every chance to come twice in a row.
+    // Long enough for every random choice to occur twice in a row.
     const keys = planOrders('twins', 5_000, 5).map(({ tenant, key }) => `${tenant} ${key}`);
 
     assert.equal(new Set(keys).size, keys.length);

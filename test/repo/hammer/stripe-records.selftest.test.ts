@@ -15,11 +15,11 @@ const PLANTED: Readonly<Record<string, readonly [RegExp, (account: Account) => v
     ({ intents }) => intents.push(intent('pi_twice', CONFIRMED, 101, 'succeeded')),
   ],
   'a confirmed order that has only a hold': [
-    /^I3: confirmed over 101 and holds 0/m,
+    /^I3: confirmed for 101 and holds 0/m,
     ({ intents }) => (intents[0] = intent('pi_1', CONFIRMED, 101, 'requires_capture')),
   ],
   'a capture of another amount': [
-    /^I3: confirmed over 101 and holds 100/m,
+    /^I3: confirmed for 101 and holds 100/m,
     ({ intents }) =>
       (intents[0] = { ...intent('pi_1', CONFIRMED, 101, 'succeeded'), amount_received: 100 }),
   ],

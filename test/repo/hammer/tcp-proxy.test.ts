@@ -63,7 +63,7 @@ describe('the TCP proxy', () => {
     });
   }
 
-  it('delivers a stalled request late, though its client has left', async () => {
+  it('delivers a stalled request late, even after its client has disconnected', async () => {
     const lift = proxy.disturb('stall');
     const client = send('late');
     client.socket.end();
