@@ -4,7 +4,7 @@ import { dirname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ENTRY_POINTS } from '../../../scripts/entry-points.js';
 
-/** 160 kB: a page of pictures is still read on a train. */
+/** Keeps pages with pictures fast on a slow connection. */
 const MAX_PICTURE_BYTES = 160_000;
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -36,7 +36,7 @@ interface Link {
 describe('the documents:', () => {
   const links = PAGES.flatMap(linksOf);
 
-  it('every link leads to a file that is there', () => {
+  it('every link points to an existing file', () => {
     assert.ok(links.length > 50);
     assert.deepEqual(
       links.filter(({ file }) => !existsSync(join(root, file))),
@@ -44,7 +44,7 @@ describe('the documents:', () => {
     );
   });
 
-  it('every link to a heading finds it', () => {
+  it('every link to a heading points to an existing one', () => {
     const toHeadings = links.filter(
       ({ file, heading }) => heading !== undefined && existsSync(join(root, file)),
     );
@@ -80,7 +80,7 @@ describe('the documents:', () => {
     );
   });
 
-  it('the README leads to every one of them, and they show every picture', () => {
+  it('the README links to every page, and the pages show every picture', () => {
     const fromReadme = links.filter(({ from }) => from === 'README.md').map(({ file }) => file);
     const shown = links.map(({ file }) => file);
     const pictures = namesIn('docs/pictures', '.png');
@@ -96,7 +96,7 @@ describe('the documents:', () => {
     );
   });
 
-  it('every program of the image that they name is built from a source', () => {
+  it('every image entry point that they mention has a source file', () => {
     const programs = PAGES.flatMap((page) =>
       [...read(page).matchAll(/`node dist\/([a-z/-]+\.js)`/g)].map(([, name = '']) => name),
     );
@@ -130,7 +130,7 @@ function proseOf(file: string): string {
   return read(file).replaceAll(/^```[\s\S]*?^```$/gm, '');
 }
 
-/** The links of a page to what is in the repository, whatever is written as code left out. */
+/** A page's links into the repository, ignoring code. */
 function linksOf(from: string): readonly Link[] {
   const text = proseOf(from).replaceAll(/`[^`\n]*`/g, '');
   return [...text.matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].map(
@@ -157,7 +157,9 @@ function mentionsOf(from: string): readonly Link[] {
   );
 }
 
-/** As GitHub names the headings of a page. A comment in a code block is not a heading. */
+/**
+ * A page's heading anchors, as GitHub generates them. A comment in a code block is not a heading.
+ */
 function headingsOf(file: string): readonly string[] {
   return [...proseOf(file).matchAll(/^#{1,6} (.+)$/gm)].map(([, title = '']) =>
     title

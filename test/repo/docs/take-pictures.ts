@@ -1,4 +1,4 @@
-/** Process: `npm run docs:pictures`. Takes the pictures of the documents from a stack of its own. */
+/** `npm run docs:pictures`: starts a stack and takes the screenshots for the docs. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
