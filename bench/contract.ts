@@ -18,10 +18,10 @@ export async function checkContract(
     if (first.status !== 201) throw new Error(`the first order: ${JSON.stringify(first)}`);
     const again = await post(target, agent, shot);
     if (again.status !== 201 || again.body !== first.body || !again.replayed) {
-      throw new Error(`the same again: ${JSON.stringify(again)}`);
+      throw new Error(`a repeated request: ${JSON.stringify(again)}`);
     }
     const reused = await post(target, agent, { ...shot, body: shot.body.replace('1000', '2000') });
-    if (reused.status !== 409) throw new Error(`another body: ${JSON.stringify(reused)}`);
+    if (reused.status !== 409) throw new Error(`a different body: ${JSON.stringify(reused)}`);
     const soldOut = await post(target, agent, aFailingOrder());
     if (soldOut.status !== 422) throw new Error(`sold out: ${JSON.stringify(soldOut)}`);
     ledgers.expect({ answers: [first, soldOut] });

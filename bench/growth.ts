@@ -18,7 +18,7 @@ const FEW_ROWS = 10_000;
 const IN_FLIGHT = 8;
 const SECONDS = 15;
 const OPERATOR_TOKEN = 'ops-token';
-/** The purge runs often, so that it begins soon after its rows are there. */
+/** A short interval, so that the purge starts soon after the rows are inserted. */
 const SETTINGS = { PURGE_INTERVAL_SECONDS: '5', RATE_LIMIT_PER_MINUTE: '1000000000' };
 const SEARCH_WARM_UP = 20;
 const SEARCH_SAMPLES = 100;
@@ -159,8 +159,8 @@ await withOurs(async (system, database) => {
   const before = await expired(database);
   const purging = await measure(system);
   const after = await expired(database);
-  say(`purge of ${before - after} claims meanwhile: ${inWords(purging)}`);
+  say(`purge of ${before - after} idempotency records meanwhile: ${inWords(purging)}`);
   say(`  to no purge: ${ratios(purging, full)}`);
   while ((await expired(database)) > 0) signal.throwIfAborted();
-  say('all expired claims are purged');
+  say('all expired idempotency records are purged');
 });

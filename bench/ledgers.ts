@@ -2,7 +2,7 @@ import pg from 'pg';
 import type { Answer } from './load.js';
 import type { System } from './systems/system.js';
 
-/** What the two services must have in their books after all that was answered. */
+/** Checks both services' ledgers against the responses that the clients received. */
 export class Ledgers {
   readonly #system: System;
   readonly #confirmed = new Set<string>();
@@ -12,7 +12,7 @@ export class Ledgers {
     this.#system = system;
   }
 
-  /** Takes note of answers to orders that are no replays. */
+  /** Records the responses to new orders. Do not pass replays. */
   expect({ answers }: { readonly answers: readonly Answer[] }): void {
     for (const { status, body } of answers) {
       const { orderId } = JSON.parse(body) as { orderId: string };
@@ -23,10 +23,10 @@ export class Ledgers {
   }
 
   /**
-   * Each confirmed order has one charge and one reservation that stand, each other one a charge that was refunded;
-   * and there is nothing else.
+   * Checks that each confirmed order has one charge and one reservation, that each other order has
+   * one refunded charge, and that the ledgers have nothing else.
    *
-   * @throws Error that says what is wrong.
+   * @throws Error that describes the mismatch.
    */
   async check(): Promise<void> {
     const charges = await rows(this.#system.paymentUrl, CHARGES);
@@ -58,7 +58,9 @@ const undone = (lines: readonly Line[]): string[] =>
 function equal(what: string, found: readonly string[], expected: readonly string[]): void {
   const [have, want] = [found.toSorted(), expected.toSorted()];
   if (have.length === want.length && have.every((id, index) => id === want[index])) return;
-  throw new Error(`${what}: ${have.length} in the ledger, ${want.length} by the answers`);
+  throw new Error(
+    `${what}: ${have.length} in the ledger, ${want.length} according to the responses`,
+  );
 }
 
 async function rows(connectionString: string, sql: string): Promise<readonly Line[]> {

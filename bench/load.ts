@@ -2,12 +2,12 @@ import { Agent, request } from 'node:http';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** One request of a scenario, and the status that it must be answered with. */
+/** One request of a scenario, and its expected status. */
 export interface Shot {
   readonly key: string;
   readonly body: string;
   readonly status: number;
-  /** How long ours may wait for the outcome before it returns 202. Default: 60. */
+  /** How long Order Saga may wait for the outcome before it returns 202. Default: 60. */
   readonly waitSeconds?: number;
 }
 
@@ -24,10 +24,10 @@ export interface Answer {
 
 export interface Driven {
   readonly seconds: number;
-  /** Of each answer, in the order in which they came. */
+  /** The latency of each response, in order of arrival. */
   readonly milliseconds: readonly number[];
   readonly answers: readonly Answer[];
-  /** What each of them answers. */
+  /** The request of each response. */
   readonly shots: readonly Shot[];
   /** How many requests got a 202 before their final response. */
   readonly accepted: number;
@@ -35,9 +35,9 @@ export interface Driven {
 
 export interface LoadOptions {
   readonly inFlight: number;
-  /** How long new requests are made; those under way are waited for. */
+  /** How long new requests are sent. Requests in flight are then awaited. */
   readonly seconds: number;
-  /** Ends sooner after so many. */
+  /** Stops early after this many requests. */
   readonly maxRequests?: number;
   readonly next: () => Shot;
   readonly signal: AbortSignal;
@@ -69,7 +69,7 @@ export const aPendingOrder = (): Shot => ({
 export interface Pace {
   /** The clients start one by one over this time. */
   readonly staggerMs?: number;
-  /** Asked before each request. */
+  /** Called before each request. */
   readonly goesOn: () => boolean;
   readonly onResponse?: (client: number, milliseconds: number) => void;
 }
@@ -146,7 +146,10 @@ export async function runClients(
   }
 }
 
-/** Before it counts: a busy Node accepts some new ones a second, and clients would wait for that, not for orders. */
+/**
+ * Connects before the measurement. A busy Node process accepts connections slowly, which would
+ * distort the latencies.
+ */
 async function openConnections({ url }: Target, agent: Agent, count: number): Promise<void> {
   const open = (): Promise<void> =>
     new Promise((resolve, reject) => {
@@ -159,7 +162,7 @@ async function openConnections({ url }: Target, agent: Agent, count: number): Pr
   await Promise.all(Array.from({ length: count }, open));
 }
 
-/** Node's own client: the least work on the machine that it shares with what it measures. */
+/** Uses Node's own client, which takes the least CPU away from the system under test. */
 export function post({ url, token }: Target, agent: Agent, shot: Shot): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const sending = request(
@@ -172,7 +175,7 @@ export function post({ url, token }: Target, agent: Agent, shot: Shot): Promise<
           'content-type': 'application/json',
           'content-length': Buffer.byteLength(shot.body),
           'idempotency-key': shot.key,
-          // Ours answers 202 after ten seconds otherwise; the peers wait as long as it takes.
+          // Otherwise Order Saga returns 202 after ten seconds, while the peers wait indefinitely.
           prefer: `wait=${shot.waitSeconds ?? 60}`,
         },
       },
@@ -195,10 +198,13 @@ export function post({ url, token }: Target, agent: Agent, shot: Shot): Promise<
   });
 }
 
-/** After 400 orders V8's compiler is still at work, in every system. A stock dev server is warm by time. */
+/**
+ * V8 is still optimizing after 400 orders, in every system. A stock dev server reaches the time
+ * limit first.
+ */
 export const WARM_UP = { inFlight: 16, seconds: 30, maxRequests: 1_500, next: anOrder };
 
-/** How fast answers came. */
+/** Latency and throughput. */
 export interface Speed {
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -217,13 +223,13 @@ export const speedOf = ({
 export const inWords = ({ p50Ms, p99Ms, perSecond }: Speed): string =>
   `p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, ${perSecond.toFixed(1)}/s`;
 
-/** Each figure of one divided by that of the other. */
+/** Formats each figure of `one` divided by the same figure of `other`. */
 export const ratios = <T extends object>(one: T, other: T): string =>
   Object.entries(one)
     .map(([name, value]) => `${name} × ${(value / Number(other[name as keyof T])).toFixed(2)}`)
     .join(', ');
 
-/** The value below which so much of them lies. @param part 0–1 */
+/** @param part the quantile, from 0 to 1. */
 export function percentile(values: readonly number[], part: number): number {
   const sorted = values.toSorted((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * part))] ?? NaN;

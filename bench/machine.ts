@@ -4,7 +4,7 @@ import { availableParallelism, cpus, release, totalmem, type } from 'node:os';
 import { join } from 'node:path';
 import { ROOT, temporalCli } from './systems/system.js';
 
-/** What the numbers depend on. */
+/** Describes the hardware and versions that the results depend on. */
 export async function describeMachine() {
   return {
     at: new Date().toISOString(),

@@ -6,10 +6,13 @@ import type { Measure, Phase } from './phase.js';
 import type { Contender } from './systems/catalog.js';
 import { withSystem } from './systems/system.js';
 
-/** Beyond its own length. The slowest system needs about 30 s to ramp up and drain. */
+/** Added to a phase's own length. The slowest system needs about 30 s to ramp up and drain. */
 const PHASE_TIMEOUT_MS = 90_000;
 
-/** After this many, a system's remaining phases are given up, so that it cannot hold up the run. */
+/**
+ * After this many failures, a system's remaining phases are skipped, so that it cannot block the
+ * run.
+ */
 const MAX_FAILURES = 2;
 
 export interface SystemRun {

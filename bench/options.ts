@@ -5,6 +5,6 @@ export function wholeNumbers(least: number): (text: string) => readonly number[]
   return (text) => {
     const numbers = text.split(',').map((part) => (/^\d+$/.test(part) ? Number(part) : NaN));
     if (numbers.every((number) => number >= least)) return numbers;
-    throw new InvalidArgumentError(`It takes comma-separated whole numbers, ${least} or more.`);
+    throw new InvalidArgumentError(`It must be comma-separated whole numbers, ${least} or more.`);
   };
 }

@@ -1,6 +1,7 @@
 /**
- * `npm run bench:pair -- <folder>`: this checkout against another, both running, in short turns. A machine's speed
- * changes by more within a minute than most changes bring; from one turn to the next it hardly does.
+ * `npm run bench:pair -- <folder>`: compares this checkout with another in short alternating turns.
+ * A machine's speed drifts more within a minute than most code changes affect it, but hardly
+ * between two turns.
  */
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { atLeast } from '../test/support/number-option.js';
@@ -69,7 +70,7 @@ await withCheckout(ROOT, options.here, (here) =>
 function addSetting(text: string, earlier: Settings | undefined): Settings {
   const [, name, value] = /^(\w+)=(.*)$/.exec(text) ?? [];
   if (name === undefined || value === undefined)
-    throw new InvalidArgumentError('It takes NAME=value.');
+    throw new InvalidArgumentError('It must be NAME=value.');
   return { ...earlier, [name]: value };
 }
 
@@ -97,7 +98,7 @@ async function compare(here: Turn, there: Turn, phase: Phase): Promise<void> {
   );
   const pairs: { readonly here: Measure; readonly there: Measure }[] = [];
   for (let n = 0; n < options.turns; n += 1) {
-    // Neither is always the first.
+    // Alternate which side goes first.
     pairs.push(
       n % 2 === 0
         ? { here: await here(phase), there: await there(phase) }

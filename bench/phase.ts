@@ -14,7 +14,7 @@ export const SCENARIOS = ['order', 'replay'] as const;
 
 export interface Phase {
   readonly scenario: (typeof SCENARIOS)[number];
-  /** Of the payment service. */
+  /** The delay of the payment service. */
   readonly delayMs: number;
   readonly inFlight: number;
 }
@@ -33,12 +33,12 @@ export interface Measure extends Speed {
   readonly cpuMsByPart?: Readonly<Record<Part, number>>;
   /** Left out if the kernel does not count the disk. */
   readonly writtenKb?: number;
-  /** Of all processes together, after the load. */
+  /** The total of all processes, after the load. */
   readonly memoryMb: number;
 }
 
 export interface PhaseOptions {
-  /** Of the steady state, at least. */
+  /** The minimum length of the steady state. */
   readonly seconds: number;
   /** Finished orders, which a replay phase repeats. */
   readonly finished: Driven;
@@ -145,7 +145,7 @@ async function snapshot(system: System) {
   return { ...usage, parts, written: await writtenBytes(tmpdir()), at: new Date() };
 }
 
-/** Clients that all repeat one key would wait for each other at its row. */
+/** Cycles through the keys, because clients that repeat a single key would contend for its row. */
 function inTurn(shots: readonly Shot[]): () => Shot {
   let turn = 0;
   return () => shots[(turn += 1) % shots.length] ?? anOrder();
@@ -156,7 +156,8 @@ function checkReplays({ answers, shots }: Driven, finished: Driven): void {
     finished.shots.map(({ key }, index) => [key, finished.answers[index]?.body]),
   );
   answers.forEach(({ body, replayed }, index) => {
-    if (body !== first.get(shots[index]?.key ?? '')) throw new Error('a replay has another body');
+    if (body !== first.get(shots[index]?.key ?? ''))
+      throw new Error('a replay has a different body');
     if (!replayed) throw new Error('a replay is not marked as one');
   });
 }

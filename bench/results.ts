@@ -18,7 +18,7 @@ export interface Row extends Phase, Measure {
 export interface Failure {
   readonly system: SystemName;
   readonly round: number;
-  /** They have no row. */
+  /** These phases have no row. */
   readonly phases: readonly Phase[];
   readonly message: string;
 }
@@ -28,7 +28,7 @@ export interface Results {
     readonly rounds: number;
     readonly secondsPerPhase: number;
     readonly warmUpSeconds: number;
-    /** False while the run goes on, and if it was stopped. */
+    /** False during the run, and if it was stopped. */
     readonly isComplete: boolean;
   };
   readonly failures: readonly Failure[];

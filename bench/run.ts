@@ -1,4 +1,4 @@
-/** `npm run bench`: ours and what people would pick instead, side by side. See docs/performance.md. */
+/** `npm run bench`: compares Order Saga with its alternatives. See docs/performance.md. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, statfsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -47,7 +47,7 @@ const options = new Command('npm run bench --')
   .parse()
   .opts<Options>();
 
-/** As `statfs` has it: there every write is free. */
+/** The `statfs` type of tmpfs, where disk writes would cost nothing. */
 const TMPFS = 0x01021994;
 
 const MAY_MISS = { throwIfNoEntry: false } as const;
@@ -174,14 +174,14 @@ async function compareWithStored(rows: readonly Row[]): Promise<void> {
   }
 }
 
-/** The peers' packages are apart from the product's. Without them only DBOS and Restate fail. */
+/** The peers' packages are separate from the product's. Without them only DBOS and Restate fail. */
 function installPeers(): void {
   const installed = statSync(join(ROOT, 'bench/node_modules/.package-lock.json'), MAY_MISS);
   const wanted = statSync(join(ROOT, 'bench/package-lock.json'));
   if (installed !== undefined && installed.mtimeMs >= wanted.mtimeMs) return;
   say('installing the peers …');
   try {
-    // None of them needs a script; one of them phones home with its own.
+    // No package needs its install script, and one script sends telemetry.
     npm('ci', '--prefix', 'bench', '--ignore-scripts', '--no-audit', '--no-fund');
   } catch {
     say('The peers could not be installed.');

@@ -1,6 +1,7 @@
 /**
- * `npm run bench:scale`: one, two and three processes that are API and worker, on one Temporal server and one Postgres.
- * Some four minutes. Says how many cores were busy, as no process is faster than the machine.
+ * `npm run bench:scale`: runs one, two and three combined API and worker processes on one Temporal
+ * server and one Postgres. It takes about four minutes. It also prints the busy cores, because the
+ * machine limits the speedup.
  */
 import { availableParallelism } from 'node:os';
 import { freePort } from '../src/platform/http/free-port.js';
@@ -15,13 +16,13 @@ import { usageOf } from './usage.js';
 
 const MOST_PROCESSES = 3;
 const ROUNDS = 2;
-/** Divides by one, two and three. */
+/** Divisible by one, two and three. */
 const IN_FLIGHT = 48;
 const SECONDS = 15;
-/** For the compilers of each new process. */
+/** Lets V8 optimize each new process. */
 const WARM_UP_SECONDS = 15;
 
-/** Joins a running stack, as `npm run start:app` does with its settings. */
+/** Starts a process that joins a running stack, like `npm run start:app`. */
 async function startApp(
   ground: Ground,
   stack: Ours,
@@ -43,7 +44,7 @@ async function startApp(
   return { url: url(port), token: TOKEN, pid };
 }
 
-/** The same load on all processes together. */
+/** Spreads the same total load over all processes. */
 async function driveAll(targets: readonly Target[], seconds: number) {
   const each = { inFlight: IN_FLIGHT / targets.length, seconds, next: anOrder, signal };
   const driven = await Promise.all(targets.map((target) => drive(target, each)));
@@ -67,7 +68,7 @@ async function measure(stack: Ours, count: number): Promise<Speed> {
       const cores = ((await usageOf(pids)).cpuMs - before.cpuMs) / 1_000 / driven.seconds;
       const speed = speedOf(driven);
       say(
-        `${count} of them: ${inWords(speed)}, ${cores.toFixed(1)} of ${availableParallelism()} cores`,
+        `${count} × app: ${inWords(speed)}, ${cores.toFixed(1)} of ${availableParallelism()} cores`,
       );
       return speed;
     },

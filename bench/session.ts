@@ -1,4 +1,4 @@
-/** What the programs of the bench share: lines with the time since the start, and a clean end when told to stop. */
+/** Shared by the benchmark programs: timestamped output, and a clean shutdown on a signal. */
 const begun = performance.now();
 
 export function say(line: string): void {
@@ -8,7 +8,10 @@ export function say(line: string): void {
 
 const stopping = new AbortController();
 
-/** Aborted by SIGINT and SIGTERM: what is under way is given up, and everything that was started is stopped. */
+/**
+ * Aborted by SIGINT and SIGTERM. Work in flight is abandoned, and all started processes are
+ * stopped.
+ */
 export const { signal } = stopping;
 
 for (const name of ['SIGINT', 'SIGTERM'] as const) {

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:soak`: whether memory and speed stay where they are under a load that goes on and on, of orders,
- * sold out ones and replays. Half an hour, unless `--minutes N` says otherwise.
+ * `npm run bench:soak`: checks that memory and speed stay stable under a sustained mix of orders,
+ * sold-out orders and replays. It runs for 30 minutes, or for `--minutes N`.
  */
 import { Command } from 'commander';
 import { atLeast } from '../test/support/number-option.js';
@@ -13,11 +13,14 @@ import { startOurs } from './systems/ours.js';
 import { withSystem } from './systems/system.js';
 import { usageOf } from './usage.js';
 
-/** So that a third has two: the last third is held against the middle one, as caches fill in the first. */
+/**
+ * Two minutes per third. The last third is compared with the middle one, because caches fill in the
+ * first.
+ */
 const LEAST_MINUTES = 6;
 
 const { minutes } = new Command('npm run bench:soak --')
-  .description('Whether memory and speed stay where they are under a load that goes on and on.')
+  .description('Checks that memory and speed stay stable under sustained load.')
   .option('--minutes <number>', 'how long', atLeast(LEAST_MINUTES), 30)
   .parse()
   .opts<{ readonly minutes: number }>();
@@ -31,7 +34,7 @@ interface Minute extends Speed {
   readonly serversMb: number;
 }
 
-/** Of ten requests one is sold out, and two repeat one of the last hundred orders. */
+/** Of every ten requests, one is sold out and two repeat one of the last hundred orders. */
 function mixed(): () => Shot {
   const recent: Shot[] = [];
   let turn = 0;

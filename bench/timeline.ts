@@ -1,6 +1,6 @@
 /**
- * `npm run bench:timeline`: where one order's milliseconds go, by what was written down on its way. All clocks are
- * those of one machine. Some forty seconds.
+ * `npm run bench:timeline`: breaks one order's latency down by the timestamps stored along its way.
+ * All clocks are on one machine. It takes about 40 seconds.
  */
 import { Agent } from 'node:http';
 import { Client, Connection } from '@temporalio/client';
@@ -14,14 +14,17 @@ import { withSystem } from './systems/system.js';
 
 const ORDERS = 300;
 
-/** The moments of an order, in their order, each with what has been done by then. */
+/** The milestones of an order, in sequence, with what has happened by each. */
 const MOMENTS = [
-  ['claim', 'request read, checked and fingerprinted; the claim is about to be written'],
-  ['start', 'claim and order are committed; Temporal has the start'],
-  ['charge', 'first task taken up by the worker; the charge is about to be committed'],
-  ['reserve', 'charge committed and answered; the reservation is about to be committed'],
-  ['outcome', 'reservation committed and answered; order and answer are about to be committed'],
-  ['answer', 'outcome committed, the API told of it; the client has the answer'],
+  [
+    'record',
+    'request read, checked and fingerprinted; the idempotency record is about to be written',
+  ],
+  ['start', 'record and order are committed; Temporal has the start'],
+  ['charge', 'first task picked up by the worker; the charge is about to be committed'],
+  ['reserve', 'charge committed and returned; the reservation is about to be committed'],
+  ['outcome', 'reservation committed and returned; order and response are about to be committed'],
+  ['response', 'outcome committed and the API notified; the client has the response'],
   ['end', 'the workflow is closed; nobody waits for this'],
 ] as const;
 
@@ -99,7 +102,7 @@ await withSystem(
     }
     await connection.close();
     const total = median(sent.map(({ sentAtMs, answeredAtMs }) => answeredAtMs - sentAtMs));
-    say(`medians of ${ORDERS} orders, one after another: ${total.toFixed(1)} ms to the answer`);
+    say(`medians of ${ORDERS} orders, one after another: ${total.toFixed(1)} ms to the response`);
     MOMENTS.forEach(([moment, what], index) => {
       const gap = median(gaps[index] ?? []);
       say(`${gap.toFixed(1).padStart(6)} ms  ${moment.padEnd(8)} ${what}`);

@@ -4,17 +4,17 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 export interface Usage {
   readonly cpuMs: number;
   readonly memoryMb: number;
-  /** What the Node processes among them hold of it. */
+  /** The part of `memoryMb` that Node processes hold. */
   readonly nodeMemoryMb: number;
 }
 
-/** 100 a second: the unit of /proc/<pid>/stat, the same on every Linux that Node runs on. */
+/** The unit of /proc/<pid>/stat, which is the same on every Linux that Node supports. */
 const TICK_MS = 10;
 
 /**
- * Sums up over whole process trees. Children that have ended and were waited for count in their parents.
+ * Sums over whole process trees. The CPU time of reaped children counts toward their parents.
  *
- * @param roots the processes that a system was started as: servers, roles, databases.
+ * @param roots the PIDs of a system's root processes.
  */
 export async function usageOf(roots: readonly number[]): Promise<Usage> {
   const stats = await allStats();
@@ -29,7 +29,7 @@ export async function usageOf(roots: readonly number[]): Promise<Usage> {
     }
   }
   const members = stats.filter(({ pid }) => tree.has(pid));
-  // Shared pages count in parts: Postgres' processes share most of theirs.
+  // PSS splits shared pages between their processes. Postgres shares most of its pages.
   const memory = await Promise.all(
     members.map(async ({ pid }) => ({
       kb: Number(/^Pss:\s+(\d+) kB/m.exec(await text(pid, 'smaps_rollup'))?.[1] ?? 0),
@@ -55,7 +55,8 @@ async function allStats(): Promise<readonly Stat[]> {
   const stats = await Promise.all(
     pids.map(async (pid) => {
       const stat = await text(pid, 'stat');
-      // The name, in brackets, may hold anything. Behind it: state, parent, …, and from the 12th on the times.
+      // The name in parentheses can contain anything. After it come the state, the parent and, from
+      // the 12th field, the CPU times.
       const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
       const ticks = fields.slice(11, 15).reduce((all, field) => all + Number(field), 0);
       return { pid, parent: Number(fields[1]), ticks };
@@ -64,22 +65,23 @@ async function allStats(): Promise<readonly Stat[]> {
   return stats.filter(({ ticks }) => !Number.isNaN(ticks));
 }
 
-/** Empty for a process that has ended, or that is somebody else's. */
+/** Returns an empty string if the process has exited or belongs to another user. */
 const text = (pid: number, file: string): Promise<string> =>
   readFile(`/proc/${pid}/${file}`, 'utf8').catch(() => '');
 
-/** The unit of /proc/diskstats, whatever the disk's own. */
+/** The unit of /proc/diskstats, regardless of the disk's sector size. */
 const SECTOR_BYTES = 512;
 
 /**
- * What was written to the disk that a folder is on, by everybody: the system under load should be alone on it. The
- * kernel's count by process is of no use here, as one byte in a large folio counts as the whole folio.
+ * Returns the bytes that all processes have written to a folder's disk, so the system under test
+ * should be its only user. The kernel's per-process count is unusable, because one byte in a large
+ * folio counts as the whole folio.
  *
- * @returns undefined where the folder is on no disk that the kernel counts.
+ * @returns undefined if the kernel does not count the folder's disk.
  */
 export async function writtenBytes(folder: string): Promise<number | undefined> {
   const { dev } = await stat(folder);
-  // As glibc's major() and minor() take the number apart, for all that Linux gives out today.
+  // Decodes the device number like glibc's major() and minor(), for common device numbers.
   const [major, minor] = [Math.floor(dev / 256) % 4_096, dev % 256];
   const line = (await readFile('/proc/diskstats', 'utf8'))
     .split('\n')

@@ -42,7 +42,7 @@ const worker = await Worker.create({
   maxConcurrentWorkflowTaskExecutions: SLOTS,
   maxConcurrentActivityTaskExecutions: SLOTS,
   maxConcurrentLocalActivityExecutions: SLOTS,
-  // As our worker has them.
+  // The same values as our worker's.
   maxConcurrentWorkflowTaskPolls: 10,
   maxConcurrentActivityTaskPolls: 10,
   nonStickyToStickyPollRatio: 0.4,

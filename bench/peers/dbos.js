@@ -1,10 +1,11 @@
 /**
- * The order on DBOS, as its documentation has it (docs.dbos.dev, TypeScript; checked against @dbos-inc/dbos-sdk 5.3):
+ * The order on DBOS, following its documentation (docs.dbos.dev, TypeScript; checked against
+ * @dbos-inc/dbos-sdk 5.3):
  * - the workflow ID is the idempotency key ("Workflow IDs and Idempotency"; the widget store of dbos-demo-apps starts
  *   its checkout the same way, behind Fastify);
- * - each call to the world is a step by `DBOS.runStep`, retried, except where the error is a definite no;
+ * - each service call is a `DBOS.runStep` step, which is retried unless the service rejects it;
  * - the handle of a workflow that this process runs waits for it in memory, not in the database;
- * - a pool for as many connections as our API has: at its default of 10, with 50 orders in flight it waits for them.
+ * - the pool is as large as our API's, because 50 orders in flight exhaust the default of 10.
  */
 import { DBOS } from '@dbos-inc/dbos-sdk';
 import { serve, settings } from './entry.js';
@@ -25,7 +26,7 @@ const placeOrder = DBOS.registerWorkflow(
   async ({ order, hash }) => {
     const undos = [];
     try {
-      // Before its step: one without an answer may have happened.
+      // Register the compensation first, because a call without a response may have taken effect.
       undos.unshift(() => step('refund', () => steps.refund(order)));
       await step('charge', () => steps.charge(order));
       await step('reserve', () => steps.reserve(order));

@@ -1,7 +1,8 @@
 /**
- * The HTTP entry of every peer: `POST /orders` with a key, a fingerprint, the same answers and the same replay as ours.
- * The claim is what each engine recommends for it: an ID or an idempotency key of its own, not a table beside it.
- * It has less to do than ours: no rate limit, no card check, no order row to read, no request log.
+ * The HTTP API of every peer: `POST /orders` with the same key, fingerprint, responses and replay
+ * as ours. Each engine deduplicates as it recommends, by workflow ID or its own idempotency key,
+ * without a separate table. It does less than ours: no rate limit, card check, order row or request
+ * log.
  */
 import Fastify from 'fastify';
 import { v7 as uuidv7 } from 'uuid';
@@ -37,17 +38,17 @@ const BODY = {
   },
 };
 
-/** What a peer is told on its command line, as JSON. */
+/** The peer's settings, passed as JSON on the command line. */
 export const settings = () => JSON.parse(process.argv[2]);
 
 /**
- * Serves until it is told to stop.
+ * Serves until SIGINT or SIGTERM.
  *
- * @param place `(id, request) => placed`: runs `request.order` once for an ID and returns what that first run made of
- *   it, `{ order, hash, outcome }`, to every later call too.
+ * @param place `(id, request) => placed`: runs `request.order` once per ID. Every call returns the
+ * first run's `{ order, hash, outcome }`.
  */
 export async function serve({ port, token }, place, close) {
-  // As ours: with Fastify's defaults "1000" is 1000, and an unknown member is dropped.
+  // Validate strictly, like ours. Fastify's defaults coerce "1000" to 1000 and drop unknown fields.
   const app = Fastify({ ajv: { customOptions: { coerceTypes: false, removeAdditional: false } } });
   app.post('/orders', { schema: { body: BODY } }, async (request, reply) => {
     if (request.headers.authorization !== `Bearer ${token}`) return reply.code(401).send();
@@ -67,7 +68,7 @@ export async function serve({ port, token }, place, close) {
     if (placed.hash !== hash)
       return reply.code(409).send({ type: '/problems/idempotency-key-reused' });
     const answer = responseOf(placed.outcome, placed.order.orderId, id, placed.order);
-    // Another order id than the one minted here: an earlier request made it.
+    // A different order ID means that an earlier request created the order.
     if (placed.order.orderId !== order.orderId) void reply.header('idempotent-replayed', 'true');
     return reply.code(answer.status).headers(answer.headers).send(answer.body);
   });

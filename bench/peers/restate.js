@@ -1,9 +1,9 @@
 /**
- * The order on Restate, as its documentation has it (docs.restate.dev, TypeScript; checked against SDK 1.17,
- * server 1.8):
- * - a service handler invoked with an idempotency key: Restate runs it once a key, and gives every later call the first
+ * The order on Restate, following its documentation (docs.restate.dev, TypeScript; checked against
+ * SDK 1.17, server 1.8):
+ * - a service handler invoked with an idempotency key: Restate runs it once per key, and gives every later call the first
  *   one's result for a day ("Invocation: idempotent requests");
- * - each call to the world in `ctx.run`; a definite no is a `TerminalError`, which the handler catches to run its
+ * - each service call in `ctx.run`; a rejection is a `TerminalError`, which the handler catches to run its
  *   compensations (guide "Sagas", and `patterns-use-cases/src/sagas` of restatedev/examples);
  * - the typed ingress client, and the endpoint over HTTP/2 that the SDK serves by itself.
  */
@@ -15,7 +15,7 @@ import { cancelled, CONFIRMED, createSteps, Refused } from './steps.js';
 const config = settings();
 const steps = createSteps(config);
 
-/** Retried by Restate as its server is set, except where the service has refused. */
+/** Restate retries the step with its server's policy, unless the service rejects it. */
 const step = (ctx, name, call) =>
   ctx.run(name, async () => {
     try {
@@ -31,7 +31,7 @@ const orders = service({
     place: async (ctx, { order, hash }) => {
       const undos = [];
       try {
-        // Before its step, as the guide has it.
+        // Register the compensation first, as the guide does.
         undos.unshift(() => step(ctx, 'refund', () => steps.refund(order)));
         await step(ctx, 'charge', () => steps.charge(order));
         await step(ctx, 'reserve', () => steps.reserve(order));

@@ -8,7 +8,7 @@ import { createSteps, Refused } from './steps.js';
 const config = settings();
 Runtime.install({ logger: new DefaultLogger('WARN') });
 const steps = createSteps(config);
-/** A definite no is not retried. */
+/** A rejection is not retried. */
 const activity = (call) => async (order) => {
   try {
     await call(order);

@@ -1,8 +1,9 @@
 /**
- * The order on Temporal as its samples have it (temporalio/samples-typescript: `saga`, `hello-world`,
- * `activities-examples`): the dev server without any setting but a file to keep its data in, a worker in a process of
- * its own, regular activities, and a client that starts the workflow and waits for its result. The workflow's ID is
- * made of the key, and a second start with it is refused, as the documentation recommends for keyed requests.
+ * The order on Temporal, following its samples (temporalio/samples-typescript: `saga`,
+ * `hello-world`, `activities-examples`): the dev server with a database file and no other setting,
+ * a worker in its own process, regular activities, and a client that starts the workflow and waits
+ * for its result. The workflow ID is derived from the key, and a duplicate start is rejected, as
+ * the documentation recommends.
  */
 import { Client, Connection, WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
 import { serve, settings } from './entry.js';

@@ -1,9 +1,9 @@
-/** The keyed calls of an order, to the same services and under the same keys as ours. */
+/** The service calls of an order, with the same services and idempotency keys as ours. */
 import { request } from 'undici';
 import { stepKeys } from '../../dist/saga/common/index.js';
 import { orderSaga } from '../../dist/workflows/order-saga.js';
 
-/** A definite no of a service: not to be retried. */
+/** A service's rejection, which must not be retried. */
 export class Refused extends Error {
   constructor(reason) {
     super(reason);
@@ -36,7 +36,7 @@ export function createSteps({ paymentUrl, inventoryUrl }) {
   };
 }
 
-/** 10 s, as ours has for an attempt. */
+/** The same as our timeout per attempt. */
 const TIMEOUT_MS = 10_000;
 
 async function post(url, key, body) {
@@ -52,5 +52,5 @@ async function post(url, key, body) {
   if (status >= 200 && status < 300) return;
   const reason = String(document.type).replace('/problems/', '');
   if (status === 402 || status === 422) throw new Refused(reason);
-  throw new Error(`${url} answered ${status} ${reason}`);
+  throw new Error(`${url} returned ${status} ${reason}`);
 }

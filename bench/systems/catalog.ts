@@ -44,9 +44,9 @@ const ORDERS: readonly Phase[] = [
 export interface Contender {
   readonly start: StartSystem;
   readonly phases: readonly Phase[];
-  /** False if it knows neither replays nor rejections. */
+  /** False if it supports neither replays nor rejections. */
   readonly keepsContract: boolean;
-  /** More than one if its first phase must already show the CPU of compiled code. */
+  /** More than one if the first phase must already measure optimized code. */
   readonly warmUps?: number;
 }
 

@@ -9,19 +9,19 @@ import { metricsUrlIn } from '../actions.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
 import type { Ground, System } from './system.js';
 
-/** They keep the launcher's own memory small. */
+/** These flags keep the launcher's own memory small. */
 const LAUNCHER_NODE = ['--max-semi-space-size=2', '--optimize-for-size'];
 
-/** Ours, with the database that its claims and orders are in, and its Temporal server. */
+/** Order Saga, with the addresses of its orders database and its Temporal server. */
 export interface Ours extends System {
   readonly ordersUrl: string;
   readonly temporalAddress: string;
-  /** What a further process of ours needs to join. */
+  /** The environment that an additional process needs to join the stack. */
   readonly env: Readonly<Record<string, string>>;
 }
 
 /**
- * Ours as `npm start` brings it up: nothing is set but folders and ports, and what `settings` say.
+ * Starts Order Saga as `npm start` does. It sets only folders, ports and `settings`.
  *
  * @param checkout the folder whose build is run.
  */
@@ -40,7 +40,10 @@ export function builtCheckout(folder: string): string {
   throw new InvalidArgumentError(`${path} has no build. Run there: npm ci && npm run build`);
 }
 
-/** Ours on the deployment's Temporal server, whose store is Postgres, and with the same Postgres for our own tables. */
+/**
+ * Starts Order Saga on the deployment's Temporal server. Temporal and our own tables share one
+ * Postgres.
+ */
 export async function startOursOnPostgres(
   ground: Ground,
   settings: Readonly<Record<string, string>>,

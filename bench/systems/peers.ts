@@ -40,7 +40,7 @@ export async function startSamples(ground: Ground): Promise<System> {
     command: path,
     args: [
       ...['server', 'start-dev', '--port', String(port), '--ui-port', String(uiPort)],
-      // All others keep their data too. Nothing else is set.
+      // The other systems persist their data too. Nothing else is set.
       ...['--db-filename', dbFilename, '--log-level', 'warn'],
     ],
     env: plainEnvironment(ground.folder),
@@ -128,7 +128,7 @@ async function untilServing(server: Child, address: string, { signal }: Ground):
 const restatePackage = (): string =>
   `@restatedev/restate-server-${process.platform}-${process.arch}`;
 
-/** What every peer stands on: Postgres, and our own two services on it. */
+/** Starts what every peer needs: Postgres and our two services. */
 async function startBase(ground: Ground): Promise<Base> {
   const { folder, say } = ground;
   const postgres = await startPostgres({

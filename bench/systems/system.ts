@@ -19,7 +19,7 @@ export type Part = (typeof PARTS)[number];
 export interface System {
   readonly url: string;
   readonly token: string;
-  /** Of everything it was started as; their children are found. */
+  /** The PIDs of its root processes. Child processes are found automatically. */
   readonly pids: readonly number[];
   /** The processes whose CPU is also reported separately. */
   readonly parts?: Readonly<Record<Part, readonly number[]>>;
@@ -32,7 +32,7 @@ export interface System {
   readonly inventoryUrl: string;
 }
 
-/** What is to be stopped, last first. */
+/** What a system needs to start. `onStop` callbacks run in reverse order. */
 export interface Ground {
   readonly folder: string;
   readonly say: (line: string) => void;
@@ -46,10 +46,10 @@ export const TOKEN = 'demo-token';
 
 const START_TIMEOUT_MS = 90_000;
 const POLL_INTERVAL_MS = 50;
-/** Above what the slowest of them takes to drain. */
+/** Longer than the slowest process takes to drain. */
 const STOP_GRACE_MS = 40_000;
 
-/** Runs a system in a folder of its own, and leaves neither process nor file behind. */
+/** Runs a system in a temporary folder, and leaves no process or file behind. */
 export async function withSystem<S, T>(
   start: (ground: Ground) => Promise<S>,
   options: Pick<Ground, 'say' | 'signal'>,
@@ -58,7 +58,7 @@ export async function withSystem<S, T>(
   const stops: (() => Promise<unknown>)[] = [];
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-bench-')));
   try {
-    // Where root runs it, Postgres runs as another user and must get through.
+    // If root runs the benchmark, Postgres runs as another user and needs to traverse this folder.
     await chmod(folder, 0o711);
     return await use(await start({ ...options, folder, onStop: (stop) => void stops.push(stop) }));
   } finally {
@@ -73,7 +73,7 @@ export interface ProcessOptions {
   readonly name: string;
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  /** Waited for until it answers 200. */
+  /** Polled until it returns 200. */
   readonly readyUrl?: string;
   /** `process.execPath` unless given. */
   readonly command?: string;
@@ -94,7 +94,7 @@ async function untilReady({ signal }: Ground, child: Child, url: string): Promis
   while (!(await isReady(url))) {
     signal.throwIfAborted();
     if (!child.running() || Date.now() > deadline) {
-      throw new Error(`${url} is not there; ${child.logFile} says:\n${await child.output()}`);
+      throw new Error(`${url} is not ready; ${child.logFile} says:\n${await child.output()}`);
     }
     await sleep(POLL_INTERVAL_MS);
   }
@@ -106,7 +106,7 @@ const isReady = (url: string): Promise<boolean> =>
     () => false,
   );
 
-/** Where programs are found, and a home without anybody's settings. */
+/** Only PATH, and a HOME without user settings. */
 export function plainEnvironment(folder: string): Record<string, string> {
   return { PATH: processEnvironment()['PATH'] ?? '', HOME: folder };
 }

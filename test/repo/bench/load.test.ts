@@ -53,7 +53,7 @@ describe("the benchmark's clients:", () => {
     );
   });
 
-  it('give up a hanging request when they are aborted', async () => {
+  it('abandon a hanging request when they are aborted', async () => {
     const stopping = new AbortController();
     const hang = (): undefined => {
       stopping.abort(new Error('too slow'));
