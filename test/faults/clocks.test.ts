@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { ended } from '../support/money.js';
 import { until } from '../support/until.js';
 import { createClock } from './faketime.js';
-import { assertBoughtOnce, assertHolds, ASYNC, claimed, ORDER, WAIT } from './orders.js';
+import { assertBoughtOnce, assertHolds, ASYNC, untilOrderExists, ORDER, WAIT } from './orders.js';
 import { startRig } from './rig.js';
 import type { Rig } from './rig.js';
 import { FAST } from './servers.js';
@@ -32,7 +32,7 @@ describe('faults: a clock jumps', () => {
     const before = await purges();
     await until(async () => (await purges()) >= before + 2);
   };
-  const claims = async (key: string): Promise<number> => {
+  const countRecords = async (key: string): Promise<number> => {
     const { rowCount } = await rig.ordersPool.query(
       'select from claims where idempotency_key = $1',
       [key],
@@ -54,7 +54,7 @@ describe('faults: a clock jumps', () => {
       await clock.set(offset);
       await untilPurged();
       // Check this first, because a request with a purged key recreates the idempotency record.
-      assert.equal(await claims(key), 1, offset);
+      assert.equal(await countRecords(key), 1, offset);
       const again = await rig.post(ORDER, { key });
       const other = await rig.post({ ...ORDER, amount: 1 }, { key });
       const fresh = await rig.post(ORDER, { headers: WAIT });
@@ -76,21 +76,21 @@ describe('faults: a clock jumps', () => {
     const first = await rig.post(ORDER, { key: finished, headers: WAIT });
     await rig.payment.faults([{ operation: 'charge', fault: 'hold' }]);
     await rig.post(ORDER, { key: open, headers: ASYNC });
-    const { orderId } = await claimed(rig, open);
+    const { orderId } = await untilOrderExists(rig, open);
     await rig.databases.orders.end(FAST);
     await clock.set('+25h');
     await rig.databases.orders.start(clock.env);
-    await until(async () => (await claims(finished)) === 0);
+    await until(async () => (await countRecords(finished)) === 0);
     await untilPurged();
 
     const again = await rig.post(ORDER, { key: finished });
-    assert.equal(await claims(open), 1);
+    assert.equal(await countRecords(open), 1);
     assert.deepEqual([again.status, again.text], [201, first.text]);
     // Rows written now have future timestamps once the clock is set back.
     const ahead = await rig.post(ORDER, { headers: ASYNC });
     await clock.set('+0');
     for (const { workflowId, id } of [
-      { id: orderId, workflowId: (await claimed(rig, open)).workflowId },
+      { id: orderId, workflowId: (await untilOrderExists(rig, open)).workflowId },
       { id: String(ahead.json['orderId']), workflowId: String(ahead.json['sagaId']) },
     ]) {
       await rig.temporal.workflow.getHandle(workflowId).terminate('by an operator');

@@ -7,7 +7,7 @@ import { startOrderRuns } from '../support/order-runs.js';
 import { anInput, anOrder, memoOf } from '../support/orders.js';
 import { whileRowIsLocked } from '../support/row-lock.js';
 import { until } from '../support/until.js';
-import { claimed, NOTHING, ORDER, SOLD_OUT } from './orders.js';
+import { untilOrderExists, NOTHING, ORDER, SOLD_OUT } from './orders.js';
 import { sharedRig } from './rig.js';
 import type { Rig } from './rig.js';
 
@@ -27,9 +27,9 @@ describe('faults: a workflow closes before its order ends, or runs for a long ti
     await rig.inventory.faults([{ operation: 'reserve', fault: 'error-before' }]);
     await rig.roles.worker.stop();
     await rig.links['api-temporal'].close();
-    const refused = await rig.post(ORDER, { key });
-    assert.equal(refused.status, 503);
-    const { orderId, workflowId } = await claimed(rig, key);
+    const rejected = await rig.post(ORDER, { key });
+    assert.equal(rejected.status, 503);
+    const { orderId, workflowId } = await untilOrderExists(rig, key);
     // The reconciler skips an order whose row is locked.
     await whileRowIsLocked(rig.ordersPool, orderId, async () => {
       await rig.roles.worker.start();
@@ -54,8 +54,8 @@ describe('faults: a workflow closes before its order ends, or runs for a long ti
     assert.equal(await ended(rig, orderId), 'cancelled');
     assert.deepEqual(await rig.payment.kinds(orderId), ['charge', 'refund']);
     assert.deepEqual(await held(rig, orderId), NOTHING);
-    const answer = await rig.post(ORDER, { key });
-    assert.deepEqual([answer.status, answer.json['type']], [422, '/problems/order-cancelled']);
+    const response = await rig.post(ORDER, { key });
+    assert.deepEqual([response.status, response.json['type']], [422, '/problems/order-cancelled']);
   }).timeout(240_000);
 
   it('keeps an operator’s resolve when the workflow’s tasks keep failing', async () => {
@@ -67,7 +67,7 @@ describe('faults: a workflow closes before its order ends, or runs for a long ti
     await until(async () => (await order())['status'] === 'needs_attention');
     await rig.roles.worker.stop();
 
-    const said = await rig.send(`/orders/${orderId}/undo/resolve`, {
+    const resolved = await rig.send(`/orders/${orderId}/undo/resolve`, {
       token: 'ops-token',
       body: { step: 'payment', who: 'ada', why: 'paid back by hand' },
     });
@@ -76,7 +76,7 @@ describe('faults: a workflow closes before its order ends, or runs for a long ti
     const cancelled = await rig.send(`/orders/${orderId}/cancel`);
     await rig.roles.worker.start();
 
-    assert.deepEqual([said.status, cancelled.status], [202, 202]);
+    assert.deepEqual([resolved.status, cancelled.status], [202, 202]);
     assert.equal(await ended(rig, orderId), 'cancelled');
     assert.equal((await workflow.describe()).status.name, 'TERMINATED');
     assert.deepEqual(await rig.payment.kinds(orderId), ['charge'], 'no second refund');
@@ -125,7 +125,7 @@ describe('faults: a workflow closes before its order ends, or runs for a long ti
     ]);
     const [row] = rows;
     assert.ok(row);
-    const claim = {
+    const record = {
       tenant: row.tenant,
       scope: row.scope,
       keyDigest: row.key_digest,
@@ -135,7 +135,7 @@ describe('faults: a workflow closes before its order ends, or runs for a long ti
     const input = {
       ...anInput(order, { stepTimeoutMs: 1_000, stepDeadlineMs: 60_000 }),
       workflowId,
-      record: claim,
+      record: record,
     };
     return { args: [input], memo: memoOf(input) };
   }

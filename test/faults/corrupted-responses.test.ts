@@ -7,45 +7,50 @@ import { NOTHING, ORDER, SOLD_OUT, WAIT } from './orders.js';
 import type { Program } from './program.js';
 import { sharedRig } from './rig.js';
 import type { Rig } from './rig.js';
-import { createSpoiler } from './spoiler.js';
-import type { HttpAnswer, HttpCall, Spoiler } from './spoiler.js';
+import { createHttpProxy } from './spoiler.js';
+import type { HttpResponse, HttpCall, HttpProxy } from './spoiler.js';
 
 /** Ways to corrupt the response to a call that the service has already processed. */
-const LIES: Readonly<Record<string, (truth: HttpAnswer) => HttpAnswer>> = {
+const CORRUPTIONS: Readonly<Record<string, (original: HttpResponse) => HttpResponse>> = {
   'an HTML page': () => ({
     status: 200,
     headers: { 'content-type': 'text/html' },
     body: '<html><body>Welcome to the proxy</body></html>',
   }),
-  'truncated JSON': ({ body, ...truth }) => ({ ...truth, body: body.slice(0, body.length / 2) }),
-  'an empty body': (truth) => ({ ...truth, body: '' }),
-  'a response for another key': ({ body, ...truth }) => ({
-    ...truth,
+  'truncated JSON': ({ body, ...original }) => ({
+    ...original,
+    body: body.slice(0, body.length / 2),
+  }),
+  'an empty body': (original) => ({ ...original, body: '' }),
+  'a response for another key': ({ body, ...original }) => ({
+    ...original,
     body: body.replaceAll('ORD-', 'ORD-0'),
   }),
-  'JSON of another shape': (truth) => ({ ...truth, body: '[true]' }),
+  'JSON of another shape': (original) => ({ ...original, body: '[true]' }),
 };
 
 describe('faults: a service’s response is corrupted, or a call is duplicated', () => {
   let rig: Rig;
   let api: Program & { readonly url: string };
   /** An API whose steps have a deadline of 20 s instead of five minutes. */
-  let hasty: Program & { readonly url: string };
+  let shortDeadlineApi: Program & { readonly url: string };
   let worker: Program;
-  let payment: Spoiler;
-  let inventory: Spoiler;
+  let payment: HttpProxy;
+  let inventory: HttpProxy;
 
   before(async function () {
     this.timeout(600_000); // builds, downloads and starts on a fresh machine
     rig = await sharedRig();
-    payment = await createSpoiler(`http://127.0.0.1:${rig.environment('payment')['PAYMENT_PORT']}`);
-    inventory = await createSpoiler(
+    payment = await createHttpProxy(
+      `http://127.0.0.1:${rig.environment('payment')['PAYMENT_PORT']}`,
+    );
+    inventory = await createHttpProxy(
       `http://127.0.0.1:${rig.environment('inventory')['INVENTORY_PORT']}`,
     );
     // Use a separate task queue, because the rig's worker bypasses these proxies.
     const queue = { TASK_QUEUE: 'corrupted' };
     const urls = { PAYMENT_URL: payment.url, INVENTORY_URL: inventory.url };
-    [api, hasty, worker] = await Promise.all([
+    [api, shortDeadlineApi, worker] = await Promise.all([
       rig.another('api', {
         // A hanging call stays open for a minute, or until the test releases it.
         env: { ...queue, STEP_TIMEOUT_MS: '60000', STEP_DEADLINE_MS: '300000' },
@@ -53,36 +58,36 @@ describe('faults: a service’s response is corrupted, or a call is duplicated',
       rig.another('api', { env: { ...queue, STEP_DEADLINE_MS: '20000' } }),
       rig.another('worker', { env: { ...queue, ...urls } }),
     ]);
-    await Promise.all([api.start(), hasty.start(), worker.start()]);
+    await Promise.all([api.start(), shortDeadlineApi.start(), worker.start()]);
   });
   afterEach(async () => {
-    payment.spoil = undefined;
-    inventory.spoil = undefined;
+    payment.intercept = undefined;
+    inventory.intercept = undefined;
     await rig.heal();
   });
   after(async () => {
-    await Promise.all([api.kill(), hasty.kill(), worker.kill()]);
+    await Promise.all([api.kill(), shortDeadlineApi.kill(), worker.kill()]);
     await Promise.all([payment.close(), inventory.close()]);
   });
 
   const place = (body: object, { url } = api) => rig.post(body, { api: url, headers: WAIT });
 
   /** Corrupts the responses to the first `times` calls of a path. The calls still take effect. */
-  const first =
-    (times: number, path: string, lie: (truth: HttpAnswer) => HttpAnswer) =>
-    async (call: HttpCall): Promise<HttpAnswer> => {
-      const truth = await call.deliver();
-      if (call.path !== path || times === 0) return truth;
+  const corruptFirst =
+    (times: number, path: string, corrupt: (original: HttpResponse) => HttpResponse) =>
+    async (call: HttpCall): Promise<HttpResponse> => {
+      const original = await call.deliver();
+      if (call.path !== path || times === 0) return original;
       times -= 1;
-      return lie(truth);
+      return corrupt(original);
     };
 
-  for (const [what, lie] of Object.entries(LIES)) {
+  for (const [what, corrupt] of Object.entries(CORRUPTIONS)) {
     it(`treats ${what} as a lost response, and retries with the same key`, async () => {
-      payment.spoil = first(2, '/charges', lie);
-      inventory.spoil = first(1, '/reservations', lie);
+      payment.intercept = corruptFirst(2, '/charges', corrupt);
+      inventory.intercept = corruptFirst(1, '/reservations', corrupt);
       const bought = await place(ORDER);
-      payment.spoil = first(1, '/refunds', lie);
+      payment.intercept = corruptFirst(1, '/refunds', corrupt);
       const refunded = await place(SOLD_OUT);
 
       assert.deepEqual([bought.status, refunded.status], [201, 422]);
@@ -95,9 +100,9 @@ describe('faults: a service’s response is corrupted, or a call is duplicated',
   }
 
   it('has one effect when a service returns 500 after its commit', async () => {
-    const failed = (truth: HttpAnswer): HttpAnswer => ({ ...truth, status: 500 });
-    payment.spoil = first(2, '/charges', failed);
-    inventory.spoil = first(2, '/reservations', failed);
+    const failed = (original: HttpResponse): HttpResponse => ({ ...original, status: 500 });
+    payment.intercept = corruptFirst(2, '/charges', failed);
+    inventory.intercept = corruptFirst(2, '/reservations', failed);
 
     const { status, json } = await place(ORDER);
 
@@ -112,10 +117,10 @@ describe('faults: a service’s response is corrupted, or a call is duplicated',
 
   it('waits at least as long as the Retry-After of a 429 and a 503', async () => {
     const statuses = [429, 503];
-    payment.spoil = first(2, '/charges', (truth) => ({
-      ...truth,
+    payment.intercept = corruptFirst(2, '/charges', (original) => ({
+      ...original,
       status: statuses.shift()!,
-      headers: { ...truth.headers, 'retry-after': '7' },
+      headers: { ...original.headers, 'retry-after': '7' },
     }));
 
     const { json } = await place(ORDER);
@@ -128,15 +133,15 @@ describe('faults: a service’s response is corrupted, or a call is duplicated',
   }).timeout(240_000);
 
   it('abandons neither a step nor a compensation when a 503 has a Retry-After of an hour', async () => {
-    const closed = (truth: HttpAnswer): HttpAnswer => ({
-      ...truth,
+    const closed = (original: HttpResponse): HttpResponse => ({
+      ...original,
       status: 503,
-      headers: { ...truth.headers, 'retry-after': '3600' },
+      headers: { ...original.headers, 'retry-after': '3600' },
     });
-    payment.spoil = first(2, '/charges', closed);
-    const bought = await place(ORDER, hasty);
-    payment.spoil = first(2, '/refunds', closed);
-    const refunded = await place(SOLD_OUT, hasty);
+    payment.intercept = corruptFirst(2, '/charges', closed);
+    const bought = await place(ORDER, shortDeadlineApi);
+    payment.intercept = corruptFirst(2, '/refunds', closed);
+    const refunded = await place(SOLD_OUT, shortDeadlineApi);
 
     assert.deepEqual([bought.status, refunded.status], [201, 422]);
     const orderId = String(refunded.json['orderId']);
@@ -150,9 +155,9 @@ describe('faults: a service’s response is corrupted, or a call is duplicated',
     };
     let charges = 0;
     const waiting: (() => void)[] = [];
-    payment.spoil = async ({ deliver }) => {
+    payment.intercept = async ({ deliver }) => {
       charges += 1;
-      await new Promise<void>((letGo) => waiting.push(letGo));
+      await new Promise<void>((release) => waiting.push(release));
       return deliver();
     };
     const hanging = Array.from({ length: 130 }, () => order('respond-async'));
@@ -161,10 +166,13 @@ describe('faults: a service’s response is corrupted, or a call is duplicated',
     // default activity slots.
     await until(() => charges >= orderIds.length + 100);
 
-    payment.spoil = undefined;
-    inventory.spoil = first(1, '/reservations', (truth) => ({ ...truth, status: 500 }));
+    payment.intercept = undefined;
+    inventory.intercept = corruptFirst(1, '/reservations', (original) => ({
+      ...original,
+      status: 500,
+    }));
     const { status } = await order('wait=30');
-    for (const letGo of waiting) letGo();
+    for (const release of waiting) release();
 
     assert.equal(status, 201);
     await until(async () => {
@@ -174,12 +182,12 @@ describe('faults: a service’s response is corrupted, or a call is duplicated',
   }).timeout(240_000);
 
   it('moves money and stock once when every call is delivered five times concurrently', async () => {
-    const fiveTimes = async ({ deliver }: HttpCall): Promise<HttpAnswer> => {
-      const answers = await Promise.all([deliver(), deliver(), deliver(), deliver(), deliver()]);
-      return answers[2];
+    const fiveTimes = async ({ deliver }: HttpCall): Promise<HttpResponse> => {
+      const responses = await Promise.all([deliver(), deliver(), deliver(), deliver(), deliver()]);
+      return responses[2];
     };
-    payment.spoil = fiveTimes;
-    inventory.spoil = fiveTimes;
+    payment.intercept = fiveTimes;
+    inventory.intercept = fiveTimes;
 
     const [bought, refunded] = await Promise.all([place(ORDER), place(SOLD_OUT)]);
 

@@ -6,14 +6,14 @@ import { ended, held } from '../support/money.js';
 import { SEED } from '../support/seed.js';
 import { until } from '../support/until.js';
 import { retried } from '../support/wire.js';
-import { workerBehindCable } from './network-namespace.js';
+import { workerInNamespace } from './network-namespace.js';
 import {
   ALL,
   assertBoughtOnce,
   assertHolds,
   ASYNC,
   attemptsOf,
-  claimed,
+  untilOrderExists,
   NOTHING,
   ORDER,
   WAIT,
@@ -25,17 +25,17 @@ import type { Rig } from './rig.js';
 describe('faults: a connection between two processes is cut, slow or corrupted', () => {
   let rig: Rig;
   /** An API whose steps have a deadline of a few seconds. */
-  let hasty: Program & { readonly url: string };
+  let shortDeadlineApi: Program & { readonly url: string };
 
   before(async function () {
     this.timeout(600_000); // builds, downloads and starts on a fresh machine
     rig = await sharedRig();
-    hasty = await rig.another('api', {
+    shortDeadlineApi = await rig.another('api', {
       env: { STEP_DEADLINE_MS: '4000', ATTENTION_AFTER_SECONDS: '900' },
     });
-    await hasty.start();
+    await shortDeadlineApi.start();
   });
-  after(() => hasty.kill());
+  after(() => shortDeadlineApi.kill());
   afterEach(() => rig.heal());
 
   async function place(
@@ -83,7 +83,7 @@ describe('faults: a connection between two processes is cut, slow or corrupted',
 
   it('moves no money when charges and their voids arrive late and together', async () => {
     rig.links['worker-payment'].disturb('stall');
-    const orders = await Promise.all(Array.from({ length: 5 }, () => place(hasty.url)));
+    const orders = await Promise.all(Array.from({ length: 5 }, () => place(shortDeadlineApi.url)));
     // Wait until each step has timed out and two attempts of its compensation are queued behind the
     // charge.
     await until(async () => {
@@ -107,15 +107,15 @@ describe('faults: a connection between two processes is cut, slow or corrupted',
 
   for (const way of ['by a closed connection', 'by dropped packets'] as const) {
     it(`charges once when the worker is cut off from Temporal during a charge, ${way}`, async () => {
-      const line =
+      const connection =
         way === 'by a closed connection'
           ? { ...rig.links['worker-temporal'], remove: () => Promise.resolve() }
-          : await workerBehindCable(rig);
+          : await workerInNamespace(rig);
       try {
         await rig.payment.faults([{ operation: 'charge', fault: 'hold' }]);
         const { orderId, workflowId } = await place();
         await until(async () => (await rig.payment.calls(orderId)).length > 0);
-        await line.close();
+        await connection.close();
         await heal(rig);
         // Wait for a timeout of the workflow task, or of the activity if the order got that far.
         await until(async () => {
@@ -124,12 +124,12 @@ describe('faults: a connection between two processes is cut, slow or corrupted',
           return isTimedOut === true || (await attemptsOf(rig, workflowId)) >= 2;
         });
 
-        await line.heal();
+        await connection.heal();
 
         assert.equal(await ended(rig, orderId), 'confirmed');
         await assertBoughtOnce(rig, orderId);
       } finally {
-        await line.remove();
+        await connection.remove();
       }
     }).timeout(240_000);
   }
@@ -137,12 +137,12 @@ describe('faults: a connection between two processes is cut, slow or corrupted',
   it('loses and duplicates nothing when all connections are cut one by one and restored in another order', async () => {
     const seed = Number(process.env['FAULTS_SEED'] ?? SEED);
     const everyLink = fc.shuffledSubarray([...LINKS], { minLength: LINKS.length });
-    const [cutting = [], mending = []] = fc.sample(everyLink, { seed, numRuns: 2 });
+    const [cutting = [], restoring = []] = fc.sample(everyLink, { seed, numRuns: 2 });
     const keys = Array.from({ length: 16 }, () => randomUUID());
     // Keep one order open until all connections are cut. Otherwise the cuts might affect nothing.
     await rig.inventory.faults([{ operation: 'reserve', fault: 'hold' }]);
     const placing = keys.map((key) => retried(() => rig.post(ORDER, { key, headers: WAIT })));
-    const { orderId } = await claimed(rig, keys[0]!);
+    const { orderId } = await untilOrderExists(rig, keys[0]!);
     await rig.inventory.faults([{ operation: 'reserve', orderId, fault: 'hold' }]);
 
     for (const name of cutting) {
@@ -156,17 +156,17 @@ describe('faults: a connection between two processes is cut, slow or corrupted',
     );
     assert.ok((open.rowCount ?? 0) > 0, `FAULTS_SEED=${seed}`);
     await rig.inventory.faults([]);
-    for (const name of mending) await rig.links[name].heal();
+    for (const name of restoring) await rig.links[name].heal();
 
-    const answers = await Promise.all(placing);
-    const ids = new Set(answers.map(({ json }) => String(json['orderId'])));
+    const responses = await Promise.all(placing);
+    const ids = new Set(responses.map(({ json }) => String(json['orderId'])));
     assert.equal(ids.size, keys.length, `FAULTS_SEED=${seed}`);
     for (const orderId of ids) await assertHolds(rig, orderId, await ended(rig, orderId));
   }).timeout(240_000);
 
   it('refunds a charge whose response never arrived', async () => {
     rig.links['worker-payment'].disturb('swallow-replies');
-    const { orderId } = await place(hasty.url);
+    const { orderId } = await place(shortDeadlineApi.url);
     await until(async () => (await rig.payment.kinds(orderId)).includes('refund'));
     assert.equal((await rig.get(`/orders/${orderId}`)).json['status'], 'compensating');
     await rig.links['worker-payment'].heal();

@@ -44,8 +44,8 @@ describe('faults: a deploy in the middle of orders', () => {
     await second.start();
     const clients = load(rig, 8);
     for (const worker of [rig.roles.worker, second]) {
-      const before = clients.answers.length;
-      await until(() => clients.answers.length > before + 8);
+      const before = clients.responses.length;
+      await until(() => clients.responses.length > before + 8);
       assert.equal((await worker.stop()).code, 0);
       await worker.start();
     }
@@ -67,7 +67,7 @@ describe('faults: a deploy in the middle of orders', () => {
 
     await startAs(next, 'B');
     await old.stop();
-    await letGo();
+    await releaseCharges();
 
     assert.equal(await ended(rig, orderId), 'confirmed');
     await assertBoughtOnce(rig, orderId);
@@ -85,7 +85,7 @@ describe('faults: a deploy in the middle of orders', () => {
     await startAs(next, 'D');
     const { orderId, workflowId } = await heldAtCharge();
     await next.kill();
-    await letGo();
+    await releaseCharges();
     // The attempt has timed out and is back in the queue that the old build polls.
     await until(async () => (await attemptsOf(rig, workflowId)) >= 2);
 
@@ -198,7 +198,7 @@ describe('faults: a deploy in the middle of orders', () => {
     return { orderId, workflowId };
   }
 
-  async function letGo(): Promise<void> {
+  async function releaseCharges(): Promise<void> {
     await rig.payment.faults([]);
     await rig.payment.release();
   }

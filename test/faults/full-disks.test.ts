@@ -41,21 +41,21 @@ describe('faults: a disk is full', () => {
 
   it('confirms no unpaid order while the payment ledger’s disk is full, and recovers', async () => {
     await payment.fill();
-    const answers = [];
+    const responses = [];
     // Place orders until the ledger fails to allocate a page.
-    for (let refused = false; !refused;) {
+    for (let rejected = false; !rejected;) {
       const batch = await Promise.all(
         Array.from({ length: 10 }, () => rig.post(ORDER, { headers: { prefer: 'wait=2' } })),
       );
-      answers.push(...batch);
+      responses.push(...batch);
       const ids = batch.map(({ json }) => String(json['orderId']));
       const calls = (await Promise.all(ids.map((id) => rig.payment.calls(id)))).flat();
-      refused = calls.some(({ status }) => (status ?? 0) >= 500);
+      rejected = calls.some(({ status }) => (status ?? 0) >= 500);
     }
     await payment.free();
     await payment.server.start();
 
-    for (const { status, json } of answers) {
+    for (const { status, json } of responses) {
       assert.ok([201, 202, 502].includes(status), `${status}`);
       const orderId = String(json['orderId']);
       const end = await ended(rig, orderId);
@@ -72,18 +72,18 @@ describe('faults: a disk is full', () => {
     );
     await temporal.fill();
     const keys: string[] = [];
-    const answers = [];
-    for (let refused = false; !refused;) {
+    const responses = [];
+    for (let rejected = false; !rejected;) {
       const key = randomUUID();
       keys.push(key);
-      const answer = await rig.post(ORDER, { key, headers: ASYNC });
-      answers.push({ ...answer, atMs: Date.now() });
-      refused = answer.status === 503;
+      const response = await rig.post(ORDER, { key, headers: ASYNC });
+      responses.push({ ...response, atMs: Date.now() });
+      rejected = response.status === 503;
     }
     await temporal.free();
     await temporal.server.start();
 
-    const ids = new Set([...before, ...answers].map(({ json }) => String(json['orderId'])));
+    const ids = new Set([...before, ...responses].map(({ json }) => String(json['orderId'])));
     const retries = await Promise.all(
       keys.map((key) => retried(() => rig.post(ORDER, { key, headers: WAIT }))),
     );
@@ -92,7 +92,7 @@ describe('faults: a disk is full', () => {
       assert.ok(ids.has(String(json['orderId'])));
     }
     // Each accepted order was started before its response, not by the retry.
-    for (const { json, atMs } of answers.filter(({ status }) => status === 202)) {
+    for (const { json, atMs } of responses.filter(({ status }) => status === 202)) {
       const workflow = rig.temporal.workflow.getHandle(String(json['sagaId']));
       assert.ok((await workflow.describe()).startTime.getTime() <= atMs);
     }

@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { ended } from '../support/money.js';
 import { until } from '../support/until.js';
 import { retried } from '../support/wire.js';
-import { assertBoughtOnce, ASYNC, claimed, ORDER, WAIT } from './orders.js';
+import { assertBoughtOnce, ASYNC, untilOrderExists, ORDER, WAIT } from './orders.js';
 import type { Program } from './program.js';
 import { sharedRig } from './rig.js';
 import type { Rig } from './rig.js';
@@ -60,16 +60,16 @@ describe('faults: idempotency keys race, expire or are abandoned', () => {
       const key = randomUUID();
       await rig.payment.faults([{ operation: 'charge', fault: 'hold' }]);
       await rig.post(ORDER, { key, api: api.url, headers: ASYNC });
-      const { orderId } = await claimed(rig, key);
+      const { orderId } = await untilOrderExists(rig, key);
       await untilPurged(3);
       // Check this first, because a request with a purged key recreates the idempotency record.
-      assert.equal(await claimRows(key), 1);
+      assert.equal(await countRecords(key), 1);
       const meanwhile = await rig.post(ORDER, { key, api: api.url });
       const other = await rig.post({ ...ORDER, amount: 1 }, { key, api: api.url });
       await rig.payment.faults([]);
       await rig.payment.release();
       const first = await rig.post(ORDER, { key, api: api.url, headers: WAIT });
-      await until(async () => (await claimRows(key)) === 0);
+      await until(async () => (await countRecords(key)) === 0);
 
       const again = await rig.post(ORDER, { key, api: api.url });
 
@@ -104,7 +104,7 @@ describe('faults: idempotency keys race, expire or are abandoned', () => {
       for (const seen of texts) assert.equal(seen.size, 1, [...seen, ...errors].join('\n'));
     }).timeout(240_000);
 
-    async function claimRows(key: string): Promise<number> {
+    async function countRecords(key: string): Promise<number> {
       const { rowCount } = await rig.ordersPool.query(
         `select from claims where key_digest = encode(sha256($1::bytea), 'hex')`,
         [Buffer.from(key)],
@@ -140,7 +140,7 @@ describe('faults: idempotency keys race, expire or are abandoned', () => {
     const key = randomUUID();
     const socket = await dial();
     socket.write(whole(key));
-    const { orderId } = await claimed(rig, key);
+    const { orderId } = await untilOrderExists(rig, key);
     socket.destroy();
 
     assert.equal(await ended(rig, orderId), 'confirmed');
@@ -186,21 +186,21 @@ describe('faults: idempotency keys race, expire or are abandoned', () => {
   it('starts each of 40 orders once when clients race the reconciler', async () => {
     const keys = Array.from({ length: 40 }, () => randomUUID());
     await Promise.all([rig.links['api-temporal'].close(), rig.links['worker-temporal'].close()]);
-    const refused = await Promise.all(keys.map((key) => rig.post(ORDER, { key })));
-    assert.deepEqual(new Set(refused.map(({ status }) => status)), new Set([503]));
+    const rejected = await Promise.all(keys.map((key) => rig.post(ORDER, { key })));
+    assert.deepEqual(new Set(rejected.map(({ status }) => status)), new Set([503]));
     await Promise.all([rig.links['api-temporal'].heal(), rig.links['worker-temporal'].heal()]);
 
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       keys.flatMap((key) =>
         [1, 2].map(() => retried(() => rig.post(ORDER, { key, headers: WAIT }))),
       ),
     );
 
-    for (const [index, { status, json }] of answers.entries()) {
-      const orderId = refused[Math.floor(index / 2)]?.json['orderId'];
+    for (const [index, { status, json }] of responses.entries()) {
+      const orderId = rejected[Math.floor(index / 2)]?.json['orderId'];
       assert.deepEqual([status, json['orderId']], [201, orderId]);
     }
-    for (const { json } of refused) await assertBoughtOnce(rig, String(json['orderId']));
+    for (const { json } of rejected) await assertBoughtOnce(rig, String(json['orderId']));
   }).timeout(240_000);
 
   async function dial(): Promise<Socket> {

@@ -4,7 +4,7 @@ import { ended } from '../support/money.js';
 import { until } from '../support/until.js';
 import { retried } from '../support/wire.js';
 import { load } from './load.js';
-import { assertBoughtOnce, ASYNC, claimed, isStarted, ORDER, WAIT } from './orders.js';
+import { assertBoughtOnce, ASYNC, untilOrderExists, isStarted, ORDER, WAIT } from './orders.js';
 import { sharedRig } from './rig.js';
 import type { Rig } from './rig.js';
 
@@ -19,13 +19,15 @@ describe('faults: a process is killed, suspended or stopped', () => {
 
   it('starts an order, on a retry or unprompted, if the API died between the idempotency record and the workflow start', async () => {
     // Otherwise the reconciler would start both orders before the retry.
-    rig.roles.worker.halt();
+    rig.roles.worker.suspend();
     const [retriedKey, forgottenKey] = [randomUUID(), randomUUID()];
     rig.links['api-temporal'].disturb('swallow-requests');
     const lost = [retriedKey, forgottenKey].map((key) =>
       rig.post(ORDER, { key }).catch(() => undefined),
     );
-    const orders = await Promise.all([retriedKey, forgottenKey].map((key) => claimed(rig, key)));
+    const orders = await Promise.all(
+      [retriedKey, forgottenKey].map((key) => untilOrderExists(rig, key)),
+    );
     await rig.roles.api.kill();
     await Promise.all(lost);
     await rig.links['api-temporal'].heal();
@@ -34,7 +36,7 @@ describe('faults: a process is killed, suspended or stopped', () => {
     const retrying = retried(() => rig.post(ORDER, { key: retriedKey, headers: WAIT }));
     await until(() => isStarted(rig, orders[0]!.workflowId));
     assert.equal(await isStarted(rig, orders[1]!.workflowId), false);
-    rig.roles.worker.goOn();
+    rig.roles.worker.resume();
     const retry = await retrying;
 
     assert.deepEqual([retry.status, retry.json['orderId']], [201, orders[0]?.orderId]);
@@ -49,7 +51,7 @@ describe('faults: a process is killed, suspended or stopped', () => {
     await rig.payment.faults([{ operation: 'charge', fault: 'hold' }]);
     rig.links['api-temporal'].disturb('swallow-replies');
     const lost = rig.post(ORDER, { key }).catch(() => undefined);
-    const { orderId, workflowId } = await claimed(rig, key);
+    const { orderId, workflowId } = await untilOrderExists(rig, key);
     await until(() => isStarted(rig, workflowId));
     await rig.roles.api.kill();
     await lost;
@@ -73,7 +75,7 @@ describe('faults: a process is killed, suspended or stopped', () => {
     const key = randomUUID();
     rig.links['client-api'].disturb('swallow-replies');
     const lost = rig.post(ORDER, { key, headers: WAIT }).catch(() => undefined);
-    const { orderId } = await claimed(rig, key);
+    const { orderId } = await untilOrderExists(rig, key);
     await until(async () => {
       const { rows } = await rig.ordersPool.query(
         'select from claims where resource_id = $1 and answer_status is not null',
@@ -119,13 +121,13 @@ describe('faults: a process is killed, suspended or stopped', () => {
     const { json } = await rig.post(ORDER, { headers: ASYNC });
     const orderId = String(json['orderId']);
     await until(async () => (await rig.payment.calls(orderId)).length > 0);
-    rig.roles.worker.halt();
+    rig.roles.worker.suspend();
     await rig.payment.faults([]);
     await second.start();
 
     const status = await ended(rig, orderId);
     await rig.payment.release();
-    rig.roles.worker.goOn();
+    rig.roles.worker.resume();
 
     assert.equal(status, 'confirmed');
     // The resumed worker must still work. Once it completes a new order, its stale call has reached
@@ -144,8 +146,8 @@ describe('faults: a process is killed, suspended or stopped', () => {
     const clients = load(rig, 8);
     const exits = [];
     for (const role of ['api', 'worker'] as const) {
-      const before = clients.answers.length;
-      await until(() => clients.answers.length > before + 8);
+      const before = clients.responses.length;
+      await until(() => clients.responses.length > before + 8);
       exits.push(await rig.roles[role].stop());
       await rig.roles[role].start();
     }

@@ -8,46 +8,46 @@ import type { Rig } from './rig.js';
 export interface Load {
   /** Every status received, including those of retried requests. */
   readonly statuses: ReadonlySet<number>;
-  readonly answers: readonly WireAnswer[];
+  readonly responses: readonly WireAnswer[];
   /** Waits for the clients to finish. @returns the IDs of the placed orders. */
   readonly stop: () => Promise<readonly string[]>;
 }
 
-const going = new Set<() => void>();
+const activeLoads = new Set<() => void>();
 
 /** Stops the clients of a failed test, which would otherwise run forever. */
 export function endLoads(): void {
-  for (const leave of going) leave();
+  for (const leave of activeLoads) leave();
 }
 
 export function load(rig: Rig, clients: number): Load {
   const statuses = new Set<number>();
-  const answers: WireAnswer[] = [];
-  let isGoing = true;
+  const responses: WireAnswer[] = [];
+  let isRunning = true;
   const leave = (): void => {
-    isGoing = false;
-    going.delete(leave);
+    isRunning = false;
+    activeLoads.delete(leave);
   };
-  going.add(leave);
+  activeLoads.add(leave);
   const placeOne = async (): Promise<void> => {
     const key = randomUUID();
-    const answer = await retried(async () => {
+    const response = await retried(async () => {
       const one = await rig.post(ORDER, { key, headers: WAIT });
       statuses.add(one.status);
       return one;
     });
-    answers.push(answer);
+    responses.push(response);
   };
   const running = Array.from({ length: clients }, async () => {
-    while (isGoing) await placeOne();
+    while (isRunning) await placeOne();
   });
   return {
     statuses,
-    answers,
+    responses,
     stop: async () => {
       leave();
       await Promise.all(running);
-      return answers.map(({ json }) => String(json['orderId']));
+      return responses.map(({ json }) => String(json['orderId']));
     },
   };
 }

@@ -7,7 +7,7 @@ import type { Rig } from './rig.js';
 const execute = promisify(execFile);
 
 /** A network link that can be cut silently. */
-export interface Cut {
+export interface SilentLink {
   /** Drops all packets without notifying either side, like a pulled cable. */
   readonly close: () => Promise<void>;
   readonly heal: () => Promise<void>;
@@ -20,7 +20,7 @@ export interface Cut {
  *
  * @throws Error if network namespaces are unavailable. They need Linux, root and iproute2.
  */
-export async function workerBehindCable(rig: Rig): Promise<Cut> {
+export async function workerInNamespace(rig: Rig): Promise<SilentLink> {
   const id = `os${process.pid}`;
   const [ours, theirs] = [`${id}a`, `${id}b`];
   // Pick one of 16,384 /30 subnets by PID, so that concurrent test runs do not collide.

@@ -11,14 +11,14 @@ export const ASYNC = { prefer: 'respond-async' };
 export const NOTHING = { money: 0, reservations: 0 };
 export const ALL = { money: 1_000, reservations: 1 };
 
-export interface Claimed {
+export interface OrderIds {
   readonly orderId: string;
   readonly workflowId: string;
 }
 
 /** Waits until a key has an order. Reads the database, because the API may be cut off. */
-export async function claimed(rig: Rig, key: string): Promise<Claimed> {
-  let found: Claimed | undefined;
+export async function untilOrderExists(rig: Rig, key: string): Promise<OrderIds> {
+  let found: OrderIds | undefined;
   await until(async () => {
     const { rows } = await rig.ordersPool.query<{ resource_id: string; workflow_id: string }>(
       'select resource_id, workflow_id from claims where idempotency_key = $1',

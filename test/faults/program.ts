@@ -25,8 +25,8 @@ export interface Program {
   readonly kill: () => Promise<void>;
   /** Sends SIGTERM and waits for the exit. */
   readonly stop: () => Promise<Exit>;
-  readonly halt: () => void;
-  readonly goOn: () => void;
+  readonly suspend: () => void;
+  readonly resume: () => void;
   readonly log: () => Promise<string>;
 }
 
@@ -55,10 +55,10 @@ export function createProgram(options: ProgramOptions): Program {
       await current().exited;
     },
     stop: () => current().stop('SIGTERM', STOP_GRACE_MS),
-    halt: () => {
+    suspend: () => {
       process.kill(current().pid, 'SIGSTOP');
     },
-    goOn: () => {
+    resume: () => {
       process.kill(current().pid, 'SIGCONT');
     },
     log: () => readFile(options.logFile, 'utf8'),

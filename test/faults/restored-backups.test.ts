@@ -40,12 +40,12 @@ describe('faults: a backup is restored', () => {
     await restore(orders, 'orders', FAST);
 
     await until(async () => (await rig.readiness()) === 200);
-    await letGo();
+    await releaseCharges();
     for (const { orderId } of [...early, ...late, ...open]) {
       assert.equal(await ended(rig, orderId), 'confirmed');
       await assertBoughtOnce(rig, orderId);
     }
-    await assertSameAnswers([...early, ...late, ...open]);
+    await assertSameResponses([...early, ...late, ...open]);
   }).timeout(240_000);
 
   it('keeps a confirmed order that is reset and terminated before Postgres is restored', async () => {
@@ -64,7 +64,7 @@ describe('faults: a backup is restored', () => {
 
     assert.equal(await ended(rig, order!.orderId), 'confirmed');
     await assertBoughtOnce(rig, order!.orderId);
-    await assertSameAnswers([order!]);
+    await assertSameResponses([order!]);
   }).timeout(240_000);
 
   it('restores Temporal with Postgres ahead: finished orders stay, and open orders end once', async () => {
@@ -73,7 +73,7 @@ describe('faults: a backup is restored', () => {
     await backup(rig.temporalServer, 'temporal', 'SIGTERM');
     // These orders end after the backup, one of them with a refund.
     await rig.send(`/orders/${cancelled!.orderId}/cancel`);
-    await letGo();
+    await releaseCharges();
     assert.equal(await ended(rig, cancelled!.orderId), 'cancelled');
     for (const { orderId } of atBackup) assert.equal(await ended(rig, orderId), 'confirmed');
     const late = await finished(4);
@@ -82,7 +82,7 @@ describe('faults: a backup is restored', () => {
     await restore(rig.temporalServer, 'temporal', 'SIGTERM');
 
     await until(async () => (await rig.readiness()) === 200);
-    await letGo();
+    await releaseCharges();
     for (const { orderId } of [...atBackup, ...late, ...open]) {
       assert.equal(await ended(rig, orderId), 'confirmed');
       await assertBoughtOnce(rig, orderId);
@@ -91,7 +91,7 @@ describe('faults: a backup is restored', () => {
     await until(async () => (await running()) === 0);
     await assertHolds(rig, cancelled!.orderId, 'cancelled');
     for (const { orderId } of atBackup) await assertBoughtOnce(rig, orderId);
-    await assertSameAnswers([...late, ...open]);
+    await assertSameResponses([...late, ...open]);
   }).timeout(240_000);
 
   it('restores both with the ledgers ahead: a lost order that is compensated manually and retried is charged once', async () => {
@@ -111,8 +111,11 @@ describe('faults: a backup is restored', () => {
     const { PAYMENT_URL, INVENTORY_URL } = rig.environment('worker');
     const reservationKey = `${orderId}:inv`;
     const chargeKey = `${orderId}:pay`;
-    await undo(`${INVENTORY_URL}/releases`, `${orderId}:comp:inv`, { orderId, reservationKey });
-    await undo(`${PAYMENT_URL}/refunds`, `${orderId}:comp:pay`, { orderId, chargeKey });
+    await compensate(`${INVENTORY_URL}/releases`, `${orderId}:comp:inv`, {
+      orderId,
+      reservationKey,
+    });
+    await compensate(`${PAYMENT_URL}/refunds`, `${orderId}:comp:pay`, { orderId, chargeKey });
     await rig.roles.api.start();
 
     const again = await retried(() => rig.post(ORDER, { key, headers: WAIT }));
@@ -122,10 +125,10 @@ describe('faults: a backup is restored', () => {
     assert.deepEqual(await held(rig, orderId), NOTHING);
   }).timeout(240_000);
 
-  async function undo(url: string, key: string, body: object): Promise<void> {
+  async function compensate(url: string, key: string, body: object): Promise<void> {
     const headers = { 'content-type': 'application/json', 'idempotency-key': key };
-    const answer = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) });
-    assert.equal(answer.status, 200);
+    const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) });
+    assert.equal(response.status, 200);
   }
 
   async function finished(count: number): Promise<Placed[]> {
@@ -154,7 +157,7 @@ describe('faults: a backup is restored', () => {
     return orders;
   }
 
-  async function letGo(): Promise<void> {
+  async function releaseCharges(): Promise<void> {
     await rig.payment.faults([]);
     await rig.payment.release();
   }
@@ -162,7 +165,7 @@ describe('faults: a backup is restored', () => {
   /**
    * Checks that each key replays its client's response, or returns a final one if there was none.
    */
-  async function assertSameAnswers(orders: readonly Placed[]): Promise<void> {
+  async function assertSameResponses(orders: readonly Placed[]): Promise<void> {
     for (const { key, orderId, text } of orders) {
       const again = await retried(() => rig.post(ORDER, { key, headers: WAIT }));
       assert.deepEqual([again.status, again.json['orderId']], [201, orderId]);

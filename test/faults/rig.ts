@@ -197,7 +197,7 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
     ...options.env,
     ...environments[role],
   });
-  const answersAt = (url: string) => (): Promise<boolean> =>
+  const isHealthyAt = (url: string) => (): Promise<boolean> =>
     fetch(`${url}/healthz`).then(
       ({ ok }) => ok,
       () => false,
@@ -214,7 +214,8 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
       args: [join(root, script)],
       env,
       logFile: join(folder, `${name}.log`),
-      ready: role === 'worker' ? (output) => output.includes('worker is running') : answersAt(url),
+      ready:
+        role === 'worker' ? (output) => output.includes('worker is running') : isHealthyAt(url),
     });
   const urlOf = (role: RoleName): string =>
     role === 'worker' ? '' : `http://127.0.0.1:${ports[role]}`;
@@ -265,7 +266,7 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
       await Promise.all(Object.values(links).map((link) => link.heal()));
       await Promise.all([orders, payment, inventory, temporal].map((server) => server.start()));
       for (const role of ROLES) {
-        if (roles[role].running()) roles[role].goOn();
+        if (roles[role].running()) roles[role].resume();
         await roles[role].start();
       }
       for (const service of [rig.payment, rig.inventory]) {

@@ -72,7 +72,7 @@ export async function databaseServer(folder: string, name: DatabaseName): Promis
         child = server.child;
       } else {
         child = await startAgain(command, env, join(folder, `postgres-${name}.log`));
-        await until(() => answers(server.url(name)));
+        await until(() => acceptsQueries(server.url(name)));
       }
     },
     end: async (signal) => {
@@ -99,7 +99,7 @@ async function commandOf(pid: number): Promise<Command> {
 }
 
 /** Whether Postgres accepts queries. It opens its port before it does. */
-async function answers(connectionString: string): Promise<boolean> {
+async function acceptsQueries(connectionString: string): Promise<boolean> {
   const client = new pg.Client({ connectionString });
   client.on('error', () => undefined);
   try {

@@ -56,11 +56,11 @@ class Post implements Command {
   check = (): boolean => true;
 
   async run(model: Model, real: Real): Promise<void> {
-    const answer = await post(real, this.#key, this.#body, this.#headers);
+    const response = await post(real, this.#key, this.#body, this.#headers);
     const known = model.get(this.#key) ?? { body: this.#body, isCancelled: false };
     model.set(this.#key, known);
-    accept(known, this.#body, answer);
-    if (known.body === this.#body) noteOrder(real, this.#key, answer);
+    accept(known, this.#body, response);
+    if (known.body === this.#body) noteOrder(real, this.#key, response);
   }
 
   toString = (): string => `Post(${this.#key}, ${this.#body}, ${JSON.stringify(this.#headers)})`;
@@ -83,14 +83,14 @@ class PostAtOnce implements Command {
   async run(model: Model, real: Real): Promise<void> {
     const other: BodyName = this.#body === 'bought' ? 'declined' : 'bought';
     const bodies = [this.#body, this.#body, other, this.#body];
-    const answers = await Promise.all(bodies.map((body) => post(real, this.#key, body, LONG)));
-    const won = bodies.find((_body, index) => answers[index]?.status !== 409);
+    const responses = await Promise.all(bodies.map((body) => post(real, this.#key, body, LONG)));
+    const won = bodies.find((_body, index) => responses[index]?.status !== 409);
     assert.ok(won !== undefined || model.has(this.#key), 'one request is accepted');
     const known = model.get(this.#key) ?? { body: won!, isCancelled: false };
     model.set(this.#key, known);
-    for (const [index, answer] of answers.entries()) {
-      accept(known, bodies[index]!, answer);
-      if (bodies[index] === known.body) noteOrder(real, this.#key, answer);
+    for (const [index, response] of responses.entries()) {
+      accept(known, bodies[index]!, response);
+      if (bodies[index] === known.body) noteOrder(real, this.#key, response);
     }
   }
 
@@ -140,7 +140,7 @@ class Kill implements Command {
   toString = (): string => `Kill(${this.#role})`;
 }
 
-class LoseAnswers implements Command {
+class LoseResponses implements Command {
   readonly #operation: 'charge' | 'refund' | 'reserve' | 'release';
 
   constructor(operation: 'charge' | 'refund' | 'reserve' | 'release') {
@@ -183,7 +183,7 @@ describe('faults: the service against a model of its allowed responses', () => {
             'reserve' as const,
             'release' as const,
           )
-          .map((operation) => new LoseAnswers(operation)),
+          .map((operation) => new LoseResponses(operation)),
       ],
       { maxCommands: MAX_COMMANDS },
     );

@@ -68,16 +68,16 @@ export async function onSmallDisk(
   ended.catch(() => undefined);
   const lines = createInterface({ input: holder.stdout })[Symbol.asyncIterator]();
   let last: Reply;
-  const hear = async (): Promise<Reply> => {
+  const readReply = async (): Promise<Reply> => {
     const line = await Promise.race([lines.next(), ended]);
     last = JSON.parse(String(line.value)) as Reply;
     return last;
   };
   const ask = (line: string): Promise<Reply> => {
     holder.stdin.write(`${line}\n`);
-    return hear();
+    return readReply();
   };
-  const first = await hear();
+  const first = await readReply();
   last = first;
   // The mount exists only in that process's namespace. Root can reach it through /proc.
   const ballast = join(`/proc/${holder.pid}/root`, disk, 'ballast');

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
@@ -12,26 +12,26 @@ export interface HttpAnswer {
 export interface HttpCall {
   readonly path: string;
   /** Forwards the call to the service. Each invocation sends it again. */
-  readonly deliver: () => Promise<HttpAnswer>;
+  readonly deliver: () => Promise<HttpResponse>;
 }
 
 /** A proxy in front of a service. A test can use it to duplicate calls and corrupt responses. */
-export interface Spoiler {
+export interface HttpProxy {
   readonly url: string;
   /** If undefined, calls and responses pass through unchanged. */
-  spoil: ((call: HttpCall) => Promise<HttpAnswer>) | undefined;
+  intercept: ((call: HttpCall) => Promise<HttpResponse>) | undefined;
   readonly close: () => Promise<void>;
 }
 
-export async function createSpoiler(target: string): Promise<Spoiler> {
+export async function createHttpProxy(target: string): Promise<HttpProxy> {
   const server = createServer((request, response) => {
-    const answer = async (): Promise<void> => {
+    const respond = async (): Promise<void> => {
       const body = await textOf(request);
       const { url: path = '/', method = 'GET', headers } = request;
       const call: HttpCall = {
         path,
         deliver: async () => {
-          const answered = await fetch(`${target}${path}`, {
+          const upstream = await fetch(`${target}${path}`, {
             method,
             headers: {
               'content-type': String(headers['content-type']),
@@ -40,29 +40,29 @@ export async function createSpoiler(target: string): Promise<Spoiler> {
             body,
           });
           return {
-            status: answered.status,
-            headers: { 'content-type': String(answered.headers.get('content-type')) },
-            body: await answered.text(),
+            status: upstream.status,
+            headers: { 'content-type': String(upstream.headers.get('content-type')) },
+            body: await upstream.text(),
           };
         },
       };
-      const spoiled = await (spoiler.spoil ?? (({ deliver }) => deliver()))(call);
-      response.writeHead(spoiled.status, spoiled.headers).end(spoiled.body);
+      const result = await (proxy.intercept ?? (({ deliver }) => deliver()))(call);
+      response.writeHead(result.status, result.headers).end(result.body);
     };
-    answer().catch(() => response.destroy());
+    respond().catch(() => response.destroy());
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const spoiler: Spoiler = {
+  const proxy: HttpProxy = {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    spoil: undefined,
+    intercept: undefined,
     close: async () => {
       server.closeAllConnections();
       server.close();
       await once(server, 'close');
     },
   };
-  return spoiler;
+  return proxy;
 }
 
 async function textOf(request: IncomingMessage): Promise<string> {
