@@ -17,21 +17,21 @@ const DASHED_CARD = '4539-5787-6362-1486';
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 /** Unique strings for every input that a caller controls. The test searches for each one. */
-const MARKS = {
+const MARKERS = {
   user: `ada-${newKey()}@example.com, Ada L.`,
   key: `key-${newKey()}`,
   sku: `sku-${newKey()}`,
   paymentMethod: `pm-${newKey()}`,
   who: `who-${newKey()}`,
   why: `why-${newKey()}`,
-  refusedKey: `refused-key-${newKey()}`,
-  refusedBody: `refused-body-${newKey()}`,
-  refusedToken: `refused-token-${newKey()}`,
+  rejectedKey: `refused-key-${newKey()}`,
+  rejectedBody: `refused-body-${newKey()}`,
+  rejectedToken: `refused-token-${newKey()}`,
   header: `header-${newKey()}`,
   address: `address-${newKey()}`,
   cancelKey: `cancel-key-${newKey()}`,
   callKey: `call-key-${newKey()}`,
-  refusedCall: `refused-call-${newKey()}`,
+  rejectedCall: `refused-call-${newKey()}`,
   card: CARD,
   spacedCard: SPACED_CARD,
   // A digest leaks the number too, because card numbers are few enough to brute-force.
@@ -40,12 +40,12 @@ const MARKS = {
   token: 'demo-token',
   operatorToken: 'ops-token',
 } as const;
-type Mark = keyof typeof MARKS;
+type Marker = keyof typeof MARKERS;
 
 /**
  * The only places where each marker may appear. A marker that is not listed must appear nowhere.
  */
-const MEANT_FOR: Readonly<Partial<Record<Mark, readonly string[]>>> = {
+const ALLOWED_IN: Readonly<Partial<Record<Marker, readonly string[]>>> = {
   user: ['orders.orders.user_id'],
   key: ['orders.claims.idempotency_key'],
   sku: [
@@ -65,7 +65,7 @@ const MEANT_FOR: Readonly<Partial<Record<Mark, readonly string[]>>> = {
 describe('guarantee: nothing leaks', () => {
   let stack: RunningStack;
   let base: string;
-  const refusals: string[] = [];
+  const rejections: string[] = [];
 
   before(async function () {
     this.timeout(120_000); // builds, downloads and starts on a fresh machine
@@ -73,35 +73,36 @@ describe('guarantee: nothing leaks', () => {
     base = `http://127.0.0.1:${stack.env['PORT'] ?? ''}`;
   });
 
-  const order = { userId: MARKS.user, amount: 1_000 };
+  const order = { userId: MARKERS.user, amount: 1_000 };
   const headers = {
-    'user-agent': MARKS.header,
-    referer: `http://x/${MARKS.header}`,
-    cookie: `a=${MARKS.header}`,
-    traceparent: MARKS.header,
-    'x-request-id': MARKS.header,
-    'x-forwarded-for': MARKS.header,
-    prefer: `${MARKS.header}; a=${MARKS.header}`,
-    accept: `text/${MARKS.header}`,
+    'user-agent': MARKERS.header,
+    referer: `http://x/${MARKERS.header}`,
+    cookie: `a=${MARKERS.header}`,
+    traceparent: MARKERS.header,
+    'x-request-id': MARKERS.header,
+    'x-forwarded-for': MARKERS.header,
+    prefer: `${MARKERS.header}; a=${MARKERS.header}`,
+    accept: `text/${MARKERS.header}`,
   };
 
-  const expectStatus = (answer: WireAnswer, ...statuses: readonly number[]): WireAnswer => {
-    assert.ok(statuses.includes(answer.status), `${answer.status} ${answer.text}`);
-    if (answer.status >= 400) refusals.push(JSON.stringify([...answer.headers]) + answer.text);
-    return answer;
+  const expectStatus = (response: WireAnswer, ...statuses: readonly number[]): WireAnswer => {
+    assert.ok(statuses.includes(response.status), `${response.status} ${response.text}`);
+    if (response.status >= 400)
+      rejections.push(JSON.stringify([...response.headers]) + response.text);
+    return response;
   };
 
   it('stores caller input only in the columns that are meant for it', async () => {
     const orderId = await placeOrders();
-    await sendRefused();
-    await settleUndo();
+    await sendRejected();
+    await resolveCompensation();
     await callServices();
 
-    const places = await everyPlace(stack, refusals);
-    const found = findMarks(places);
+    const places = await everyPlace(stack, rejections);
+    const found = findMarkers(places);
 
     const wanted = Object.fromEntries(
-      Object.keys(MARKS).map((mark) => [mark, MEANT_FOR[mark as Mark] ?? []]),
+      Object.keys(MARKERS).map((marker) => [marker, ALLOWED_IN[marker as Marker] ?? []]),
     );
     assert.deepEqual(found, wanted);
     // The order ID belongs in the logs. Finding it proves that they were searched.
@@ -109,17 +110,17 @@ describe('guarantee: nothing leaks', () => {
   });
 
   async function placeOrders(): Promise<string> {
-    await stack.inventory.json(`/stock/${MARKS.sku}`, { method: 'PUT', body: '{"onHand":5}' });
-    const items = [{ sku: MARKS.sku, quantity: 1 }];
-    const key = MARKS.key;
+    await stack.inventory.json(`/stock/${MARKERS.sku}`, { method: 'PUT', body: '{"onHand":5}' });
+    const items = [{ sku: MARKERS.sku, quantity: 1 }];
+    const key = MARKERS.key;
     const placed = expectStatus(await stack.post({ ...order, items }, { key, headers }), 201);
     expectStatus(await stack.post({ ...order, items }, { key, headers }), 201);
     expectStatus(await stack.post({ ...order, amount: 2_000 }, { key, headers }), 409);
-    expectStatus(await stack.post({ ...order, paymentMethod: MARKS.paymentMethod }), 402);
+    expectStatus(await stack.post({ ...order, paymentMethod: MARKERS.paymentMethod }), 402);
     const orderId = String(placed.json['orderId']);
     expectStatus(
       await fetchAs('demo-token', `/orders/${orderId}/cancel`, {
-        'idempotency-key': MARKS.cancelKey,
+        'idempotency-key': MARKERS.cancelKey,
       }),
       409,
     );
@@ -127,9 +128,9 @@ describe('guarantee: nothing leaks', () => {
   }
 
   /** Sends invalid requests with a marker in every part. */
-  async function sendRefused(): Promise<void> {
-    const key = MARKS.refusedKey;
-    const marked = MARKS.refusedBody;
+  async function sendRejected(): Promise<void> {
+    const key = MARKERS.rejectedKey;
+    const marked = MARKERS.rejectedBody;
     const bodies = [
       `{"userId":"${marked}","amount":1`,
       `{"userId":"${marked}","amount":1.5}`,
@@ -152,22 +153,22 @@ describe('guarantee: nothing leaks', () => {
     expectStatus(await stack.post(order, { key: CARD }), 400);
     expectStatus(await stack.post(order, { key: DASHED_CARD }), 400);
     expectStatus(await stack.post(order, { key: `${key} ${key}` }), 400);
-    expectStatus(await stack.post(order, { key, token: MARKS.refusedToken }), 401);
+    expectStatus(await stack.post(order, { key, token: MARKERS.rejectedToken }), 401);
     expectStatus(await stack.post(order, { key, headers: { 'content-type': `a/${marked}` } }), 415);
     for (const path of [
-      `/orders/${MARKS.address}`,
-      `/orders/${MARKS.address}/cancel`,
+      `/orders/${MARKERS.address}`,
+      `/orders/${MARKERS.address}/cancel`,
       `/orders/${CARD}/cancel`,
-      `/orders?status=${MARKS.address}`,
-      `/orders?userId=${MARKS.address}&cursor=${MARKS.address}`,
-      `/${MARKS.address}?a=${MARKS.address}`,
-      `/problems/${MARKS.address}`,
-      `/healthz/${MARKS.address}`,
+      `/orders?status=${MARKERS.address}`,
+      `/orders?userId=${MARKERS.address}&cursor=${MARKERS.address}`,
+      `/${MARKERS.address}?a=${MARKERS.address}`,
+      `/problems/${MARKERS.address}`,
+      `/healthz/${MARKERS.address}`,
     ])
       expectStatus(await fetchAs('demo-token', path, headers), 400, 404, 405);
   }
 
-  async function settleUndo(): Promise<void> {
+  async function resolveCompensation(): Promise<void> {
     await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
     try {
       const items = [{ sku: 'SOLD-OUT', quantity: 1 }];
@@ -177,13 +178,13 @@ describe('guarantee: nothing leaks', () => {
       );
       const path = `/orders/${String(json['orderId'])}`;
       await until(async () => (await stack.get(path)).json['status'] === 'needs_attention');
-      const body = { step: 'payment', who: MARKS.who, why: MARKS.why };
+      const body = { step: 'payment', who: MARKERS.who, why: MARKERS.why };
       const resolve = (token: string, change: object): Promise<WireAnswer> =>
         stack.send(`${path}/undo/resolve`, { token, body: { ...body, ...change } });
       expectStatus(await resolve('ops-token', { why: `${CARD} 12/27` }), 400);
       expectStatus(await resolve('ops-token', { who: SPACED_CARD }), 400);
-      expectStatus(await resolve('ops-token', { note: MARKS.refusedBody }), 400);
-      expectStatus(await resolve('demo-token', { why: MARKS.refusedBody }), 403);
+      expectStatus(await resolve('ops-token', { note: MARKERS.rejectedBody }), 400);
+      expectStatus(await resolve('demo-token', { why: MARKERS.rejectedBody }), 403);
       expectStatus(await resolve('ops-token', {}), 202);
       await ended(stack, String(json['orderId']));
     } finally {
@@ -208,9 +209,9 @@ describe('guarantee: nothing leaks', () => {
           ...change,
         }),
       }).then(({ status }) => status);
-    assert.equal(await charge({}, MARKS.callKey), 201);
-    assert.equal(await charge({ amount: 0, paymentMethod: MARKS.refusedCall }, 'x'), 400);
-    assert.equal(await charge({}, `${MARKS.refusedCall} x`), 400);
+    assert.equal(await charge({}, MARKERS.callKey), 201);
+    assert.equal(await charge({ amount: 0, paymentMethod: MARKERS.rejectedCall }, 'x'), 400);
+    assert.equal(await charge({}, `${MARKERS.rejectedCall} x`), 400);
   }
 
   /** Sends a POST to a `/cancel` path, and a GET to any other. */
@@ -232,9 +233,9 @@ describe('guarantee: nothing leaks', () => {
 /** Returns the contents of everything that outlives a request, by name. */
 async function everyPlace(
   stack: RunningStack,
-  refusals: readonly string[],
+  rejections: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
-  const places = new Map([['rejections', refusals.join('\n')]]);
+  const places = new Map([['rejections', rejections.join('\n')]]);
   for (const database of Object.keys(DATABASES) as (keyof typeof DATABASES)[]) {
     for (const [column, text] of await columnsOf(stack, database)) places.set(column, text);
   }
@@ -245,9 +246,9 @@ async function everyPlace(
   assert.ok(logs.length >= 4, logs.join());
   for (const log of logs) places.set(log, await readFile(join(folder, log), 'utf8'));
   for (const port of ['PORT', 'PAYMENT_PORT', 'INVENTORY_PORT']) {
-    const answer = await fetch(`http://127.0.0.1:${stack.env[port] ?? ''}/metrics`);
-    assert.equal(answer.status, 200);
-    places.set(`metrics of ${port}`, await answer.text());
+    const response = await fetch(`http://127.0.0.1:${stack.env[port] ?? ''}/metrics`);
+    assert.equal(response.status, 200);
+    places.set(`metrics of ${port}`, await response.text());
   }
   return places;
 }
@@ -283,7 +284,7 @@ async function workflowsOf(
   const { workflow, workflowService, options } = stack.temporal;
   // Visibility lags, and a workflow that is not listed yet would not be searched.
   const marked = 'select workflow_id as id from orders where user_id = $1';
-  for (const { id } of await query<{ id: string }>(stack, 'orders', marked, [MARKS.user])) {
+  for (const { id } of await query<{ id: string }>(stack, 'orders', marked, [MARKERS.user])) {
     await until(async () => (await workflow.count(`WorkflowId = '${id}'`)).count > 0);
   }
   const histories: string[] = [];
@@ -315,12 +316,12 @@ function textOf(value: unknown): string {
 }
 
 /** Returns the sorted places where each marker appears. */
-function findMarks(
+function findMarkers(
   places: ReadonlyMap<string, string>,
 ): Readonly<Record<string, readonly string[]>> {
   return Object.fromEntries(
-    Object.entries(MARKS).map(([mark, text]) => [
-      mark,
+    Object.entries(MARKERS).map(([marker, text]) => [
+      marker,
       [...places]
         .filter(([, content]) => content.includes(text))
         .map(([place]) => place)

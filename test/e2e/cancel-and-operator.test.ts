@@ -82,9 +82,9 @@ describe('guarantee: an order can be cancelled, and an operator can end a stuck 
       { operation: 'reserve', fault: 'drop-after' },
       { operation: 'release', fault: 'error-before', status: 503 },
     ]);
-    const answer = await stack.post(ORDER, { headers: { prefer: 'respond-async' } });
-    assert.equal(answer.status, 202);
-    const orderId = String(answer.json['orderId']);
+    const response = await stack.post(ORDER, { headers: { prefer: 'respond-async' } });
+    assert.equal(response.status, 202);
+    const orderId = String(response.json['orderId']);
     await until(async () => (await stack.inventory.kinds(orderId)).includes('reserve'));
     await stack.send(`/orders/${orderId}/cancel`);
     const statusOf = async () => (await stack.get(`/orders/${orderId}`)).json['status'];
@@ -107,14 +107,17 @@ describe('guarantee: an order can be cancelled, and an operator can end a stuck 
     const line = (await stack.log('worker'))
       .split('\n')
       .find((one) => one.includes('an undo needs a person') && one.includes(orderId));
-    const said = JSON.parse(line ?? '{}') as Record<string, unknown>;
-    assert.deepEqual([said['step'], said['amountAtRiskMinor']], ['payment', 1_000]);
-    assert.match(String(said['cause']), /returned 400/);
+    const entry = JSON.parse(line ?? '{}') as Record<string, unknown>;
+    assert.deepEqual([entry['step'], entry['amountAtRiskMinor']], ['payment', 1_000]);
+    assert.match(String(entry['cause']), /returned 400/);
 
     await stack.payment.faults([]);
-    const answer = await stack.send(`/orders/${orderId}/undo/retry`, { token: OPS, body: command });
+    const response = await stack.send(`/orders/${orderId}/undo/retry`, {
+      token: OPS,
+      body: command,
+    });
 
-    assert.equal(answer.status, 202);
+    assert.equal(response.status, 202);
     assert.equal(await ended(stack, orderId), 'cancelled');
     assert.deepEqual(await held(stack, orderId), NOTHING);
     const { json } = await stack.get(`/orders/${orderId}`, OPS);
@@ -144,12 +147,12 @@ describe('guarantee: an order can be cancelled, and an operator can end a stuck 
   it('ends an order whose compensation an operator has resolved, and shows that to its client', async () => {
     const orderId = await stuckOrder();
 
-    const answer = await stack.send(`/orders/${orderId}/undo/resolve`, {
+    const response = await stack.send(`/orders/${orderId}/undo/resolve`, {
       token: OPS,
       body: { step: 'payment', why: 'refunded by bank transfer' },
     });
 
-    assert.equal(answer.status, 202);
+    assert.equal(response.status, 202);
     assert.equal(await ended(stack, orderId), 'cancelled');
     const { json } = await stack.get(`/orders/${orderId}`);
     assert.equal(json['reason'], 'resolved-by-operator');

@@ -25,7 +25,7 @@ describe('guarantee: many concurrent requests', () => {
     const order = { ...ORDER, userId: newKey() };
     const seen = new Map<string, number>();
 
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: POSTS }, async (_, index) => {
         const key = keys[index % KEYS]!;
         const api = index % 2 === 0 ? {} : { api: second };
@@ -38,12 +38,12 @@ describe('guarantee: many concurrent requests', () => {
       worse.filter((what) => !/^503 \/problems\/(?:overloaded|engine-unavailable)$/.test(what)),
       [],
     );
-    assert.deepEqual(new Set(answers.map(({ status }) => status)), new Set([201]));
+    assert.deepEqual(new Set(responses.map(({ status }) => status)), new Set([201]));
     for (const key of keys) {
-      const texts = new Set(answers.filter((one) => one.key === key).map(({ text }) => text));
+      const texts = new Set(responses.filter((one) => one.key === key).map(({ text }) => text));
       assert.equal(texts.size, 1);
     }
-    const orderIds = [...new Set(answers.map(({ json }) => String(json['orderId'])))];
+    const orderIds = [...new Set(responses.map(({ json }) => String(json['orderId'])))];
     assert.equal(orderIds.length, KEYS);
     for (const orderId of orderIds) {
       assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
@@ -64,12 +64,12 @@ async function untilFinal(
   seen: Map<string, number>,
 ): Promise<WireAnswer> {
   for (;;) {
-    const answer = await post();
-    const type = answer.json['type'];
-    const what = typeof type === 'string' ? `${answer.status} ${type}` : String(answer.status);
+    const response = await post();
+    const type = response.json['type'];
+    const what = typeof type === 'string' ? `${response.status} ${type}` : String(response.status);
     seen.set(what, (seen.get(what) ?? 0) + 1);
-    const retryAfter = answer.headers.get('retry-after');
-    if (retryAfter === null) return answer;
+    const retryAfter = response.headers.get('retry-after');
+    if (retryAfter === null) return response;
     await sleep(Number(retryAfter) * 1_000);
   }
 }

@@ -20,14 +20,14 @@ describe('guarantee: a failed order is compensated exactly', () => {
 
   it('refunds the charge once when the items are sold out', async () => {
     const key = randomUUID();
-    const answer = await stack.post(SOLD_OUT, { key });
+    const response = await stack.post(SOLD_OUT, { key });
     const again = await stack.post(SOLD_OUT, { key });
 
-    assert.equal(answer.status, 422);
-    assert.equal(answer.json['type'], '/problems/out-of-stock');
-    assert.deepEqual([again.status, again.text], [422, answer.text]);
+    assert.equal(response.status, 422);
+    assert.equal(response.json['type'], '/problems/out-of-stock');
+    assert.deepEqual([again.status, again.text], [422, response.text]);
     assert.equal(again.headers.get('idempotent-replayed'), 'true');
-    const orderId = String(answer.json['orderId']);
+    const orderId = String(response.json['orderId']);
     assert.deepEqual(
       (await stack.payment.ledger(orderId)).map(({ kind, key: keyOf, amount }) => [
         kind,
@@ -43,12 +43,15 @@ describe('guarantee: a failed order is compensated exactly', () => {
   });
 
   it('neither refunds nor reserves for a payment that was declined', async () => {
-    const answer = await stack.post({ ...ORDER, paymentMethod: 'pm_declined' });
+    const response = await stack.post({ ...ORDER, paymentMethod: 'pm_declined' });
 
-    assert.equal(answer.status, 402);
-    const orderId = String(answer.json['orderId']);
+    assert.equal(response.status, 402);
+    const orderId = String(response.json['orderId']);
     const calls = await callsOf(stack, orderId);
-    assert.deepEqual(new Set(calls), new Set(['charge', ...undoOfRefused(calls, 'charge')]));
+    assert.deepEqual(
+      new Set(calls),
+      new Set(['charge', ...compensationOfRejected(calls, 'charge')]),
+    );
     assert.deepEqual(await stack.payment.kinds(orderId), []);
     assert.deepEqual(await stack.inventory.kinds(orderId), []);
   });
@@ -57,12 +60,12 @@ describe('guarantee: a failed order is compensated exactly', () => {
     // The first refund takes effect but its response is lost, so the compensation runs again.
     await stack.payment.faults([{ operation: 'refund', fault: 'drop-after', times: 1 }]);
 
-    const answer = await stack.post(SOLD_OUT);
+    const response = await stack.post(SOLD_OUT);
 
-    assert.equal(answer.status, 422);
-    const orderId = String(answer.json['orderId']);
+    assert.equal(response.status, 422);
+    const orderId = String(response.json['orderId']);
     const calls = await callsOf(stack, orderId);
-    const expected = ['charge', 'refund', 'reserve', ...undoOfRefused(calls, 'reserve')];
+    const expected = ['charge', 'refund', 'reserve', ...compensationOfRejected(calls, 'reserve')];
     assert.deepEqual(new Set(calls), new Set(expected));
     assert.ok(calls.filter((one) => one === 'refund').length >= 2);
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
@@ -76,7 +79,10 @@ describe('guarantee: a failed order is compensated exactly', () => {
  * A rejected step is compensated only if a slow response caused a retry, because the first call may
  * then have taken effect.
  */
-function undoOfRefused(calls: readonly string[], step: 'charge' | 'reserve'): readonly string[] {
+function compensationOfRejected(
+  calls: readonly string[],
+  step: 'charge' | 'reserve',
+): readonly string[] {
   if (calls.filter((one) => one === step).length < 2) return [];
   return [step === 'charge' ? 'refund' : 'release'];
 }

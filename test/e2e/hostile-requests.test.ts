@@ -68,14 +68,14 @@ describe('guarantee: hostile requests', () => {
     const sendNext = async (): Promise<void> => {
       for (let next = queue.pop(); next !== undefined; next = queue.pop()) {
         keysSent.set(next.key, next.what);
-        wrong.push(...(await complaintsAbout(next)));
+        wrong.push(...(await mismatchesOf(next)));
       }
     };
     await Promise.all(Array.from({ length: atOnce }, sendNext));
     return wrong.sort();
   };
 
-  const complaintsAbout = async (sent: Exchange): Promise<readonly string[]> => {
+  const mismatchesOf = async (sent: Exchange): Promise<readonly string[]> => {
     const { end, drip, unfinished, slow } = sent.options;
     const { answers, stayedOpen, closed } = await exchange(port, sent.request, {
       answers: sent.answers.length,
@@ -89,8 +89,8 @@ describe('guarantee: hostile requests', () => {
     const wanted = stayedOpen ? [...sent.answers, '200'] : sent.answers;
     if (got.join() !== wanted.join())
       return [`${sent.what}: ${got.join(', ')}, not ${wanted.join(', ')}`];
-    return answers.flatMap((answer) =>
-      answer.body.includes(sent.key) ? [`${sent.what}: the key is in the response`] : [],
+    return answers.flatMap((response) =>
+      response.body.includes(sent.key) ? [`${sent.what}: the key is in the response`] : [],
     );
   };
 
@@ -140,7 +140,7 @@ describe('guarantee: hostile requests', () => {
     const [good, wrongFast, wrongSlow] = await Promise.all([
       goodOrders(),
       sendAll(all).finally(() => (isOver = true)),
-      Promise.all(slow.map(complaintsAbout)),
+      Promise.all(slow.map(mismatchesOf)),
     ]);
 
     assert.deepEqual([...wrongFast, ...wrongSlow.flat()], []);
@@ -213,13 +213,13 @@ async function assertNothingOf(
   started: Date,
   keysSent: ReadonlyMap<string, string>,
 ): Promise<void> {
-  const claims = await query<{ idempotency_key: string }>(
+  const records = await query<{ idempotency_key: string }>(
     stack,
     'orders',
     'select idempotency_key from claims where tenant = $1',
     [tenant],
   );
-  const kept = claims.map(({ idempotency_key: key }) => keysSent.get(key) ?? key);
+  const kept = records.map(({ idempotency_key: key }) => keysSent.get(key) ?? key);
   assert.deepEqual(kept, [], 'idempotency records');
   const orders = await query(stack, 'orders', 'select from orders where tenant = $1', [tenant]);
   assert.equal(orders.length, 0, 'orders');
@@ -253,7 +253,7 @@ async function assertNothingOf(
       `select distinct order_id from ${table} where created_at >= $1`,
       [started],
     );
-    const ofNobody = lines.filter(({ order_id: id }) => !known.has(id));
-    assert.deepEqual(ofNobody, [], table);
+    const orphans = lines.filter(({ order_id: id }) => !known.has(id));
+    assert.deepEqual(orphans, [], table);
   }
 }

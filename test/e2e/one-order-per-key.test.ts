@@ -16,15 +16,15 @@ describe('guarantee: one order per key', () => {
   });
 
   it('confirms an order, with one charge and one reservation', async () => {
-    const answer = await stack.post(ORDER);
+    const response = await stack.post(ORDER);
 
-    assert.equal(answer.status, 201);
-    const { orderId, sagaId, status } = answer.json;
+    assert.equal(response.status, 201);
+    const { orderId, sagaId, status } = response.json;
     assert.match(String(orderId), /^ORD-[0-9a-f]{32}$/);
     assert.match(String(sagaId), /^order-[0-9a-f]{32}$/);
     assert.equal(status, 'confirmed');
-    assert.equal(answer.headers.get('location'), `/orders/${String(orderId)}`);
-    assert.equal(answer.headers.get('idempotent-replayed'), null);
+    assert.equal(response.headers.get('location'), `/orders/${String(orderId)}`);
+    assert.equal(response.headers.get('idempotent-replayed'), null);
     assert.deepEqual(await stack.payment.kinds(String(orderId)), ['charge']);
     assert.deepEqual(await stack.inventory.kinds(String(orderId)), ['reserve']);
   });
@@ -98,20 +98,20 @@ describe('guarantee: one order per key', () => {
     const order = { ...ORDER, userId: newKey() };
     const second = await stack.startApi();
 
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 100 }, (_, index) =>
         retried(() => stack.post(order, { key, ...(index % 2 === 0 ? {} : { api: second }) })),
       ),
     );
 
-    const final = answers.filter(({ status }) => status === 201);
-    const running = answers.filter(({ status }) => status === 409);
+    const final = responses.filter(({ status }) => status === 201);
+    const running = responses.filter(({ status }) => status === 409);
     assert.equal(final.length + running.length, 100);
     assert.ok(final.length >= 1);
     assert.equal(new Set(final.map(({ text }) => text)).size, 1);
-    for (const answer of running) {
-      assert.equal(answer.json['type'], '/problems/request-in-progress');
-      assert.ok(answer.headers.has('retry-after'));
+    for (const response of running) {
+      assert.equal(response.json['type'], '/problems/request-in-progress');
+      assert.ok(response.headers.has('retry-after'));
     }
     const orderId = String(final[0]?.json['orderId']);
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
@@ -125,13 +125,13 @@ describe('guarantee: one order per key', () => {
   it('returns the same order to 100 parallel requests that ask to wait', async () => {
     const key = randomUUID();
 
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 100 }, () => stack.post(ORDER, { key, headers: { prefer: 'wait=60' } })),
     );
 
-    assert.deepEqual(new Set(answers.map(({ status }) => status)), new Set([201]));
-    assert.equal(new Set(answers.map(({ text }) => text)).size, 1);
-    const started = answers.filter(({ headers }) => !headers.has('idempotent-replayed'));
+    assert.deepEqual(new Set(responses.map(({ status }) => status)), new Set([201]));
+    assert.equal(new Set(responses.map(({ text }) => text)).size, 1);
+    const started = responses.filter(({ headers }) => !headers.has('idempotent-replayed'));
     assert.equal(started.length, 1);
   });
 
@@ -148,8 +148,8 @@ describe('guarantee: one order per key', () => {
         headers: { prefer: index % 4 < 2 ? 'wait=60' : 'wait=60; x, respond-async' },
         ...(index % 7 < 3 ? {} : { api: second }),
       };
-      const answer = await retried(() => stack.post(body, options));
-      return { amount, answer };
+      const response = await retried(() => stack.post(body, options));
+      return { amount, response };
     };
     const owned = keys.flatMap((key) =>
       ['demo-token', 'other-token'].map((token) => ({ key, token })),
@@ -160,13 +160,13 @@ describe('guarantee: one order per key', () => {
         const sent = await Promise.all(
           Array.from({ length: 10 }, (_, index) => sendOne(key, token, index)),
         );
-        const won = sent.filter(({ answer }) => answer.status === 201);
-        const lost = sent.filter(({ answer }) => answer.status !== 201);
-        const types = new Set(lost.map(({ answer }) => answer.json['type']));
+        const won = sent.filter(({ response }) => response.status === 201);
+        const lost = sent.filter(({ response }) => response.status !== 201);
+        const types = new Set(lost.map(({ response }) => response.json['type']));
         assert.deepEqual([won.length, new Set(won.map(({ amount }) => amount)).size], [5, 1]);
-        assert.equal(new Set(won.map(({ answer }) => answer.text)).size, 1);
+        assert.equal(new Set(won.map(({ response }) => response.text)).size, 1);
         assert.deepEqual([...types], ['/problems/idempotency-key-reused']);
-        return { orderId: String(won[0]?.answer.json['orderId']), amount: won[0]?.amount };
+        return { orderId: String(won[0]?.response.json['orderId']), amount: won[0]?.amount };
       }),
     );
 
@@ -198,23 +198,23 @@ describe('guarantee: one order per key', () => {
     const sku = `TEN-${randomUUID()}`;
     await stack.inventory.json(`/stock/${sku}`, { method: 'PUT', body: '{"onHand":10}' });
 
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 50 }, () => {
         const options = { key: randomUUID(), headers: { prefer: 'wait=60' } };
         return retried(() => stack.post({ ...ORDER, items: [{ sku, quantity: 1 }] }, options));
       }),
     );
 
-    const bought = answers.filter(({ status }) => status === 201);
-    const refused = answers.filter(({ status }) => status === 422);
-    assert.deepEqual([bought.length, refused.length], [10, 40]);
+    const bought = responses.filter(({ status }) => status === 201);
+    const rejected = responses.filter(({ status }) => status === 422);
+    assert.deepEqual([bought.length, rejected.length], [10, 40]);
     assert.deepEqual(await stack.inventory.json(`/stock/${sku}`), {
       sku,
       onHand: 10,
       reserved: 10,
       available: 0,
     });
-    for (const { json } of refused) {
+    for (const { json } of rejected) {
       assert.deepEqual(await stack.payment.kinds(String(json['orderId'])), ['charge', 'refund']);
     }
   });
@@ -227,10 +227,10 @@ describe('guarantee: one order per key', () => {
     it(`rejects a request ${name}, and stores nothing`, async () => {
       const before = await rows();
 
-      const answer = await stack.post(ORDER, options);
+      const response = await stack.post(ORDER, options);
 
       assert.deepEqual(
-        [answer.status, answer.json['type']],
+        [response.status, response.json['type']],
         name === 'without a key'
           ? [400, '/problems/idempotency-key-missing']
           : [401, '/problems/unauthorized'],

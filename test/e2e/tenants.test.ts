@@ -33,16 +33,16 @@ describe('guarantee: tenants', () => {
     const name = `t-${randomUUID()}`;
     const token = await clients('add', name);
     const key = randomUUID();
-    const untilRefused = (old: string) =>
+    const untilRejected = (old: string) =>
       until(async () => (await stack.post(ORDER, { key, token: old })).status === 401);
 
     const placed = await stack.post(ORDER, { key, token });
     const fresh = await clients('rotate', name);
     const again = await stack.post(ORDER, { key, token: fresh });
     // Check the rotation before the revocation, which would invalidate both tokens.
-    await untilRefused(token);
+    await untilRejected(token);
     await clients('revoke', name);
-    await untilRefused(fresh);
+    await untilRejected(fresh);
 
     assert.equal(placed.status, 201);
     assert.deepEqual([again.status, again.text], [201, placed.text]);
@@ -89,7 +89,7 @@ describe('guarantee: tenants', () => {
     ] as const) {
       const [one, other] = [await ask(theirs), await ask(unknown)];
       assert.equal(one.status, status, one.text);
-      assert.deepEqual(told(one), told(other));
+      assert.deepEqual(comparable(one), comparable(other));
       assert.ok(!one.text.includes(theirs));
     }
     await heal(stack);
@@ -98,7 +98,7 @@ describe('guarantee: tenants', () => {
 });
 
 /** Returns a response without its date and request ID. */
-function told({ status, text, headers, json }: WireAnswer) {
+function comparable({ status, text, headers, json }: WireAnswer) {
   const requestId = String(json['requestId']);
   const all = Object.fromEntries(headers);
   delete all['date'];

@@ -15,7 +15,12 @@ import type { PostOptions } from '../support/wire.js';
 const ORDER = { userId: 'u1', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 /** The spans that the complete trace of a confirmed order must have. */
-const KEPT = ['POST /orders', 'RunWorkflow:placeOrder', 'ledger: charge', 'ledger: reserve'];
+const CONFIRMED_SPANS = [
+  'POST /orders',
+  'RunWorkflow:placeOrder',
+  'ledger: charge',
+  'ledger: reserve',
+];
 
 interface Placed {
   readonly trace: Trace;
@@ -55,7 +60,7 @@ for (const { what, splitRoles, api, worker } of [
     };
 
     it('follows a confirmed order from the client’s own span to both ledgers', async () => {
-      const { trace } = await place(ORDER, 201, KEPT);
+      const { trace } = await place(ORDER, 201, CONFIRMED_SPANS);
 
       assertReaches(trace, 'ledger: charge', [
         `${worker} POST /charges`,
@@ -75,7 +80,7 @@ for (const { what, splitRoles, api, worker } of [
     });
 
     it('follows an order that is sold out to its refund', async () => {
-      const names = [...KEPT, 'ledger: refund'];
+      const names = [...CONFIRMED_SPANS, 'ledger: refund'];
       const { trace, orderId } = await place(SOLD_OUT, 422, names);
 
       assertReaches(trace, 'ledger: refund', [
@@ -93,7 +98,7 @@ for (const { what, splitRoles, api, worker } of [
 
     it('shows the attempt whose response was lost, and the one that succeeded', async () => {
       await stack.payment.faults([{ operation: 'charge', fault: 'drop-after', times: 1 }]);
-      const { trace } = await place(ORDER, 201, [...KEPT, 'ledger: charge']);
+      const { trace } = await place(ORDER, 201, [...CONFIRMED_SPANS, 'ledger: charge']);
 
       const effects = trace
         .all('ledger: charge')
@@ -118,7 +123,7 @@ for (const { what, splitRoles, api, worker } of [
       const traceId = randomBytes(16).toString('hex');
       const headers = { traceparent: `00-${traceId}-${randomBytes(8).toString('hex')}-00` };
       assert.equal((await stack.post(ORDER, { headers })).status, 201);
-      await place(ORDER, 201, KEPT);
+      await place(ORDER, 201, CONFIRMED_SPANS);
 
       assert.ok(!collector.received().includes(traceId));
     });
@@ -126,7 +131,7 @@ for (const { what, splitRoles, api, worker } of [
     itInOne(
       'keeps client input out of spans, and client headers and IDs out of the history',
       async () => {
-        const marks = {
+        const markers = {
           user: `user-${newKey()}`,
           key: `key-${newKey()}`,
           sku: `sku-${newKey()}`,
@@ -134,24 +139,33 @@ for (const { what, splitRoles, api, worker } of [
           header: `header-${newKey()}`,
           address: `address-${newKey()}`,
         };
-        const items = [{ sku: marks.sku, quantity: 1 }];
-        await stack.inventory.json(`/stock/${marks.sku}`, { method: 'PUT', body: '{"onHand":5}' });
+        const items = [{ sku: markers.sku, quantity: 1 }];
+        await stack.inventory.json(`/stock/${markers.sku}`, {
+          method: 'PUT',
+          body: '{"onHand":5}',
+        });
         const headers = {
-          'user-agent': marks.header,
-          baggage: `a=${marks.header}`,
-          tracestate: `a=${marks.header}`,
-          'x-request-id': marks.header,
+          'user-agent': markers.header,
+          baggage: `a=${markers.header}`,
+          tracestate: `a=${markers.header}`,
+          'x-request-id': markers.header,
         };
-        const options = { key: marks.key, headers };
-        const order = { ...ORDER, userId: marks.user, items };
-        const { sagaId } = await place(order, 201, KEPT, options);
-        await place({ ...order, paymentMethod: marks.paymentMethod }, 402, ['ledger: charge']);
-        const unknown = await stack.get(`/orders/${marks.address}?a=${marks.address}`);
+        const options = { key: markers.key, headers };
+        const order = { ...ORDER, userId: markers.user, items };
+        const { sagaId } = await place(order, 201, CONFIRMED_SPANS, options);
+        await place({ ...order, paymentMethod: markers.paymentMethod }, 402, ['ledger: charge']);
+        const unknown = await stack.get(`/orders/${markers.address}?a=${markers.address}`);
         assert.equal(unknown.status, 400);
-        await place(ORDER, 201, KEPT);
+        await place(ORDER, 201, CONFIRMED_SPANS);
 
         const received = collector.received();
-        const secrets = [...Object.values(marks), 'demo-token', 'ops-token', 'keyDigest', 'pm_ok'];
+        const secrets = [
+          ...Object.values(markers),
+          'demo-token',
+          'ops-token',
+          'keyDigest',
+          'pm_ok',
+        ];
         assert.deepEqual(
           secrets.filter((secret) => received.includes(secret)),
           [],
@@ -160,16 +174,16 @@ for (const { what, splitRoles, api, worker } of [
           await stack.temporal.workflow.getHandle(sagaId).fetchHistory(),
         );
         assert.ok(history.includes('_tracer-data'));
-        const carried = [marks.header, marks.key, marks.user].map((mark) => [
-          mark,
-          Buffer.from(mark).toString('base64').slice(0, 24),
+        const carried = [markers.header, markers.key, markers.user].map((marker) => [
+          marker,
+          Buffer.from(marker).toString('base64').slice(0, 24),
         ]);
-        assert.ok(!carried.flat().some((mark) => history.includes(mark)));
+        assert.ok(!carried.flat().some((marker) => history.includes(marker)));
       },
     );
 
     itInOne('traces neither reconciler runs nor Temporal queries', async () => {
-      const { orderId } = await place(ORDER, 201, KEPT);
+      const { orderId } = await place(ORDER, 201, CONFIRMED_SPANS);
       await stack.get(`/orders/${orderId}`);
       const schedule = stack.temporal.schedule.getHandle('reconcileOrders-orders');
       await schedule.trigger();
@@ -177,7 +191,7 @@ for (const { what, splitRoles, api, worker } of [
       const [round] = (await schedule.describe()).info.recentActions;
       assert.ok(round !== undefined);
       await stack.temporal.workflow.result(round.action.workflow.workflowId);
-      await place(ORDER, 201, KEPT);
+      await place(ORDER, 201, CONFIRMED_SPANS);
 
       const names = new Set(collector.spans().map(({ name }) => name));
       assert.ok(names.has('GET /orders/:orderId'), [...names].join());
@@ -188,7 +202,7 @@ for (const { what, splitRoles, api, worker } of [
     });
 
     it('includes the trace ID in the log entry for the end of an order', async () => {
-      const { trace, orderId } = await place(ORDER, 201, KEPT);
+      const { trace, orderId } = await place(ORDER, 201, CONFIRMED_SPANS);
       const lines = async (): Promise<readonly Record<string, unknown>[]> =>
         (await stack.log('worker'))
           .split('\n')
@@ -204,7 +218,7 @@ for (const { what, splitRoles, api, worker } of [
         [ORDER, 201],
         [SOLD_OUT, 422],
       ] as const) {
-        const { sagaId } = await place(body, status, KEPT);
+        const { sagaId } = await place(body, status, CONFIRMED_SPANS);
         const history = await stack.temporal.workflow.getHandle(sagaId).fetchHistory();
         await replay('untraced', history);
         await replay('traced', history);
@@ -242,11 +256,11 @@ for (const { what, splitRoles, api, worker } of [
       const traceId = randomBytes(16).toString('hex');
       const client = randomBytes(8).toString('hex');
       const traceparent = `00-${traceId}-${client}-01`;
-      const { json, ...answer } = await stack.post(body, {
+      const { json, ...response } = await stack.post(body, {
         key,
         headers: { ...headers, traceparent },
       });
-      assert.equal(answer.status, status, answer.text);
+      assert.equal(response.status, status, response.text);
       const spans = () => collector.spans().filter((span) => span.traceId === traceId);
       await until(() => {
         const seen = spans().map(({ name }) => name);

@@ -51,8 +51,8 @@ describe('guarantee: an order can be watched to its end', () => {
   const resolve = (location: string) =>
     until(async () => {
       const body = { step: 'payment', why: 'refunded by bank transfer' };
-      const answer = await stack.send(`${location}/undo/resolve`, { token: 'ops-token', body });
-      return answer.status === 202;
+      const response = await stack.send(`${location}/undo/resolve`, { token: 'ops-token', body });
+      return response.status === 202;
     });
 
   const isReady = () =>

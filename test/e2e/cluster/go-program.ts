@@ -13,7 +13,7 @@ export interface GoProgram {
 }
 
 /** Builds take minutes and would use all cores, so run two compilers at a low priority. */
-const POLITELY = ['-n', '15'] as const;
+const NICE_ARGS = ['-n', '15'] as const;
 const GOFLAGS = '-p=2';
 
 /**
@@ -45,7 +45,7 @@ export async function goProgram(
 }
 
 async function build(target: string, folder: string): Promise<void> {
-  const child = spawn('nice', [...POLITELY, 'go', 'install', target], {
+  const child = spawn('nice', [...NICE_ARGS, 'go', 'install', target], {
     env: { ...process.env, GOFLAGS: `${process.env['GOFLAGS'] ?? ''} ${GOFLAGS}`, GOBIN: folder },
     // Build outside any module, so that this project's files cannot affect versions.
     cwd: folder,

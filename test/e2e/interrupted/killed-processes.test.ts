@@ -20,23 +20,23 @@ describe('guarantee: a 2xx response means that the order has started', () => {
   });
 
   it('returns 503 while Temporal is down, keeps the idempotency record, and starts the order on the next request', async () => {
-    await answersUnavailableThenStarts(stack);
+    await assertUnavailableThenStarts(stack);
   }).timeout(180_000);
 
   it('returns 503 while Postgres is down, and accepts the order when it is back', async () => {
-    const { key, refused } = await stack.whileGone('postgres', async () => {
+    const { key, rejected } = await stack.whileGone('postgres', async () => {
       for (;;) {
         const options = { key: randomUUID(), headers: { prefer: 'respond-async' } };
-        const answer = await stack.post(ORDER, options);
+        const response = await stack.post(ORDER, options);
         // Postgres backends can keep responding for a few milliseconds after the kill.
-        if (answer.status !== 202) return { key: options.key, refused: answer };
+        if (response.status !== 202) return { key: options.key, rejected: response };
       }
     });
     const afterwards = await retried(() => stack.post(ORDER, { key, headers: WAIT }));
 
-    assert.equal(refused.status, 503);
-    assert.equal(refused.json['type'], '/problems/store-unavailable');
-    assert.ok(refused.headers.has('retry-after'));
+    assert.equal(rejected.status, 503);
+    assert.equal(rejected.json['type'], '/problems/store-unavailable');
+    assert.ok(rejected.headers.has('retry-after'));
     assert.equal(afterwards.status, 201);
     assert.deepEqual(await stack.payment.kinds(String(afterwards.json['orderId'])), ['charge']);
   }).timeout(180_000);
@@ -55,14 +55,14 @@ describe('guarantee: a process can be killed at any point', () => {
 
   it('charges once when the worker dies while the response to a charge is delayed', async () => {
     await stack.payment.faults([{ operation: 'charge', fault: 'delay-after', delayMs: 60_000 }]);
-    const isCharging = await newCallUnderWay('payment');
+    const isCharging = await newCallInFlight('payment');
     const key = randomUUID();
-    const answer = retried(() => stack.post(ORDER, { key, headers: WAIT }));
+    const response = retried(() => stack.post(ORDER, { key, headers: WAIT }));
     await until(isCharging);
 
     await stack.whileGone('worker', () => takeFaultsBack(stack));
 
-    const { status, headers, json } = await answer;
+    const { status, headers, json } = await response;
     assert.equal(status, 201);
     // The API died with the worker, so the client retried.
     assert.equal(headers.get('idempotent-replayed'), 'true');
@@ -73,20 +73,20 @@ describe('guarantee: a process can be killed at any point', () => {
   }).timeout(180_000);
 
   it('returns 503 while Temporal is suspended, and starts the order on the next request', async () => {
-    await answersUnavailableThenStarts(stack);
+    await assertUnavailableThenStarts(stack);
   }).timeout(180_000);
 
   for (const role of ['payment', 'inventory'] as const) {
     it(`has one effect when ${role} dies between its commit and its response`, async () => {
       const operation = role === 'payment' ? 'charge' : 'reserve';
       await stack[role].faults([{ operation, fault: 'delay-after', delayMs: 60_000 }]);
-      const isUnderWay = await newCallUnderWay(role);
-      const answer = stack.post(ORDER, { headers: WAIT });
-      await until(isUnderWay);
+      const isInFlight = await newCallInFlight(role);
+      const response = stack.post(ORDER, { headers: WAIT });
+      await until(isInFlight);
 
       await stack.kill(role);
 
-      const { status, json } = await answer;
+      const { status, json } = await response;
       assert.equal(status, 201);
       const orderId = String(json['orderId']);
       assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
@@ -116,25 +116,25 @@ describe('guarantee: a process can be killed at any point', () => {
    * @returns a check for a new call that has taken effect but has no response yet. It ignores the
    * calls of earlier tests.
    */
-  async function newCallUnderWay(role: 'payment' | 'inventory'): Promise<() => Promise<boolean>> {
-    const underWay = async (): Promise<readonly string[]> => {
+  async function newCallInFlight(role: 'payment' | 'inventory'): Promise<() => Promise<boolean>> {
+    const inFlight = async (): Promise<readonly string[]> => {
       const calls = (await stack[role].json('/calls')) as unknown as readonly SeenCall[];
       return calls.filter(({ effect, status }) => effect && status === null).map(({ key }) => key);
     };
-    const before = new Set(await underWay());
-    return async () => (await underWay()).some((key) => !before.has(key));
+    const before = new Set(await inFlight());
+    return async () => (await inFlight()).some((key) => !before.has(key));
   }
 });
 
-async function answersUnavailableThenStarts(stack: RunningStack): Promise<void> {
+async function assertUnavailableThenStarts(stack: RunningStack): Promise<void> {
   const key = randomUUID();
-  const refused = await stack.whileTemporalStands(() => stack.post(ORDER, { key }));
+  const rejected = await stack.whileTemporalStands(() => stack.post(ORDER, { key }));
 
-  assert.equal(refused.status, 503);
-  assert.equal(refused.json['type'], '/problems/engine-unavailable');
-  assert.ok(refused.headers.has('retry-after'));
+  assert.equal(rejected.status, 503);
+  assert.equal(rejected.json['type'], '/problems/engine-unavailable');
+  assert.ok(rejected.headers.has('retry-after'));
   const retry = await retried(() => stack.post(ORDER, { key, headers: WAIT }));
   assert.equal(retry.status, 201);
-  assert.equal(retry.json['orderId'], refused.json['orderId']);
-  assert.equal(refused.headers.get('location'), retry.headers.get('location'));
+  assert.equal(retry.json['orderId'], rejected.json['orderId']);
+  assert.equal(rejected.headers.get('location'), retry.headers.get('location'));
 }

@@ -24,19 +24,19 @@ describe('guarantee: workers can be down for longer than every timeout', () => {
   it('ends every order correctly when the worker is down past the step, compensation and client deadlines', async () => {
     // Hold every attempt, so that none succeeds before the worker is suspended.
     const hold = { fault: 'hold' };
-    const hasty = await hastyEntrance(stack);
+    const shortDeadlineApi = await hastyEntrance(stack);
     await stack.inventory.faults([{ operation: 'reserve', ...hold }]);
-    const atReserve = await place(hasty, ORDER);
+    const atReserve = await place(shortDeadlineApi, ORDER);
     await until(async () => (await stack.inventory.calls(atReserve.orderId)).length >= 2);
     await stack.inventory.faults([{ operation: 'reserve', orderId: atReserve.orderId, ...hold }]);
     await stack.payment.faults([{ operation: 'charge', ...hold }]);
-    const atCharge = await place(hasty, ORDER);
+    const atCharge = await place(shortDeadlineApi, ORDER);
     await until(async () => (await stack.payment.calls(atCharge.orderId)).length >= 2);
     await stack.payment.faults([
       { operation: 'charge', orderId: atCharge.orderId, ...hold },
       { operation: 'refund', fault: 'error-before', status: 503 },
     ]);
-    const atRefund = await place(hasty, SOLD_OUT);
+    const atRefund = await place(shortDeadlineApi, SOLD_OUT);
     const isRefund = ({ operation }: { operation: string }) => operation === 'refund';
     await until(
       async () => (await stack.payment.calls(atRefund.orderId)).filter(isRefund).length >= 2,
@@ -44,24 +44,24 @@ describe('guarantee: workers can be down for longer than every timeout', () => {
 
     const worker = await stack.pid('worker');
     process.kill(worker, 'SIGSTOP');
-    const whileAway = async () => {
+    const whileSuspended = async () => {
       const notBegun = await place(stack, ORDER);
-      const told = await ask(stack, notBegun, 'wait=1');
-      for (const order of [atReserve, atCharge, atRefund]) await until(() => isOutOfTime(order));
+      const pending = await ask(stack, notBegun, 'wait=1');
+      for (const order of [atReserve, atCharge, atRefund]) await until(() => isPastDeadline(order));
       await takeFaultsBack(stack);
-      return { notBegun, told };
+      return { notBegun, pending };
     };
-    const { notBegun, told } = await whileAway().finally(() => stack.kill('worker'));
+    const { notBegun, pending } = await whileSuspended().finally(() => stack.kill('worker'));
 
     const open = [atReserve, atCharge, atRefund, notBegun];
     const ends = await Promise.all(open.map(({ orderId }) => ended(stack, orderId)));
     await Promise.all([stack.payment.release(), stack.inventory.release()]);
 
-    assert.equal(told.status, 202);
+    assert.equal(pending.status, 202);
     assert.deepEqual(ends, ['cancelled', 'cancelled', 'cancelled', 'confirmed']);
-    const answers = await Promise.all(open.map((order) => ask(stack, order, 'wait=60')));
+    const responses = await Promise.all(open.map((order) => ask(stack, order, 'wait=60')));
     assert.deepEqual(
-      answers.map(({ json }) => json['type'] ?? json['status']),
+      responses.map(({ json }) => json['type'] ?? json['status']),
       [
         '/problems/inventory-unavailable',
         '/problems/payment-unavailable',
@@ -80,7 +80,7 @@ describe('guarantee: workers can be down for longer than every timeout', () => {
    * the worker was suspended and no retry ran in time, the last event is a failure instead of a
    * timeout.
    */
-  async function isOutOfTime({ sagaId }: Placed): Promise<boolean> {
+  async function isPastDeadline({ sagaId }: Placed): Promise<boolean> {
     const { events } = await stack.temporal.workflow.getHandle(sagaId).fetchHistory();
     return (events ?? []).some((event) =>
       Boolean(event.activityTaskTimedOutEventAttributes ?? event.activityTaskFailedEventAttributes),

@@ -9,12 +9,12 @@ const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 describe('guarantee: a call has one effect, even if its responses are lost', () => {
   let stack: RunningStack;
   /** An API with a short step deadline, for orders whose step must time out. */
-  let hasty: Pick<RunningStack, 'post'>;
+  let shortDeadlineApi: Pick<RunningStack, 'post'>;
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
     stack = await impatientStack();
-    hasty = await hastyEntrance(stack);
+    shortDeadlineApi = await hastyEntrance(stack);
   });
 
   afterEach(() => takeFaultsBack(stack));
@@ -23,7 +23,7 @@ describe('guarantee: a call has one effect, even if its responses are lost', () 
     for (const fault of ['error-before', 'drop-before', 'drop-after', 'delay-after'] as const) {
       it(`has one effect of ${operation} under ${fault}`, async () => {
         const service = serviceOf(operation);
-        const isUndo = operation === 'refund' || operation === 'release';
+        const isCompensation = operation === 'refund' || operation === 'release';
         await service.faults([{ operation, fault, times: 2, delayMs: 60_000 }]);
         // A release needs a reservation that succeeded but whose responses were lost until the
         // deadline.
@@ -34,19 +34,19 @@ describe('guarantee: a call has one effect, even if its responses are lost', () 
           ]);
         }
 
-        const entrance = operation === 'release' ? hasty : stack;
-        const answer = await entrance.post(operation === 'refund' ? SOLD_OUT : ORDER, {
+        const api = operation === 'release' ? shortDeadlineApi : stack;
+        const response = await api.post(operation === 'refund' ? SOLD_OUT : ORDER, {
           headers: { prefer: 'wait=60' },
         });
 
-        const orderId = String(answer.json['orderId']);
+        const orderId = String(response.json['orderId']);
         assert.equal(
-          answer.status,
+          response.status,
           { charge: 201, reserve: 201, refund: 422, release: 502 }[operation],
         );
         assert.deepEqual(
           await stack.payment.kinds(orderId),
-          isUndo ? ['charge', 'refund'] : ['charge'],
+          isCompensation ? ['charge', 'refund'] : ['charge'],
         );
         assert.deepEqual(
           await stack.inventory.kinds(orderId),
@@ -68,31 +68,34 @@ describe('guarantee: a call has one effect, even if its responses are lost', () 
     it(`compensates an order whose ${operation} never succeeds, and marks the response as final`, async () => {
       await serviceOf(operation).faults([{ operation, fault: 'error-before' }]);
 
-      const answer = await hasty.post(ORDER, { headers: { prefer: 'wait=60' } });
+      const response = await shortDeadlineApi.post(ORDER, { headers: { prefer: 'wait=60' } });
 
       const slug = operation === 'charge' ? 'payment-unavailable' : 'inventory-unavailable';
-      assert.equal(answer.status, 502);
-      assert.equal(answer.json['type'], `/problems/${slug}`);
-      assert.equal(answer.json['final'], true);
-      assert.equal(answer.headers.get('retry-after'), null);
-      const orderId = String(answer.json['orderId']);
+      assert.equal(response.status, 502);
+      assert.equal(response.json['type'], `/problems/${slug}`);
+      assert.equal(response.json['final'], true);
+      assert.equal(response.headers.get('retry-after'), null);
+      const orderId = String(response.json['orderId']);
       assert.deepEqual(
         await stack.payment.kinds(orderId),
         operation === 'charge' ? ['void'] : ['charge', 'refund'],
       );
       assert.deepEqual(await stack.inventory.kinds(orderId), ['void']);
       const calls = [await stack.inventory.calls(orderId), await stack.payment.calls(orderId)];
-      const undos = calls.flat().filter(({ key }) => key.includes(':comp:'));
-      undos.sort((one, other) => one.at.localeCompare(other.at));
-      assert.deepEqual([...new Set(undos.map((call) => call.operation))], ['release', 'refund']);
+      const compensations = calls.flat().filter(({ key }) => key.includes(':comp:'));
+      compensations.sort((one, other) => one.at.localeCompare(other.at));
+      assert.deepEqual(
+        [...new Set(compensations.map((call) => call.operation))],
+        ['release', 'refund'],
+      );
     });
 
     it(`rejects a ${operation} that arrives after its compensation`, async () => {
       const service = serviceOf(operation);
       await service.faults([{ operation, fault: 'hold' }]);
-      const answer = await hasty.post(ORDER, { headers: { prefer: 'wait=60' } });
-      const orderId = String(answer.json['orderId']);
-      assert.equal(answer.status, 502);
+      const response = await shortDeadlineApi.post(ORDER, { headers: { prefer: 'wait=60' } });
+      const orderId = String(response.json['orderId']);
+      assert.equal(response.status, 502);
 
       const released = await service.release();
 

@@ -25,7 +25,7 @@ describe('guarantee: orders end even if Temporal loses their workflows', () => {
   it('ends every order correctly, with the same keys, when Temporal loses its data', async () => {
     const bought = await place(stack, ORDER);
     const soldOut = await place(stack, SOLD_OUT);
-    const answers = [await ask(stack, bought, WAIT), await ask(stack, soldOut, WAIT)];
+    const responses = [await ask(stack, bought, WAIT), await ask(stack, soldOut, WAIT)];
     const failing = { operation: 'refund', fault: 'error-before', status: 503 };
     await stack.payment.faults([failing]);
     const atRefund = await place(stack, SOLD_OUT);
@@ -45,7 +45,7 @@ describe('guarantee: orders end even if Temporal loses their workflows', () => {
     const open = [atCharge, atReserve, atRefund];
     for (const { orderId } of open) await until(() => hasEnded(orderId));
     const again = [await ask(stack, bought, WAIT), await ask(stack, soldOut, WAIT)];
-    assert.deepEqual(again.map(bytesOf), answers.map(bytesOf));
+    assert.deepEqual(again.map(bytesOf), responses.map(bytesOf));
     const ends = await Promise.all(open.map((order) => ask(stack, order, WAIT)));
     assert.deepEqual(
       ends.map(({ status }) => status),

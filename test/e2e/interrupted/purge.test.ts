@@ -38,7 +38,7 @@ describe('guarantee: a key expires after its TTL, but never while its order is o
 
     await purged([finished]);
 
-    assert.deepEqual(await claimed([finished, kept, unfinished]), new Set([kept, unfinished]));
+    assert.deepEqual(await recorded([finished, kept, unfinished]), new Set([kept, unfinished]));
     for (const { json } of [first, long, open]) {
       assert.equal((await stack.get(`/orders/${String(json['orderId'])}`)).status, 200);
     }
@@ -83,14 +83,14 @@ describe('guarantee: a key expires after its TTL, but never while its order is o
   });
 
   it('warns at startup if Temporal’s retention is shorter than the key TTL, and shows the fix', async () => {
-    const said = await stack.startWorker(
+    const log = await stack.startWorker(
       { IDEMPOTENCY_TTL_SECONDS: '31536000' },
       'IDEMPOTENCY_TTL_SECONDS is above the retention',
     );
 
     const { namespace } = stack.temporal.options;
     assert.match(
-      said,
+      log,
       new RegExp(
         `run: temporal operator namespace update --namespace ${namespace} --retention 31536000s`,
       ),
@@ -100,13 +100,13 @@ describe('guarantee: a key expires after its TTL, but never while its order is o
   /** Triggers the purge Schedule and waits until it has deleted these keys. */
   async function purged(keys: readonly string[]): Promise<void> {
     // The hourly purge may have deleted some already.
-    await until(async () => (await expired(keys)) === (await claimed(keys)).size);
+    await until(async () => (await expired(keys)) === (await recorded(keys)).size);
     await stack.temporal.schedule.getHandle('purgeClaims-orders').trigger();
-    await until(async () => (await claimed(keys)).size === 0);
+    await until(async () => (await recorded(keys)).size === 0);
   }
 
   /** Returns the keys that have an idempotency record. The API does not expose that. */
-  async function claimed(keys: readonly string[]): Promise<ReadonlySet<string>> {
+  async function recorded(keys: readonly string[]): Promise<ReadonlySet<string>> {
     const { rows } = await stack.ordersPool.query<{ key: string }>(
       'select idempotency_key as key from claims where idempotency_key = any($1)',
       [keys],

@@ -80,7 +80,7 @@ describe('guarantee: the calls of a killed worker are compensated if the order t
   afterEach(() => takeFaultsBack(stack));
 
   /** What happens after the worker dies and before the order resumes. */
-  const otherWays = {
+  const FAILURES = {
     'is cancelled': async (orderId: string) => {
       await retried(() => stack.send(`/orders/${orderId}/cancel`));
     },
@@ -88,14 +88,14 @@ describe('guarantee: the calls of a killed worker are compensated if the order t
       await stack.payment.faults([{ operation: 'charge', orderId, fault: 'error-before' }]);
     },
   };
-  for (const [what, happen] of Object.entries(otherWays)) {
+  for (const [what, happen] of Object.entries(FAILURES)) {
     it(`compensates the steps of a killed worker when the order ${what}`, async () => {
       // Both steps run in one workflow task, so the history has neither when the worker dies.
       await stack.inventory.faults([
         { operation: 'reserve', fault: 'delay-after', delayMs: 60_000 },
       ]);
-      const hasty = await hastyEntrance(stack);
-      const accepted = await hasty.post(ORDER, { headers: { prefer: 'respond-async' } });
+      const shortDeadlineApi = await hastyEntrance(stack);
+      const accepted = await shortDeadlineApi.post(ORDER, { headers: { prefer: 'respond-async' } });
       const orderId = String(accepted.json['orderId']);
       await until(async () => (await stack.inventory.calls(orderId)).some(({ effect }) => effect));
 
@@ -122,13 +122,13 @@ describe('guarantee: a kill can race any step', () => {
       await stack.kill(role);
     }
 
-    const answers = await placing;
-    for (const { status, json } of answers) {
+    const responses = await placing;
+    for (const { status, json } of responses) {
       assert.equal(status, 201);
       const orderId = String(json['orderId']);
       assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
       assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve']);
     }
-    assert.equal(new Set(answers.map(({ json }) => json['orderId'])).size, keys.length);
+    assert.equal(new Set(responses.map(({ json }) => json['orderId'])).size, keys.length);
   }).timeout(180_000);
 });

@@ -48,9 +48,9 @@ describe('guarantee: no order stays half done', () => {
 
       assert.equal(status, 'cancelled');
       assert.deepEqual(await held(stack, orderId), NOTHING);
-      const answer = await stack.post(ORDER, { key });
+      const response = await stack.post(ORDER, { key });
       assert.deepEqual(
-        [answer.status, answer.json['type'], answer.headers.get('idempotent-replayed')],
+        [response.status, response.json['type'], response.headers.get('idempotent-replayed')],
         [422, '/problems/order-cancelled', 'true'],
       );
     });
@@ -60,21 +60,21 @@ describe('guarantee: no order stays half done', () => {
     const { accepted, orderId, key } = await orderHeldAt('charge');
     await workflowOf(accepted).terminate('by an operator');
 
-    const answer = await stack.post(ORDER, { key, headers: { prefer: 'wait=60' } });
+    const response = await stack.post(ORDER, { key, headers: { prefer: 'wait=60' } });
 
-    assert.equal(answer.status, 422);
-    assert.equal(answer.json['orderId'], orderId);
+    assert.equal(response.status, 422);
+    assert.equal(response.json['orderId'], orderId);
     assert.deepEqual(await held(stack, orderId), NOTHING);
   });
 
   /**
    * Places an order with both compensations stuck, because the services keep rejecting the calls.
    */
-  async function stuckOrder(...refused: readonly ('charge' | 'reserve')[]) {
-    const refuse = (operation: 'charge' | 'refund' | 'reserve' | 'release') =>
+  async function stuckOrder(...rejected: readonly ('charge' | 'reserve')[]) {
+    const reject = (operation: 'charge' | 'refund' | 'reserve' | 'release') =>
       ({ operation, fault: 'error-before', status: 400 }) as const;
-    await stack.payment.faults([...refused, 'refund' as const].map(refuse));
-    await stack.inventory.faults([...refused, 'release' as const].map(refuse));
+    await stack.payment.faults([...rejected, 'refund' as const].map(reject));
+    await stack.inventory.faults([...rejected, 'release' as const].map(reject));
     const accepted = await stack.post(ORDER, { headers: ASYNC });
     const orderId = String(accepted.json['orderId']);
     const path = `/orders/${orderId}`;
@@ -84,8 +84,8 @@ describe('guarantee: no order stays half done', () => {
     );
     const resolve = async (step: 'payment' | 'inventory') => {
       const body = { step, who: 'ada', why: 'settled by other means' };
-      const answer = await stack.send(`${path}/undo/resolve`, { token: 'ops-token', body });
-      assert.equal(answer.status, 202);
+      const response = await stack.send(`${path}/undo/resolve`, { token: 'ops-token', body });
+      assert.equal(response.status, 202);
     };
     return { accepted, orderId, path, steps, resolve };
   }
@@ -117,12 +117,12 @@ describe('guarantee: no order stays half done', () => {
     assert.equal((await stack.get(path)).json['reason'], 'resolved-by-operator');
   });
 
-  for (const [refused, kinds] of [
+  for (const [rejected, kinds] of [
     ['charge', []],
     ['reserve', ['charge']],
   ] as const) {
-    it(`does not repeat a resolved compensation when the order is reset: ${refused} rejected`, async () => {
-      const { accepted, orderId, resolve } = await stuckOrder(refused);
+    it(`does not repeat a resolved compensation when the order is reset: ${rejected} rejected`, async () => {
+      const { accepted, orderId, resolve } = await stuckOrder(rejected);
       await resolve('inventory');
       await resolve('payment');
       assert.equal(await ended(stack, orderId), 'cancelled');
@@ -170,10 +170,10 @@ describe('guarantee: no order stays half done', () => {
 
   it('starts an order that has an idempotency record but no workflow', async () => {
     const key = randomUUID();
-    const refused = await stack.whileTemporalStands(() => stack.post(ORDER, { key }));
-    assert.equal(refused.status, 503);
+    const rejected = await stack.whileTemporalStands(() => stack.post(ORDER, { key }));
+    assert.equal(rejected.status, 503);
 
-    const orderId = String(refused.json['orderId']);
+    const orderId = String(rejected.json['orderId']);
 
     assert.equal(await ended(stack, orderId), 'confirmed');
     assert.deepEqual(await held(stack, orderId), ALL);
@@ -181,8 +181,8 @@ describe('guarantee: no order stays half done', () => {
 
   it('recreates the rows that Postgres has lost', async () => {
     const keys = Array.from({ length: 10 }, () => randomUUID());
-    const answers = await Promise.all(keys.map((key) => stack.post(ORDER, { key })));
-    const ids = answers.map(({ json }) => String(json['orderId']));
+    const responses = await Promise.all(keys.map((key) => stack.post(ORDER, { key })));
+    const ids = responses.map(({ json }) => String(json['orderId']));
     // Simulate the restore of a backup from before these ten orders.
     await stack.ordersPool.query('delete from orders where order_id = any($1)', [ids]);
     await stack.ordersPool.query('delete from claims where resource_id = any($1)', [ids]);
@@ -192,7 +192,7 @@ describe('guarantee: no order stays half done', () => {
     const again = await Promise.all(keys.map((key) => stack.post(ORDER, { key })));
     assert.deepEqual(
       again.map(({ text }) => text),
-      answers.map(({ text }) => text),
+      responses.map(({ text }) => text),
     );
     for (const orderId of ids) assert.deepEqual(await held(stack, orderId), ALL);
   });
@@ -202,9 +202,9 @@ describe('guarantee: no order stays half done', () => {
     const sold = await stack.post({ ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] });
     assert.deepEqual([confirmed.status, sold.status], [201, 422]);
 
-    for (const answer of [confirmed, sold]) {
-      await resetToStart(stack.temporal, workflowOf(answer).workflowId);
-      await workflowOf(answer).result();
+    for (const response of [confirmed, sold]) {
+      await resetToStart(stack.temporal, workflowOf(response).workflowId);
+      await workflowOf(response).result();
     }
 
     assert.deepEqual(await held(stack, String(confirmed.json['orderId'])), ALL);
@@ -220,9 +220,9 @@ describe('guarantee: no order stays half done', () => {
     await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
     await stack.inventory.faults([{ operation: 'release', fault: 'error-before', status: 400 }]);
 
-    for (const answer of [declined, sold]) {
-      await resetToStart(stack.temporal, workflowOf(answer).workflowId);
-      await workflowOf(answer).result();
+    for (const response of [declined, sold]) {
+      await resetToStart(stack.temporal, workflowOf(response).workflowId);
+      await workflowOf(response).result();
     }
 
     assert.deepEqual(await held(stack, String(sold.json['orderId'])), NOTHING);
@@ -269,9 +269,9 @@ describe('guarantee: no order stays half done', () => {
       .getHandle(`repair-${orderId}`)
       .result()
       .then((result) => result as { readonly status: string });
-    const answer = await stack.post(ORDER, { key });
+    const response = await stack.post(ORDER, { key });
     assert.equal(await ended(stack, orderId), status);
-    assert.equal(answer.status, status === 'confirmed' ? 201 : 422);
+    assert.equal(response.status, status === 'confirmed' ? 201 : 422);
     assert.deepEqual(await held(stack, orderId), status === 'confirmed' ? ALL : NOTHING);
   });
 
@@ -285,7 +285,7 @@ describe('guarantee: no order stays half done', () => {
     );
     await stack.inventory.faults([]);
     const unstarted = await stack.whileTemporalStands(() =>
-      Promise.all(Array.from({ length: 3 }, () => claimOnly())),
+      Promise.all(Array.from({ length: 3 }, () => recordOnly())),
     );
     const orders = [...unstarted, ...terminated];
 
@@ -303,7 +303,7 @@ describe('guarantee: no order stays half done', () => {
       await stack.payment.faults([]);
       await stack.payment.release();
     };
-    const answerTo = async ({ key }: { readonly key: string }): Promise<WireAnswer> => {
+    const responseTo = async ({ key }: { readonly key: string }): Promise<WireAnswer> => {
       for (;;) {
         const rounds = [1, 2].map(() =>
           stack.temporal.workflow.execute('reconcileOrders', {
@@ -311,16 +311,16 @@ describe('guarantee: no order stays half done', () => {
             taskQueue: 'orders',
           }),
         );
-        const answer = await stack.post(ORDER, { key, headers: { prefer: 'wait=2' } });
+        const response = await stack.post(ORDER, { key, headers: { prefer: 'wait=2' } });
         await Promise.all(rounds);
         // Temporal may not respond right after it resumes.
-        if (answer.status !== 202 && answer.status !== 503) return answer;
+        if (response.status !== 202 && response.status !== 503) return response;
       }
     };
-    const [answers] = await Promise.all([Promise.all(orders.map(answerTo)), letThemEnd()]);
+    const [responses] = await Promise.all([Promise.all(orders.map(responseTo)), letThemEnd()]);
 
     assert.deepEqual(
-      answers.map(({ status }) => status),
+      responses.map(({ status }) => status),
       [...unstarted.map(() => 201), ...terminated.map(() => 422)],
     );
     for (const { orderId } of unstarted) {
@@ -334,7 +334,7 @@ describe('guarantee: no order stays half done', () => {
   });
 
   /** Creates an order's idempotency record while Temporal cannot start its workflow. */
-  async function claimOnly() {
+  async function recordOnly() {
     const key = randomUUID();
     const { json } = await stack.post(ORDER, { key });
     return { key, orderId: String(json['orderId']) };

@@ -12,11 +12,11 @@ import { startSubject } from './subject.js';
 import type { Kind, Start, Subject, View } from './subject.js';
 
 /** A lost workflow task and an expired lease each take seconds, and a busy machine takes longer. */
-const PATIENCE_MS = 90_000;
-const LOOK_INTERVAL_MS = 300;
+const TIMEOUT_MS = 90_000;
+const POLL_INTERVAL_MS = 300;
 
 /** After the services have healed, the operator retries a stuck step once per this many reads. */
-const LOOKS_PER_RETRY = 10;
+const POLLS_PER_RETRY = 10;
 
 export interface Setting {
   readonly stack: RunningStack;
@@ -70,11 +70,11 @@ export async function runTrial(
       return true;
     },
     async watchUntil(what, holds) {
-      const deadline = Date.now() + PATIENCE_MS;
+      const deadline = Date.now() + TIMEOUT_MS;
       while (!(await holds(await operator.look()))) {
         assert.ok(Date.now() < deadline, `Timed out waiting until ${what}.`);
         if (await makeCheckDue(subject)) checks += 1;
-        await sleep(LOOK_INTERVAL_MS);
+        await sleep(POLL_INTERVAL_MS);
       }
     },
   };
@@ -111,9 +111,9 @@ async function healAndFinish({ subject, operator, runs, watchUntil }: Trial): Pr
   log.push('the services heal');
   await services.set(orderId, { refund: 'works', release: 'works' });
   await services.releaseHeldCalls();
-  let looks = 0;
+  let polls = 0;
   await watchUntil('the saga and all its workflows have ended', async (view) => {
-    if (stuckSteps(view).length > 0 && looks++ % LOOKS_PER_RETRY === 0) {
+    if (stuckSteps(view).length > 0 && polls++ % POLLS_PER_RETRY === 0) {
       for (const step of stuckSteps(view)) await operator.request('retry', step);
     }
     return hasEnded(view) && (await runs.open()).length === 0;

@@ -31,20 +31,20 @@ const needing = (attention: string): string =>
   `order_saga_orders_needing_attention{attention="${attention}"}`;
 const waits = (le: string): string =>
   `temporal_workflow_task_schedule_to_start_latency_seconds_bucket{task_queue="orders",le="${le}"}`;
-const ofRounds = (metric: string): string =>
+const ofReconciler = (metric: string): string =>
   `${metric}{task_queue="orders",workflow_type="reconcileOrders"}`;
 
-const ROUNDS = ofRounds('temporal_activity_execution_latency_seconds_count');
-const DONE_ROUNDS = ofRounds('temporal_workflow_completed_total');
-const FAILED_ROUNDS = ofRounds('temporal_workflow_failed_total');
+const RUNS = ofReconciler('temporal_activity_execution_latency_seconds_count');
+const COMPLETED_RUNS = ofReconciler('temporal_workflow_completed_total');
+const FAILED_RUNS = ofReconciler('temporal_workflow_failed_total');
 const OPEN = 'order_saga_open_orders{status="processing"}';
 const STUCK = needing('compensation-stuck');
-const GIVEN_UP = 'order_saga_orders_ended_total{reason="payment-unavailable"}';
+const UNAVAILABLE = 'order_saga_orders_ended_total{reason="payment-unavailable"}';
 const OVERLOADED = 'order_saga_problems_total{slug="overloaded"}';
 const RATE_LIMITED = 'order_saga_problems_total{slug="rate-limited"}';
 const RETENTION = 'order_saga_history_retention_seconds';
 
-const WELL: Samples = {
+const HEALTHY: Samples = {
   [attempts('done')]: counter([60, HOUR]),
   [attempts('refused')]: NOTHING,
   [attempts('unknown')]: NOTHING,
@@ -58,10 +58,10 @@ const WELL: Samples = {
   [waits('5')]: counter([60, HOUR]),
   [waits('10')]: counter([60, HOUR]),
   [waits('+Inf')]: counter([60, HOUR]),
-  [ROUNDS]: counter([3, HOUR]),
-  [DONE_ROUNDS]: counter([3, HOUR]),
+  [RUNS]: counter([3, HOUR]),
+  [COMPLETED_RUNS]: counter([3, HOUR]),
   [STUCK]: gauge(0),
-  [GIVEN_UP]: NOTHING,
+  [UNAVAILABLE]: NOTHING,
   [OVERLOADED]: NOTHING,
   [RATE_LIMITED]: NOTHING,
   order_saga_key_ttl_seconds: gauge(86_400),
@@ -131,7 +131,7 @@ const CASES: readonly Case[] = [
   },
   {
     what: 'orders fail at their step deadline',
-    samples: { [GIVEN_UP]: counter([0, 10], [1, 50]) },
+    samples: { [UNAVAILABLE]: counter([0, 10], [1, 50]) },
     fired: { 9: [], 12: ['ServiceUnavailable'] },
   },
   {
@@ -155,24 +155,24 @@ const CASES: readonly Case[] = [
   {
     what: 'Postgres is read-only: reconciler runs fail, but the workers are up',
     samples: {
-      [DONE_ROUNDS]: counter([3, 10], [0, 50]),
-      [FAILED_ROUNDS]: counter([0, 10], [3, 50]),
+      [COMPLETED_RUNS]: counter([3, 10], [0, 50]),
+      [FAILED_RUNS]: counter([0, 10], [3, 50]),
     },
     fired: { 23: [], 27: ['ReconcilerFails'] },
   },
   {
     what: 'Postgres restarts, and a few reconciler runs fail',
-    samples: { [FAILED_ROUNDS]: counter([0, 10], [3, 3], [0, 47]) },
+    samples: { [FAILED_RUNS]: counter([0, 10], [3, 3], [0, 47]) },
     fired: { 59: [] },
   },
   {
     what: 'the workers stop',
-    samples: { [ROUNDS]: counter([3, 10], [0, 50]) },
+    samples: { [RUNS]: counter([3, 10], [0, 50]) },
     fired: { 13: [], 21: ['NoWorker'] },
   },
   {
     what: 'no worker ever started',
-    samples: { [ROUNDS]: NEVER },
+    samples: { [RUNS]: NEVER },
     fired: { 4: [], 6: ['NoWorker'] },
   },
   {
@@ -223,7 +223,7 @@ describe('which alerts fire', () => {
 
     it(`${all.join(' and ') || 'none'} when ${what}`, async () => {
       const file = join(folder, 'rules-test.json');
-      await writeFile(file, JSON.stringify(rulesTest({ ...WELL, ...samples }, fired)));
+      await writeFile(file, JSON.stringify(rulesTest({ ...HEALTHY, ...samples }, fired)));
 
       // On a mismatch, promtool prints the alerts that it found and fails.
       await promisify(execFile)(tool, ['test', 'rules', file]);

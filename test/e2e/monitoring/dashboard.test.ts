@@ -160,9 +160,11 @@ describe('dashboard and alerts', () => {
         [],
         alert,
       );
-      const told = [...annotations.summary.matchAll(/\$labels\.(\w+)/g)].map(([, label]) => label);
+      const mentioned = [...annotations.summary.matchAll(/\$labels\.(\w+)/g)].map(
+        ([, label]) => label,
+      );
       assert.ok(
-        told.every((label) => grouped.includes(label ?? '')),
+        mentioned.every((label) => grouped.includes(label ?? '')),
         alert,
       );
       assert.match(labels.severity, /^(page|warn)$/, alert);

@@ -15,7 +15,7 @@ def before_call(context, case, kwargs):
         body = {**body, "items": list({item["sku"]: item for item in body["items"]}.values())}
     if isinstance(body, dict) and body.get("restock") is True:
         # Only a refund of the whole remainder may restock.
-        body = {name: member for name, member in body.items() if name != "amount"}
+        body = {name: field for name, field in body.items() if name != "amount"}
     if body != case.body or repr(body) != repr(case.body):
         case.body = body
     for name in ("createdFrom", "createdTo"):
@@ -34,7 +34,7 @@ def written_plainly(value):
     if isinstance(value, float) and value.is_integer():
         return int(value)
     if isinstance(value, dict):
-        return {name: written_plainly(member) for name, member in value.items()}
+        return {name: written_plainly(field) for name, field in value.items()}
     if isinstance(value, list):
         return [written_plainly(item) for item in value]
     return value

@@ -99,14 +99,14 @@ describe('Schemathesis on a live stack, with all checks', () => {
     const { rows } = await stack.ordersPool.query<{ id: string }>(
       'select order_id as id from orders',
     );
-    const { rows: claims } = await stack.ordersPool.query<{ n: number }>(
+    const { rows: records } = await stack.ordersPool.query<{ n: number }>(
       'select (count(*) - (select count(*) from order_refunds))::int as n from claims',
     );
     const orders = new Set(rows.map(({ id }) => id));
 
     assert.ok(named.size > 0);
     assert.deepEqual([...orders].sort(), [...named, ...stuck].sort());
-    assert.equal(claims[0]?.n, orders.size);
+    assert.equal(records[0]?.n, orders.size);
     for (const service of [stack.payment, stack.inventory]) {
       const ledger = (await service.json('/ledger')) as unknown as { orderId: string }[];
       assert.deepEqual(
@@ -122,9 +122,9 @@ describe('Schemathesis on a live stack, with all checks', () => {
   });
 
   it('leaves a server that accepts a valid order', async () => {
-    const answer = await stack.post({ userId: 'user-1', amount: 1000 });
+    const response = await stack.post({ userId: 'user-1', amount: 1000 });
 
-    assert.equal(answer.status, 201, answer.text);
+    assert.equal(response.status, 201, response.text);
   });
 });
 

@@ -224,5 +224,5 @@ interface Order {
   }[];
 }
 
-const valuesOf = (json: string, member: string): readonly unknown[] =>
-  (JSON.parse(json) as Record<string, unknown>[]).map((line) => line[member]);
+const valuesOf = (json: string, field: string): readonly unknown[] =>
+  (JSON.parse(json) as Record<string, unknown>[]).map((line) => line[field]);

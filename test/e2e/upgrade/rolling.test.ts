@@ -85,7 +85,7 @@ for (const release of RELEASES) {
           inventory: probe(newServices.INVENTORY_URL),
         };
         await assertWorks(old, upgraded);
-        await assertRefused(/"order-saga api".*"order-saga outcomes".*"order-saga worker"/);
+        await assertRejected(/"order-saga api".*"order-saga outcomes".*"order-saga worker"/);
         if (hasLevel2) webhooks = await stageWebhooks(old);
       }));
 
@@ -100,7 +100,7 @@ for (const release of RELEASES) {
         await old.roles.worker.stop();
         await webhooks?.assertDelivered(upgraded);
         await assertWorks(old, upgraded);
-        await assertRefused(/^(?!.*"order-saga worker).*"order-saga outcomes"/);
+        await assertRejected(/^(?!.*"order-saga worker).*"order-saga outcomes"/);
       }));
 
     if (hasLevel2) {
@@ -169,7 +169,7 @@ for (const release of RELEASES) {
       if (hasLevel2) await assertOperatorActions(apis);
     }
 
-    async function assertRefused(message: RegExp): Promise<void> {
+    async function assertRejected(message: RegExp): Promise<void> {
       const { exitCode, err } = await cli('upgrade');
       assert.deepEqual([exitCode, await levelOf(old.ordersPool)], [3, release.level]);
       assert.match(err, message);

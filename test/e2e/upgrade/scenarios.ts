@@ -53,7 +53,7 @@ const CANCELLED = {
   ledgers: ['charge', 'refund', 'reserve', 'release'],
 };
 
-const UNANSWERED_RESERVATION = { operation: 'reserve', fault: 'drop-after' } as const;
+const LOST_RESERVATION_RESPONSE = { operation: 'reserve', fault: 'drop-after' } as const;
 export const REJECTED_REFUND = { operation: 'refund', fault: 'error-before', status: 400 } as const;
 
 export const PENDING = { paymentMethod: 'pm_requires_action' };
@@ -92,7 +92,7 @@ const SCENARIOS: readonly Scenario[] = [
   {
     name: 'under repair',
     body: ORDER,
-    faults: [UNANSWERED_RESERVATION, { operation: 'release', fault: 'drop-after' }],
+    faults: [LOST_RESERVATION_RESPONSE, { operation: 'release', fault: 'drop-after' }],
     interruption: 'terminate',
     status: 'compensating',
     end: CANCELLED,
@@ -100,7 +100,7 @@ const SCENARIOS: readonly Scenario[] = [
   {
     name: 'mid-compensation, before its release',
     body: ORDER,
-    faults: [UNANSWERED_RESERVATION, { operation: 'release', fault: 'drop-before' }],
+    faults: [LOST_RESERVATION_RESPONSE, { operation: 'release', fault: 'drop-before' }],
     interruption: 'cancel',
     status: 'compensating',
     end: CANCELLED,
@@ -156,7 +156,7 @@ const SCENARIOS: readonly Scenario[] = [
       {
         name: 'on hold, mid-reservation',
         body: ORDER,
-        faults: [UNANSWERED_RESERVATION],
+        faults: [LOST_RESERVATION_RESPONSE],
         status: 'processing',
         end: CAPTURED,
       },

@@ -12,7 +12,7 @@ import type { WireAnswer } from '../../support/wire.js';
 import type { Release } from './released-build.js';
 import { REJECTED_REFUND, scenariosOf } from './scenarios.js';
 import type { Scenario } from './scenarios.js';
-import { assertSettles, retryInVain } from './stuck-calls.js';
+import { assertSettles, retryUnsuccessfully } from './stuck-calls.js';
 import type { Audit, Call } from './stuck-calls.js';
 import { hasReached, ledgersOf, serviceOf } from './system.js';
 import type { System } from './system.js';
@@ -63,7 +63,7 @@ export async function stageOrders(
     if (customerAction !== undefined) await untilPending(system, orderId);
     const rejection = { ...REJECTED_REFUND, orderId };
     const audit = earlierRetries
-      ? await retryInVain(system, compensationOf(orderId), rejection, earlierRetries)
+      ? await retryUnsuccessfully(system, compensationOf(orderId), rejection, earlierRetries)
       : [];
     const isOpen = faults.length > 0 || customerAction !== undefined;
     const response = isOpen ? undefined : await ask(system, order, 'wait=60');

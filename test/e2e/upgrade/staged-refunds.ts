@@ -8,7 +8,7 @@ import { bytesOf } from '../../support/wire.js';
 import type { WireAnswer } from '../../support/wire.js';
 import type { Release } from './released-build.js';
 import { REJECTED_REFUND } from './scenarios.js';
-import { assertSettles, readCall, retryInVain } from './stuck-calls.js';
+import { assertSettles, readCall, retryUnsuccessfully } from './stuck-calls.js';
 import type { Action, Audit, Call } from './stuck-calls.js';
 import { addFaults, hasReached, ledgersOf, serviceOf } from './system.js';
 import type { System } from './system.js';
@@ -105,7 +105,7 @@ export async function stageRefunds(system: System, release: Release): Promise<St
     if (fault) await until(() => hasReached(system, orderId, fault));
     const audit =
       fault && stuck
-        ? await retryInVain(system, { path, step: stuck.step }, fault, stuck.earlierRetries)
+        ? await retryUnsuccessfully(system, { path, step: stuck.step }, fault, stuck.earlierRetries)
         : [];
     staged.set(scenario, { orderId, path, audit, response: fault ? undefined : first });
   }

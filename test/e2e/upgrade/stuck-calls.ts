@@ -36,7 +36,7 @@ async function act(system: System, { path, step }: Call, action: Action, why: st
 }
 
 /** Retries a call that a fault keeps stuck. @returns its audit entries. */
-export async function retryInVain(
+export async function retryUnsuccessfully(
   system: System,
   call: Call,
   fault: ServiceFault & { readonly orderId: string },
