@@ -7,11 +7,11 @@ import type { Rule } from './violation.js';
  * The product abandons a compensation early if its next attempt would be too late, and a service
  * can ask for a one-second wait. Compensations in the wrong order are only milliseconds apart.
  */
-const GIVES_UP_EARLY_MS = 1_500;
+const EARLY_TIMEOUT_MS = 1_500;
 
 /** What must hold for the money and the stock of orders. */
 export const LEDGER_RULES: readonly Rule[] = [
-  function* oneChargeAnOrder({ orders }) {
+  function* oneChargePerOrder({ orders }) {
     for (const { orderId, charges } of orders.values()) {
       if (charges.length > 1) yield broken('I1', `${charges.length} charges`, orderId);
     }
@@ -48,14 +48,14 @@ export const LEDGER_RULES: readonly Rule[] = [
     }
   },
 
-  function* oneUndoAStep({ orders }) {
+  function* oneCompensationPerStep({ orders }) {
     for (const { orderId, refunds, releases } of orders.values()) {
       if (refunds.length > 1) yield broken('I5', `${refunds.length} refunds`, orderId);
       if (releases.length > 1) yield broken('I5', `${releases.length} releases`, orderId);
     }
   },
 
-  function* oneLineAForwardKey({ payment, inventory }) {
+  function* oneEntryPerForwardKey({ payment, inventory }) {
     const lines = [...payment, ...inventory].filter(({ kind }) => !/refund|release/.test(kind));
     // A hold shares its key with the charge or the void that follows it.
     const nameOf = ({ kind, key }: (typeof lines)[number]): string =>
@@ -90,13 +90,13 @@ export const LEDGER_RULES: readonly Rule[] = [
     for (const { sku, onHand, reserved, available } of stock) {
       const held = sum(inventory.map((line) => sign(line.kind) * quantityOf(line, sku)));
       if (held !== reserved || available !== onHand - held || available < 0) {
-        const books = `ledger ${held}, reserved ${reserved}, available ${available} of ${onHand}`;
-        yield { invariant: 'I6', what: `${sku}: ${books}`, orderIds: [] };
+        const detail = `ledger ${held}, reserved ${reserved}, available ${available} of ${onHand}`;
+        yield { invariant: 'I6', what: `${sku}: ${detail}`, orderIds: [] };
       }
     }
   },
 
-  function* cancelledHoldsNoGoods({ orders }) {
+  function* statusAgreesWithStock({ orders }) {
     for (const { orderId, document, reserves, releases } of orders.values()) {
       const held = reserves.length - releases.length;
       if (document?.status === 'cancelled' && held !== 0) {
@@ -108,14 +108,14 @@ export const LEDGER_RULES: readonly Rule[] = [
     }
   },
 
-  function* noLineWithoutOrder({ orders, payment, inventory }) {
+  function* noEntryWithoutOrder({ orders, payment, inventory }) {
     for (const { orderId, kind, key } of [...payment, ...inventory]) {
       if (!orders.has(orderId)) yield broken('I8', `${kind} ${key} of no client's order`, orderId);
     }
   },
 
   // A stuck compensation no longer blocks those of earlier steps, so it is exempt from this rule.
-  function* undoneNewestFirst({ orders, helped, attentionAfterMs }) {
+  function* compensatedNewestFirst({ orders, helped, attentionAfterMs }) {
     for (const { orderId, refunds, releases, reserves } of orders.values()) {
       const [refund, release, reserve] = [refunds[0], releases[0], reserves[0]];
       if (refund === undefined || release === undefined || reserve === undefined) continue;
@@ -126,7 +126,7 @@ export const LEDGER_RULES: readonly Rule[] = [
       ];
       const wasStuck =
         helped.has(`${orderId} inventory`) ||
-        refunded - reserved >= attentionAfterMs - GIVES_UP_EARLY_MS;
+        refunded - reserved >= attentionAfterMs - EARLY_TIMEOUT_MS;
       if (released > refunded && !wasStuck) {
         yield broken('I9', `refunded ${released - refunded} ms before the release`, orderId);
       }

@@ -5,15 +5,15 @@ import type { Rule } from './violation.js';
 
 /** What must hold for the responses and documents that clients saw. */
 export const ORDER_RULES: readonly Rule[] = [
-  function* oneOrderAKey({ keys }) {
+  function* oneOrderPerKey({ keys }) {
     for (const { name, orderIds } of keys) {
       if (orderIds.size > 1) yield broken('I1', `${name}: ${orderIds.size} orders`, ...orderIds);
     }
   },
 
-  function* oneSagaAnOrder({ requests }) {
-    const sagas = collect(requests, ({ answer }) => {
-      const { orderId, sagaId } = parsed(answer);
+  function* oneSagaPerOrder({ requests }) {
+    const sagas = collect(requests, ({ response }) => {
+      const { orderId, sagaId } = parsed(response);
       return orderId !== undefined && sagaId !== undefined ? [orderId, sagaId] : undefined;
     });
     for (const [orderId, ids] of sagas) {
@@ -21,11 +21,11 @@ export const ORDER_RULES: readonly Rule[] = [
     }
   },
 
-  function* answersAgreeWithStatus({ requests, orders }) {
-    for (const { answer, request } of requests) {
-      if (request !== 'place' || answer === undefined) continue;
-      const end = endOf(answer);
-      const order = orders.get(orderIdOf(answer) ?? '');
+  function* responsesAgreeWithStatus({ requests, orders }) {
+    for (const { response, request } of requests) {
+      if (request !== 'place' || response === undefined) continue;
+      const end = endOf(response);
+      const order = orders.get(orderIdOf(response) ?? '');
       if (end === undefined || order?.document === undefined) continue;
       const { status, reason } = order.document;
       const agrees =
@@ -39,12 +39,12 @@ export const ORDER_RULES: readonly Rule[] = [
   },
 
   function* noConfirmationAgainstReason({ requests }) {
-    for (const { answer, mayConfirm } of requests) {
-      if (mayConfirm === false && answer?.status === 201) {
+    for (const { response, mayConfirm } of requests) {
+      if (mayConfirm === false && response?.status === 201) {
         yield broken(
           'I3',
           'confirmed an order that was declined, abandoned or sold out',
-          orderIdOf(answer) ?? '?',
+          orderIdOf(response) ?? '?',
         );
       }
     }
@@ -65,8 +65,8 @@ export const ORDER_RULES: readonly Rule[] = [
   function* everyKeyEnds({ keys }) {
     for (const { name, requests, orderIds } of keys) {
       const last = requests.findLast(({ intent }) => intent === ownerOf(requests));
-      if (last?.answer === undefined || endOf(last.answer) === undefined) {
-        const what = last?.answer?.status ?? 'no response';
+      if (last?.response === undefined || endOf(last.response) === undefined) {
+        const what = last?.response?.status ?? 'no response';
         yield broken(
           'I10',
           `${name}: the last request got ${what}, which is not final`,
@@ -76,15 +76,15 @@ export const ORDER_RULES: readonly Rule[] = [
     }
   },
 
-  function* oneAnswerAKey({ keys }) {
+  function* oneResponsePerKey({ keys }) {
     for (const { name, accepted, orderIds } of keys) {
-      const answers = new Set(
-        accepted.flatMap(({ answer }) =>
-          answer === undefined || endOf(answer) === undefined ? [] : [bytesOf(answer)],
+      const responses = new Set(
+        accepted.flatMap(({ response }) =>
+          response === undefined || endOf(response) === undefined ? [] : [bytesOf(response)],
         ),
       );
-      if (answers.size > 1) {
-        yield broken('I11', `${name}: ${[...answers].join(' and ')}`, ...orderIds);
+      if (responses.size > 1) {
+        yield broken('I11', `${name}: ${[...responses].join(' and ')}`, ...orderIds);
       }
       const bodies = new Set(accepted.map(({ intent }) => intent));
       if (bodies.size > 1)
@@ -92,21 +92,21 @@ export const ORDER_RULES: readonly Rule[] = [
     }
   },
 
-  function* acknowledgedOrdersAreThere({ requests, orders }) {
-    for (const { answer, request } of requests) {
-      if (request !== 'place' || answer === undefined || answer.status >= 300) continue;
-      const orderId = orderIdOf(answer) ?? '?';
+  function* acknowledgedOrdersExist({ requests, orders }) {
+    for (const { response, request } of requests) {
+      if (request !== 'place' || response === undefined || response.status >= 300) continue;
+      const orderId = orderIdOf(response) ?? '?';
       if (orders.get(orderId)?.status !== 200) {
         yield broken(
           'I12',
-          `returned ${answer.status}, and GET says ${orders.get(orderId)?.status ?? 'nothing'}`,
+          `returned ${response.status}, and GET says ${orders.get(orderId)?.status ?? 'nothing'}`,
           orderId,
         );
       }
     }
   },
 
-  function* documentsSayWhatWasAsked({ orders, keys }) {
+  function* documentsMatchRequests({ orders, keys }) {
     for (const { accepted, orderIds } of keys) {
       const [request] = accepted;
       for (const orderId of orderIds) {
@@ -126,10 +126,10 @@ export const ORDER_RULES: readonly Rule[] = [
   },
 
   // A final status that a client has seen never changes.
-  function* endsStay({ requests, orders }) {
-    for (const { request, answer, orderId } of requests) {
-      if (request !== 'read' || answer?.status !== 200 || orderId === undefined) continue;
-      const { status } = JSON.parse(answer.body) as OrderDocument;
+  function* finalStatusNeverChanges({ requests, orders }) {
+    for (const { request, response, orderId } of requests) {
+      if (request !== 'read' || response?.status !== 200 || orderId === undefined) continue;
+      const { status } = JSON.parse(response.body) as OrderDocument;
       const last = orders.get(orderId)?.document?.status;
       if (/^(confirmed|cancelled)$/.test(status) && last !== undefined && last !== status) {
         yield broken('I3', `was seen ${status}, and is ${last}`, orderId);
@@ -137,7 +137,7 @@ export const ORDER_RULES: readonly Rule[] = [
     }
   },
 
-  function* tenantsAreApart({ keys, orders }) {
+  function* tenantsAreIsolated({ keys, orders }) {
     const owners = collect(
       keys.flatMap(({ name, orderIds }) => [...orderIds].map((orderId) => ({ name, orderId }))),
       ({ name, orderId }) => [orderId, name],
@@ -151,10 +151,14 @@ export const ORDER_RULES: readonly Rule[] = [
     }
   },
 
-  function* refusalsLeaveNothing({ orders, requests }) {
-    for (const { request, answer } of requests) {
-      if (request === 'malformed' && answer !== undefined && answer.status < 400) {
-        yield broken('I14', `a malformed request got ${answer.status}`, orderIdOf(answer) ?? '?');
+  function* rejectionsLeaveNothing({ orders, requests }) {
+    for (const { request, response } of requests) {
+      if (request === 'malformed' && response !== undefined && response.status < 400) {
+        yield broken(
+          'I14',
+          `a malformed request got ${response.status}`,
+          orderIdOf(response) ?? '?',
+        );
       }
     }
     for (const { orderId, charges, amount } of orders.values()) {
@@ -172,18 +176,19 @@ export const ORDER_RULES: readonly Rule[] = [
     }
   },
 
-  function* answersOfTheContract({ requests }) {
-    for (const { answer, request } of requests) {
-      if (answer === undefined) continue;
-      const orderId = orderIdOf(answer) ?? '?';
-      if (answer.status === 500) yield broken('API', `500: ${answer.body.slice(0, 200)}`, orderId);
+  function* responsesKeepTheContract({ requests }) {
+    for (const { response, request } of requests) {
+      if (response === undefined) continue;
+      const orderId = orderIdOf(response) ?? '?';
+      if (response.status === 500)
+        yield broken('API', `500: ${response.body.slice(0, 200)}`, orderId);
       if (RESPONSES[request] === undefined) continue;
-      const type = problemOf(answer);
-      const expected = RESPONSES[request][answer.status];
+      const type = problemOf(response);
+      const expected = RESPONSES[request][response.status];
       if (expected === undefined || (expected.length > 0 && !expected.includes(type ?? ''))) {
-        yield broken('API', `${request} got ${answer.status} ${type ?? ''}`, orderId);
+        yield broken('API', `${request} got ${response.status} ${type ?? ''}`, orderId);
       }
-      if (answer.status === 503 && answer.headers['retry-after'] === undefined) {
+      if (response.status === 503 && response.headers['retry-after'] === undefined) {
         yield broken('API', '503 without Retry-After', orderId);
       }
     }

@@ -1,6 +1,6 @@
 import { bytesOf, groupBy, isOfRefund, problemOf, refundIdOf, sum } from './facts.js';
 import type { Request } from './facts.js';
-import type { Answered, RefundDocument } from './journal.js';
+import type { ResponseEntry, RefundDocument } from './journal.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
 
@@ -38,9 +38,10 @@ export const REFUND_RULES: readonly Rule[] = [
   },
 
   function* whatFitsIsAdmitted({ orders, requests }) {
-    for (const { orderId = '', amount = 1, answer } of ofRefunds(requests)) {
+    for (const { orderId = '', amount = 1, response } of ofRefunds(requests)) {
       const order = orders.get(orderId);
-      if (order === undefined || !answer || problemOf(answer) !== 'refund-exceeds-charge') continue;
+      if (order === undefined || !response || problemOf(response) !== 'refund-exceeds-charge')
+        continue;
       // A refund that has failed since was pending then.
       const remainder = totalOf(order.charges) - totalOf(order.listedRefunds);
       if (amount <= remainder)
@@ -86,12 +87,12 @@ export const REFUND_RULES: readonly Rule[] = [
     }
   },
 
-  function* oneRefundAKey({ orders, requests }) {
+  function* oneRefundPerKey({ orders, requests }) {
     for (const [orderId, ofOrder] of groupBy(ofRefunds(requests), (one) => one.orderId ?? '')) {
       const listed = orders.get(orderId)?.listedRefunds ?? [];
       const unclaimed = new Map(listed.map((refund) => [refund.refundId, refund]));
       for (const [key, all] of groupBy(ofOrder, (one) => one.key ?? '')) {
-        const responses = all.flatMap(({ answer }) => answer ?? []);
+        const responses = all.flatMap(({ response }) => response ?? []);
         const ids = [...new Set(responses.flatMap((one) => refundIdOf(one) ?? []))];
         if (ids.length === 0) continue;
         const flaw =
@@ -110,18 +111,18 @@ function flawOf(
   refund: RefundDocument | undefined,
 ): string | undefined {
   if (refund === undefined) return 'names a refund that is not listed, or is another key’s';
-  const { amount = refund.amount, answer: last } = requests.at(-1) ?? {};
+  const { amount = refund.amount, response: last } = requests.at(-1) ?? {};
   if (amount !== refund.amount) return `asked for ${amount}, and got ${refund.amount}`;
   const end = last && statusOf(last);
   if (end !== refund.status) return `ends as ${end ?? 'open'}, and its refund is ${refund.status}`;
   const finals = new Set(
-    requests.flatMap(({ answer }) => (answer && statusOf(answer) ? bytesOf(answer) : [])),
+    requests.flatMap(({ response }) => (response && statusOf(response) ? bytesOf(response) : [])),
   );
   return finals.size > 1 ? `got ${[...finals].join(' and ')}` : undefined;
 }
 
 /** The refund status that a stored response implies. Undefined for any other response. */
-function statusOf(response: Answered): string | undefined {
+function statusOf(response: ResponseEntry): string | undefined {
   if (response.status === 201) return 'succeeded';
   return problemOf(response) === 'refund-failed' ? 'failed' : undefined;
 }

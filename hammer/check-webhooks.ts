@@ -39,7 +39,7 @@ export const WEBHOOK_RULES: readonly Rule[] = [
     }
   },
 
-  function* oneIdAnEvent({ events }) {
+  function* oneIdPerEvent({ events }) {
     const ids = collect(events, ({ eventType, subject, eventId }) => [
       `${eventType} of ${subject}`,
       eventId,

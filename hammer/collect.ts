@@ -24,7 +24,7 @@ const MAX_LINES = 100_000;
 const IN_FLIGHT = 8;
 
 /** All faults have ended by the time of the collection. */
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 /**
  * Collects the checker's input: every order with its refunds, both ledgers and the stock. With
@@ -32,7 +32,7 @@ const PATIENCE_MS = 20_000;
  *
  * @throws Error if a ledger may be truncated, because a partial ledger proves nothing.
  */
-export async function collectBooks(
+export async function collectFinalState(
   product: Product,
   clients: Clients,
   recorder: Recorder,
@@ -112,7 +112,7 @@ async function untilFoundOrNot(url: string, headers: Wire['headers']): Promise<W
     if (sent.kind === 'ok') wire = sent.wire;
     return wire.status === 200 || wire.status === 404;
   };
-  await until(isRead, PATIENCE_MS, `${url} is read`);
+  await until(isRead, TIMEOUT_MS, `${url} is read`);
   return wire;
 }
 
@@ -125,11 +125,11 @@ async function readLedger<Line>(url: string): Promise<readonly Line[]> {
 
 /** Retries until it gets a response. With missing data, the checker would pass wrongly. */
 async function untilRead<T>(url: string): Promise<T> {
-  let answer: T | undefined;
+  let response: T | undefined;
   const isRead = async (): Promise<boolean> =>
-    (answer = await ask<T>(url, { headers: AS_WORKER })) !== undefined;
-  await until(isRead, PATIENCE_MS, `${url} is read`);
-  return answer as T;
+    (response = await ask<T>(url, { headers: AS_WORKER })) !== undefined;
+  await until(isRead, TIMEOUT_MS, `${url} is read`);
+  return response as T;
 }
 
 export async function inParallel<T>(

@@ -13,7 +13,7 @@ const LEAST_CONFIRMED = 0.6;
  *
  * @returns one line per missing case. A run with any is invalid.
  */
-export function missingSights(
+export function missingCoverage(
   journal: Journal,
   orders: readonly ClientOrder[],
   calls: readonly SeenCall[],
@@ -22,19 +22,19 @@ export function missingSights(
   const demand = (what: string, seen: boolean): void => {
     if (!seen) missing.push(what);
   };
-  const struck = new Set(
+  const injected = new Set(
     journal.flatMap((entry) =>
       entry.type === 'fault' && entry.edge === 'end' && entry.inFlight > 0 ? [entry.name] : [],
     ),
   );
   for (const { name } of Object.values(LANES).flat()) {
-    demand(`the fault ${name} while an order was in flight`, struck.has(name));
+    demand(`the fault ${name} while an order was in flight`, injected.has(name));
   }
-  const answers = journal.flatMap((entry) => (entry.type === 'ok' ? [entry] : []));
-  for (const [what, pattern] of ANSWERS) {
+  const responses = journal.flatMap((entry) => (entry.type === 'ok' ? [entry] : []));
+  for (const [what, pattern] of RESPONSES) {
     demand(
       what,
-      answers.some(({ status, body }) => pattern.test(`${status} ${body}`)),
+      responses.some(({ status, body }) => pattern.test(`${status} ${body}`)),
     );
   }
   const reasons = journal.flatMap((entry) =>
@@ -74,7 +74,7 @@ export function missingSights(
   return missing;
 }
 
-const ANSWERS: readonly (readonly [string, RegExp])[] = [
+const RESPONSES: readonly (readonly [string, RegExp])[] = [
   ['a 202', /^202 /],
   ['a key rejected for a different body', /^409 .*idempotency-key-reused/],
   ['a duplicate of a running order', /^409 .*request-in-progress/],

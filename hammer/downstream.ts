@@ -1,5 +1,5 @@
 import { ask, send } from './http.js';
-import { came } from './until.js';
+import { tryUntil } from './until.js';
 
 /** Both services require this token. With Stripe, the payment service must have one. */
 export const SERVICE_TOKEN = 'hammer-service';
@@ -27,10 +27,10 @@ export interface SeenCall {
 }
 
 /** The fault endpoints and the call log of one service. Requests bypass the proxies. */
-export interface FaultDesk {
+export interface FaultControl {
   readonly set: (faults: readonly ServiceFault[]) => Promise<boolean>;
   /** Waits until every fault with a `times` limit is used up. @returns false on timeout. */
-  readonly usedUp: (patienceMs: number) => Promise<boolean>;
+  readonly usedUp: (timeoutMs: number) => Promise<boolean>;
   readonly release: () => Promise<number>;
   readonly calls: () => Promise<readonly SeenCall[]>;
   /**
@@ -38,12 +38,12 @@ export interface FaultDesk {
    *
    * @returns the order's ID, or undefined if no call arrived. The fault is then removed.
    */
-  readonly catchOrder: (fault: ServiceFault, patienceMs: number) => Promise<string | undefined>;
+  readonly catchOrder: (fault: ServiceFault, timeoutMs: number) => Promise<string | undefined>;
   /** Every call that `calls` has returned so far, including those from before a restart. */
   readonly seen: () => readonly SeenCall[];
 }
 
-export function createFaultDesk(url: string): FaultDesk {
+export function createFaultControl(url: string): FaultControl {
   const headers = AS_WORKER;
   const seen = new Map<string, SeenCall>();
   let setAt = '';
@@ -68,23 +68,23 @@ export function createFaultDesk(url: string): FaultDesk {
     calls,
     seen: () => [...seen.values()],
     set,
-    usedUp: (patienceMs) =>
-      came(
+    usedUp: (timeoutMs) =>
+      tryUntil(
         async () =>
           (await faults())?.every(({ times }) => times === undefined || times === 0) ?? false,
-        patienceMs,
+        timeoutMs,
       ),
     release: async () => {
-      const answer = await ask<{ released: number }>(`${url}/faults/release`, {
+      const response = await ask<{ released: number }>(`${url}/faults/release`, {
         method: 'POST',
         headers,
       });
-      return answer?.released ?? 0;
+      return response?.released ?? 0;
     },
-    catchOrder: async (fault, patienceMs) => {
+    catchOrder: async (fault, timeoutMs) => {
       if (!(await set([fault]))) return undefined;
       let orderId: string | undefined;
-      await came(
+      await tryUntil(
         async () => {
           const met = (await calls()).find(
             ({ operation, at }) => operation === fault.operation && at >= setAt,
@@ -92,7 +92,7 @@ export function createFaultDesk(url: string): FaultDesk {
           orderId = met?.orderId;
           return orderId !== undefined;
         },
-        patienceMs,
+        timeoutMs,
         60,
       );
       await set(orderId === undefined ? [] : [{ ...fault, orderId }]);

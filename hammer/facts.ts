@@ -1,5 +1,5 @@
 import type {
-  Answered,
+  ResponseEntry,
   InventoryLine,
   Invoke,
   Journal,
@@ -19,7 +19,7 @@ export const OUTSIDE = 'outside:';
 export const isOfRefund = ({ key }: { readonly key: string }): boolean => key.startsWith('REF-');
 
 export interface Request extends Invoke {
-  readonly answer: Answered | undefined;
+  readonly response: ResponseEntry | undefined;
 }
 
 /** All requests with one tenant and key. */
@@ -69,10 +69,10 @@ export interface Facts {
 }
 
 export function factsOf(journal: Journal): Facts {
-  const answers = new Map<number, Answered>();
-  for (const entry of journal) if (entry.type === 'ok') answers.set(entry.id, entry);
+  const responses = new Map<number, ResponseEntry>();
+  for (const entry of journal) if (entry.type === 'ok') responses.set(entry.id, entry);
   const all = journal.flatMap((entry) =>
-    entry.type === 'invoke' ? [{ ...entry, answer: answers.get(entry.id) }] : [],
+    entry.type === 'invoke' ? [{ ...entry, response: responses.get(entry.id) }] : [],
   );
   const byHand = all.filter(({ request }) => request === 'by-hand');
   const requests = all.filter(({ request }) => request !== 'by-hand');
@@ -114,13 +114,14 @@ function keyFacts(requests: readonly Request[]): readonly KeyFacts[] {
     name,
     requests: all,
     accepted: all.filter(
-      ({ answer }) => answer !== undefined && (answer.status < 300 || endOf(answer) !== undefined),
+      ({ response }) =>
+        response !== undefined && (response.status < 300 || endOf(response) !== undefined),
     ),
     // Ignore the order in a 503. If the key has expired, an earlier order's workflow may still own
     // it.
     orderIds: new Set(
-      all.flatMap(({ answer }) =>
-        answer?.status === 503 ? [] : ((answer && orderIdOf(answer)) ?? []),
+      all.flatMap(({ response }) =>
+        response?.status === 503 ? [] : ((response && orderIdOf(response)) ?? []),
       ),
     ),
   }));
@@ -170,20 +171,20 @@ function orderFacts(
 }
 
 /** The outcome that a response reports, or undefined if it is not final. */
-export function endOf({ status, body }: Answered): string | undefined {
+export function endOf({ status, body }: ResponseEntry): string | undefined {
   if (status === 201) return 'confirmed';
   const type = problemOf({ body });
   return ENDS.has(type ?? '') ? type : undefined;
 }
 
-export const problemOf = ({ body }: Pick<Answered, 'body'>): string | undefined =>
+export const problemOf = ({ body }: Pick<ResponseEntry, 'body'>): string | undefined =>
   /"\/problems\/([a-z-]+)"/.exec(body)?.[1];
 
 /** The refund that a response is about. A 503 may name one that never starts. */
 export const refundIdOf = ({
   status,
   headers,
-}: Pick<Answered, 'status' | 'headers'>): string | undefined =>
+}: Pick<ResponseEntry, 'status' | 'headers'>): string | undefined =>
   status === 503 ? undefined : /REF-[0-9a-f]{32}/.exec(headers['location'] ?? '')?.[0];
 
 /** The final outcomes other than confirmed. */
@@ -199,23 +200,24 @@ export const ENDS = new Set([
 /** The body that owns the key, according to the responses. Any other body is always rejected. */
 export function ownerOf(requests: readonly Request[]): string | undefined {
   const owner = requests.find(
-    ({ answer }) => answer !== undefined && (answer.status < 300 || endOf(answer) !== undefined),
+    ({ response }) =>
+      response !== undefined && (response.status < 300 || endOf(response) !== undefined),
   );
   return owner?.intent ?? requests[0]?.intent;
 }
 
-export function bytesOf({ status, headers, body }: Answered): string {
+export function bytesOf({ status, headers, body }: ResponseEntry): string {
   return [status, headers['content-type'], headers['location'], body].join(' | ');
 }
 
 /** The order that a response is about. */
-export function orderIdOf(answer: Pick<Answered, 'headers' | 'body'>): string | undefined {
-  return /ORD-[0-9a-f]{32}/.exec(answer.headers['location'] ?? answer.body)?.[0];
+export function orderIdOf(response: Pick<ResponseEntry, 'headers' | 'body'>): string | undefined {
+  return /ORD-[0-9a-f]{32}/.exec(response.headers['location'] ?? response.body)?.[0];
 }
 
-export function parsed(answer: Answered | undefined): { orderId?: string; sagaId?: string } {
+export function parsed(response: ResponseEntry | undefined): { orderId?: string; sagaId?: string } {
   try {
-    return JSON.parse(answer?.body ?? '{}') as { orderId?: string; sagaId?: string };
+    return JSON.parse(response?.body ?? '{}') as { orderId?: string; sagaId?: string };
   } catch {
     return {};
   }

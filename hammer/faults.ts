@@ -1,47 +1,52 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Operation, SeenCall, ServiceFault } from './downstream.js';
-import type { Battlefield, PlannedFault } from './nemesis.js';
+import type { FaultContext, PlannedFault } from './nemesis.js';
 import { readOrder } from './operator.js';
 import type { LinkName, Role } from './product.js';
 import { REFUND_FAULTS } from './refund-faults.js';
 import type { Disturbance } from './tcp-proxy.js';
-import { came } from './until.js';
+import { tryUntil } from './until.js';
 import { deleteWorkflow, hasLostTask, resetWorkflow, workflowOf } from './workflows.js';
 
 export type LaneName = keyof typeof LANES;
 
 /** How long to wait for a call of the targeted operation. */
-const CALL_PATIENCE_MS = 8_000;
+const CALL_TIMEOUT_MS = 8_000;
 
 /** How long to wait for a step to fail: its deadline, plus any worker outages. */
-const GIVE_UP_PATIENCE_MS = 30_000;
+const STEP_FAILURE_TIMEOUT_MS = 30_000;
 
 /** How long to wait for released calls to take effect or be rejected. */
-const SIGHT_PATIENCE_MS = 2_000;
+const RELEASED_CALL_TIMEOUT_MS = 2_000;
 
 /** How long to wait for a workflow task to time out, which takes five seconds. */
-const TASK_TIMEOUT_PATIENCE_MS = 7_000;
+const LOST_TASK_TIMEOUT_MS = 7_000;
 
 type Service = 'payment' | 'inventory';
 
 /** The call takes effect, but its response arrives after the attempt's timeout. */
-const UNANSWERED: ServiceFault = { operation: 'reserve', fault: 'delay-after', delayMs: 3_000 };
-const UNANSWERED_CHARGE: ServiceFault = { ...UNANSWERED, operation: 'charge' };
+const LATE_RESPONSE: ServiceFault = { operation: 'reserve', fault: 'delay-after', delayMs: 3_000 };
+const LATE_CHARGE_RESPONSE: ServiceFault = { ...LATE_RESPONSE, operation: 'charge' };
 
-const terminate = ({ temporal }: Battlefield, workflowId: string): Promise<unknown> =>
+const terminate = ({ temporal }: FaultContext, workflowId: string): Promise<unknown> =>
   temporal.workflow.getHandle(workflowId).terminate('the hammer');
 
 /** All faults, in lanes. Faults that would interfere with each other share a lane. */
 export const LANES = {
   payment: [
-    befall('payment', { operation: 'charge', fault: 'error-before', status: 500, times: 2 }),
-    befall('payment', { operation: 'charge', fault: 'error-before', status: 503, times: 1 }),
-    befall('payment', { operation: 'charge', fault: 'drop-before', times: 2 }),
-    befall('payment', { operation: 'charge', fault: 'drop-after', times: 2 }),
-    befall('payment', { operation: 'charge', fault: 'delay-after', delayMs: 1_700, times: 2 }),
+    failNextCalls('payment', { operation: 'charge', fault: 'error-before', status: 500, times: 2 }),
+    failNextCalls('payment', { operation: 'charge', fault: 'error-before', status: 503, times: 1 }),
+    failNextCalls('payment', { operation: 'charge', fault: 'drop-before', times: 2 }),
+    failNextCalls('payment', { operation: 'charge', fault: 'drop-after', times: 2 }),
+    failNextCalls('payment', {
+      operation: 'charge',
+      fault: 'delay-after',
+      delayMs: 1_700,
+      times: 2,
+    }),
     holdAndRelease('payment', 'charge'),
-    befall('payment', { operation: 'refund', fault: 'error-before', status: 500, times: 1 }),
-    befall('payment', { operation: 'refund', fault: 'drop-after', times: 1 }),
+    failNextCalls('payment', { operation: 'refund', fault: 'error-before', status: 500, times: 1 }),
+    failNextCalls('payment', { operation: 'refund', fault: 'drop-after', times: 1 }),
     holdAndRelease('payment', 'refund'),
     poison('payment', 'refund'),
     lateStep('payment', 'charge'),
@@ -49,7 +54,7 @@ export const LANES = {
     lostReplies('payment', 'capture'),
     holdAndRelease('payment', 'capture'),
     ...REFUND_FAULTS.payment,
-    meddle('terminate', 'payment', UNANSWERED_CHARGE, terminate),
+    interfere('terminate', 'payment', LATE_CHARGE_RESPONSE, terminate),
     interruptRepair(),
     kill('payment'),
     pause('payment', 1_500, 3_000),
@@ -58,21 +63,31 @@ export const LANES = {
     disturb('workers-payment', 'slow', 2_500),
   ],
   inventory: [
-    befall('inventory', { operation: 'reserve', fault: 'error-before', status: 429, times: 2 }),
-    befall('inventory', { operation: 'reserve', fault: 'drop-after', times: 2 }),
-    befall('inventory', { operation: 'reserve', fault: 'delay-after', delayMs: 1_700, times: 1 }),
+    failNextCalls('inventory', {
+      operation: 'reserve',
+      fault: 'error-before',
+      status: 429,
+      times: 2,
+    }),
+    failNextCalls('inventory', { operation: 'reserve', fault: 'drop-after', times: 2 }),
+    failNextCalls('inventory', {
+      operation: 'reserve',
+      fault: 'delay-after',
+      delayMs: 1_700,
+      times: 1,
+    }),
     lateStep('inventory', 'reserve'),
     lostReplies('inventory', 'reserve'),
-    undoUnder('release lost', { operation: 'release', fault: 'drop-after', times: 1 }),
-    undoUnder('release held', { operation: 'release', fault: 'hold', times: 1 }),
-    undoUnder('nothing', undefined),
-    undoOutage(),
+    compensateUnder('release lost', { operation: 'release', fault: 'drop-after', times: 1 }),
+    compensateUnder('release held', { operation: 'release', fault: 'hold', times: 1 }),
+    compensateUnder('nothing', undefined),
+    compensationOutage(),
     loseTask(),
-    meddle('terminate', 'inventory', { operation: 'reserve', fault: 'hold' }, terminate),
-    meddle('cancel-workflow', 'inventory', UNANSWERED, ({ temporal }, workflowId) =>
+    interfere('terminate', 'inventory', { operation: 'reserve', fault: 'hold' }, terminate),
+    interfere('cancel-workflow', 'inventory', LATE_RESPONSE, ({ temporal }, workflowId) =>
       temporal.workflow.getHandle(workflowId).cancel(),
     ),
-    meddle('reset', 'inventory', UNANSWERED, ({ temporal, random }, workflowId) =>
+    interfere('reset', 'inventory', LATE_RESPONSE, ({ temporal, random }, workflowId) =>
       resetWorkflow(temporal, workflowId, random),
     ),
     ...REFUND_FAULTS.inventory,
@@ -115,16 +130,16 @@ export const LANES = {
 } as const satisfies Readonly<Record<string, readonly PlannedFault[]>>;
 
 /** Injects a fault into the next calls of any order. */
-function befall(service: Service, fault: ServiceFault): PlannedFault {
+function failNextCalls(service: Service, fault: ServiceFault): PlannedFault {
   const status = fault.status === undefined ? '' : ` ${fault.status}`;
   return {
     name: `${fault.fault}${status}:${fault.operation}`,
-    cause: async (field) => {
-      const desk = field[service];
-      if (!(await desk.set([fault]))) return;
-      if (await desk.usedUp(CALL_PATIENCE_MS)) await field.strike();
-      await desk.calls();
-      await desk.set([]);
+    cause: async (context) => {
+      const control = context[service];
+      if (!(await control.set([fault]))) return;
+      if (await control.usedUp(CALL_TIMEOUT_MS)) await context.markStart();
+      await control.calls();
+      await control.set([]);
     },
   };
 }
@@ -133,16 +148,16 @@ function befall(service: Service, fault: ServiceFault): PlannedFault {
 function holdAndRelease(service: Service, operation: Operation): PlannedFault {
   return {
     name: `hold:${operation}`,
-    cause: async (field) => {
-      const desk = field[service];
-      if (!(await desk.set([{ operation, fault: 'hold', times: 1 }]))) return;
-      if (await desk.usedUp(CALL_PATIENCE_MS)) {
-        await field.strike();
-        await sleep(field.random.between(500, 3_000));
+    cause: async (context) => {
+      const control = context[service];
+      if (!(await control.set([{ operation, fault: 'hold', times: 1 }]))) return;
+      if (await control.usedUp(CALL_TIMEOUT_MS)) {
+        await context.markStart();
+        await sleep(context.random.between(500, 3_000));
       }
-      await desk.set([]);
-      await desk.release();
-      await desk.calls();
+      await control.set([]);
+      await control.release();
+      await control.calls();
     },
   };
 }
@@ -151,15 +166,15 @@ function holdAndRelease(service: Service, operation: Operation): PlannedFault {
 function poison(service: Service, operation: Operation): PlannedFault {
   return {
     name: `poison:${operation}`,
-    cause: async (field) => {
-      const desk = field[service];
+    cause: async (context) => {
+      const control = context[service];
       const fault = { operation, fault: 'error-before', status: 400 } as const;
-      const orderId = await desk.catchOrder(fault, CALL_PATIENCE_MS);
+      const orderId = await control.catchOrder(fault, CALL_TIMEOUT_MS);
       if (orderId === undefined) return;
-      await field.strike();
+      await context.markStart();
       // The operator's first retry may hit the fault again.
-      await sleep(field.random.between(0, 4_000));
-      await desk.set([]);
+      await sleep(context.random.between(0, 4_000));
+      await control.set([]);
     },
   };
 }
@@ -168,68 +183,69 @@ function poison(service: Service, operation: Operation): PlannedFault {
  * Holds every attempt of one order's step until the order is compensated, then delivers them all.
  */
 function lateStep(service: Service, operation: 'charge' | 'reserve'): PlannedFault {
-  const isRefused = ({ effect, status }: SeenCall): boolean => !effect && status === 409;
-  return giveUp('late', service, { operation, fault: 'hold' }, isRefused);
+  const isRejected = ({ effect, status }: SeenCall): boolean => !effect && status === 409;
+  return failUntilDeadline('late', service, { operation, fault: 'hold' }, isRejected);
 }
 
 /** Every attempt takes effect but loses its response, so the order fails a step that succeeded. */
 function lostReplies(service: Service, operation: 'charge' | 'capture' | 'reserve'): PlannedFault {
   const tookEffect = ({ effect }: SeenCall): boolean => effect;
-  return giveUp('lost-replies', service, { operation, fault: 'drop-after' }, tookEffect);
+  return failUntilDeadline('lost-replies', service, { operation, fault: 'drop-after' }, tookEffect);
 }
 
 /**
  * Counts as a miss if the order ends for another reason, or if none of its calls is the expected
  * one.
  */
-function giveUp(
+function failUntilDeadline(
   what: string,
   service: Service,
   fault: ServiceFault,
-  sight: (call: SeenCall) => boolean,
+  isExpected: (call: SeenCall) => boolean,
 ): PlannedFault {
   return {
     name: `${what}:${fault.operation}`,
-    cause: async (field) => {
-      const desk = field[service];
-      const orderId = await desk.catchOrder(fault, CALL_PATIENCE_MS);
+    cause: async (context) => {
+      const control = context[service];
+      const orderId = await control.catchOrder(fault, CALL_TIMEOUT_MS);
       if (orderId === undefined) return;
-      await field.strike();
+      await context.markStart();
       let reason: string | null | undefined;
       const hasEnded = async (): Promise<boolean> => {
-        const order = await readOrder(field.product, orderId);
+        const order = await readOrder(context.product, orderId);
         reason = order?.reason;
         return order?.status === 'cancelled' || order?.status === 'confirmed';
       };
-      await came(hasEnded, GIVE_UP_PATIENCE_MS, 200);
-      await desk.set([]);
-      await desk.release();
-      const isSeen = await came(
-        async () => (await desk.calls()).some((call) => call.orderId === orderId && sight(call)),
-        SIGHT_PATIENCE_MS,
+      await tryUntil(hasEnded, STEP_FAILURE_TIMEOUT_MS, 200);
+      await control.set([]);
+      await control.release();
+      const isSeen = await tryUntil(
+        async () =>
+          (await control.calls()).some((call) => call.orderId === orderId && isExpected(call)),
+        RELEASED_CALL_TIMEOUT_MS,
       );
       const step = fault.operation === 'capture' ? 'capture' : service;
-      if (reason !== `${step}-unavailable` || !isSeen) field.miss();
+      if (reason !== `${step}-unavailable` || !isSeen) context.markMissed();
     },
   };
 }
 
 /** Cancels an order during its reservation, so that it must release, optionally under a fault. */
-function undoUnder(what: string, fault: ServiceFault | undefined): PlannedFault {
+function compensateUnder(what: string, fault: ServiceFault | undefined): PlannedFault {
   return {
     name: `cancel-late:${what}`,
-    cause: async (field) => {
-      const { inventory, clients } = field;
-      const orderId = await inventory.catchOrder(UNANSWERED, CALL_PATIENCE_MS);
+    cause: async (context) => {
+      const { inventory, clients } = context;
+      const orderId = await inventory.catchOrder(LATE_RESPONSE, CALL_TIMEOUT_MS);
       if (orderId !== undefined) {
         const faults = fault === undefined ? [] : [{ ...fault, orderId }];
-        await inventory.set([{ ...UNANSWERED, orderId }, ...faults]);
-        await field.strike();
+        await inventory.set([{ ...LATE_RESPONSE, orderId }, ...faults]);
+        await context.markStart();
         const tenant = clients.orders.find((order) => order.orderIds.has(orderId))?.planned.tenant;
         if (tenant !== undefined) await clients.cancel(tenant, orderId);
-        else await cancelWorkflow(field, orderId);
-        await came(() => hasGivenUp(field, orderId), GIVE_UP_PATIENCE_MS, 200);
-        await sleep(field.random.between(200, 1_500));
+        else await cancelWorkflow(context, orderId);
+        await tryUntil(() => hasEndedOrIsStuck(context, orderId), STEP_FAILURE_TIMEOUT_MS, 200);
+        await sleep(context.random.between(200, 1_500));
       }
       await inventory.set([]);
       await inventory.release();
@@ -238,25 +254,25 @@ function undoUnder(what: string, fault: ServiceFault | undefined): PlannedFault 
 }
 
 /** Fails one order's compensation until the order needs an operator. */
-function undoOutage(): PlannedFault {
+function compensationOutage(): PlannedFault {
   return {
     name: 'undo-outage:release',
-    cause: async (field) => {
-      const { inventory } = field;
-      const orderId = await inventory.catchOrder(UNANSWERED, CALL_PATIENCE_MS);
+    cause: async (context) => {
+      const { inventory } = context;
+      const orderId = await inventory.catchOrder(LATE_RESPONSE, CALL_TIMEOUT_MS);
       if (orderId !== undefined) {
         const outage = { operation: 'release', fault: 'error-before', status: 500 } as const;
         await inventory.set([
-          { ...UNANSWERED, orderId },
+          { ...LATE_RESPONSE, orderId },
           { ...outage, orderId },
         ]);
-        await field.strike();
-        await cancelWorkflow(field, orderId);
-        const needsPerson = async (): Promise<boolean> =>
+        await context.markStart();
+        await cancelWorkflow(context, orderId);
+        const needsOperator = async (): Promise<boolean> =>
           /needs_attention|cancelled|confirmed/.test(
-            (await readOrder(field.product, orderId))?.status ?? '',
+            (await readOrder(context.product, orderId))?.status ?? '',
           );
-        await came(needsPerson, GIVE_UP_PATIENCE_MS, 300);
+        await tryUntil(needsOperator, STEP_FAILURE_TIMEOUT_MS, 300);
       }
       await inventory.set([]);
     },
@@ -264,24 +280,24 @@ function undoOutage(): PlannedFault {
 }
 
 /** Acts on an order's workflow while one of its calls is in flight. */
-function meddle(
+function interfere(
   what: string,
   service: Service,
   fault: ServiceFault,
-  act: (field: Battlefield, workflowId: string) => Promise<unknown>,
+  act: (context: FaultContext, workflowId: string) => Promise<unknown>,
 ): PlannedFault {
   return {
     name: `${what}:mid-${fault.operation}`,
-    cause: async (field) => {
-      const desk = field[service];
-      const orderId = await desk.catchOrder(fault, CALL_PATIENCE_MS);
+    cause: async (context) => {
+      const control = context[service];
+      const orderId = await control.catchOrder(fault, CALL_TIMEOUT_MS);
       if (orderId !== undefined) {
-        await field.strike();
-        await act(field, await sagaOf(field, orderId));
-        await sleep(field.random.between(0, 3_000));
+        await context.markStart();
+        await act(context, await sagaOf(context, orderId));
+        await sleep(context.random.between(0, 3_000));
       }
-      await desk.set([]);
-      await desk.release();
+      await control.set([]);
+      await control.release();
     },
   };
 }
@@ -290,13 +306,13 @@ function meddle(
 function interruptRepair(): PlannedFault {
   return {
     name: 'interrupt:repair',
-    cause: async (field) => {
-      const { payment, temporal, random } = field;
-      const orderId = await payment.catchOrder(UNANSWERED_CHARGE, CALL_PATIENCE_MS);
+    cause: async (context) => {
+      const { payment, temporal, random } = context;
+      const orderId = await payment.catchOrder(LATE_CHARGE_RESPONSE, CALL_TIMEOUT_MS);
       if (orderId === undefined) return;
       const repair = temporal.workflow.getHandle(`repair-${orderId}`);
       const interrupt = random.pick<() => Promise<unknown>>([
-        () => terminate(field, repair.workflowId),
+        () => terminate(context, repair.workflowId),
         () => repair.cancel(),
         () => resetWorkflow(temporal, repair.workflowId, random),
         () => deleteWorkflow(temporal, repair.workflowId),
@@ -307,12 +323,12 @@ function interruptRepair(): PlannedFault {
         );
       try {
         await payment.set([
-          { ...UNANSWERED_CHARGE, orderId },
+          { ...LATE_CHARGE_RESPONSE, orderId },
           { operation: 'refund', fault: 'hold', orderId },
         ]);
-        await terminate(field, await sagaOf(field, orderId));
-        if (!(await came(isRefunding, GIVE_UP_PATIENCE_MS, 200))) return;
-        await field.strike();
+        await terminate(context, await sagaOf(context, orderId));
+        if (!(await tryUntil(isRefunding, STEP_FAILURE_TIMEOUT_MS, 200))) return;
+        await context.markStart();
         await interrupt();
       } finally {
         await payment.set([]);
@@ -331,15 +347,15 @@ function loseTask(): PlannedFault {
   const workers = ['worker', 'worker2'] as const;
   return {
     name: 'lost-task:mid-reserve',
-    cause: async ({ inventory, product, temporal, strike, miss }) => {
-      const orderId = await inventory.catchOrder(UNANSWERED, CALL_PATIENCE_MS);
+    cause: async ({ inventory, product, temporal, markStart, markMissed }) => {
+      const orderId = await inventory.catchOrder(LATE_RESPONSE, CALL_TIMEOUT_MS);
       if (orderId === undefined) return;
       try {
         for (const worker of workers) await product.signal(worker, 'SIGSTOP');
-        await strike();
+        await markStart();
         const workflow = await workflowOf(temporal, orderId);
         await workflow.cancel();
-        if (!(await came(() => hasLostTask(workflow), TASK_TIMEOUT_PATIENCE_MS, 200))) miss();
+        if (!(await tryUntil(() => hasLostTask(workflow), LOST_TASK_TIMEOUT_MS, 200))) markMissed();
       } finally {
         // Another lane may have killed one of them.
         await Promise.allSettled(workers.map((worker) => product.signal(worker, 'SIGCONT')));
@@ -352,11 +368,11 @@ function loseTask(): PlannedFault {
 function kill(role: Role): PlannedFault {
   return {
     name: `kill:${role}`,
-    cause: async ({ product, strike, payment, inventory }) => {
+    cause: async ({ product, markStart, payment, inventory }) => {
       // Read the call log first, because it is lost with the process.
       if (role === 'payment') await payment.calls();
       if (role === 'inventory') await inventory.calls();
-      await product.end(role, 'SIGKILL', strike);
+      await product.end(role, 'SIGKILL', markStart);
     },
   };
 }
@@ -364,7 +380,7 @@ function kill(role: Role): PlannedFault {
 function stop(role: Role): PlannedFault {
   return {
     name: `stop:${role}`,
-    cause: ({ product, strike }) => product.end(role, 'SIGTERM', strike),
+    cause: ({ product, markStart }) => product.end(role, 'SIGTERM', markStart),
   };
 }
 
@@ -372,15 +388,15 @@ function stop(role: Role): PlannedFault {
 function restartPostgres(): PlannedFault {
   return {
     name: 'restart:postgres',
-    cause: ({ product, strike }) => product.end('postgres', 'SIGQUIT', strike),
+    cause: ({ product, markStart }) => product.end('postgres', 'SIGQUIT', markStart),
   };
 }
 
 function pause(role: Role, minMs: number, maxMs: number): PlannedFault {
   return {
     name: `pause:${role}`,
-    cause: async ({ product, strike, random }) => {
-      await strike();
+    cause: async ({ product, markStart, random }) => {
+      await markStart();
       await product.signal(role, 'SIGSTOP');
       await sleep(random.between(minMs, maxMs));
       await product.signal(role, 'SIGCONT');
@@ -391,8 +407,8 @@ function pause(role: Role, minMs: number, maxMs: number): PlannedFault {
 function disturb(link: LinkName, disturbance: Disturbance, forMs: number): PlannedFault {
   return {
     name: `${disturbance}:${link}`,
-    cause: async ({ product, strike }) => {
-      await strike();
+    cause: async ({ product, markStart }) => {
+      await markStart();
       const lift = product.links[link].disturb(disturbance);
       await sleep(forMs);
       lift();
@@ -404,8 +420,8 @@ function disturb(link: LinkName, disturbance: Disturbance, forMs: number): Plann
 function swizzle(): PlannedFault {
   return {
     name: 'swizzle:links',
-    cause: async ({ product, strike, random }) => {
-      await strike();
+    cause: async ({ product, markStart, random }) => {
+      await markStart();
       const lifts: (() => void)[] = [];
       for (const link of random.shuffled(Object.values(product.links))) {
         lifts.push(link.disturb('stall'));
@@ -423,33 +439,33 @@ function swizzle(): PlannedFault {
 function resetClosed(): PlannedFault {
   return {
     name: 'reset:ended',
-    cause: async (field) => {
-      const { clients, random, temporal, strike } = field;
+    cause: async (context) => {
+      const { clients, random, temporal, markStart } = context;
       const ended = clients.orders.filter(
         ({ final, orderIds }) => final !== undefined && orderIds.size > 0,
       );
       const order = ended[random.between(0, ended.length - 1)];
       const [orderId] = order?.orderIds ?? [];
       if (orderId === undefined) return;
-      await resetWorkflow(temporal, await sagaOf(field, orderId), random);
-      await strike();
+      await resetWorkflow(temporal, await sagaOf(context, orderId), random);
+      await markStart();
     },
   };
 }
 
-async function cancelWorkflow(field: Battlefield, orderId: string): Promise<void> {
-  await field.temporal.workflow.getHandle(await sagaOf(field, orderId)).cancel();
+async function cancelWorkflow(context: FaultContext, orderId: string): Promise<void> {
+  await context.temporal.workflow.getHandle(await sagaOf(context, orderId)).cancel();
 }
 
 /** Returns an order's workflow ID. @throws Error if no API returns the order. */
-async function sagaOf({ product }: Battlefield, orderId: string): Promise<string> {
+async function sagaOf({ product }: FaultContext, orderId: string): Promise<string> {
   const order = await readOrder(product, orderId);
   if (order === undefined) throw new Error(`no API returns ${orderId}`);
   return order.sagaId;
 }
 
 /** Whether the order has ended or needs an operator. Any compensation has then been attempted. */
-async function hasGivenUp({ product }: Battlefield, orderId: string): Promise<boolean> {
+async function hasEndedOrIsStuck({ product }: FaultContext, orderId: string): Promise<boolean> {
   const status = (await readOrder(product, orderId))?.status ?? '';
   return /confirmed|cancelled|needs_attention/.test(status);
 }

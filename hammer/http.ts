@@ -29,7 +29,7 @@ const agent = new Agent({ keepAlive: true, maxSockets: 64 });
 export function send(url: string, sending: Sending = {}): Promise<Sent> {
   const { method = 'GET', headers = {}, body, leaveAfterMs } = sending;
   return new Promise((resolve) => {
-    let answering = false;
+    let hasResponse = false;
     const outgoing = request(url, {
       method,
       headers: body === undefined ? headers : { 'content-type': 'application/json', ...headers },
@@ -44,11 +44,11 @@ export function send(url: string, sending: Sending = {}): Promise<Sent> {
     outgoing.on('timeout', () => outgoing.destroy(new Error(`no response in ${TIMEOUT_MS} ms`)));
     outgoing.on('error', (error: NodeJS.ErrnoException) => {
       clearTimeout(leaving);
-      const refused = error.code === 'ECONNREFUSED' && !answering;
+      const refused = error.code === 'ECONNREFUSED' && !hasResponse;
       resolve({ kind: refused ? 'fail' : 'info', why: error.code ?? error.message });
     });
     outgoing.on('response', (response) => {
-      answering = true;
+      hasResponse = true;
       void read(response).then((sent) => {
         clearTimeout(leaving);
         resolve(sent);

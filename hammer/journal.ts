@@ -39,7 +39,7 @@ export interface Invoke {
 }
 
 /** A response, with the headers that are part of the contract. */
-export interface Answered {
+export interface ResponseEntry {
   readonly type: 'ok';
   readonly id: number;
   readonly status: number;
@@ -48,7 +48,7 @@ export interface Answered {
 }
 
 /** `fail`: certainly not delivered. `info`: unknown, and never counted as failed. */
-interface Unanswered {
+interface NoResponseEntry {
   readonly type: 'fail' | 'info';
   readonly id: number;
   readonly why: string;
@@ -150,8 +150,8 @@ export type Entry =
     }
   | { readonly type: 'phase'; readonly name: string }
   | Invoke
-  | Answered
-  | Unanswered
+  | ResponseEntry
+  | NoResponseEntry
   | FaultEdge
   /** An order that was still open at the end of the recovery phase. */
   | { readonly type: 'unfinished'; readonly orderId: string; readonly status: string }

@@ -1,37 +1,37 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import type { Clients } from './clients.js';
-import type { FaultDesk } from './downstream.js';
+import type { FaultControl } from './downstream.js';
 import { LANES } from './faults.js';
 import type { LaneName } from './faults.js';
 import type { Recorder } from './journal.js';
 import type { Product } from './product.js';
 import { createRandom } from './random.js';
 import type { Random } from './random.js';
-import { came } from './until.js';
+import { tryUntil } from './until.js';
 
 /** Everything that a fault can act on. */
-export interface Battlefield {
+export interface FaultContext {
   readonly product: Product;
-  readonly payment: FaultDesk;
-  readonly inventory: FaultDesk;
+  readonly payment: FaultControl;
+  readonly inventory: FaultControl;
   readonly temporal: Client;
   readonly clients: Clients;
   readonly random: Random;
   /** Waits for an order to be in flight, then writes the fault's start to the journal. */
-  readonly strike: () => Promise<void>;
+  readonly markStart: () => Promise<void>;
   /** Reports that another fault interfered and this one missed its goal, so that it runs again. */
-  readonly miss: () => void;
+  readonly markMissed: () => void;
 }
 
 export interface PlannedFault {
   /** The kind of fault, a colon, and its target. */
   readonly name: string;
-  readonly cause: (field: Battlefield) => Promise<void>;
+  readonly cause: (context: FaultContext) => Promise<void>;
 }
 
 /** With several orders per second, one is in flight much sooner. */
-const MID_ORDER_PATIENCE_MS = 3_000;
+const MID_ORDER_TIMEOUT_MS = 3_000;
 
 /** With more concurrent faults, hardly any order is confirmed, and the run proves little. */
 const AT_A_TIME = 3;
@@ -46,7 +46,7 @@ export interface Nemesis {
    * @param forServices replaces `signal` for the two service lanes, whose faults leave most orders
    * running.
    */
-  readonly rage: (signal: AbortSignal, forServices?: AbortSignal) => Promise<void>;
+  readonly run: (signal: AbortSignal, forServices?: AbortSignal) => Promise<void>;
   readonly count: () => number;
 }
 
@@ -60,41 +60,41 @@ export interface Nemesis {
  */
 export function createNemesis(
   seed: string,
-  field: Omit<Battlefield, 'strike' | 'miss' | 'random'>,
+  context: Omit<FaultContext, 'markStart' | 'markMissed' | 'random'>,
   recorder: Recorder,
-  calmMs: number,
+  maxPauseMs: number,
   wanted: RegExp,
   say: (line: string) => void,
 ): Nemesis {
   let count = 0;
-  const turn = createTurns(AT_A_TIME);
+  const semaphore = createSemaphore(AT_A_TIME);
 
   async function cause(fault: PlannedFault, random: Random): Promise<boolean> {
-    const { clients } = field;
-    const struck = { begun: false, missed: false, inFlight: 0 };
+    const { clients } = context;
+    const injected = { begun: false, missed: false, inFlight: 0 };
     const record = (edge: 'start' | 'end'): void => {
-      const { inFlight } = struck;
+      const { inFlight } = injected;
       recorder.record({ type: 'fault', edge, name: fault.name, inFlight });
     };
-    const strike = async (): Promise<void> => {
-      await came(() => clients.inFlight() > 0, MID_ORDER_PATIENCE_MS, 10);
-      struck.begun = true;
-      struck.inFlight = clients.inFlight();
+    const markStart = async (): Promise<void> => {
+      await tryUntil(() => clients.inFlight() > 0, MID_ORDER_TIMEOUT_MS, 10);
+      injected.begun = true;
+      injected.inFlight = clients.inFlight();
       count += 1;
       record('start');
     };
-    const miss = (): void => {
-      struck.missed = true;
+    const markMissed = (): void => {
+      injected.missed = true;
     };
     try {
-      await fault.cause({ ...field, random, strike, miss });
+      await fault.cause({ ...context, random, markStart, markMissed });
     } catch (error) {
       // The fault may have had no effect, so it does not count and runs again.
       say(`  ${fault.name}: ${error instanceof Error ? error.message : String(error)}`);
       return false;
     }
-    if (struck.begun) record('end');
-    return struck.begun && !struck.missed;
+    if (injected.begun) record('end');
+    return injected.begun && !injected.missed;
   }
 
   /** Runs rounds until the signal aborts. The first round always completes. */
@@ -106,11 +106,11 @@ export function createNemesis(
     if (faults.length === 0) return;
     for (let round = 1; round <= MAX_ROUNDS_MISSED || !isOver(); round += 1) {
       for (const fault of random.shuffled(faults)) {
-        const pauseMs = random.between(0, calmMs);
+        const pauseMs = random.between(0, maxPauseMs);
         if (isOver() && !missing.has(fault.name)) continue;
         await sleep(pauseMs);
-        await turn.take();
-        const isCaused = await cause(fault, random).finally(turn.pass);
+        await semaphore.take();
+        const isCaused = await cause(fault, random).finally(semaphore.pass);
         if (isCaused) missing.delete(fault.name);
       }
       if (isOver() && missing.size === 0) return;
@@ -119,7 +119,7 @@ export function createNemesis(
 
   return {
     count: () => count,
-    rage: async (signal, forServices = signal) => {
+    run: async (signal, forServices = signal) => {
       const endOf = (name: string): AbortSignal =>
         name === 'payment' || name === 'inventory' ? forServices : signal;
       await Promise.all(Object.keys(LANES).map((name) => runLane(name as LaneName, endOf(name))));
@@ -128,7 +128,7 @@ export function createNemesis(
 }
 
 /** A first-in, first-out semaphore. */
-function createTurns(atATime: number) {
+function createSemaphore(atATime: number) {
   const waiting: (() => void)[] = [];
   let free = atATime;
   return {

@@ -9,7 +9,7 @@ import { createRandom } from './random.js';
 import { helpStuckRefunds } from './refund-operator.js';
 
 /** Limits the operator's reads. Few orders need an operator, and the product has other work. */
-const LOOKS_PER_SECOND = 30;
+const READS_PER_SECOND = 30;
 
 export interface Operator {
   /** Polls the open orders and helps those that need an operator, until the signal aborts. */
@@ -80,7 +80,7 @@ export function createOperator(product: Product, clients: Clients, seed: string)
         for (const orderId of open) {
           if (isOver()) return;
           await look(orderId);
-          await sleep(1_000 / LOOKS_PER_SECOND);
+          await sleep(1_000 / READS_PER_SECOND);
         }
         await helpStuckRefunds(product, clients.sendRecorded, random);
         await sleep(500, undefined, { signal }).catch(() => undefined);

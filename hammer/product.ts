@@ -16,7 +16,7 @@ import type { Tenant } from './plan.js';
 import type { Stripe } from './stripe.js';
 import { openProxy } from './tcp-proxy.js';
 import type { TcpProxy } from './tcp-proxy.js';
-import { came, until } from './until.js';
+import { tryUntil, until } from './until.js';
 
 /**
  * The processes of `npm start`, whose API and worker may be one, plus a second API and worker
@@ -63,12 +63,12 @@ export const SETTINGS = {
 const START_TIMEOUT_MS = 90_000;
 
 /** How long a restart can take. The launcher doubles its delay for a process that dies early. */
-const COME_BACK_MS = 45_000;
+const RESTART_TIMEOUT_MS = 45_000;
 
 /**
  * The minimum uptime before a kill. The launcher backs off if a process dies within ten seconds.
  */
-const SOUND_AFTER_MS = 11_000;
+const MIN_UPTIME_MS = 11_000;
 
 const OPERATOR_TOKEN = 'hammer-operator';
 
@@ -86,7 +86,11 @@ export interface Product {
   /**
    * Waits for the minimum uptime, ends the process with a signal, and waits for its replacement.
    */
-  readonly end: (role: Role, signal: NodeJS.Signals, strike?: () => Promise<void>) => Promise<void>;
+  readonly end: (
+    role: Role,
+    signal: NodeJS.Signals,
+    markStart?: () => Promise<void>,
+  ) => Promise<void>;
   /** Copies the logs of all processes. */
   readonly saveLogs: (folder: string) => Promise<void>;
   readonly stop: () => Promise<void>;
@@ -208,18 +212,18 @@ export async function startProduct(
     );
   };
   /** Whether a process has reached the minimum uptime, counted from when it was first seen. */
-  const isSound = (pid: number | undefined): boolean => {
+  const hasMinUptime = (pid: number | undefined): boolean => {
     if (pid === undefined) return false;
     const since = firstSeen.get(pid) ?? Date.now();
     firstSeen.set(pid, since);
-    return Date.now() - since >= SOUND_AFTER_MS;
+    return Date.now() - since >= MIN_UPTIME_MS;
   };
   const signalRole = async (role: Role, name: NodeJS.Signals): Promise<void> => {
     const pid = await pidOf(role);
     if (pid === undefined) throw new Error(`${role} is not running`);
     process.kill(pid, name);
   };
-  const answers = async (role: Role): Promise<boolean> => {
+  const isServing = async (role: Role): Promise<boolean> => {
     const urls: Partial<Record<Role, string>> = {
       api: local('PORT'),
       api2: local('API2_PORT'),
@@ -230,7 +234,7 @@ export async function startProduct(
     if (url !== undefined) return (await ask(`${url}/healthz`)) !== undefined;
     return role.startsWith('worker') || (await ask(`${local('PORT')}/readyz`)) !== undefined;
   };
-  for (const role of ROLES) isSound(await pidOf(role));
+  for (const role of ROLES) hasMinUptime(await pidOf(role));
   return {
     apis: [local('PORT'), local('API2_PORT')],
     payment: local('PAYMENT_PORT'),
@@ -240,17 +244,17 @@ export async function startProduct(
     links,
     tokenOf,
     signal: signalRole,
-    end: async (role, name, strike) => {
-      await came(async () => isSound(await pidOf(role)), COME_BACK_MS, 200);
-      await strike?.();
+    end: async (role, name, markStart) => {
+      await tryUntil(async () => hasMinUptime(await pidOf(role)), RESTART_TIMEOUT_MS, 200);
+      await markStart?.();
       const before = await pidOf(role);
       await signalRole(role, name);
       const isBack = async (): Promise<boolean> => {
         const pid = await pidOf(role);
-        return pid !== undefined && pid !== before && (await answers(role));
+        return pid !== undefined && pid !== before && (await isServing(role));
       };
-      await until(isBack, COME_BACK_MS, `${role} is back`);
-      isSound(await pidOf(role));
+      await until(isBack, RESTART_TIMEOUT_MS, `${role} is back`);
+      hasMinUptime(await pidOf(role));
     },
     saveLogs: async (target) => {
       await mkdir(target, { recursive: true });

@@ -9,7 +9,7 @@ import { serveOnLoopback } from './loopback.js';
 import { TENANTS } from './plan.js';
 import type { Product } from './product.js';
 import { createRandom } from './random.js';
-import { came } from './until.js';
+import { tryUntil } from './until.js';
 
 const FAILURE_RATE = 0.1;
 
@@ -17,7 +17,7 @@ const FAILURE_RATE = 0.1;
 const MAX_FAILURES = 2;
 
 /** A delivery whose worker died waits for a timeout of 30 s. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 interface EventBody {
   readonly type: string;
@@ -28,7 +28,7 @@ export interface Receiver {
   /** From now on it accepts every request. */
   readonly heal: () => void;
   /** Waits for the final event of every order and refund that a client knows. The checker names those that are missing. */
-  readonly untilTold: (clients: Clients) => Promise<void>;
+  readonly untilDelivered: (clients: Clients) => Promise<void>;
   readonly close: () => Promise<void>;
 }
 
@@ -41,7 +41,7 @@ export async function openReceiver(
   const random = createRandom(seed, 'receiver');
   const verifiers = new Map<string, Webhook>();
   const failures = new Map<string, number>();
-  const told = new Set<string>();
+  const delivered = new Set<string>();
   let failureRate = FAILURE_RATE;
 
   const server = await serveOnLoopback(({ url = '', headers }, body, response) => {
@@ -57,7 +57,7 @@ export async function openReceiver(
       isVerified: isVerified(verifiers.get(tenant), body, headers as Record<string, string>),
     });
     if (!isAccepted) failures.set(eventId, failed + 1);
-    else if (FINAL_EVENT.test(eventType)) told.add(subject);
+    else if (FINAL_EVENT.test(eventType)) delivered.add(subject);
     if (isAccepted) response.writeHead(204).end();
     else if (random.chance(0.3)) response.destroy();
     else response.writeHead(random.pick([400, 429, 500, 503])).end();
@@ -75,12 +75,12 @@ export async function openReceiver(
 
   return {
     heal: () => void (failureRate = 0),
-    untilTold: async ({ orders, refunds }) => {
+    untilDelivered: async ({ orders, refunds }) => {
       const subjects = [
         ...orders.flatMap(({ final }) => (final && orderIdOf(final)) ?? []),
         ...[...refunds.keys.values()].flat().flatMap(({ refundId }) => refundId ?? []),
       ];
-      await came(() => subjects.every((subject) => told.has(subject)), PATIENCE_MS, 200);
+      await tryUntil(() => subjects.every((subject) => delivered.has(subject)), TIMEOUT_MS, 200);
     },
     close: server.close,
   };

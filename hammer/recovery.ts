@@ -8,7 +8,7 @@ import type { Recorder } from './journal.js';
 import { readOrder } from './operator.js';
 import type { Product } from './product.js';
 import { readRefunds } from './refund-operator.js';
-import { came } from './until.js';
+import { tryUntil } from './until.js';
 
 /** How long orders get to end without their clients. Backoffs and timeouts are only seconds. */
 const RECOVERY_MS = 180_000;
@@ -20,16 +20,17 @@ const REPLAY_KEY_MS = 120;
 /** Clears leftover faults. Each fault cleans up after itself, but that request can get lost. */
 export async function heal(
   product: Product,
-  ...desks: readonly { set: (faults: []) => Promise<boolean>; release: () => Promise<number> }[]
+  ...controls: readonly { set: (faults: []) => Promise<boolean>; release: () => Promise<number> }[]
 ): Promise<void> {
   product.stripe?.heal();
-  for (const desk of desks) {
-    if (!(await came(() => desk.set([]), 30_000))) throw new Error('a service did not recover');
-    await desk.release();
+  for (const control of controls) {
+    if (!(await tryUntil(() => control.set([]), 30_000)))
+      throw new Error('a service did not recover');
+    await control.release();
   }
   for (const api of product.apis) {
     const isReady = async (): Promise<boolean> => (await ask(`${api}/readyz`)) !== undefined;
-    if (!(await came(isReady, 60_000, 200))) throw new Error(`${api} is not ready again`);
+    if (!(await tryUntil(isReady, 60_000, 200))) throw new Error(`${api} is not ready again`);
   }
 }
 
@@ -42,7 +43,7 @@ export async function recover(
     .filter(({ final }) => final === undefined)
     .flatMap(({ orderIds }) => [...orderIds]);
   const open = new Map(ids.map((orderId) => [orderId, 'unread']));
-  await came(
+  await tryUntil(
     async () => {
       for (const orderId of open.keys()) {
         const status = (await readOrder(product, orderId))?.status ?? 'unread';
@@ -75,7 +76,7 @@ export async function recoverRefunds(
     });
     return open.size === 0;
   };
-  await came(haveEnded, RECOVERY_MS, 500);
+  await tryUntil(haveEnded, RECOVERY_MS, 500);
   for (const orderId of open) recorder.record({ type: 'unfinished', orderId, status: 'refunding' });
 }
 
@@ -88,9 +89,9 @@ export async function replayAll(clients: Clients): Promise<void> {
     do {
       const sent = await clients.replay(order, other);
       if (sent.kind === 'ok' && isFinal(sent.wire)) break;
-      const refused = sent.kind === 'ok' && sent.wire.body.includes('idempotency-key-reused');
+      const isRejected = sent.kind === 'ok' && sent.wire.body.includes('idempotency-key-reused');
       // The other body arrived first, so it owns the key.
-      if (refused) other = !other;
+      if (isRejected) other = !other;
       else await sleep(500);
     } while (performance.now() < deadline);
     return other;

@@ -8,7 +8,7 @@ import type { PlannedOrder } from './plan.js';
 import type { Product } from './product.js';
 import { createRandom } from './random.js';
 import type { SendRecorded } from './sender.js';
-import { came, pause } from './until.js';
+import { tryUntil, pause } from './until.js';
 
 /** One idempotency key of a refund, as its client knows it. */
 export interface RefundKey {
@@ -114,8 +114,8 @@ export function createRefundClients(
         await Promise.all(round.map((planned) => playOne(orderId, order, planned)));
       }
     },
-    async replay(refund: RefundKey, patienceMs: number): Promise<void> {
-      await came(() => request(refund, 'wait=5'), patienceMs, 500);
+    async replay(refund: RefundKey, timeoutMs: number): Promise<void> {
+      await tryUntil(() => request(refund, 'wait=5'), timeoutMs, 500);
     },
   };
 }

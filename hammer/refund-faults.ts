@@ -1,23 +1,23 @@
 /** Faults for the workflows of refunds and webhook deliveries. */
 import type { WorkflowHandle } from '@temporalio/client';
 import type { ServiceFault } from './downstream.js';
-import type { Battlefield, PlannedFault } from './nemesis.js';
+import type { FaultContext, PlannedFault } from './nemesis.js';
 import { readRefunds } from './refund-operator.js';
-import { came, until } from './until.js';
+import { tryUntil, until } from './until.js';
 import { refundWorkflowOf, resetWorkflow } from './workflows.js';
 
 /** Covers the outages of a worker or a service that other lanes cause. */
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 /** The call takes effect, but its response arrives after the attempt's timeout. */
-const UNANSWERED = { fault: 'delay-after', delayMs: 3_000 } as const;
+const LATE_RESPONSE = { fault: 'delay-after', delayMs: 3_000 } as const;
 
 interface RunningRefund {
   readonly orderId: string;
   readonly refundId: string;
 }
 
-type Act = (field: Battlefield, refund: RunningRefund) => Promise<unknown>;
+type Act = (context: FaultContext, refund: RunningRefund) => Promise<unknown>;
 
 const terminate: Act = async ({ temporal }, { refundId }) =>
   (await refundWorkflowOf(temporal, refundId)).terminate('the hammer');
@@ -25,12 +25,12 @@ const terminate: Act = async ({ temporal }, { refundId }) =>
 const reset: Act = async ({ temporal, random }, { refundId }) =>
   resetWorkflow(temporal, (await refundWorkflowOf(temporal, refundId)).workflowId, random);
 
-const interruptRepair: Act = async (field, refund) => {
-  await terminate(field, refund);
-  const repair = field.temporal.workflow.getHandle(`repair-${refund.refundId}`);
+const interruptRepair: Act = async (context, refund) => {
+  await terminate(context, refund);
+  const repair = context.temporal.workflow.getHandle(`repair-${refund.refundId}`);
   const exists = (): Promise<boolean> => repair.describe().then(Boolean, () => false);
-  await until(exists, PATIENCE_MS, `${repair.workflowId} has started`, 200);
-  await interrupt(field, repair);
+  await until(exists, TIMEOUT_MS, `${repair.workflowId} has started`, 200);
+  await interrupt(context, repair);
 };
 
 const untilStuck: Act = ({ product }, { orderId }) => {
@@ -38,16 +38,16 @@ const untilStuck: Act = ({ product }, { orderId }) => {
     const [refund] = (await readRefunds(product, `/orders/${orderId}/refunds`)) ?? [];
     return refund?.needsAttention === true;
   };
-  return until(isStuck, PATIENCE_MS, `the refund of ${orderId} needs an operator`, 200);
+  return until(isStuck, TIMEOUT_MS, `the refund of ${orderId} needs an operator`, 200);
 };
 
 /** By lane. */
 export const REFUND_FAULTS = {
   payment: [
-    duringRefund('reset:mid-refund', { ...UNANSWERED, operation: 'refund' }, reset),
+    duringRefund('reset:mid-refund', { ...LATE_RESPONSE, operation: 'refund' }, reset),
     duringRefund(
       'interrupt:refund-repair',
-      { ...UNANSWERED, operation: 'refund' },
+      { ...LATE_RESPONSE, operation: 'refund' },
       interruptRepair,
     ),
     duringRefund(
@@ -63,13 +63,13 @@ export const REFUND_FAULTS = {
     onNewestRun('reset:ended-refund', 'refundOrder', 'Completed', ({ temporal, random }, run) =>
       resetWorkflow(temporal, run.workflowId, random),
     ),
-    onNewestRun('terminate:webhook', 'deliverWebhook', 'Running', (_field, run) =>
+    onNewestRun('terminate:webhook', 'deliverWebhook', 'Running', (_context, run) =>
       run.terminate('the hammer'),
     ),
   ],
 };
 
-function interrupt({ temporal, random }: Battlefield, run: WorkflowHandle): Promise<unknown> {
+function interrupt({ temporal, random }: FaultContext, run: WorkflowHandle): Promise<unknown> {
   return random.pick<() => Promise<unknown>>([
     () => run.terminate('the hammer'),
     () => run.cancel(),
@@ -81,8 +81,8 @@ function interrupt({ temporal, random }: Battlefield, run: WorkflowHandle): Prom
 function duringRefund(name: string, fault: ServiceFault, act: Act): PlannedFault {
   return {
     name,
-    cause: async (field) => {
-      const { orders, refunds } = field.clients;
+    cause: async (context) => {
+      const { orders, refunds } = context.clients;
       const order = orders.findLast(
         ({ planned, final, orderIds }) =>
           final?.status === 201 &&
@@ -93,8 +93,8 @@ function duringRefund(name: string, fault: ServiceFault, act: Act): PlannedFault
       const [orderId] = order?.orderIds ?? [];
       if (order === undefined || orderId === undefined) return;
       const restock = fault.operation === 'release';
-      const desk = restock ? field.inventory : field.payment;
-      if (!(await desk.set([{ ...fault, orderId }]))) return;
+      const control = restock ? context.inventory : context.payment;
+      if (!(await control.set([{ ...fault, orderId }]))) return;
       // A provider would reject a second full refund, and so hide it. A second third goes through.
       const amount = Math.ceil(order.planned.body.amount / 3);
       const key = refunds.newKey(
@@ -104,16 +104,16 @@ function duringRefund(name: string, fault: ServiceFault, act: Act): PlannedFault
       );
       const isCalled = async (): Promise<boolean> => {
         if (key.refundId === undefined) await refunds.request(key, 'respond-async');
-        const calls = await desk.calls();
+        const calls = await control.calls();
         return calls.some((call) => call.orderId === orderId && call.operation === fault.operation);
       };
       try {
-        if (!(await came(isCalled, PATIENCE_MS, 200)) || key.refundId === undefined) return;
-        await field.strike();
-        await act(field, { orderId, refundId: key.refundId });
+        if (!(await tryUntil(isCalled, TIMEOUT_MS, 200)) || key.refundId === undefined) return;
+        await context.markStart();
+        await act(context, { orderId, refundId: key.refundId });
       } finally {
-        await desk.set([]);
-        await desk.release();
+        await control.set([]);
+        await control.release();
       }
     },
   };
@@ -123,18 +123,18 @@ function onNewestRun(
   name: string,
   type: string,
   status: string,
-  act: (field: Battlefield, run: WorkflowHandle) => Promise<unknown>,
+  act: (context: FaultContext, run: WorkflowHandle) => Promise<unknown>,
 ): PlannedFault {
   const query = `WorkflowType = '${type}' and ExecutionStatus = '${status}'`;
   return {
     name,
-    cause: async (field) => {
-      const { workflow } = field.temporal;
+    cause: async (context) => {
+      const { workflow } = context.temporal;
       // Visibility lags, so a run may have closed since. Then the next one is tried.
       const hasActed = async (): Promise<boolean> => {
         for await (const { workflowId } of workflow.list({ query, pageSize: 20 })) {
           if (
-            await act(field, workflow.getHandle(workflowId)).then(
+            await act(context, workflow.getHandle(workflowId)).then(
               () => true,
               () => false,
             )
@@ -143,7 +143,7 @@ function onNewestRun(
         }
         return false;
       };
-      if (await came(hasActed, PATIENCE_MS, 500)) await field.strike();
+      if (await tryUntil(hasActed, TIMEOUT_MS, 500)) await context.markStart();
     },
   };
 }

@@ -11,9 +11,9 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { check } from './check.js';
 import { createClients } from './clients.js';
 import type { Clients } from './clients.js';
-import { collectBooks } from './collect.js';
-import { missingSights } from './coverage.js';
-import { AS_WORKER, createFaultDesk } from './downstream.js';
+import { collectFinalState } from './collect.js';
+import { missingCoverage } from './coverage.js';
+import { AS_WORKER, createFaultControl } from './downstream.js';
 import { keepEvidence } from './evidence.js';
 import { ask } from './http.js';
 import { openJournal } from './journal.js';
@@ -27,7 +27,7 @@ import { openReceiver } from './receiver.js';
 import { heal, recover, recoverRefunds, replayAll } from './recovery.js';
 import { replayFailures } from './replay.js';
 import { startStripe } from './stripe.js';
-import { came } from './until.js';
+import { tryUntil } from './until.js';
 import type { Violation } from './violation.js';
 import { closeAll, WORKFLOW_TYPES } from './workflows.js';
 
@@ -89,7 +89,7 @@ const { seed, minutes, orders: leastOrders = 0, rate: ordersPerSecond, provider 
 const WARM_UP_MS = 4_000;
 
 /** The longest pause between the faults of a lane. It is short if all must fit into a minute. */
-const CALM_MS = minutes >= 5 ? 6_000 : 300;
+const MAX_PAUSE_MS = minutes >= 5 ? 6_000 : 300;
 
 /** Extra planned orders, because a slow machine needs longer to run every fault once. */
 const SPARE_MINUTES = 9;
@@ -158,10 +158,17 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
   const plan = planOrders(seed, count, ordersPerSecond, product.stripe !== undefined);
   const clients = createClients(product, recorder, plan, seed);
   const receiver = await openReceiver(product, recorder, seed);
-  const payment = createFaultDesk(product.payment);
-  const inventory = createFaultDesk(product.inventory);
-  const field = { product, payment, inventory, temporal, clients };
-  const nemesis = createNemesis(seed, field, recorder, CALM_MS, new RegExp(values.faults), say);
+  const payment = createFaultControl(product.payment);
+  const inventory = createFaultControl(product.inventory);
+  const context = { product, payment, inventory, temporal, clients };
+  const nemesis = createNemesis(
+    seed,
+    context,
+    recorder,
+    MAX_PAUSE_MS,
+    new RegExp(values.faults),
+    say,
+  );
   const operator = createOperator(product, clients, seed);
   await stockUp(product, Math.max(leastOrders, minutes * 60 * ordersPerSecond));
   product.stripe?.sendEventsTo(product.apis, clients.sendRecorded);
@@ -170,7 +177,7 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
     recorder.record({ type: 'phase', name });
     say(`${name}: ${detail}`);
   };
-  const progress = setInterval(() => say(standOf(clients, nemesis.count())), 10_000);
+  const progress = setInterval(() => say(progressOf(clients, nemesis.count())), 10_000);
   const watching = new AbortController();
   const watched = operator.watch(watching.signal);
   try {
@@ -180,20 +187,20 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
     await sleep(WARM_UP_MS);
     phase('faults', 'all faults, several at a time');
     // Avoid AbortSignal.timeout: inside AbortSignal.any, Node 20 may collect it before it fires.
-    const raging = new AbortController();
+    const injecting = new AbortController();
     const loading = new AbortController();
     interrupted.signal.addEventListener('abort', () =>
-      [raging, loading].forEach((one) => one.abort()),
+      [injecting, loading].forEach((one) => one.abort()),
     );
     const hasEnough = (): boolean =>
       clients.orders.filter((order) => order.begun).length >= leastOrders;
     setTimeout(() => {
-      raging.abort();
-      void came(hasEnough, Infinity, 500).then(() => loading.abort());
+      injecting.abort();
+      void tryUntil(hasEnough, Infinity, 500).then(() => loading.abort());
     }, minutes * 60_000);
     product.stripe?.startFaults();
     await Promise.race([
-      nemesis.rage(raging.signal, loading.signal),
+      nemesis.run(injecting.signal, loading.signal),
       once(interrupted.signal, 'abort'),
     ]);
     ordering.abort();
@@ -209,7 +216,7 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
     await recoverRefunds(product, recorder, clients);
     phase('replay', 'every key is sent again');
     await replayAll(clients);
-    await receiver.untilTold(clients);
+    await receiver.untilDelivered(clients);
     await closeAll(temporal, recorder, say);
   } finally {
     clearInterval(progress);
@@ -220,7 +227,7 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
   phase('check', 'orders, refunds, ledgers, stock');
   await payment.calls();
   await inventory.calls();
-  await collectBooks(product, clients, recorder);
+  await collectFinalState(product, clients, recorder);
   phase('histories', 'every workflow run is replayed');
   const bundle = join(values.product, 'dist/workflow-bundle.js');
   const replayed = new Set<string>();
@@ -231,9 +238,9 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
   return {
     violations: check(recorder.entries),
     missing: [
-      ...missingSights(recorder.entries, clients.orders, calls),
+      ...missingCoverage(recorder.entries, clients.orders, calls),
       ...WORKFLOW_TYPES.filter((type) => !replayed.has(type)).map((type) => `a ${type} to replay`),
-      ...(product.stripe?.missingSights() ?? []),
+      ...(product.stripe?.missingCoverage() ?? []),
     ],
     counts: {
       keys: clients.orders.filter(({ begun: isBegun }) => isBegun).length,
@@ -257,7 +264,7 @@ async function stockUp(product: Product, orders: number): Promise<void> {
   if (stock === undefined) throw new Error('the stock could not be set');
 }
 
-function standOf(clients: Clients, faults: number): string {
+function progressOf(clients: Clients, faults: number): string {
   const started = clients.orders.filter((order) => order.begun);
   const confirmed = started.filter(({ final }) => final?.status === 201).length;
   const ended = started.filter(({ final }) => final !== undefined).length;

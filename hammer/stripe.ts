@@ -115,7 +115,7 @@ export async function startStripe(seed: string) {
 
     ledger: () => ledgerOf(records()),
     openPayments: () => openPaymentsOf(records()),
-    missingSights: (): string[] => [
+    missingCoverage: (): string[] => [
       ...FAULTS.filter((kind) => !fake.requests.some(({ fault }) => fault === kind)).map(
         (kind) => `Stripe's fault ${kind}`,
       ),

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Thrown if a condition is not met in time. */
-class WaitedInVain extends Error {}
+class WaitTimeoutError extends Error {}
 
 /**
  * Waits for a condition.
@@ -11,29 +11,29 @@ class WaitedInVain extends Error {}
  */
 export async function until(
   condition: () => Promise<boolean> | boolean,
-  patienceMs: number,
+  timeoutMs: number,
   what: string,
   everyMs = 50,
 ): Promise<void> {
-  const deadline = Date.now() + patienceMs;
+  const deadline = Date.now() + timeoutMs;
   while (!(await condition())) {
     if (Date.now() > deadline)
-      throw new WaitedInVain(`Timed out after ${patienceMs} ms waiting until ${what}.`);
+      throw new WaitTimeoutError(`Timed out after ${timeoutMs} ms waiting until ${what}.`);
     await sleep(everyMs);
   }
 }
 
 /** Like `until`, but returns false on timeout. */
-export async function came(
+export async function tryUntil(
   condition: () => Promise<boolean> | boolean,
-  patienceMs: number,
+  timeoutMs: number,
   everyMs = 50,
 ): Promise<boolean> {
   try {
-    await until(condition, patienceMs, '', everyMs);
+    await until(condition, timeoutMs, '', everyMs);
     return true;
   } catch (error) {
-    if (error instanceof WaitedInVain) return false;
+    if (error instanceof WaitTimeoutError) return false;
     throw error;
   }
 }

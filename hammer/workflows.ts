@@ -3,27 +3,27 @@ import type { Client, WorkflowHandle } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
 import type { Recorder } from './journal.js';
 import type { Random } from './random.js';
-import { came, until } from './until.js';
+import { tryUntil, until } from './until.js';
 
 /** `EVENT_TYPE_WORKFLOW_TASK_COMPLETED` in Temporal's API. */
 const WORKFLOW_TASK_COMPLETED = 7;
 
 /** How long to wait for the first task of a workflow to complete. */
-const TASK_PATIENCE_MS = 10_000;
+const TASK_TIMEOUT_MS = 10_000;
 
 /**
  * How long to wait for visibility to list a new workflow. The local server writes it every second.
  */
-const LIST_PATIENCE_MS = 3_000;
+const LIST_TIMEOUT_MS = 3_000;
 
 /** The search for a refund begins as soon as it starts, and visibility lags more under load. */
-const REFUND_LIST_PATIENCE_MS = 8_000;
+const REFUND_LIST_TIMEOUT_MS = 8_000;
 
 /**
  * How long to wait for the remaining runs. An interrupted run must wait out its timeouts and
  * backoffs.
  */
-const CLOSE_PATIENCE_MS = 180_000;
+const CLOSE_TIMEOUT_MS = 180_000;
 
 export const WORKFLOW_TYPES = [
   'placeOrder',
@@ -49,7 +49,7 @@ export async function resetWorkflow(
     tasks = (events ?? []).filter(({ eventType }) => Number(eventType) === WORKFLOW_TASK_COMPLETED);
     return tasks.length > 0;
   };
-  await until(hasTask, TASK_PATIENCE_MS, `${workflowId} has a task to reset to`);
+  await until(hasTask, TASK_TIMEOUT_MS, `${workflowId} has a task to reset to`);
   await client.workflowService.resetWorkflowExecution({
     namespace: client.options.namespace,
     workflowExecution: { workflowId },
@@ -67,7 +67,7 @@ export async function workflowOf(client: Client, orderId: string): Promise<Workf
     for await (const run of client.workflow.list({ query })) ({ workflowId } = run);
     return workflowId !== '';
   };
-  await until(isListed, LIST_PATIENCE_MS, `${orderId} is listed`, 200);
+  await until(isListed, LIST_TIMEOUT_MS, `${orderId} is listed`, 200);
   return client.workflow.getHandle(workflowId);
 }
 
@@ -81,7 +81,7 @@ export async function refundWorkflowOf(client: Client, refundId: string): Promis
     }
     return workflowId !== '';
   };
-  await until(isListed, REFUND_LIST_PATIENCE_MS, `${refundId} is listed`, 200);
+  await until(isListed, REFUND_LIST_TIMEOUT_MS, `${refundId} is listed`, 200);
   return client.workflow.getHandle(workflowId);
 }
 
@@ -110,7 +110,7 @@ export async function closeAll(
 ): Promise<void> {
   const query = `ExecutionStatus = 'Running' and WorkflowType in ('${WORKFLOW_TYPES.join("', '")}')`;
   const isNoneOpen = async (): Promise<boolean> => (await client.workflow.count(query)).count === 0;
-  if (await came(isNoneOpen, CLOSE_PATIENCE_MS, 500)) return;
+  if (await tryUntil(isNoneOpen, CLOSE_TIMEOUT_MS, 500)) return;
   for await (const { workflowId, memo } of client.workflow.list({ query })) {
     const { raw } = await client.workflow.getHandle(workflowId).describe();
     const pending = JSON.stringify([raw.pendingWorkflowTask, raw.pendingActivities]);

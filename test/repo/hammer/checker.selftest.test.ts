@@ -87,7 +87,7 @@ const PLANTED: Readonly<Record<string, readonly [readonly Invariant[], (run: Run
 };
 
 /** Violations that only the responses show, not the ledgers. */
-const PLANTED_ANSWERS: Readonly<Record<string, readonly [Invariant, (run: Run) => void]>> = {
+const PLANTED_RESPONSES: Readonly<Record<string, readonly [Invariant, (run: Run) => void]>> = {
   'a response that changes by a byte': ['I11', (run) => place(run, 1, `${confirmed(1)} `)],
   'a second order for one key': ['I1', (run) => place(run, 1, confirmed(2))],
   'two bodies accepted for one key': [
@@ -135,7 +135,7 @@ describe('checker.selftest: orders', () => {
     });
   }
 
-  for (const [what, [invariant, plant]] of Object.entries(PLANTED_ANSWERS)) {
+  for (const [what, [invariant, plant]] of Object.entries(PLANTED_RESPONSES)) {
     it(`catches ${what}`, () => {
       const run = cleanRun();
       plant(run);

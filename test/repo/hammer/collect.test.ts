@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { devNull } from 'node:os';
 import type { Clients } from '../../../hammer/clients.js';
-import { collectBooks } from '../../../hammer/collect.js';
+import { collectFinalState } from '../../../hammer/collect.js';
 import { openJournal } from '../../../hammer/journal.js';
 import type { Journal } from '../../../hammer/journal.js';
 import { SKUS } from '../../../hammer/plan.js';
@@ -12,7 +12,7 @@ import type { Product } from '../../../hammer/product.js';
 describe('the ledgers that the hammer collects', () => {
   it('include the stock of every SKU, even if a service fails at first', async () => {
     const asked = new Set<string>();
-    const entries = await booksOf((url) => {
+    const entries = await collectFrom((url) => {
       if (asked.has(url)) return url.startsWith('/stock') ? '{}' : '[]';
       asked.add(url);
       return undefined;
@@ -26,16 +26,16 @@ describe('the ledgers that the hammer collects', () => {
     const full = JSON.stringify(Array.from({ length: 100_000 }, () => 0));
 
     await assert.rejects(
-      booksOf(() => full),
+      collectFrom(() => full),
       /ledger may have more/,
     );
   });
 });
 
 /** Collects from a fake service, which returns 503 if the callback returns undefined. */
-async function booksOf(answer: (url: string) => string | undefined): Promise<Journal> {
+async function collectFrom(respond: (url: string) => string | undefined): Promise<Journal> {
   const service = createServer(({ url = '' }, response) => {
-    const body = answer(url);
+    const body = respond(url);
     response.statusCode = body === undefined ? 503 : 200;
     response.end(body);
   });
@@ -44,7 +44,7 @@ async function booksOf(answer: (url: string) => string | undefined): Promise<Jou
   const product = { payment: url, inventory: url } as Product;
   const journal = openJournal(devNull);
   try {
-    await collectBooks(product, { orders: [] } as unknown as Clients, journal);
+    await collectFinalState(product, { orders: [] } as unknown as Clients, journal);
     return journal.entries;
   } finally {
     service.closeAllConnections();

@@ -1,27 +1,29 @@
 import assert from 'node:assert/strict';
 import { devNull } from 'node:os';
 import type { Clients } from '../../../hammer/clients.js';
-import { missingSights } from '../../../hammer/coverage.js';
+import { missingCoverage } from '../../../hammer/coverage.js';
 import { openJournal } from '../../../hammer/journal.js';
 import { createNemesis } from '../../../hammer/nemesis.js';
-import type { Battlefield } from '../../../hammer/nemesis.js';
+import type { FaultContext } from '../../../hammer/nemesis.js';
 import type { Product } from '../../../hammer/product.js';
 
 describe('a hammer fault', () => {
   it('that fails does not count, and runs again', async () => {
     const journal = openJournal(devNull);
     const isMissing = (): boolean =>
-      missingSights(journal.entries, [], []).some((what) => what.startsWith('the fault kill:api '));
+      missingCoverage(journal.entries, [], []).some((what) =>
+        what.startsWith('the fault kill:api '),
+      );
     const missing: boolean[] = [];
-    const end: Product['end'] = async (_role, _signal, strike) => {
-      await strike?.();
+    const end: Product['end'] = async (_role, _signal, markStart) => {
+      await markStart?.();
       missing.push(isMissing());
       if (missing.length === 1) throw new Error('there was no process to kill');
     };
-    const field = { product: { end }, clients: { inFlight: () => 1 } as Clients } as Battlefield;
-    const nemesis = createNemesis('seed', field, journal, 0, /^kill:api$/, () => undefined);
+    const context = { product: { end }, clients: { inFlight: () => 1 } as Clients } as FaultContext;
+    const nemesis = createNemesis('seed', context, journal, 0, /^kill:api$/, () => undefined);
 
-    await nemesis.rage(AbortSignal.abort());
+    await nemesis.run(AbortSignal.abort());
 
     assert.deepEqual([...missing, isMissing()], [true, true, false]);
     await journal.close();
