@@ -13,18 +13,21 @@ export async function checkContract(
   const end = (): void => agent.destroy();
   signal.addEventListener('abort', end);
   try {
-    const shot = anOrder();
-    const first = await post(target, agent, shot);
+    const orderRequest = anOrder();
+    const first = await post(target, agent, orderRequest);
     if (first.status !== 201) throw new Error(`the first order: ${JSON.stringify(first)}`);
-    const again = await post(target, agent, shot);
+    const again = await post(target, agent, orderRequest);
     if (again.status !== 201 || again.body !== first.body || !again.replayed) {
       throw new Error(`a repeated request: ${JSON.stringify(again)}`);
     }
-    const reused = await post(target, agent, { ...shot, body: shot.body.replace('1000', '2000') });
+    const reused = await post(target, agent, {
+      ...orderRequest,
+      body: orderRequest.body.replace('1000', '2000'),
+    });
     if (reused.status !== 409) throw new Error(`a different body: ${JSON.stringify(reused)}`);
     const soldOut = await post(target, agent, aFailingOrder());
     if (soldOut.status !== 422) throw new Error(`sold out: ${JSON.stringify(soldOut)}`);
-    ledgers.expect({ answers: [first, soldOut] });
+    ledgers.expect({ responses: [first, soldOut] });
   } finally {
     signal.removeEventListener('abort', end);
     end();

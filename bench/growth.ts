@@ -5,7 +5,7 @@
  */
 import { createHash, randomInt } from 'node:crypto';
 import pg from 'pg';
-import { anOrder, drive, inWords, percentile, ratios, speedOf, WARM_UP } from './load.js';
+import { anOrder, drive, formatSpeed, percentile, ratios, speedOf, WARM_UP } from './load.js';
 import type { Speed } from './load.js';
 import { say, signal } from './session.js';
 import { startOurs } from './systems/ours.js';
@@ -126,7 +126,7 @@ async function expired(database: pg.Client): Promise<number> {
 
 function withOurs(use: (system: Ours, database: pg.Client) => Promise<void>): Promise<void> {
   return withSystem(
-    (ground) => startOurs(ground, SETTINGS),
+    (context) => startOurs(context, SETTINGS),
     { say, signal },
     async (system) => {
       const database = new pg.Client({ connectionString: system.ordersUrl });
@@ -143,11 +143,11 @@ function withOurs(use: (system: Ours, database: pg.Client) => Promise<void>): Pr
 await withOurs(async (system, database) => {
   await drive(system, { ...WARM_UP, signal });
   const empty = await measure(system);
-  say(`empty tables: ${inWords(empty)}`);
+  say(`empty tables: ${formatSpeed(empty)}`);
 
   await fill(database, 'kept', ROWS, '1 day');
   const full = await measure(system);
-  say(`${ROWS} finished orders: ${inWords(full)}`);
+  say(`${ROWS} finished orders: ${formatSpeed(full)}`);
   say(`  to empty tables: ${ratios(full, empty)}`);
 
   await withOurs(async (few, itsDatabase) => {
@@ -159,7 +159,7 @@ await withOurs(async (system, database) => {
   const before = await expired(database);
   const purging = await measure(system);
   const after = await expired(database);
-  say(`purge of ${before - after} idempotency records meanwhile: ${inWords(purging)}`);
+  say(`purge of ${before - after} idempotency records meanwhile: ${formatSpeed(purging)}`);
   say(`  to no purge: ${ratios(purging, full)}`);
   while ((await expired(database)) > 0) signal.throwIfAborted();
   say('all expired idempotency records are purged');

@@ -1,22 +1,22 @@
 import pg from 'pg';
-import type { Answer } from './load.js';
+import type { OrderResponse } from './load.js';
 import type { System } from './systems/system.js';
 
 /** Checks both services' ledgers against the responses that the clients received. */
 export class Ledgers {
   readonly #system: System;
   readonly #confirmed = new Set<string>();
-  readonly #undone = new Set<string>();
+  readonly #compensated = new Set<string>();
 
   constructor(system: System) {
     this.#system = system;
   }
 
   /** Records the responses to new orders. Do not pass replays. */
-  expect({ answers }: { readonly answers: readonly Answer[] }): void {
-    for (const { status, body } of answers) {
+  expect({ responses }: { readonly responses: readonly OrderResponse[] }): void {
+    for (const { status, body } of responses) {
       const { orderId } = JSON.parse(body) as { orderId: string };
-      const orders = status === 201 ? this.#confirmed : this.#undone;
+      const orders = status === 201 ? this.#confirmed : this.#compensated;
       if (orders.has(orderId)) throw new Error(`two keys got the order ${orderId}`);
       orders.add(orderId);
     }
@@ -31,29 +31,29 @@ export class Ledgers {
   async check(): Promise<void> {
     const charges = await rows(this.#system.paymentUrl, CHARGES);
     const reservations = await rows(this.#system.inventoryUrl, RESERVATIONS);
-    const both = [...this.#confirmed, ...this.#undone];
+    const both = [...this.#confirmed, ...this.#compensated];
     equal(
       'charges',
       charges.map(({ id }) => id),
       both,
     );
-    equal('refunds', undone(charges), [...this.#undone]);
+    equal('refunds', compensated(charges), [...this.#compensated]);
     equal(
       'reservations',
       reservations.map(({ id }) => id),
       [...this.#confirmed],
     );
-    equal('releases', undone(reservations), []);
+    equal('releases', compensated(reservations), []);
   }
 }
 
 interface Line {
   readonly id: string;
-  readonly undone: boolean;
+  readonly compensated: boolean;
 }
 
-const undone = (lines: readonly Line[]): string[] =>
-  lines.filter((line) => line.undone).map(({ id }) => id);
+const compensated = (lines: readonly Line[]): string[] =>
+  lines.filter((line) => line.compensated).map(({ id }) => id);
 
 function equal(what: string, found: readonly string[], expected: readonly string[]): void {
   const [have, want] = [found.toSorted(), expected.toSorted()];
@@ -74,9 +74,9 @@ async function rows(connectionString: string, sql: string): Promise<readonly Lin
 }
 
 const CHARGES = `
-  select c.order_id as id, r.charge_key is not null as undone
+  select c.order_id as id, r.charge_key is not null as compensated
   from charges c left join refunds r using (charge_key) where c.kind = 'charge'`;
 
 const RESERVATIONS = `
-  select c.order_id as id, r.reservation_key is not null as undone
+  select c.order_id as id, r.reservation_key is not null as compensated
   from reservations c left join releases r using (reservation_key) where c.kind = 'reservation'`;

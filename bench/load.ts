@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** One request of a scenario, and its expected status. */
-export interface Shot {
+export interface OrderRequest {
   readonly key: string;
   readonly body: string;
   readonly status: number;
@@ -16,19 +16,19 @@ export interface Target {
   readonly token: string;
 }
 
-export interface Answer {
+export interface OrderResponse {
   readonly status: number;
   readonly replayed: boolean;
   readonly body: string;
 }
 
-export interface Driven {
+export interface LoadResult {
   readonly seconds: number;
   /** The latency of each response, in order of arrival. */
   readonly milliseconds: readonly number[];
-  readonly answers: readonly Answer[];
+  readonly responses: readonly OrderResponse[];
   /** The request of each response. */
-  readonly shots: readonly Shot[];
+  readonly orderRequests: readonly OrderRequest[];
   /** How many requests got a 202 before their final response. */
   readonly accepted: number;
 }
@@ -39,7 +39,7 @@ export interface LoadOptions {
   readonly seconds: number;
   /** Stops early after this many requests. */
   readonly maxRequests?: number;
-  readonly next: () => Shot;
+  readonly next: () => OrderRequest;
   readonly signal: AbortSignal;
 }
 
@@ -56,9 +56,13 @@ const PENDING = JSON.stringify({
   paymentMethod: 'pm_requires_action',
 });
 
-export const anOrder = (): Shot => ({ key: randomUUID(), body: ORDER, status: 201 });
-export const aFailingOrder = (): Shot => ({ key: randomUUID(), body: SOLD_OUT, status: 422 });
-export const aPendingOrder = (): Shot => ({
+export const anOrder = (): OrderRequest => ({ key: randomUUID(), body: ORDER, status: 201 });
+export const aFailingOrder = (): OrderRequest => ({
+  key: randomUUID(),
+  body: SOLD_OUT,
+  status: 422,
+});
+export const aPendingOrder = (): OrderRequest => ({
   key: randomUUID(),
   body: PENDING,
   status: 202,
@@ -70,16 +74,16 @@ export interface Pace {
   /** The clients start one by one over this time. */
   readonly staggerMs?: number;
   /** Called before each request. */
-  readonly goesOn: () => boolean;
+  readonly shouldContinue: () => boolean;
   readonly onResponse?: (client: number, milliseconds: number) => void;
 }
 
 /** Keeps requests in flight for a fixed time or number. Ramp-up and drain are part of the result. */
-export function drive(target: Target, options: LoadOptions): Promise<Driven> {
+export function drive(target: Target, options: LoadOptions): Promise<LoadResult> {
   let left = options.maxRequests ?? Infinity;
   let until: number | undefined;
   return runClients(target, options, {
-    goesOn: () => {
+    shouldContinue: () => {
       until ??= performance.now() + options.seconds * 1_000;
       left -= 1;
       return left >= 0 && performance.now() < until;
@@ -95,12 +99,12 @@ export function drive(target: Target, options: LoadOptions): Promise<Driven> {
 export async function runClients(
   target: Target,
   { inFlight, next, signal }: Pick<LoadOptions, 'inFlight' | 'next' | 'signal'>,
-  { staggerMs = 0, goesOn, onResponse }: Pace,
-): Promise<Driven> {
+  { staggerMs = 0, shouldContinue, onResponse }: Pace,
+): Promise<LoadResult> {
   const agent = new Agent({ keepAlive: true, maxSockets: inFlight });
   const milliseconds: number[] = [];
-  const answers: Answer[] = [];
-  const shots: Shot[] = [];
+  const responses: OrderResponse[] = [];
+  const orderRequests: OrderRequest[] = [];
   let accepted = 0;
   let isOver = false;
   const end = (): void => {
@@ -109,23 +113,26 @@ export async function runClients(
   };
   const client = async (index: number): Promise<void> => {
     if (staggerMs > 0) await sleep((staggerMs * index) / inFlight);
-    while (!isOver && goesOn()) {
-      const shot = next();
+    while (!isOver && shouldContinue()) {
+      const orderRequest = next();
       const sentAt = performance.now();
-      let answer = await post(target, agent, shot);
-      if (answer.status === 202) {
+      let response = await post(target, agent, orderRequest);
+      if (response.status === 202) {
         // The order is still running: it counts when it ends, with its whole time.
-        const { replayed } = answer;
+        const { replayed } = response;
         accepted += 1;
-        while (answer.status === 202) answer = { ...(await post(target, agent, shot)), replayed };
+        while (response.status === 202)
+          response = { ...(await post(target, agent, orderRequest)), replayed };
       }
       const elapsed = performance.now() - sentAt;
-      if (answer.status !== shot.status) {
-        throw new Error(`returned ${answer.status} instead of ${shot.status}: ${answer.body}`);
+      if (response.status !== orderRequest.status) {
+        throw new Error(
+          `returned ${response.status} instead of ${orderRequest.status}: ${response.body}`,
+        );
       }
       milliseconds.push(elapsed);
-      answers.push(answer);
-      shots.push(shot);
+      responses.push(response);
+      orderRequests.push(orderRequest);
       onResponse?.(index, elapsed);
     }
   };
@@ -136,7 +143,13 @@ export async function runClients(
     const begun = performance.now();
     await Promise.all(Array.from({ length: inFlight }, (_, index) => client(index)));
     signal.throwIfAborted();
-    return { seconds: (performance.now() - begun) / 1_000, milliseconds, answers, shots, accepted };
+    return {
+      seconds: (performance.now() - begun) / 1_000,
+      milliseconds,
+      responses,
+      orderRequests,
+      accepted,
+    };
   } catch (error) {
     signal.throwIfAborted();
     throw error;
@@ -163,7 +176,11 @@ async function openConnections({ url }: Target, agent: Agent, count: number): Pr
 }
 
 /** Uses Node's own client, which takes the least CPU away from the system under test. */
-export function post({ url, token }: Target, agent: Agent, shot: Shot): Promise<Answer> {
+export function post(
+  { url, token }: Target,
+  agent: Agent,
+  orderRequest: OrderRequest,
+): Promise<OrderResponse> {
   return new Promise((resolve, reject) => {
     const sending = request(
       `${url}/orders`,
@@ -173,10 +190,10 @@ export function post({ url, token }: Target, agent: Agent, shot: Shot): Promise<
         headers: {
           authorization: `Bearer ${token}`,
           'content-type': 'application/json',
-          'content-length': Buffer.byteLength(shot.body),
-          'idempotency-key': shot.key,
+          'content-length': Buffer.byteLength(orderRequest.body),
+          'idempotency-key': orderRequest.key,
           // Otherwise Order Saga returns 202 after ten seconds, while the peers wait indefinitely.
-          prefer: `wait=${shot.waitSeconds ?? 60}`,
+          prefer: `wait=${orderRequest.waitSeconds ?? 60}`,
         },
       },
       (response) => {
@@ -194,7 +211,7 @@ export function post({ url, token }: Target, agent: Agent, shot: Shot): Promise<
       },
     );
     sending.on('error', reject);
-    sending.end(shot.body);
+    sending.end(orderRequest.body);
   });
 }
 
@@ -214,13 +231,13 @@ export interface Speed {
 export const speedOf = ({
   milliseconds,
   seconds,
-}: Pick<Driven, 'milliseconds' | 'seconds'>): Speed => ({
+}: Pick<LoadResult, 'milliseconds' | 'seconds'>): Speed => ({
   p50Ms: percentile(milliseconds, 0.5),
   p99Ms: percentile(milliseconds, 0.99),
   perSecond: milliseconds.length / seconds,
 });
 
-export const inWords = ({ p50Ms, p99Ms, perSecond }: Speed): string =>
+export const formatSpeed = ({ p50Ms, p99Ms, perSecond }: Speed): string =>
   `p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, ${perSecond.toFixed(1)}/s`;
 
 /** Formats each figure of `one` divided by the same figure of `other`. */

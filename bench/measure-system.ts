@@ -44,8 +44,8 @@ export async function measureSystem(contender: Contender, run: SystemRun): Promi
         progress.hasStarted = true;
         for (const phase of [...left]) {
           const options = { seconds: run.seconds, finished, signal: limited(run, run.seconds) };
-          const { measure, driven } = await measurePhase(system, phase, options);
-          if (phase.scenario === 'order') ledgers.expect(driven);
+          const { measure, load } = await measurePhase(system, phase, options);
+          if (phase.scenario === 'order') ledgers.expect(load);
           await ledgers.check();
           await run.onMeasure(phase, measure);
           left.shift();

@@ -81,7 +81,7 @@ function withCheckout(
 ): Promise<void> {
   say(`starting and warming up ${checkout} …`);
   return withSystem(
-    (ground) => startOurs(ground, settings, checkout),
+    (context) => startOurs(context, settings, checkout),
     { say, signal },
     async (system) => {
       const finished = await drive(system, { ...WARM_UP, seconds: options.warmUp, signal });

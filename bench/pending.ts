@@ -33,7 +33,7 @@ const { counts, seconds } = new Command('npm run bench:pending --')
   .opts<{ readonly counts: readonly number[]; readonly seconds: number }>();
 
 await withSystem(
-  (ground) => startOurs(ground, SETTINGS),
+  (context) => startOurs(context, SETTINGS),
   { say, signal },
   async (system) => {
     const database = new pg.Client({ connectionString: system.ordersUrl });
@@ -68,15 +68,15 @@ async function place(system: Ours, count: number): Promise<void> {
       signal.throwIfAborted();
       left -= 1;
       if (left > 0 && left % 1_000 === 0) say(`  ${left} left to place`);
-      const shot = aPendingOrder();
+      const orderRequest = aPendingOrder();
       const deadline = Date.now() + STALL_MS;
-      let answer = await post(system, agent, shot);
-      while (answer.status === 503 && Date.now() < deadline) {
+      let response = await post(system, agent, orderRequest);
+      while (response.status === 503 && Date.now() < deadline) {
         await sleep(RETRY_MS, undefined, { signal });
-        answer = await post(system, agent, shot);
+        response = await post(system, agent, orderRequest);
       }
-      if (answer.status !== shot.status)
-        throw new Error(`returned ${answer.status}: ${answer.body}`);
+      if (response.status !== orderRequest.status)
+        throw new Error(`returned ${response.status}: ${response.body}`);
     }
   };
   try {

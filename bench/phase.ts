@@ -2,8 +2,8 @@ import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { actionsPer, readActions } from './actions.js';
 import type { Actions } from './actions.js';
-import { anOrder, inWords, runClients } from './load.js';
-import type { Driven, Shot, Speed } from './load.js';
+import { anOrder, formatSpeed, runClients } from './load.js';
+import type { LoadResult, OrderRequest, Speed } from './load.js';
 import { callsSince, setDelay } from './services.js';
 import { SteadyWindow } from './steady-window.js';
 import { PARTS } from './systems/system.js';
@@ -41,7 +41,7 @@ export interface PhaseOptions {
   /** The minimum length of the steady state. */
   readonly seconds: number;
   /** Finished orders, which a replay phase repeats. */
-  readonly finished: Driven;
+  readonly finished: LoadResult;
   readonly signal: AbortSignal;
 }
 
@@ -57,26 +57,26 @@ export async function measurePhase(
   system: System,
   { scenario, delayMs, inFlight }: Phase,
   { seconds, finished, signal }: PhaseOptions,
-): Promise<{ readonly measure: Measure; readonly driven: Driven }> {
+): Promise<{ readonly measure: Measure; readonly load: LoadResult }> {
   const { services, temporalMetricsUrl: metricsUrl } = system;
   await setDelay(services, delayMs);
   const actionsBefore = metricsUrl === undefined ? {} : await readActions(metricsUrl);
   const before = await snapshot(system);
   const window = new SteadyWindow(inFlight, seconds);
-  const next = scenario === 'order' ? anOrder : inTurn(finished.shots);
-  const driven = await runClients(
+  const next = scenario === 'order' ? anOrder : inTurn(finished.orderRequests);
+  const load = await runClients(
     system,
     { inFlight, next, signal },
     {
       staggerMs: delayMs,
-      goesOn: () => !window.isClosed,
+      shouldContinue: () => !window.isClosed,
       onResponse: (client, milliseconds) => window.record(client, milliseconds, performance.now()),
     },
   );
   await settle(system);
   const after = await snapshot(system);
-  if (scenario === 'replay') checkReplays(driven, finished);
-  const requests = driven.answers.length;
+  if (scenario === 'replay') checkReplays(load, finished);
+  const requests = load.responses.length;
   const actionsByType =
     metricsUrl === undefined
       ? undefined
@@ -86,7 +86,7 @@ export async function measurePhase(
     ...window.speed(),
     requests,
     samples: window.samples,
-    accepted: driven.accepted,
+    accepted: load.accepted,
     calls: (await callsSince(services, before.at)) / requests,
     ...(actionsByType && {
       actions: Object.values(actionsByType).reduce((sum, count) => sum + count, 0),
@@ -106,7 +106,7 @@ export async function measurePhase(
     }),
     memoryMb: after.memoryMb,
   };
-  return { measure, driven };
+  return { measure, load };
 }
 
 export const nameOf = ({ scenario, delayMs, inFlight }: Phase): string =>
@@ -115,7 +115,7 @@ export const nameOf = ({ scenario, delayMs, inFlight }: Phase): string =>
 export function summaryOf(measure: Measure): string {
   const { calls, actions, cpuMs, writtenKb, memoryMb, accepted } = measure;
   return [
-    inWords(measure),
+    formatSpeed(measure),
     `${calls.toFixed(2)} calls`,
     ...(actions === undefined ? [] : [`${actions.toFixed(2)} actions`]),
     `${cpuMs.toFixed(1)} ms CPU`,
@@ -146,17 +146,17 @@ async function snapshot(system: System) {
 }
 
 /** Cycles through the keys, because clients that repeat a single key would contend for its row. */
-function inTurn(shots: readonly Shot[]): () => Shot {
+function inTurn(orderRequests: readonly OrderRequest[]): () => OrderRequest {
   let turn = 0;
-  return () => shots[(turn += 1) % shots.length] ?? anOrder();
+  return () => orderRequests[(turn += 1) % orderRequests.length] ?? anOrder();
 }
 
-function checkReplays({ answers, shots }: Driven, finished: Driven): void {
+function checkReplays({ responses, orderRequests }: LoadResult, finished: LoadResult): void {
   const first = new Map(
-    finished.shots.map(({ key }, index) => [key, finished.answers[index]?.body]),
+    finished.orderRequests.map(({ key }, index) => [key, finished.responses[index]?.body]),
   );
-  answers.forEach(({ body, replayed }, index) => {
-    if (body !== first.get(shots[index]?.key ?? ''))
+  responses.forEach(({ body, replayed }, index) => {
+    if (body !== first.get(orderRequests[index]?.key ?? ''))
       throw new Error('a replay has a different body');
     if (!replayed) throw new Error('a replay is not marked as one');
   });

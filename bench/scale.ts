@@ -5,13 +5,13 @@
  */
 import { availableParallelism } from 'node:os';
 import { freePort } from '../src/platform/http/free-port.js';
-import { anOrder, drive, inWords, ratios, speedOf } from './load.js';
+import { anOrder, drive, formatSpeed, ratios, speedOf } from './load.js';
 import type { Speed, Target } from './load.js';
 import { say, signal } from './session.js';
 import { startOurs } from './systems/ours.js';
 import type { Ours } from './systems/ours.js';
 import { plainEnvironment, startProcess, TOKEN, withSystem } from './systems/system.js';
-import type { Ground } from './systems/system.js';
+import type { SystemContext } from './systems/system.js';
 import { usageOf } from './usage.js';
 
 const MOST_PROCESSES = 3;
@@ -24,17 +24,17 @@ const WARM_UP_SECONDS = 15;
 
 /** Starts a process that joins a running stack, like `npm run start:app`. */
 async function startApp(
-  ground: Ground,
+  context: SystemContext,
   stack: Ours,
   name: string,
 ): Promise<Target & { readonly pid: number }> {
   const url = (port: number): string => `http://127.0.0.1:${port}`;
   const [port, workerPort] = [await freePort(), await freePort()];
-  const { pid } = await startProcess(ground, {
+  const { pid } = await startProcess(context, {
     name,
     args: ['dist/app.js'],
     env: {
-      ...plainEnvironment(ground.folder),
+      ...plainEnvironment(context.folder),
       ...stack.env,
       PORT: String(port),
       WORKER_PORT: String(workerPort),
@@ -47,28 +47,30 @@ async function startApp(
 /** Spreads the same total load over all processes. */
 async function driveAll(targets: readonly Target[], seconds: number) {
   const each = { inFlight: IN_FLIGHT / targets.length, seconds, next: anOrder, signal };
-  const driven = await Promise.all(targets.map((target) => drive(target, each)));
+  const load = await Promise.all(targets.map((target) => drive(target, each)));
   return {
-    seconds: Math.max(...driven.map((one) => one.seconds)),
-    milliseconds: driven.flatMap(({ milliseconds }) => milliseconds),
+    seconds: Math.max(...load.map((one) => one.seconds)),
+    milliseconds: load.flatMap(({ milliseconds }) => milliseconds),
   };
 }
 
 async function measure(stack: Ours, count: number): Promise<Speed> {
   return withSystem(
-    (ground) =>
-      Promise.all(Array.from({ length: count - 1 }, (_, n) => startApp(ground, stack, `app-${n}`))),
+    (context) =>
+      Promise.all(
+        Array.from({ length: count - 1 }, (_, n) => startApp(context, stack, `app-${n}`)),
+      ),
     { say, signal },
     async (further) => {
       const targets = [stack, ...further];
       const pids = [...stack.pids, ...further.map(({ pid }) => pid)];
       await driveAll(targets, WARM_UP_SECONDS);
       const before = await usageOf(pids);
-      const driven = await driveAll(targets, SECONDS);
-      const cores = ((await usageOf(pids)).cpuMs - before.cpuMs) / 1_000 / driven.seconds;
-      const speed = speedOf(driven);
+      const load = await driveAll(targets, SECONDS);
+      const cores = ((await usageOf(pids)).cpuMs - before.cpuMs) / 1_000 / load.seconds;
+      const speed = speedOf(load);
       say(
-        `${count} × app: ${inWords(speed)}, ${cores.toFixed(1)} of ${availableParallelism()} cores`,
+        `${count} × app: ${formatSpeed(speed)}, ${cores.toFixed(1)} of ${availableParallelism()} cores`,
       );
       return speed;
     },
@@ -76,7 +78,7 @@ async function measure(stack: Ours, count: number): Promise<Speed> {
 }
 
 await withSystem(
-  (ground) => startOurs(ground),
+  (context) => startOurs(context),
   { say, signal },
   async (stack) => {
     for (let round = 1; round <= ROUNDS; round += 1) {

@@ -5,8 +5,8 @@
 import { Command } from 'commander';
 import { atLeast } from '../test/support/number-option.js';
 import { Ledgers } from './ledgers.js';
-import { aFailingOrder, anOrder, drive, inWords, ratios, speedOf, WARM_UP } from './load.js';
-import type { Shot, Speed } from './load.js';
+import { aFailingOrder, anOrder, drive, formatSpeed, ratios, speedOf, WARM_UP } from './load.js';
+import type { OrderRequest, Speed } from './load.js';
 import { median } from './median.js';
 import { say, signal } from './session.js';
 import { startOurs } from './systems/ours.js';
@@ -35,8 +35,8 @@ interface Minute extends Speed {
 }
 
 /** Of every ten requests, one is sold out and two repeat one of the last hundred orders. */
-function mixed(): () => Shot {
-  const recent: Shot[] = [];
+function mixed(): () => OrderRequest {
+  const recent: OrderRequest[] = [];
   let turn = 0;
   return () => {
     turn += 1;
@@ -51,7 +51,7 @@ function mixed(): () => Shot {
 }
 
 await withSystem(
-  (ground) => startOurs(ground),
+  (context) => startOurs(context),
   { say, signal },
   async (system) => {
     const ledgers = new Ledgers(system);
@@ -59,10 +59,10 @@ await withSystem(
     const next = mixed();
     const measured: Minute[] = [];
     while (measured.length < minutes) {
-      const driven = await drive(system, { inFlight: IN_FLIGHT, seconds: 60, next, signal });
-      ledgers.expect({ answers: driven.answers.filter(({ replayed }) => !replayed) });
+      const load = await drive(system, { inFlight: IN_FLIGHT, seconds: 60, next, signal });
+      ledgers.expect({ responses: load.responses.filter(({ replayed }) => !replayed) });
       const { memoryMb, nodeMemoryMb: nodeMb } = await usageOf(system.pids);
-      const minute = { ...speedOf(driven), nodeMb, serversMb: memoryMb - nodeMb };
+      const minute = { ...speedOf(load), nodeMb, serversMb: memoryMb - nodeMb };
       measured.push(minute);
       say(`minute ${measured.length} of ${minutes}: ${withMemory(minute)}`);
     }
@@ -89,5 +89,5 @@ function medians(some: readonly Minute[]): Minute {
 
 function withMemory(minute: Minute): string {
   const { nodeMb, serversMb } = minute;
-  return `${inWords(minute)}, Node ${nodeMb.toFixed(0)} MB, servers ${serversMb.toFixed(0)} MB`;
+  return `${formatSpeed(minute)}, Node ${nodeMb.toFixed(0)} MB, servers ${serversMb.toFixed(0)} MB`;
 }

@@ -15,7 +15,7 @@ import { withSystem } from './systems/system.js';
 const ORDERS = 300;
 
 /** The milestones of an order, in sequence, with what has happened by each. */
-const MOMENTS = [
+const MILESTONES = [
   [
     'record',
     'request read, checked and fingerprinted; the idempotency record is about to be written',
@@ -32,18 +32,18 @@ interface Sent {
   readonly orderId: string;
   readonly sagaId: string;
   readonly sentAtMs: number;
-  readonly answeredAtMs: number;
+  readonly respondedAtMs: number;
 }
 
 async function place(system: Ours, agent: Agent): Promise<Sent> {
   const now = (): number => performance.timeOrigin + performance.now();
   const sentAtMs = now();
   const { body } = await post(system, agent, anOrder());
-  const answeredAtMs = now();
-  return { ...(JSON.parse(body) as { orderId: string; sagaId: string }), sentAtMs, answeredAtMs };
+  const respondedAtMs = now();
+  return { ...(JSON.parse(body) as { orderId: string; sagaId: string }), sentAtMs, respondedAtMs };
 }
 
-async function momentIn(url: string, sql: string, ids: readonly string[]) {
+async function timestampsIn(url: string, sql: string, ids: readonly string[]) {
   const database = new pg.Client({ connectionString: url });
   await database.connect();
   const { rows } = await database.query<{ id: string; at: number }>(sql, [ids]);
@@ -54,7 +54,7 @@ async function momentIn(url: string, sql: string, ids: readonly string[]) {
 const milliseconds = (column: string): string =>
   `(extract(epoch from ${column}) * 1000)::float8 as at`;
 
-async function workflowMoments(client: Client, workflowId: string) {
+async function workflowTimestamps(client: Client, workflowId: string) {
   const { events } = await client.workflow.getHandle(workflowId).fetchHistory();
   const at = (time: { seconds?: unknown; nanos?: number | null } | null | undefined): number =>
     Number(time?.seconds) * 1_000 + (time?.nanos ?? 0) / 1e6;
@@ -62,7 +62,7 @@ async function workflowMoments(client: Client, workflowId: string) {
 }
 
 await withSystem(
-  (ground) => startOurs(ground),
+  (context) => startOurs(context),
   { say, signal },
   async (system) => {
     await drive(system, { ...WARM_UP, signal });
@@ -77,35 +77,35 @@ await withSystem(
     const ids = sent.map(({ orderId }) => orderId);
     const of = (table: string, id: string, column: string): string =>
       `select ${id} as id, ${milliseconds(column)} from ${table} where ${id} = any($1)`;
-    const [claims, outcomes, charges, reservations] = await Promise.all([
-      momentIn(system.ordersUrl, of('claims', 'resource_id', 'created_at'), ids),
-      momentIn(system.ordersUrl, of('claims', 'resource_id', 'completed_at'), ids),
-      momentIn(system.paymentUrl, of('charges', 'order_id', 'created_at'), ids),
-      momentIn(system.inventoryUrl, of('reservations', 'order_id', 'created_at'), ids),
+    const [records, outcomes, charges, reservations] = await Promise.all([
+      timestampsIn(system.ordersUrl, of('claims', 'resource_id', 'created_at'), ids),
+      timestampsIn(system.ordersUrl, of('claims', 'resource_id', 'completed_at'), ids),
+      timestampsIn(system.paymentUrl, of('charges', 'order_id', 'created_at'), ids),
+      timestampsIn(system.inventoryUrl, of('reservations', 'order_id', 'created_at'), ids),
     ]);
     const connection = await Connection.connect({ address: system.temporalAddress });
     const client = new Client({ connection });
-    const gaps: number[][] = MOMENTS.map(() => []);
-    for (const { orderId, sagaId, sentAtMs, answeredAtMs } of sent) {
-      const { start, end } = await workflowMoments(client, sagaId);
+    const gaps: number[][] = MILESTONES.map(() => []);
+    for (const { orderId, sagaId, sentAtMs, respondedAtMs } of sent) {
+      const { start, end } = await workflowTimestamps(client, sagaId);
       const at = [
         sentAtMs,
-        claims.get(orderId) ?? NaN,
+        records.get(orderId) ?? NaN,
         start,
         charges.get(orderId) ?? NaN,
         reservations.get(orderId) ?? NaN,
         outcomes.get(orderId) ?? NaN,
-        answeredAtMs,
+        respondedAtMs,
         end,
       ];
       gaps.forEach((gap, index) => gap.push((at[index + 1] ?? NaN) - (at[index] ?? NaN)));
     }
     await connection.close();
-    const total = median(sent.map(({ sentAtMs, answeredAtMs }) => answeredAtMs - sentAtMs));
+    const total = median(sent.map(({ sentAtMs, respondedAtMs }) => respondedAtMs - sentAtMs));
     say(`medians of ${ORDERS} orders, one after another: ${total.toFixed(1)} ms to the response`);
-    MOMENTS.forEach(([moment, what], index) => {
+    MILESTONES.forEach(([milestone, what], index) => {
       const gap = median(gaps[index] ?? []);
-      say(`${gap.toFixed(1).padStart(6)} ms  ${moment.padEnd(8)} ${what}`);
+      say(`${gap.toFixed(1).padStart(6)} ms  ${milestone.padEnd(8)} ${what}`);
     });
   },
 );

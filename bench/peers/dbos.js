@@ -9,7 +9,7 @@
  */
 import { DBOS } from '@dbos-inc/dbos-sdk';
 import { serve, settings } from './entry.js';
-import { cancelled, CONFIRMED, createSteps, Refused } from './steps.js';
+import { cancelled, CONFIRMED, createSteps, Rejected } from './steps.js';
 
 const config = settings();
 const steps = createSteps(config);
@@ -19,20 +19,20 @@ const step = (name, call) =>
     name,
     retriesAllowed: true,
     maxAttempts: 10,
-    shouldRetry: (error) => !(error instanceof Refused),
+    shouldRetry: (error) => !(error instanceof Rejected),
   });
 
 const placeOrder = DBOS.registerWorkflow(
   async ({ order, hash }) => {
-    const undos = [];
+    const compensations = [];
     try {
       // Register the compensation first, because a call without a response may have taken effect.
-      undos.unshift(() => step('refund', () => steps.refund(order)));
+      compensations.unshift(() => step('refund', () => steps.refund(order)));
       await step('charge', () => steps.charge(order));
       await step('reserve', () => steps.reserve(order));
       return { order, hash, outcome: CONFIRMED };
     } catch (error) {
-      for (const undo of undos) await undo();
+      for (const compensate of compensations) await compensate();
       // An error that comes back from the database after a crash has lost its class, but not its fields.
       return { order, hash, outcome: cancelled(error.reason) };
     }

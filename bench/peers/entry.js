@@ -67,10 +67,10 @@ export async function serve({ port, token }, place, close) {
     const placed = await place(id, { order, hash });
     if (placed.hash !== hash)
       return reply.code(409).send({ type: '/problems/idempotency-key-reused' });
-    const answer = responseOf(placed.outcome, placed.order.orderId, id, placed.order);
+    const response = responseOf(placed.outcome, placed.order.orderId, id, placed.order);
     // A different order ID means that an earlier request created the order.
     if (placed.order.orderId !== order.orderId) void reply.header('idempotent-replayed', 'true');
-    return reply.code(answer.status).headers(answer.headers).send(answer.body);
+    return reply.code(response.status).headers(response.headers).send(response.body);
   });
   app.get('/readyz', () => ({ status: 'ready' }));
   await app.listen({ host: '127.0.0.1', port });

@@ -10,7 +10,7 @@
 import { serve as serveEndpoint, service, TerminalError } from './restate-sdk.js';
 import * as clients from '@restatedev/restate-sdk-clients';
 import { serve, settings } from './entry.js';
-import { cancelled, CONFIRMED, createSteps, Refused } from './steps.js';
+import { cancelled, CONFIRMED, createSteps, Rejected } from './steps.js';
 
 const config = settings();
 const steps = createSteps(config);
@@ -21,7 +21,7 @@ const step = (ctx, name, call) =>
     try {
       await call();
     } catch (error) {
-      throw error instanceof Refused ? new TerminalError(error.reason) : error;
+      throw error instanceof Rejected ? new TerminalError(error.reason) : error;
     }
   });
 
@@ -29,16 +29,16 @@ const orders = service({
   name: 'orders',
   handlers: {
     place: async (ctx, { order, hash }) => {
-      const undos = [];
+      const compensations = [];
       try {
         // Register the compensation first, as the guide does.
-        undos.unshift(() => step(ctx, 'refund', () => steps.refund(order)));
+        compensations.unshift(() => step(ctx, 'refund', () => steps.refund(order)));
         await step(ctx, 'charge', () => steps.charge(order));
         await step(ctx, 'reserve', () => steps.reserve(order));
         return { order, hash, outcome: CONFIRMED };
       } catch (error) {
         if (!(error instanceof TerminalError)) throw error;
-        for (const undo of undos) await undo();
+        for (const compensate of compensations) await compensate();
         return { order, hash, outcome: cancelled(error.message) };
       }
     },

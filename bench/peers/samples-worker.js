@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { ApplicationFailure } from '@temporalio/common';
 import { DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
 import { settings } from './entry.js';
-import { createSteps, Refused } from './steps.js';
+import { createSteps, Rejected } from './steps.js';
 
 const config = settings();
 Runtime.install({ logger: new DefaultLogger('WARN') });
@@ -13,8 +13,8 @@ const activity = (call) => async (order) => {
   try {
     await call(order);
   } catch (error) {
-    if (!(error instanceof Refused)) throw error;
-    throw ApplicationFailure.nonRetryable(error.message, 'Refused');
+    if (!(error instanceof Rejected)) throw error;
+    throw ApplicationFailure.nonRetryable(error.message, 'Rejected');
   }
 };
 const worker = await Worker.create({

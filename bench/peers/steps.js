@@ -4,10 +4,10 @@ import { stepKeys } from '../../dist/saga/common/index.js';
 import { orderSaga } from '../../dist/workflows/order-saga.js';
 
 /** A service's rejection, which must not be retried. */
-export class Refused extends Error {
+export class Rejected extends Error {
   constructor(reason) {
     super(reason);
-    this.name = 'Refused';
+    this.name = 'Rejected';
     this.reason = reason;
   }
 }
@@ -51,6 +51,6 @@ async function post(url, key, body) {
   const { statusCode: status } = response;
   if (status >= 200 && status < 300) return;
   const reason = String(document.type).replace('/problems/', '');
-  if (status === 402 || status === 422) throw new Refused(reason);
+  if (status === 402 || status === 422) throw new Rejected(reason);
   throw new Error(`${url} returned ${status} ${reason}`);
 }

@@ -66,19 +66,19 @@ export function contenders(
   });
   const bare = (start: StartSystem): Contender => ({ ...contender(start), keepsContract: false });
   const sizing = (mode: typeof REGULAR): Contender => ({
-    ...contender((ground) => startOursOnPostgres(ground, { ...SPLIT, ...mode }), [SIZING]),
+    ...contender((context) => startOursOnPostgres(context, { ...SPLIT, ...mode }), [SIZING]),
     warmUps: 3,
   });
   const withReplays = [...ORDERS, REPLAYS];
   return {
-    ours: contender((ground) => startOurs(ground, REGULAR), withReplays),
-    'ours-local': contender((ground) => startOurs(ground, LOCAL), withReplays),
+    ours: contender((context) => startOurs(context, REGULAR), withReplays),
+    'ours-local': contender((context) => startOurs(context, LOCAL), withReplays),
     baseline:
       baseline === undefined
         ? undefined
-        : contender((ground) => startOurs(ground, {}, baseline), withReplays),
-    bare: bare((ground) => startBare(ground, 'regular')),
-    'bare-local': bare((ground) => startBare(ground, 'local')),
+        : contender((context) => startOurs(context, {}, baseline), withReplays),
+    bare: bare((context) => startBare(context, 'regular')),
+    'bare-local': bare((context) => startBare(context, 'local')),
     samples: contender(startSamples),
     dbos: contender(startDbos),
     restate: contender(startRestate),

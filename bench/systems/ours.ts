@@ -7,7 +7,7 @@ import { readStack } from '../../src/launcher/stack-file.js';
 import type { RoleName } from '../../src/launcher/stack-file.js';
 import { metricsUrlIn } from '../actions.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
-import type { Ground, System } from './system.js';
+import type { SystemContext, System } from './system.js';
 
 /** These flags keep the launcher's own memory small. */
 const LAUNCHER_NODE = ['--max-semi-space-size=2', '--optimize-for-size'];
@@ -26,11 +26,11 @@ export interface Ours extends System {
  * @param checkout the folder whose build is run.
  */
 export function startOurs(
-  ground: Ground,
+  context: SystemContext,
   settings: Readonly<Record<string, string>> = {},
   checkout = ROOT,
 ): Promise<Ours> {
-  return launch(ground, settings, undefined, checkout);
+  return launch(context, settings, undefined, checkout);
 }
 
 /** For an option or argument that names another checkout. @returns its absolute path. */
@@ -45,13 +45,13 @@ export function builtCheckout(folder: string): string {
  * Postgres.
  */
 export async function startOursOnPostgres(
-  ground: Ground,
+  context: SystemContext,
   settings: Readonly<Record<string, string>>,
 ): Promise<System> {
   const { startServers } = await import('../../test/e2e/cluster/servers.js');
   const { createNamespace } = await import('../../test/e2e/cluster/namespace.js');
-  const servers = await startServers(ground.say);
-  ground.onStop(servers.stop);
+  const servers = await startServers(context.say);
+  context.onStop(servers.stop);
   const env = {
     ...settings,
     TEMPORAL_ADDRESS: servers.temporalAddress,
@@ -60,24 +60,24 @@ export async function startOursOnPostgres(
     PAYMENT_DATABASE_URL: servers.databaseUrl('payment'),
     INVENTORY_DATABASE_URL: servers.databaseUrl('inventory'),
   };
-  return launch(ground, env, { temporal: servers.temporalPid, postgres: servers.postgresPid });
+  return launch(context, env, { temporal: servers.temporalPid, postgres: servers.postgresPid });
 }
 
 async function launch(
-  ground: Ground,
+  context: SystemContext,
   settings: Readonly<Record<string, string>>,
   servers: { readonly temporal: number; readonly postgres: number } | undefined,
   checkout = ROOT,
 ): Promise<Ours> {
   const ports = await freeStackPorts();
-  const dataDir = join(ground.folder, 'data');
+  const dataDir = join(context.folder, 'data');
   const url = (port: string): string => `http://127.0.0.1:${ports[port] ?? ''}`;
-  const launcher = await startProcess(ground, {
+  const launcher = await startProcess(context, {
     name: 'launcher',
     args: [...LAUNCHER_NODE, join(checkout, 'dist/embedded/start.js')],
     env: {
-      ...plainEnvironment(ground.folder),
-      TEMPORAL_CLI_PATH: (await temporalCli(ground.say)).path,
+      ...plainEnvironment(context.folder),
+      TEMPORAL_CLI_PATH: (await temporalCli(context.say)).path,
       ...ports,
       DATA_DIR: dataDir,
       ...settings,

@@ -10,7 +10,7 @@ import { startTemporal } from '../../src/launcher/temporal.js';
 import { metricsUrlIn } from '../actions.js';
 import type { Services } from '../services.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
-import type { Ground, System } from './system.js';
+import type { SystemContext, System } from './system.js';
 
 /** As the launcher runs them. */
 const SERVICE_NODE = ['--max-semi-space-size=2', '--optimize-for-size'];
@@ -29,13 +29,13 @@ interface Base {
 }
 
 /** Temporal as in its samples: see `peers/samples.js`. */
-export async function startSamples(ground: Ground): Promise<System> {
-  const base = await startBase(ground);
+export async function startSamples(context: SystemContext): Promise<System> {
+  const base = await startBase(context);
   const port = await freePort();
   const uiPort = await freePort();
-  const dbFilename = join(ground.folder, 'temporal.db');
-  const { path } = await temporalCli(ground.say);
-  const server = await startProcess(ground, {
+  const dbFilename = join(context.folder, 'temporal.db');
+  const { path } = await temporalCli(context.say);
+  const server = await startProcess(context, {
     name: 'temporal',
     command: path,
     args: [
@@ -43,55 +43,58 @@ export async function startSamples(ground: Ground): Promise<System> {
       // The other systems persist their data too. Nothing else is set.
       ...['--db-filename', dbFilename, '--log-level', 'warn'],
     ],
-    env: plainEnvironment(ground.folder),
+    env: plainEnvironment(context.folder),
   });
   const temporalAddress = `127.0.0.1:${port}`;
-  await untilServing(server, temporalAddress, ground);
+  await untilServing(server, temporalAddress, context);
   const settings = { ...base.services, temporalAddress };
-  const worker = await startPeer(ground, 'samples-worker', settings);
-  const system = await startEntry(ground, 'samples', settings, base, [server.pid, worker.pid]);
+  const worker = await startPeer(context, 'samples-worker', settings);
+  const system = await startEntry(context, 'samples', settings, base, [server.pid, worker.pid]);
   return { ...system, temporalMetricsUrl: metricsUrlIn(await server.output()) };
 }
 
 /** A bare workflow on the server of `npm start`: see `peers/bare.js`. */
-export async function startBare(ground: Ground, mode: 'regular' | 'local'): Promise<System> {
-  const base = await startBase(ground);
+export async function startBare(
+  context: SystemContext,
+  mode: 'regular' | 'local',
+): Promise<System> {
+  const base = await startBase(context);
   const server = await startTemporal({
-    cliPath: (await temporalCli(ground.say)).path,
+    cliPath: (await temporalCli(context.say)).path,
     port: await freePort(),
     namespace: 'default',
-    dbFilename: join(ground.folder, 'temporal.db'),
-    logFile: join(ground.folder, 'temporal.log'),
-    env: plainEnvironment(ground.folder),
-    signal: ground.signal,
+    dbFilename: join(context.folder, 'temporal.db'),
+    logFile: join(context.folder, 'temporal.log'),
+    env: plainEnvironment(context.folder),
+    signal: context.signal,
   });
-  ground.onStop(server.stop);
+  context.onStop(server.stop);
   const settings = { ...base.services, temporalAddress: server.address, mode };
-  const system = await startEntry(ground, 'bare', settings, base, [server.child.pid]);
+  const system = await startEntry(context, 'bare', settings, base, [server.child.pid]);
   return { ...system, temporalMetricsUrl: metricsUrlIn(await server.child.output()) };
 }
 
 /** DBOS: see `peers/dbos.js`. Its store is Postgres, the same server as the services'. */
-export async function startDbos(ground: Ground): Promise<System> {
-  const base = await startBase(ground);
+export async function startDbos(context: SystemContext): Promise<System> {
+  const base = await startBase(context);
   const settings = { ...base.services, databaseUrl: base.databases.dbos };
-  return startEntry(ground, 'dbos', settings, base, []);
+  return startEntry(context, 'dbos', settings, base, []);
 }
 
 /** Restate: see `peers/restate.js`. Its store is its own log, written through to the disk as it does by default. */
-export async function startRestate(ground: Ground): Promise<System> {
-  const base = await startBase(ground);
+export async function startRestate(context: SystemContext): Promise<System> {
+  const base = await startBase(context);
   const [ingress, admin, node, endpointPort] = await Promise.all(
     [1, 2, 3, 4].map(() => freePort()),
   );
   const adminUrl = `http://127.0.0.1:${admin ?? ''}`;
-  const server = await startProcess(ground, {
+  const server = await startProcess(context, {
     name: 'restate-server',
     command: join(ROOT, `bench/node_modules/${restatePackage()}/bin/restate-server`),
     args: ['--no-logo', '--listen-mode', 'tcp', '--node-name', 'bench'],
     env: {
-      ...plainEnvironment(ground.folder),
-      RESTATE_BASE_DIR: join(ground.folder, 'restate'),
+      ...plainEnvironment(context.folder),
+      RESTATE_BASE_DIR: join(context.folder, 'restate'),
       RESTATE_BIND_IP: '127.0.0.1',
       RESTATE_BIND_PORT: String(node),
       RESTATE_INGRESS__BIND_PORT: String(ingress),
@@ -103,10 +106,14 @@ export async function startRestate(ground: Ground): Promise<System> {
   });
   const ingressUrl = `http://127.0.0.1:${ingress ?? ''}`;
   const settings = { ...base.services, adminUrl, ingressUrl, endpointPort };
-  return startEntry(ground, 'restate', settings, base, [server.pid]);
+  return startEntry(context, 'restate', settings, base, [server.pid]);
 }
 
-async function untilServing(server: Child, address: string, { signal }: Ground): Promise<void> {
+async function untilServing(
+  server: Child,
+  address: string,
+  { signal }: SystemContext,
+): Promise<void> {
   const connection = Connection.lazy({ address });
   try {
     for (;;) {
@@ -129,15 +136,15 @@ const restatePackage = (): string =>
   `@restatedev/restate-server-${process.platform}-${process.arch}`;
 
 /** Starts what every peer needs: Postgres and our two services. */
-async function startBase(ground: Ground): Promise<Base> {
-  const { folder, say } = ground;
+async function startBase(context: SystemContext): Promise<Base> {
+  const { folder, say } = context;
   const postgres = await startPostgres({
     dataDir: folder,
     port: await freePort(),
     logFile: join(folder, 'postgres.log'),
     say,
   });
-  ground.onStop(postgres.stop);
+  context.onStop(postgres.stop);
   await createDatabases(postgres, ['payment', 'inventory', 'dbos']);
   const databases = {
     payment: postgres.url('payment'),
@@ -151,7 +158,7 @@ async function startBase(ground: Ground): Promise<Base> {
   await seedInventory(databases.inventory);
   const ports = { payment: await freePort(), inventory: await freePort() };
   const service = async (name: 'payment' | 'inventory'): Promise<number> => {
-    const child = await startProcess(ground, {
+    const child = await startProcess(context, {
       name,
       args: [...SERVICE_NODE, `dist/services/${name}/server.js`],
       env: {
@@ -176,7 +183,7 @@ async function startBase(ground: Ground): Promise<Base> {
 }
 
 async function startEntry(
-  ground: Ground,
+  context: SystemContext,
   peer: string,
   settings: object,
   base: Base,
@@ -184,7 +191,12 @@ async function startEntry(
 ): Promise<System> {
   const port = await freePort();
   const url = `http://127.0.0.1:${port}`;
-  const entry = await startPeer(ground, peer, { ...settings, port, token: TOKEN }, `${url}/readyz`);
+  const entry = await startPeer(
+    context,
+    peer,
+    { ...settings, port, token: TOKEN },
+    `${url}/readyz`,
+  );
   return {
     url,
     token: TOKEN,
@@ -195,11 +207,11 @@ async function startEntry(
   };
 }
 
-function startPeer(ground: Ground, peer: string, settings: object, readyUrl?: string) {
-  return startProcess(ground, {
+function startPeer(context: SystemContext, peer: string, settings: object, readyUrl?: string) {
+  return startProcess(context, {
     name: peer,
     args: [`bench/peers/${peer}.js`, JSON.stringify(settings)],
-    env: { ...plainEnvironment(ground.folder), RESTATE_LOGGING: 'ERROR' },
+    env: { ...plainEnvironment(context.folder), RESTATE_LOGGING: 'ERROR' },
     ...(readyUrl !== undefined && { readyUrl }),
   });
 }

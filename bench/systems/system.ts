@@ -33,14 +33,14 @@ export interface System {
 }
 
 /** What a system needs to start. `onStop` callbacks run in reverse order. */
-export interface Ground {
+export interface SystemContext {
   readonly folder: string;
   readonly say: (line: string) => void;
   readonly signal: AbortSignal;
   readonly onStop: (stop: () => Promise<unknown>) => void;
 }
 
-export type StartSystem = (ground: Ground) => Promise<System>;
+export type StartSystem = (context: SystemContext) => Promise<System>;
 
 export const TOKEN = 'demo-token';
 
@@ -51,8 +51,8 @@ const STOP_GRACE_MS = 40_000;
 
 /** Runs a system in a temporary folder, and leaves no process or file behind. */
 export async function withSystem<S, T>(
-  start: (ground: Ground) => Promise<S>,
-  options: Pick<Ground, 'say' | 'signal'>,
+  start: (context: SystemContext) => Promise<S>,
+  options: Pick<SystemContext, 'say' | 'signal'>,
   use: (system: S) => Promise<T>,
 ): Promise<T> {
   const stops: (() => Promise<unknown>)[] = [];
@@ -80,16 +80,19 @@ export interface ProcessOptions {
 }
 
 /** Starts a process that is stopped with the system. */
-export async function startProcess(ground: Ground, options: ProcessOptions): Promise<Child> {
+export async function startProcess(
+  context: SystemContext,
+  options: ProcessOptions,
+): Promise<Child> {
   const { name, args, env, readyUrl, command = process.execPath } = options;
-  const logFile = join(ground.folder, `${name}.log`);
+  const logFile = join(context.folder, `${name}.log`);
   const child = await startChild({ command, args, env, logFile, cwd: ROOT });
-  ground.onStop(() => child.stop('SIGTERM', STOP_GRACE_MS));
-  if (readyUrl !== undefined) await untilReady(ground, child, readyUrl);
+  context.onStop(() => child.stop('SIGTERM', STOP_GRACE_MS));
+  if (readyUrl !== undefined) await untilReady(context, child, readyUrl);
   return child;
 }
 
-async function untilReady({ signal }: Ground, child: Child, url: string): Promise<void> {
+async function untilReady({ signal }: SystemContext, child: Child, url: string): Promise<void> {
   const deadline = Date.now() + START_TIMEOUT_MS;
   while (!(await isReady(url))) {
     signal.throwIfAborted();

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { anOrder, drive } from '../../../bench/load.js';
-import type { Driven } from '../../../bench/load.js';
+import type { LoadResult } from '../../../bench/load.js';
 
 describe("the benchmark's clients:", () => {
   let server: Server;
@@ -14,7 +14,7 @@ describe("the benchmark's clients:", () => {
   async function placeOne(
     nextStatus: () => number | undefined,
     signal = new AbortController().signal,
-  ): Promise<Driven> {
+  ): Promise<LoadResult> {
     keys = [];
     server = createServer((request, response) => {
       if (request.method === 'POST') keys.push(request.headers['idempotency-key']);
@@ -36,10 +36,10 @@ describe("the benchmark's clients:", () => {
 
   it('follow a 202 under the same key, and count the order once', async () => {
     const statuses = [202, 202, 201];
-    const { answers, accepted } = await placeOne(() => statuses.shift());
+    const { responses, accepted } = await placeOne(() => statuses.shift());
 
     assert.deepEqual(
-      answers.map(({ status }) => status),
+      responses.map(({ status }) => status),
       [201],
     );
     assert.equal(accepted, 1);
