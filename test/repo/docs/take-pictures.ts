@@ -16,7 +16,7 @@ const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 /** Large enough for the timeline of a compensated order, with each activity's key. */
 const VIEWPORT = { width: 1680, height: 1150 };
-const DESK = { width: 1280, height: 800 };
+const CONSOLE_VIEWPORT = { width: 1280, height: 800 };
 /** What the Web UI shows of a workflow, without its menu. */
 const BESIDE_MENU = { x: 257, y: 48, width: 1423 };
 
@@ -29,7 +29,7 @@ try {
   await takeSoldOut(page);
   await takeRetrying(page);
   await takeStuck(page);
-  await takeDesk(page);
+  await takeConsole(page);
 } finally {
   await browser.close();
   await stack.stop();
@@ -53,19 +53,19 @@ async function takeRetrying(page: Page): Promise<void> {
 
 async function takeStuck(page: Page): Promise<void> {
   await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
-  const answer = await stack.post(SOLD_OUT, { headers: { prefer: 'wait=1' } });
+  const response = await stack.post(SOLD_OUT, { headers: { prefer: 'wait=1' } });
   await until(
     async () =>
-      (await stack.get(`/orders/${orderIdOf(answer)}`)).json['status'] === 'needs_attention',
+      (await stack.get(`/orders/${orderIdOf(response)}`)).json['status'] === 'needs_attention',
   );
-  await page.goto(await linkOf(orderIdOf(answer)));
+  await page.goto(await linkOf(orderIdOf(response)));
   await page.getByText('Needs an operator').first().waitFor();
   await picture(page, 'temporal-stuck', { ...BESIDE_MENU, height: 940 });
 }
 
-async function takeDesk(page: Page): Promise<void> {
+async function takeConsole(page: Page): Promise<void> {
   await heal(stack);
-  await page.setViewportSize(DESK);
+  await page.setViewportSize(CONSOLE_VIEWPORT);
   const orderId = orderIdOf(
     await stack.post({
       ...SOLD_OUT,
@@ -75,7 +75,7 @@ async function takeDesk(page: Page): Promise<void> {
   );
   await page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/#${orderId}`);
   await page.getByText('Refunded $45.00').waitFor();
-  await picture(page, 'order-desk', { ...DESK, x: 0, y: 0 });
+  await picture(page, 'order-desk', { ...CONSOLE_VIEWPORT, x: 0, y: 0 });
 }
 
 function orderIdOf({ json }: WireAnswer): string {
