@@ -7,8 +7,8 @@ import { NOTHING, ORDER, SOLD_OUT, WAIT } from './orders.js';
 import type { Program } from './program.js';
 import { sharedRig } from './rig.js';
 import type { Rig } from './rig.js';
-import { createHttpProxy } from './spoiler.js';
-import type { HttpResponse, HttpCall, HttpProxy } from './spoiler.js';
+import { createHttpProxy } from './http-proxy.js';
+import type { HttpResponse, HttpCall, HttpProxy } from './http-proxy.js';
 
 /** Ways to corrupt the response to a call that the service has already processed. */
 const CORRUPTIONS: Readonly<Record<string, (original: HttpResponse) => HttpResponse>> = {
