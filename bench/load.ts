@@ -2,12 +2,12 @@ import { Agent, request } from 'node:http';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** One request of a scenario, and the status that it must be answered with. */
-export interface Shot {
+/** One request of a scenario, and its expected status. */
+export interface OrderRequest {
   readonly key: string;
   readonly body: string;
   readonly status: number;
-  /** How long ours may wait for the outcome before it returns 202. Default: 60. */
+  /** How long Order Saga may wait for the outcome before it returns 202. Default: 60. */
   readonly waitSeconds?: number;
 }
 
@@ -16,30 +16,30 @@ export interface Target {
   readonly token: string;
 }
 
-export interface Answer {
+export interface OrderResponse {
   readonly status: number;
   readonly replayed: boolean;
   readonly body: string;
 }
 
-export interface Driven {
+export interface LoadResult {
   readonly seconds: number;
-  /** Of each answer, in the order in which they came. */
+  /** The latency of each response, in order of arrival. */
   readonly milliseconds: readonly number[];
-  readonly answers: readonly Answer[];
-  /** What each of them answers. */
-  readonly shots: readonly Shot[];
+  readonly responses: readonly OrderResponse[];
+  /** The request of each response. */
+  readonly orderRequests: readonly OrderRequest[];
   /** How many requests got a 202 before their final response. */
   readonly accepted: number;
 }
 
 export interface LoadOptions {
   readonly inFlight: number;
-  /** How long new requests are made; those under way are waited for. */
+  /** How long new requests are sent. Requests in flight are then awaited. */
   readonly seconds: number;
-  /** Ends sooner after so many. */
+  /** Stops early after this many requests. */
   readonly maxRequests?: number;
-  readonly next: () => Shot;
+  readonly next: () => OrderRequest;
   readonly signal: AbortSignal;
 }
 
@@ -56,9 +56,13 @@ const PENDING = JSON.stringify({
   paymentMethod: 'pm_requires_action',
 });
 
-export const anOrder = (): Shot => ({ key: randomUUID(), body: ORDER, status: 201 });
-export const aFailingOrder = (): Shot => ({ key: randomUUID(), body: SOLD_OUT, status: 422 });
-export const aPendingOrder = (): Shot => ({
+export const anOrder = (): OrderRequest => ({ key: randomUUID(), body: ORDER, status: 201 });
+export const aFailingOrder = (): OrderRequest => ({
+  key: randomUUID(),
+  body: SOLD_OUT,
+  status: 422,
+});
+export const aPendingOrder = (): OrderRequest => ({
   key: randomUUID(),
   body: PENDING,
   status: 202,
@@ -69,17 +73,17 @@ export const aPendingOrder = (): Shot => ({
 export interface Pace {
   /** The clients start one by one over this time. */
   readonly staggerMs?: number;
-  /** Asked before each request. */
-  readonly goesOn: () => boolean;
+  /** Called before each request. */
+  readonly shouldContinue: () => boolean;
   readonly onResponse?: (client: number, milliseconds: number) => void;
 }
 
 /** Keeps requests in flight for a fixed time or number. Ramp-up and drain are part of the result. */
-export function drive(target: Target, options: LoadOptions): Promise<Driven> {
+export function drive(target: Target, options: LoadOptions): Promise<LoadResult> {
   let left = options.maxRequests ?? Infinity;
   let until: number | undefined;
   return runClients(target, options, {
-    goesOn: () => {
+    shouldContinue: () => {
       until ??= performance.now() + options.seconds * 1_000;
       left -= 1;
       return left >= 0 && performance.now() < until;
@@ -95,12 +99,12 @@ export function drive(target: Target, options: LoadOptions): Promise<Driven> {
 export async function runClients(
   target: Target,
   { inFlight, next, signal }: Pick<LoadOptions, 'inFlight' | 'next' | 'signal'>,
-  { staggerMs = 0, goesOn, onResponse }: Pace,
-): Promise<Driven> {
+  { staggerMs = 0, shouldContinue, onResponse }: Pace,
+): Promise<LoadResult> {
   const agent = new Agent({ keepAlive: true, maxSockets: inFlight });
   const milliseconds: number[] = [];
-  const answers: Answer[] = [];
-  const shots: Shot[] = [];
+  const responses: OrderResponse[] = [];
+  const orderRequests: OrderRequest[] = [];
   let accepted = 0;
   let isOver = false;
   const end = (): void => {
@@ -109,23 +113,26 @@ export async function runClients(
   };
   const client = async (index: number): Promise<void> => {
     if (staggerMs > 0) await sleep((staggerMs * index) / inFlight);
-    while (!isOver && goesOn()) {
-      const shot = next();
+    while (!isOver && shouldContinue()) {
+      const orderRequest = next();
       const sentAt = performance.now();
-      let answer = await post(target, agent, shot);
-      if (answer.status === 202) {
+      let response = await post(target, agent, orderRequest);
+      if (response.status === 202) {
         // The order is still running: it counts when it ends, with its whole time.
-        const { replayed } = answer;
+        const { replayed } = response;
         accepted += 1;
-        while (answer.status === 202) answer = { ...(await post(target, agent, shot)), replayed };
+        while (response.status === 202)
+          response = { ...(await post(target, agent, orderRequest)), replayed };
       }
       const elapsed = performance.now() - sentAt;
-      if (answer.status !== shot.status) {
-        throw new Error(`returned ${answer.status} instead of ${shot.status}: ${answer.body}`);
+      if (response.status !== orderRequest.status) {
+        throw new Error(
+          `returned ${response.status} instead of ${orderRequest.status}: ${response.body}`,
+        );
       }
       milliseconds.push(elapsed);
-      answers.push(answer);
-      shots.push(shot);
+      responses.push(response);
+      orderRequests.push(orderRequest);
       onResponse?.(index, elapsed);
     }
   };
@@ -136,7 +143,13 @@ export async function runClients(
     const begun = performance.now();
     await Promise.all(Array.from({ length: inFlight }, (_, index) => client(index)));
     signal.throwIfAborted();
-    return { seconds: (performance.now() - begun) / 1_000, milliseconds, answers, shots, accepted };
+    return {
+      seconds: (performance.now() - begun) / 1_000,
+      milliseconds,
+      responses,
+      orderRequests,
+      accepted,
+    };
   } catch (error) {
     signal.throwIfAborted();
     throw error;
@@ -146,7 +159,10 @@ export async function runClients(
   }
 }
 
-/** Before it counts: a busy Node accepts some new ones a second, and clients would wait for that, not for orders. */
+/**
+ * Connects before the measurement. A busy Node process accepts connections slowly, which would
+ * distort the latencies.
+ */
 async function openConnections({ url }: Target, agent: Agent, count: number): Promise<void> {
   const open = (): Promise<void> =>
     new Promise((resolve, reject) => {
@@ -159,8 +175,12 @@ async function openConnections({ url }: Target, agent: Agent, count: number): Pr
   await Promise.all(Array.from({ length: count }, open));
 }
 
-/** Node's own client: the least work on the machine that it shares with what it measures. */
-export function post({ url, token }: Target, agent: Agent, shot: Shot): Promise<Answer> {
+/** Uses Node's own client, which takes the least CPU away from the system under test. */
+export function post(
+  { url, token }: Target,
+  agent: Agent,
+  orderRequest: OrderRequest,
+): Promise<OrderResponse> {
   return new Promise((resolve, reject) => {
     const sending = request(
       `${url}/orders`,
@@ -170,10 +190,10 @@ export function post({ url, token }: Target, agent: Agent, shot: Shot): Promise<
         headers: {
           authorization: `Bearer ${token}`,
           'content-type': 'application/json',
-          'content-length': Buffer.byteLength(shot.body),
-          'idempotency-key': shot.key,
-          // Ours answers 202 after ten seconds otherwise; the peers wait as long as it takes.
-          prefer: `wait=${shot.waitSeconds ?? 60}`,
+          'content-length': Buffer.byteLength(orderRequest.body),
+          'idempotency-key': orderRequest.key,
+          // Otherwise Order Saga returns 202 after ten seconds, while the peers wait indefinitely.
+          prefer: `wait=${orderRequest.waitSeconds ?? 60}`,
         },
       },
       (response) => {
@@ -191,14 +211,17 @@ export function post({ url, token }: Target, agent: Agent, shot: Shot): Promise<
       },
     );
     sending.on('error', reject);
-    sending.end(shot.body);
+    sending.end(orderRequest.body);
   });
 }
 
-/** After 400 orders V8's compiler is still at work, in every system. A stock dev server is warm by time. */
+/**
+ * V8 is still optimizing after 400 orders, in every system. A stock dev server reaches the time
+ * limit first.
+ */
 export const WARM_UP = { inFlight: 16, seconds: 30, maxRequests: 1_500, next: anOrder };
 
-/** How fast answers came. */
+/** Latency and throughput. */
 export interface Speed {
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -208,22 +231,22 @@ export interface Speed {
 export const speedOf = ({
   milliseconds,
   seconds,
-}: Pick<Driven, 'milliseconds' | 'seconds'>): Speed => ({
+}: Pick<LoadResult, 'milliseconds' | 'seconds'>): Speed => ({
   p50Ms: percentile(milliseconds, 0.5),
   p99Ms: percentile(milliseconds, 0.99),
   perSecond: milliseconds.length / seconds,
 });
 
-export const inWords = ({ p50Ms, p99Ms, perSecond }: Speed): string =>
+export const formatSpeed = ({ p50Ms, p99Ms, perSecond }: Speed): string =>
   `p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, ${perSecond.toFixed(1)}/s`;
 
-/** Each figure of one divided by that of the other. */
+/** Formats each figure of `one` divided by the same figure of `other`. */
 export const ratios = <T extends object>(one: T, other: T): string =>
   Object.entries(one)
     .map(([name, value]) => `${name} × ${(value / Number(other[name as keyof T])).toFixed(2)}`)
     .join(', ');
 
-/** The value below which so much of them lies. @param part 0–1 */
+/** @param part the quantile, from 0 to 1. */
 export function percentile(values: readonly number[], part: number): number {
   const sorted = values.toSorted((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * part))] ?? NaN;

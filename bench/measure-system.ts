@@ -6,10 +6,13 @@ import type { Measure, Phase } from './phase.js';
 import type { Contender } from './systems/catalog.js';
 import { withSystem } from './systems/system.js';
 
-/** Beyond its own length. The slowest system needs about 30 s to ramp up and drain. */
+/** Added to a phase's own length. The slowest system needs about 30 s to ramp up and drain. */
 const PHASE_TIMEOUT_MS = 90_000;
 
-/** After this many, a system's remaining phases are given up, so that it cannot hold up the run. */
+/**
+ * After this many failures, a system's remaining phases are skipped, so that it cannot block the
+ * run.
+ */
 const MAX_FAILURES = 2;
 
 export interface SystemRun {
@@ -41,8 +44,8 @@ export async function measureSystem(contender: Contender, run: SystemRun): Promi
         progress.hasStarted = true;
         for (const phase of [...left]) {
           const options = { seconds: run.seconds, finished, signal: limited(run, run.seconds) };
-          const { measure, driven } = await measurePhase(system, phase, options);
-          if (phase.scenario === 'order') ledgers.expect(driven);
+          const { measure, load } = await measurePhase(system, phase, options);
+          if (phase.scenario === 'order') ledgers.expect(load);
           await ledgers.check();
           await run.onMeasure(phase, measure);
           left.shift();

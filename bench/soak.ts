@@ -1,23 +1,26 @@
 /**
- * `npm run bench:soak`: whether memory and speed stay where they are under a load that goes on and on, of orders,
- * sold out ones and replays. Half an hour, unless `--minutes N` says otherwise.
+ * `npm run bench:soak`: checks that memory and speed stay stable under a sustained mix of orders,
+ * sold-out orders and replays. It runs for 30 minutes, or for `--minutes N`.
  */
 import { Command } from 'commander';
 import { atLeast } from '../test/support/number-option.js';
 import { Ledgers } from './ledgers.js';
-import { aFailingOrder, anOrder, drive, inWords, ratios, speedOf, WARM_UP } from './load.js';
-import type { Shot, Speed } from './load.js';
+import { aFailingOrder, anOrder, drive, formatSpeed, ratios, speedOf, WARM_UP } from './load.js';
+import type { OrderRequest, Speed } from './load.js';
 import { median } from './median.js';
 import { say, signal } from './session.js';
 import { startOurs } from './systems/ours.js';
 import { withSystem } from './systems/system.js';
 import { usageOf } from './usage.js';
 
-/** So that a third has two: the last third is held against the middle one, as caches fill in the first. */
+/**
+ * Two minutes per third. The last third is compared with the middle one, because caches fill in the
+ * first.
+ */
 const LEAST_MINUTES = 6;
 
 const { minutes } = new Command('npm run bench:soak --')
-  .description('Whether memory and speed stay where they are under a load that goes on and on.')
+  .description('Checks that memory and speed stay stable under sustained load.')
   .option('--minutes <number>', 'how long', atLeast(LEAST_MINUTES), 30)
   .parse()
   .opts<{ readonly minutes: number }>();
@@ -31,9 +34,9 @@ interface Minute extends Speed {
   readonly serversMb: number;
 }
 
-/** Of ten requests one is sold out, and two repeat one of the last hundred orders. */
-function mixed(): () => Shot {
-  const recent: Shot[] = [];
+/** Of every ten requests, one is sold out and two repeat one of the last hundred orders. */
+function mixed(): () => OrderRequest {
+  const recent: OrderRequest[] = [];
   let turn = 0;
   return () => {
     turn += 1;
@@ -48,7 +51,7 @@ function mixed(): () => Shot {
 }
 
 await withSystem(
-  (ground) => startOurs(ground),
+  (context) => startOurs(context),
   { say, signal },
   async (system) => {
     const ledgers = new Ledgers(system);
@@ -56,10 +59,10 @@ await withSystem(
     const next = mixed();
     const measured: Minute[] = [];
     while (measured.length < minutes) {
-      const driven = await drive(system, { inFlight: IN_FLIGHT, seconds: 60, next, signal });
-      ledgers.expect({ answers: driven.answers.filter(({ replayed }) => !replayed) });
+      const load = await drive(system, { inFlight: IN_FLIGHT, seconds: 60, next, signal });
+      ledgers.expect({ responses: load.responses.filter(({ replayed }) => !replayed) });
       const { memoryMb, nodeMemoryMb: nodeMb } = await usageOf(system.pids);
-      const minute = { ...speedOf(driven), nodeMb, serversMb: memoryMb - nodeMb };
+      const minute = { ...speedOf(load), nodeMb, serversMb: memoryMb - nodeMb };
       measured.push(minute);
       say(`minute ${measured.length} of ${minutes}: ${withMemory(minute)}`);
     }
@@ -86,5 +89,5 @@ function medians(some: readonly Minute[]): Minute {
 
 function withMemory(minute: Minute): string {
   const { nodeMb, serversMb } = minute;
-  return `${inWords(minute)}, Node ${nodeMb.toFixed(0)} MB, servers ${serversMb.toFixed(0)} MB`;
+  return `${formatSpeed(minute)}, Node ${nodeMb.toFixed(0)} MB, servers ${serversMb.toFixed(0)} MB`;
 }

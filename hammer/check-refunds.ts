@@ -1,6 +1,6 @@
 import { bytesOf, groupBy, isOfRefund, problemOf, refundIdOf, sum } from './facts.js';
 import type { Request } from './facts.js';
-import type { Answered, RefundDocument } from './journal.js';
+import type { ResponseEntry, RefundDocument } from './journal.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
 
@@ -27,7 +27,8 @@ export const REFUND_RULES: readonly Rule[] = [
   function* refundsFailOnlyForAReason({ orders, requests, helped }) {
     const mayFail = new Set(requests.flatMap((one) => (one.mayFail === true ? [one.orderId] : [])));
     for (const { orderId, listedRefunds } of orders.values()) {
-      // An operator's refund in the Dashboard counts at the provider beside the one that it stands in for.
+      // The provider counts an operator's Dashboard refund in addition to the refund that it
+      // replaces.
       if (mayFail.has(orderId) || helped.has(`${orderId} refund`)) continue;
       for (const { refundId, status } of listedRefunds) {
         if (status === 'failed')
@@ -37,9 +38,10 @@ export const REFUND_RULES: readonly Rule[] = [
   },
 
   function* whatFitsIsAdmitted({ orders, requests }) {
-    for (const { orderId = '', amount = 1, answer } of ofRefunds(requests)) {
+    for (const { orderId = '', amount = 1, response } of ofRefunds(requests)) {
       const order = orders.get(orderId);
-      if (order === undefined || !answer || problemOf(answer) !== 'refund-exceeds-charge') continue;
+      if (order === undefined || !response || problemOf(response) !== 'refund-exceeds-charge')
+        continue;
       // A refund that has failed since was pending then.
       const remainder = totalOf(order.charges) - totalOf(order.listedRefunds);
       if (amount <= remainder)
@@ -85,12 +87,12 @@ export const REFUND_RULES: readonly Rule[] = [
     }
   },
 
-  function* oneRefundAKey({ orders, requests }) {
+  function* oneRefundPerKey({ orders, requests }) {
     for (const [orderId, ofOrder] of groupBy(ofRefunds(requests), (one) => one.orderId ?? '')) {
       const listed = orders.get(orderId)?.listedRefunds ?? [];
       const unclaimed = new Map(listed.map((refund) => [refund.refundId, refund]));
       for (const [key, all] of groupBy(ofOrder, (one) => one.key ?? '')) {
-        const responses = all.flatMap(({ answer }) => answer ?? []);
+        const responses = all.flatMap(({ response }) => response ?? []);
         const ids = [...new Set(responses.flatMap((one) => refundIdOf(one) ?? []))];
         if (ids.length === 0) continue;
         const flaw =
@@ -103,24 +105,24 @@ export const REFUND_RULES: readonly Rule[] = [
   },
 ];
 
-/** @param requests all of one key. */
+/** @param requests all requests with one key. */
 function flawOf(
   requests: readonly Request[],
   refund: RefundDocument | undefined,
 ): string | undefined {
   if (refund === undefined) return 'names a refund that is not listed, or is another key’s';
-  const { amount = refund.amount, answer: last } = requests.at(-1) ?? {};
+  const { amount = refund.amount, response: last } = requests.at(-1) ?? {};
   if (amount !== refund.amount) return `asked for ${amount}, and got ${refund.amount}`;
   const end = last && statusOf(last);
   if (end !== refund.status) return `ends as ${end ?? 'open'}, and its refund is ${refund.status}`;
   const finals = new Set(
-    requests.flatMap(({ answer }) => (answer && statusOf(answer) ? bytesOf(answer) : [])),
+    requests.flatMap(({ response }) => (response && statusOf(response) ? bytesOf(response) : [])),
   );
   return finals.size > 1 ? `got ${[...finals].join(' and ')}` : undefined;
 }
 
-/** The refund's status by a stored response. Undefined for any other response. */
-function statusOf(response: Answered): string | undefined {
+/** The refund status that a stored response implies. Undefined for any other response. */
+function statusOf(response: ResponseEntry): string | undefined {
   if (response.status === 201) return 'succeeded';
   return problemOf(response) === 'refund-failed' ? 'failed' : undefined;
 }

@@ -1,101 +1,103 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import type { Clients } from './clients.js';
-import type { FaultDesk } from './downstream.js';
+import type { FaultControl } from './downstream.js';
 import { LANES } from './faults.js';
 import type { LaneName } from './faults.js';
 import type { Recorder } from './journal.js';
 import type { Product } from './product.js';
 import { createRandom } from './random.js';
 import type { Random } from './random.js';
-import { came } from './until.js';
+import { tryUntil } from './until.js';
 
-/** What a fault has to work with. */
-export interface Battlefield {
+/** Everything that a fault can act on. */
+export interface FaultContext {
   readonly product: Product;
-  readonly payment: FaultDesk;
-  readonly inventory: FaultDesk;
+  readonly payment: FaultControl;
+  readonly inventory: FaultControl;
   readonly temporal: Client;
   readonly clients: Clients;
   readonly random: Random;
-  /** Waits for an order to be in the middle of things, then puts the begin of the fault on record. */
-  readonly strike: () => Promise<void>;
-  /** Says that the fault didn't show what it is there for, as another one came between: it is caused again. */
-  readonly miss: () => void;
+  /** Waits for an order to be in flight, then writes the fault's start to the journal. */
+  readonly markStart: () => Promise<void>;
+  /** Reports that another fault interfered and this one missed its goal, so that it runs again. */
+  readonly markMissed: () => void;
 }
 
 export interface PlannedFault {
-  /** The class and, behind a colon, whom it befalls. */
+  /** The kind of fault, a colon, and its target. */
   readonly name: string;
-  readonly cause: (field: Battlefield) => Promise<void>;
+  readonly cause: (context: FaultContext) => Promise<void>;
 }
 
-/** 3 s: with several orders a second there is one under way long before. */
-const MID_ORDER_PATIENCE_MS = 3_000;
+/** With several orders per second, one is in flight much sooner. */
+const MID_ORDER_TIMEOUT_MS = 3_000;
 
-/** 3 at a time: with more, hardly an order is confirmed, and a product that does nothing does nothing wrong. */
+/** With more concurrent faults, hardly any order is confirmed, and the run proves little. */
 const AT_A_TIME = 3;
 
-/** 3 rounds: a fault that missed gets two more chances; then the coverage says that its sight is missing. */
+/** A fault that missed gets two more chances. After that, it shows up as missing coverage. */
 const MAX_ROUNDS_MISSED = 3;
 
 export interface Nemesis {
   /**
-   * Draws and causes faults until `signal`, and every fault once even if that takes longer.
+   * Injects random faults until `signal` aborts. Every fault runs once, even if that takes longer.
    *
-   * @param forServices ends the lanes of the two services instead. Unlike the others, they leave most orders running.
+   * @param forServices replaces `signal` for the two service lanes, whose faults leave most orders
+   * running.
    */
-  readonly rage: (signal: AbortSignal, forServices?: AbortSignal) => Promise<void>;
+  readonly run: (signal: AbortSignal, forServices?: AbortSignal) => Promise<void>;
   readonly count: () => number;
 }
 
 /**
- * Causes faults, several at a time: each lane goes through its own list in a drawn order, again and again. Two faults
- * of one lane would spoil each other (a service that is killed forgets its faults), those of different lanes may meet.
+ * Injects several faults at a time. Each lane repeats its own list in random order. The faults of
+ * one lane run in turn, because they would interfere: a killed service forgets its injected faults.
+ * Faults of different lanes can overlap.
  *
  * @param calmMs the longest pause between two faults of a lane.
- * @param wanted names the faults to cause.
+ * @param wanted selects the faults by name.
  */
 export function createNemesis(
   seed: string,
-  field: Omit<Battlefield, 'strike' | 'miss' | 'random'>,
+  context: Omit<FaultContext, 'markStart' | 'markMissed' | 'random'>,
   recorder: Recorder,
-  calmMs: number,
+  maxPauseMs: number,
   wanted: RegExp,
   say: (line: string) => void,
 ): Nemesis {
   let count = 0;
-  const turn = createTurns(AT_A_TIME);
+  const semaphore = createSemaphore(AT_A_TIME);
 
   async function cause(fault: PlannedFault, random: Random): Promise<boolean> {
-    const { clients } = field;
-    const struck = { begun: false, missed: false, inFlight: 0 };
+    const { clients } = context;
+    const injected = { begun: false, missed: false, inFlight: 0 };
     const record = (edge: 'start' | 'end'): void => {
-      const { inFlight } = struck;
+      const { inFlight } = injected;
       recorder.record({ type: 'fault', edge, name: fault.name, inFlight });
     };
-    const strike = async (): Promise<void> => {
-      await came(() => clients.inFlight() > 0, MID_ORDER_PATIENCE_MS, 10);
-      struck.begun = true;
-      struck.inFlight = clients.inFlight();
+    const markStart = async (): Promise<void> => {
+      await tryUntil(() => clients.inFlight() > 0, MID_ORDER_TIMEOUT_MS, 10);
+      injected.begun = true;
+      injected.inFlight = clients.inFlight();
       count += 1;
       record('start');
     };
-    const miss = (): void => {
-      struck.missed = true;
+    const markMissed = (): void => {
+      injected.missed = true;
     };
     try {
-      await fault.cause({ ...field, random, strike, miss });
+      await fault.cause({ ...context, random, markStart, markMissed });
     } catch (error) {
-      // It may not have befallen anybody: it does not count, and is caused again.
+      // The fault may have had no effect, so it does not count and runs again.
       say(`  ${fault.name}: ${error instanceof Error ? error.message : String(error)}`);
       return false;
     }
-    if (struck.begun) record('end');
-    return struck.begun && !struck.missed;
+    if (injected.begun) record('end');
+    return injected.begun && !injected.missed;
   }
 
-  /** One round after the other until the signal; the first one is gone through to its end. */
+  /** Runs rounds until the signal aborts. The first round always completes. */
   async function runLane(name: LaneName, signal: AbortSignal): Promise<void> {
     const random = createRandom(seed, `faults/${name}`);
     const faults = LANES[name].filter((fault) => wanted.test(fault.name));
@@ -104,11 +106,11 @@ export function createNemesis(
     if (faults.length === 0) return;
     for (let round = 1; round <= MAX_ROUNDS_MISSED || !isOver(); round += 1) {
       for (const fault of random.shuffled(faults)) {
-        const pauseMs = random.between(0, calmMs);
+        const pauseMs = random.between(0, maxPauseMs);
         if (isOver() && !missing.has(fault.name)) continue;
         await sleep(pauseMs);
-        await turn.take();
-        const isCaused = await cause(fault, random).finally(turn.pass);
+        await semaphore.take();
+        const isCaused = await cause(fault, random).finally(semaphore.pass);
         if (isCaused) missing.delete(fault.name);
       }
       if (isOver() && missing.size === 0) return;
@@ -117,7 +119,7 @@ export function createNemesis(
 
   return {
     count: () => count,
-    rage: async (signal, forServices = signal) => {
+    run: async (signal, forServices = signal) => {
       const endOf = (name: string): AbortSignal =>
         name === 'payment' || name === 'inventory' ? forServices : signal;
       await Promise.all(Object.keys(LANES).map((name) => runLane(name as LaneName, endOf(name))));
@@ -125,8 +127,8 @@ export function createNemesis(
   };
 }
 
-/** Lets some at a time go on, first come, first served. */
-function createTurns(atATime: number) {
+/** A first-in, first-out semaphore. */
+function createSemaphore(atATime: number) {
   const waiting: (() => void)[] = [];
   let free = atATime;
   return {

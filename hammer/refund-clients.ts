@@ -8,7 +8,7 @@ import type { PlannedOrder } from './plan.js';
 import type { Product } from './product.js';
 import { createRandom } from './random.js';
 import type { SendRecorded } from './sender.js';
-import { came, pause } from './until.js';
+import { tryUntil, pause } from './until.js';
 
 /** One idempotency key of a refund, as its client knows it. */
 export interface RefundKey {
@@ -22,7 +22,7 @@ export interface RefundKey {
 
 export type RefundClients = ReturnType<typeof createRefundClients>;
 
-/** More than a refund that can end needs. */
+/** More attempts than a client needs if its refund can end. */
 const MAX_TRIES = 40;
 
 /** The clients that refund orders. They send the planned refunds whether or not the order was confirmed. */
@@ -114,8 +114,8 @@ export function createRefundClients(
         await Promise.all(round.map((planned) => playOne(orderId, order, planned)));
       }
     },
-    async replay(refund: RefundKey, patienceMs: number): Promise<void> {
-      await came(() => request(refund, 'wait=5'), patienceMs, 500);
+    async replay(refund: RefundKey, timeoutMs: number): Promise<void> {
+      await tryUntil(() => request(refund, 'wait=5'), timeoutMs, 500);
     },
   };
 }

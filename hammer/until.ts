@@ -1,44 +1,44 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Thrown where a condition did not come true in time. */
-class WaitedInVain extends Error {}
+/** Thrown if a condition is not met in time. */
+class WaitTimeoutError extends Error {}
 
 /**
  * Waits for a condition.
  *
- * @param what the condition in words.
- * @throws WaitedInVain
+ * @param what describes the condition, for the error message.
+ * @throws WaitTimeoutError
  */
 export async function until(
   condition: () => Promise<boolean> | boolean,
-  patienceMs: number,
+  timeoutMs: number,
   what: string,
   everyMs = 50,
 ): Promise<void> {
-  const deadline = Date.now() + patienceMs;
+  const deadline = Date.now() + timeoutMs;
   while (!(await condition())) {
     if (Date.now() > deadline)
-      throw new WaitedInVain(`Waited ${patienceMs} ms in vain until ${what}.`);
+      throw new WaitTimeoutError(`Timed out after ${timeoutMs} ms waiting until ${what}.`);
     await sleep(everyMs);
   }
 }
 
-/** As `until`, and tells whether it came true. */
-export async function came(
+/** Like `until`, but returns false on timeout. */
+export async function tryUntil(
   condition: () => Promise<boolean> | boolean,
-  patienceMs: number,
+  timeoutMs: number,
   everyMs = 50,
 ): Promise<boolean> {
   try {
-    await until(condition, patienceMs, '', everyMs);
+    await until(condition, timeoutMs, '', everyMs);
     return true;
   } catch (error) {
-    if (error instanceof WaitedInVain) return false;
+    if (error instanceof WaitTimeoutError) return false;
     throw error;
   }
 }
 
-/** Sleeps, at most until the signal. */
+/** Sleeps, and returns early if the signal aborts. */
 export async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await sleep(Math.max(0, ms), undefined, { signal }).catch(() => undefined);
 }

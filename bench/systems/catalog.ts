@@ -44,9 +44,9 @@ const ORDERS: readonly Phase[] = [
 export interface Contender {
   readonly start: StartSystem;
   readonly phases: readonly Phase[];
-  /** False if it knows neither replays nor rejections. */
+  /** False if it supports neither replays nor rejections. */
   readonly keepsContract: boolean;
-  /** More than one if its first phase must already show the CPU of compiled code. */
+  /** More than one if the first phase must already measure optimized code. */
   readonly warmUps?: number;
 }
 
@@ -66,19 +66,19 @@ export function contenders(
   });
   const bare = (start: StartSystem): Contender => ({ ...contender(start), keepsContract: false });
   const sizing = (mode: typeof REGULAR): Contender => ({
-    ...contender((ground) => startOursOnPostgres(ground, { ...SPLIT, ...mode }), [SIZING]),
+    ...contender((context) => startOursOnPostgres(context, { ...SPLIT, ...mode }), [SIZING]),
     warmUps: 3,
   });
   const withReplays = [...ORDERS, REPLAYS];
   return {
-    ours: contender((ground) => startOurs(ground, REGULAR), withReplays),
-    'ours-local': contender((ground) => startOurs(ground, LOCAL), withReplays),
+    ours: contender((context) => startOurs(context, REGULAR), withReplays),
+    'ours-local': contender((context) => startOurs(context, LOCAL), withReplays),
     baseline:
       baseline === undefined
         ? undefined
-        : contender((ground) => startOurs(ground, {}, baseline), withReplays),
-    bare: bare((ground) => startBare(ground, 'regular')),
-    'bare-local': bare((ground) => startBare(ground, 'local')),
+        : contender((context) => startOurs(context, {}, baseline), withReplays),
+    bare: bare((context) => startBare(context, 'regular')),
+    'bare-local': bare((context) => startBare(context, 'local')),
     samples: contender(startSamples),
     dbos: contender(startDbos),
     restate: contender(startRestate),

@@ -7,11 +7,11 @@ import type { RunningStack, WireAnswer } from '../support/stack.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 
-/** 200 posts, ten a key, in every run; `CROWD=2000` for the size that the issue of a busy day has. */
+/** The number of requests, ten per key. Set `CROWD=2000` for a larger run. */
 const POSTS = Number(process.env['CROWD'] ?? 200);
 const KEYS = POSTS / 10;
 
-describe('promise: a crowd', () => {
+describe('guarantee: many concurrent requests', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -19,13 +19,13 @@ describe('promise: a crowd', () => {
     stack = await sharedStack();
   });
 
-  it('makes one order a key of a crowd of posts over two API processes', async () => {
+  it('creates one order per key from many concurrent requests to two API processes', async () => {
     const second = await stack.startApi();
     const keys = Array.from({ length: KEYS }, () => randomUUID());
     const order = { ...ORDER, userId: newKey() };
     const seen = new Map<string, number>();
 
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: POSTS }, async (_, index) => {
         const key = keys[index % KEYS]!;
         const api = index % 2 === 0 ? {} : { api: second };
@@ -38,18 +38,18 @@ describe('promise: a crowd', () => {
       worse.filter((what) => !/^503 \/problems\/(?:overloaded|engine-unavailable)$/.test(what)),
       [],
     );
-    assert.deepEqual(new Set(answers.map(({ status }) => status)), new Set([201]));
+    assert.deepEqual(new Set(responses.map(({ status }) => status)), new Set([201]));
     for (const key of keys) {
-      const texts = new Set(answers.filter((one) => one.key === key).map(({ text }) => text));
+      const texts = new Set(responses.filter((one) => one.key === key).map(({ text }) => text));
       assert.equal(texts.size, 1);
     }
-    const orderIds = [...new Set(answers.map(({ json }) => String(json['orderId'])))];
+    const orderIds = [...new Set(responses.map(({ json }) => String(json['orderId'])))];
     assert.equal(orderIds.length, KEYS);
     for (const orderId of orderIds) {
       assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
       assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve']);
     }
-    // A second one of a key need not have been named in any answer.
+    // Count the rows, because a duplicate order might not appear in any response.
     const placed = await stack.ordersPool.query('select from orders where user_id = $1', [
       order.userId,
     ]);
@@ -58,18 +58,18 @@ describe('promise: a crowd', () => {
   }).timeout(300_000);
 });
 
-/** Repeats a post as a client must: after the time in Retry-After, until there is a final answer. */
+/** Retries a request after its Retry-After, as a client must, until the response is final. */
 async function untilFinal(
   post: () => Promise<WireAnswer>,
   seen: Map<string, number>,
 ): Promise<WireAnswer> {
   for (;;) {
-    const answer = await post();
-    const type = answer.json['type'];
-    const what = typeof type === 'string' ? `${answer.status} ${type}` : String(answer.status);
+    const response = await post();
+    const type = response.json['type'];
+    const what = typeof type === 'string' ? `${response.status} ${type}` : String(response.status);
     seen.set(what, (seen.get(what) ?? 0) + 1);
-    const retryAfter = answer.headers.get('retry-after');
-    if (retryAfter === null) return answer;
+    const retryAfter = response.headers.get('retry-after');
+    if (retryAfter === null) return response;
     await sleep(Number(retryAfter) * 1_000);
   }
 }

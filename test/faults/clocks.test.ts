@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { ended } from '../support/money.js';
 import { until } from '../support/until.js';
 import { createClock } from './faketime.js';
-import { assertBoughtOnce, assertHolds, ASYNC, claimed, ORDER, WAIT } from './orders.js';
+import { assertBoughtOnce, assertHolds, ASYNC, untilOrderExists, ORDER, WAIT } from './orders.js';
 import { startRig } from './rig.js';
 import type { Rig } from './rig.js';
 import { FAST } from './servers.js';
@@ -17,7 +17,7 @@ describe('faults: a clock jumps', () => {
   });
   after(() => rig.stop());
   afterEach(async () => {
-    // Started again by the clock of everybody.
+    // `heal` restarts the killed processes on the real clock.
     await Promise.all([rig.roles.api.kill(), rig.roles.worker.kill()]);
     await rig.databases.orders.end(FAST);
     await rig.heal();
@@ -32,7 +32,7 @@ describe('faults: a clock jumps', () => {
     const before = await purges();
     await until(async () => (await purges()) >= before + 2);
   };
-  const claims = async (key: string): Promise<number> => {
+  const countRecords = async (key: string): Promise<number> => {
     const { rowCount } = await rig.ordersPool.query(
       'select from claims where idempotency_key = $1',
       [key],
@@ -40,7 +40,7 @@ describe('faults: a clock jumps', () => {
     return rowCount ?? 0;
   };
 
-  it('F23 expires no key when the clocks of API and worker go a day ahead, and back', async () => {
+  it('expires no key when the API and worker clocks jump a day ahead and back', async () => {
     const clock = await createClock(rig.folder, 'roles');
     for (const role of ['api', 'worker'] as const) {
       await rig.roles[role].stop();
@@ -53,8 +53,8 @@ describe('faults: a clock jumps', () => {
     for (const offset of ['+25h', '+0', '-25h', '+0']) {
       await clock.set(offset);
       await untilPurged();
-      // Looked at first: a request under a purged key writes the claim anew.
-      assert.equal(await claims(key), 1, offset);
+      // Check this first, because a request with a purged key recreates the idempotency record.
+      assert.equal(await countRecords(key), 1, offset);
       const again = await rig.post(ORDER, { key });
       const other = await rig.post({ ...ORDER, amount: 1 }, { key });
       const fresh = await rig.post(ORDER, { headers: WAIT });
@@ -70,27 +70,27 @@ describe('faults: a clock jumps', () => {
     }
   }).timeout(240_000);
 
-  it('F24 purges finished keys alone when the clock of Postgres goes a day ahead, and drives orders on when it is back', async () => {
+  it('purges only finished keys when the Postgres clock jumps a day ahead, and resumes orders when it jumps back', async () => {
     const clock = await createClock(rig.folder, 'postgres');
     const [finished, open] = [randomUUID(), randomUUID()];
     const first = await rig.post(ORDER, { key: finished, headers: WAIT });
     await rig.payment.faults([{ operation: 'charge', fault: 'hold' }]);
     await rig.post(ORDER, { key: open, headers: ASYNC });
-    const { orderId } = await claimed(rig, open);
+    const { orderId } = await untilOrderExists(rig, open);
     await rig.databases.orders.end(FAST);
     await clock.set('+25h');
     await rig.databases.orders.start(clock.env);
-    await until(async () => (await claims(finished)) === 0);
+    await until(async () => (await countRecords(finished)) === 0);
     await untilPurged();
 
     const again = await rig.post(ORDER, { key: finished });
-    assert.equal(await claims(open), 1);
+    assert.equal(await countRecords(open), 1);
     assert.deepEqual([again.status, again.text], [201, first.text]);
-    // Rows that are written now have a time that is to come when the clock is back.
+    // Rows written now have future timestamps once the clock is set back.
     const ahead = await rig.post(ORDER, { headers: ASYNC });
     await clock.set('+0');
     for (const { workflowId, id } of [
-      { id: orderId, workflowId: (await claimed(rig, open)).workflowId },
+      { id: orderId, workflowId: (await untilOrderExists(rig, open)).workflowId },
       { id: String(ahead.json['orderId']), workflowId: String(ahead.json['sagaId']) },
     ]) {
       await rig.temporal.workflow.getHandle(workflowId).terminate('by an operator');

@@ -7,79 +7,87 @@ import { NOTHING, ORDER, SOLD_OUT, WAIT } from './orders.js';
 import type { Program } from './program.js';
 import { sharedRig } from './rig.js';
 import type { Rig } from './rig.js';
-import { createSpoiler } from './spoiler.js';
-import type { HttpAnswer, HttpCall, Spoiler } from './spoiler.js';
+import { createHttpProxy } from './http-proxy.js';
+import type { HttpResponse, HttpCall, HttpProxy } from './http-proxy.js';
 
-/** What a service may answer to a call that it has taken, other than what it should. */
-const LIES: Readonly<Record<string, (truth: HttpAnswer) => HttpAnswer>> = {
-  'a page of HTML': () => ({
+/** Ways to corrupt the response to a call that the service has already processed. */
+const CORRUPTIONS: Readonly<Record<string, (original: HttpResponse) => HttpResponse>> = {
+  'an HTML page': () => ({
     status: 200,
     headers: { 'content-type': 'text/html' },
     body: '<html><body>Welcome to the proxy</body></html>',
   }),
-  'cut JSON': ({ body, ...truth }) => ({ ...truth, body: body.slice(0, body.length / 2) }),
-  nothing: (truth) => ({ ...truth, body: '' }),
-  'another key': ({ body, ...truth }) => ({ ...truth, body: body.replaceAll('ORD-', 'ORD-0') }),
-  'JSON of another shape': (truth) => ({ ...truth, body: '[true]' }),
+  'truncated JSON': ({ body, ...original }) => ({
+    ...original,
+    body: body.slice(0, body.length / 2),
+  }),
+  'an empty body': (original) => ({ ...original, body: '' }),
+  'a response for another key': ({ body, ...original }) => ({
+    ...original,
+    body: body.replaceAll('ORD-', 'ORD-0'),
+  }),
+  'JSON of another shape': (original) => ({ ...original, body: '[true]' }),
 };
 
-describe('faults: a service takes a call and answers wrongly, or a call comes more than once', () => {
+describe('faults: a service’s response is corrupted, or a call is duplicated', () => {
   let rig: Rig;
   let api: Program & { readonly url: string };
-  /** Gives a step up after 20 s, not after five minutes. */
-  let hasty: Program & { readonly url: string };
+  /** An API whose steps have a deadline of 20 s instead of five minutes. */
+  let shortDeadlineApi: Program & { readonly url: string };
   let worker: Program;
-  let payment: Spoiler;
-  let inventory: Spoiler;
+  let payment: HttpProxy;
+  let inventory: HttpProxy;
 
   before(async function () {
     this.timeout(600_000); // builds, downloads and starts on a fresh machine
     rig = await sharedRig();
-    payment = await createSpoiler(`http://127.0.0.1:${rig.environment('payment')['PAYMENT_PORT']}`);
-    inventory = await createSpoiler(
+    payment = await createHttpProxy(
+      `http://127.0.0.1:${rig.environment('payment')['PAYMENT_PORT']}`,
+    );
+    inventory = await createHttpProxy(
       `http://127.0.0.1:${rig.environment('inventory')['INVENTORY_PORT']}`,
     );
-    // On a task queue of their own: the worker of the rig calls the services themselves.
-    const queue = { TASK_QUEUE: 'spoiled' };
+    // Use a separate task queue, because the rig's worker bypasses these proxies.
+    const queue = { TASK_QUEUE: 'corrupted' };
     const urls = { PAYMENT_URL: payment.url, INVENTORY_URL: inventory.url };
-    [api, hasty, worker] = await Promise.all([
+    [api, shortDeadlineApi, worker] = await Promise.all([
       rig.another('api', {
-        // What hangs is held for a minute, or until the test lets it go.
+        // A hanging call stays open for a minute, or until the test releases it.
         env: { ...queue, STEP_TIMEOUT_MS: '60000', STEP_DEADLINE_MS: '300000' },
       }),
       rig.another('api', { env: { ...queue, STEP_DEADLINE_MS: '20000' } }),
       rig.another('worker', { env: { ...queue, ...urls } }),
     ]);
-    await Promise.all([api.start(), hasty.start(), worker.start()]);
+    await Promise.all([api.start(), shortDeadlineApi.start(), worker.start()]);
   });
   afterEach(async () => {
-    payment.spoil = undefined;
-    inventory.spoil = undefined;
+    payment.intercept = undefined;
+    inventory.intercept = undefined;
     await rig.heal();
   });
   after(async () => {
-    await Promise.all([api.kill(), hasty.kill(), worker.kill()]);
+    await Promise.all([api.kill(), shortDeadlineApi.kill(), worker.kill()]);
     await Promise.all([payment.close(), inventory.close()]);
   });
 
   const place = (body: object, { url } = api) => rig.post(body, { api: url, headers: WAIT });
 
-  /** Spoils the first `times` calls of a path, after they have taken effect. */
-  const first =
-    (times: number, path: string, lie: (truth: HttpAnswer) => HttpAnswer) =>
-    async (call: HttpCall): Promise<HttpAnswer> => {
-      const truth = await call.deliver();
-      if (call.path !== path || times === 0) return truth;
+  /** Corrupts the responses to the first `times` calls of a path. The calls still take effect. */
+  const corruptFirst =
+    (times: number, path: string, corrupt: (original: HttpResponse) => HttpResponse) =>
+    async (call: HttpCall): Promise<HttpResponse> => {
+      const original = await call.deliver();
+      if (call.path !== path || times === 0) return original;
       times -= 1;
-      return lie(truth);
+      return corrupt(original);
     };
 
-  for (const [what, lie] of Object.entries(LIES)) {
-    it(`F18 takes ${what} in place of the answer for no answer, and asks again under the same key`, async () => {
-      payment.spoil = first(2, '/charges', lie);
-      inventory.spoil = first(1, '/reservations', lie);
+  for (const [what, corrupt] of Object.entries(CORRUPTIONS)) {
+    it(`treats ${what} as a lost response, and retries with the same key`, async () => {
+      payment.intercept = corruptFirst(2, '/charges', corrupt);
+      inventory.intercept = corruptFirst(1, '/reservations', corrupt);
       const bought = await place(ORDER);
-      payment.spoil = first(1, '/refunds', lie);
+      payment.intercept = corruptFirst(1, '/refunds', corrupt);
       const refunded = await place(SOLD_OUT);
 
       assert.deepEqual([bought.status, refunded.status], [201, 422]);
@@ -91,10 +99,10 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
     }).timeout(240_000);
   }
 
-  it('F19 has one effect when a service answers 500 after its commit', async () => {
-    const failed = (truth: HttpAnswer): HttpAnswer => ({ ...truth, status: 500 });
-    payment.spoil = first(2, '/charges', failed);
-    inventory.spoil = first(2, '/reservations', failed);
+  it('has one effect when a service returns 500 after its commit', async () => {
+    const failed = (original: HttpResponse): HttpResponse => ({ ...original, status: 500 });
+    payment.intercept = corruptFirst(2, '/charges', failed);
+    inventory.intercept = corruptFirst(2, '/reservations', failed);
 
     const { status, json } = await place(ORDER);
 
@@ -107,12 +115,12 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
     }
   }).timeout(240_000);
 
-  it('F20 comes back no sooner than a 429 and a 503 ask for', async () => {
+  it('waits at least as long as the Retry-After of a 429 and a 503', async () => {
     const statuses = [429, 503];
-    payment.spoil = first(2, '/charges', (truth) => ({
-      ...truth,
+    payment.intercept = corruptFirst(2, '/charges', (original) => ({
+      ...original,
       status: statuses.shift()!,
-      headers: { ...truth.headers, 'retry-after': '7' },
+      headers: { ...original.headers, 'retry-after': '7' },
     }));
 
     const { json } = await place(ORDER);
@@ -124,43 +132,47 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
     for (const gap of gaps.slice(0, 2)) assert.ok(gap >= 7_000, `${gap} ms`);
   }).timeout(240_000);
 
-  it('F20 gives up neither step nor undo though a 503 asks for an hour', async () => {
-    const closed = (truth: HttpAnswer): HttpAnswer => ({
-      ...truth,
+  it('abandons neither a step nor a compensation when a 503 has a Retry-After of an hour', async () => {
+    const closed = (original: HttpResponse): HttpResponse => ({
+      ...original,
       status: 503,
-      headers: { ...truth.headers, 'retry-after': '3600' },
+      headers: { ...original.headers, 'retry-after': '3600' },
     });
-    payment.spoil = first(2, '/charges', closed);
-    const bought = await place(ORDER, hasty);
-    payment.spoil = first(2, '/refunds', closed);
-    const refunded = await place(SOLD_OUT, hasty);
+    payment.intercept = corruptFirst(2, '/charges', closed);
+    const bought = await place(ORDER, shortDeadlineApi);
+    payment.intercept = corruptFirst(2, '/refunds', closed);
+    const refunded = await place(SOLD_OUT, shortDeadlineApi);
 
     assert.deepEqual([bought.status, refunded.status], [201, 422]);
     const orderId = String(refunded.json['orderId']);
     assert.deepEqual(await rig.payment.kinds(orderId), ['charge', 'refund']);
   }).timeout(240_000);
 
-  it('lets no order wait for the calls of 130 others, which hang', async () => {
+  it('completes an order while the calls of 130 other orders hang', async () => {
     const order = (prefer: string) => {
       const key = randomUUID();
       return retried(() => rig.post(ORDER, { api: api.url, key, headers: { prefer } }));
     };
     let charges = 0;
     const waiting: (() => void)[] = [];
-    payment.spoil = async ({ deliver }) => {
+    payment.intercept = async ({ deliver }) => {
       charges += 1;
-      await new Promise<void>((letGo) => waiting.push(letGo));
+      await new Promise<void>((release) => waiting.push(release));
       return deliver();
     };
     const hanging = Array.from({ length: 130 }, () => order('respond-async'));
     const orderIds = (await Promise.all(hanging)).map(({ json }) => String(json['orderId']));
-    // Each has given up its first, short attempt, and all that a worker makes at a time by default are under way.
+    // Wait until each order's short first attempt has timed out, and retries fill the worker's 100
+    // default activity slots.
     await until(() => charges >= orderIds.length + 100);
 
-    payment.spoil = undefined;
-    inventory.spoil = first(1, '/reservations', (truth) => ({ ...truth, status: 500 }));
+    payment.intercept = undefined;
+    inventory.intercept = corruptFirst(1, '/reservations', (original) => ({
+      ...original,
+      status: 500,
+    }));
     const { status } = await order('wait=30');
-    for (const letGo of waiting) letGo();
+    for (const release of waiting) release();
 
     assert.equal(status, 201);
     await until(async () => {
@@ -169,13 +181,13 @@ describe('faults: a service takes a call and answers wrongly, or a call comes mo
     });
   }).timeout(240_000);
 
-  it('F35 moves money and goods once when every call is delivered five times at once', async () => {
-    const fiveTimes = async ({ deliver }: HttpCall): Promise<HttpAnswer> => {
-      const answers = await Promise.all([deliver(), deliver(), deliver(), deliver(), deliver()]);
-      return answers[2];
+  it('moves money and stock once when every call is delivered five times concurrently', async () => {
+    const fiveTimes = async ({ deliver }: HttpCall): Promise<HttpResponse> => {
+      const responses = await Promise.all([deliver(), deliver(), deliver(), deliver(), deliver()]);
+      return responses[2];
     };
-    payment.spoil = fiveTimes;
-    inventory.spoil = fiveTimes;
+    payment.intercept = fiveTimes;
+    inventory.intercept = fiveTimes;
 
     const [bought, refunded] = await Promise.all([place(ORDER), place(SOLD_OUT)]);
 

@@ -16,7 +16,7 @@ import type { Server } from './servers.js';
 interface Placed {
   readonly key: string;
   readonly orderId: string;
-  /** The final answer, undefined of an order that is under way. */
+  /** The final response. Undefined while the order is open. */
   readonly text?: string;
 }
 
@@ -30,7 +30,7 @@ describe('faults: a backup is restored', () => {
   after(() => rig.stop());
   afterEach(() => rig.heal());
 
-  it('restores Postgres with Temporal ahead: rows are written anew, and open orders go on', async () => {
+  it('restores Postgres with Temporal ahead: rows are recreated, and open orders continue', async () => {
     const early = await finished(4);
     const orders = rig.databases.orders;
     await backup(orders, 'orders', FAST);
@@ -40,12 +40,12 @@ describe('faults: a backup is restored', () => {
     await restore(orders, 'orders', FAST);
 
     await until(async () => (await rig.readiness()) === 200);
-    await letGo();
+    await releaseCharges();
     for (const { orderId } of [...early, ...late, ...open]) {
       assert.equal(await ended(rig, orderId), 'confirmed');
       await assertBoughtOnce(rig, orderId);
     }
-    await assertSameAnswers([...early, ...late, ...open]);
+    await assertSameResponses([...early, ...late, ...open]);
   }).timeout(240_000);
 
   it('keeps a confirmed order that is reset and terminated before Postgres is restored', async () => {
@@ -64,16 +64,16 @@ describe('faults: a backup is restored', () => {
 
     assert.equal(await ended(rig, order!.orderId), 'confirmed');
     await assertBoughtOnce(rig, order!.orderId);
-    await assertSameAnswers([order!]);
+    await assertSameResponses([order!]);
   }).timeout(240_000);
 
-  it('restores Temporal with Postgres ahead: what was finished stays, what was open ends once', async () => {
+  it('restores Temporal with Postgres ahead: finished orders stay, and open orders end once', async () => {
     const atBackup = await heldAtCharge(3);
     const [cancelled] = atBackup.splice(0, 1);
     await backup(rig.temporalServer, 'temporal', 'SIGTERM');
-    // After the backup these end, one of them with its money given back.
+    // These orders end after the backup, one of them with a refund.
     await rig.send(`/orders/${cancelled!.orderId}/cancel`);
-    await letGo();
+    await releaseCharges();
     assert.equal(await ended(rig, cancelled!.orderId), 'cancelled');
     for (const { orderId } of atBackup) assert.equal(await ended(rig, orderId), 'confirmed');
     const late = await finished(4);
@@ -82,19 +82,19 @@ describe('faults: a backup is restored', () => {
     await restore(rig.temporalServer, 'temporal', 'SIGTERM');
 
     await until(async () => (await rig.readiness()) === 200);
-    await letGo();
+    await releaseCharges();
     for (const { orderId } of [...atBackup, ...late, ...open]) {
       assert.equal(await ended(rig, orderId), 'confirmed');
       await assertBoughtOnce(rig, orderId);
     }
-    // The runs of the backup begin where they stood, and follow what was decided since.
+    // The restored runs continue from the backup, and follow the outcomes stored since.
     await until(async () => (await running()) === 0);
     await assertHolds(rig, cancelled!.orderId, 'cancelled');
     for (const { orderId } of atBackup) await assertBoughtOnce(rig, orderId);
-    await assertSameAnswers([...late, ...open]);
+    await assertSameResponses([...late, ...open]);
   }).timeout(240_000);
 
-  it('restores both with the ledgers ahead: undone by hand, an order of neither is charged once', async () => {
+  it('restores both with the ledgers ahead: a lost order that is compensated manually and retried is charged once', async () => {
     await Promise.all([
       backup(rig.databases.orders, 'orders', FAST),
       backup(rig.temporalServer, 'temporal', 'SIGTERM'),
@@ -111,8 +111,11 @@ describe('faults: a backup is restored', () => {
     const { PAYMENT_URL, INVENTORY_URL } = rig.environment('worker');
     const reservationKey = `${orderId}:inv`;
     const chargeKey = `${orderId}:pay`;
-    await undo(`${INVENTORY_URL}/releases`, `${orderId}:comp:inv`, { orderId, reservationKey });
-    await undo(`${PAYMENT_URL}/refunds`, `${orderId}:comp:pay`, { orderId, chargeKey });
+    await compensate(`${INVENTORY_URL}/releases`, `${orderId}:comp:inv`, {
+      orderId,
+      reservationKey,
+    });
+    await compensate(`${PAYMENT_URL}/refunds`, `${orderId}:comp:pay`, { orderId, chargeKey });
     await rig.roles.api.start();
 
     const again = await retried(() => rig.post(ORDER, { key, headers: WAIT }));
@@ -122,10 +125,10 @@ describe('faults: a backup is restored', () => {
     assert.deepEqual(await held(rig, orderId), NOTHING);
   }).timeout(240_000);
 
-  async function undo(url: string, key: string, body: object): Promise<void> {
+  async function compensate(url: string, key: string, body: object): Promise<void> {
     const headers = { 'content-type': 'application/json', 'idempotency-key': key };
-    const answer = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) });
-    assert.equal(answer.status, 200);
+    const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) });
+    assert.equal(response.status, 200);
   }
 
   async function finished(count: number): Promise<Placed[]> {
@@ -154,13 +157,15 @@ describe('faults: a backup is restored', () => {
     return orders;
   }
 
-  async function letGo(): Promise<void> {
+  async function releaseCharges(): Promise<void> {
     await rig.payment.faults([]);
     await rig.payment.release();
   }
 
-  /** Every key gives the answer that its client had, or a final one where it had none. */
-  async function assertSameAnswers(orders: readonly Placed[]): Promise<void> {
+  /**
+   * Checks that each key replays its client's response, or returns a final one if there was none.
+   */
+  async function assertSameResponses(orders: readonly Placed[]): Promise<void> {
     for (const { key, orderId, text } of orders) {
       const again = await retried(() => rig.post(ORDER, { key, headers: WAIT }));
       assert.deepEqual([again.status, again.json['orderId']], [201, orderId]);
@@ -173,7 +178,7 @@ describe('faults: a backup is restored', () => {
     return (await rig.temporal.workflow.count(query)).count;
   }
 
-  /** As docs/deployment.md says: stopped, copied, started. */
+  /** Stops the server, copies its data and restarts it, as docs/deployment.md describes. */
   async function backup(server: Server, name: string, signal: NodeJS.Signals): Promise<void> {
     await server.end(signal);
     await copy(server.data(), `${rig.folder}/backup-${name}`);
@@ -188,7 +193,7 @@ describe('faults: a backup is restored', () => {
   }
 });
 
-/** With owners and modes, as Postgres insists on them. */
+/** Preserves owners and modes, which Postgres requires. */
 async function copy(from: string, to: string): Promise<void> {
   await rm(to, { recursive: true, force: true });
   await promisify(execFile)('cp', ['--archive', from, to]);

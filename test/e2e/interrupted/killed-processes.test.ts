@@ -11,7 +11,7 @@ import type { SeenCall } from '../../support/wire.js';
 const ORDER = { userId: 'u1', amount: 1_000 };
 const WAIT = { prefer: 'wait=60' };
 
-describe('promise: nothing is answered 2xx that is not started', () => {
+describe('guarantee: a 2xx response means that the order has started', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -19,74 +19,74 @@ describe('promise: nothing is answered 2xx that is not started', () => {
     stack = await impatientStack();
   });
 
-  it('answers 503 while Temporal is away, keeps the claim, and starts it on the next request', async () => {
-    await answersUnavailableThenStarts(stack);
+  it('returns 503 while Temporal is down, keeps the idempotency record, and starts the order on the next request', async () => {
+    await assertUnavailableThenStarts(stack);
   }).timeout(180_000);
 
-  it('answers 503 while Postgres is away, and takes the order when it is back', async () => {
-    const { key, refused } = await stack.whileGone('postgres', async () => {
+  it('returns 503 while Postgres is down, and accepts the order when it is back', async () => {
+    const { key, rejected } = await stack.whileGone('postgres', async () => {
       for (;;) {
         const options = { key: randomUUID(), headers: { prefer: 'respond-async' } };
-        const answer = await stack.post(ORDER, options);
-        // Its last backends may answer for some milliseconds more.
-        if (answer.status !== 202) return { key: options.key, refused: answer };
+        const response = await stack.post(ORDER, options);
+        // Postgres backends can keep responding for a few milliseconds after the kill.
+        if (response.status !== 202) return { key: options.key, rejected: response };
       }
     });
     const afterwards = await retried(() => stack.post(ORDER, { key, headers: WAIT }));
 
-    assert.equal(refused.status, 503);
-    assert.equal(refused.json['type'], '/problems/store-unavailable');
-    assert.ok(refused.headers.has('retry-after'));
+    assert.equal(rejected.status, 503);
+    assert.equal(rejected.json['type'], '/problems/store-unavailable');
+    assert.ok(rejected.headers.has('retry-after'));
     assert.equal(afterwards.status, 201);
     assert.deepEqual(await stack.payment.kinds(String(afterwards.json['orderId'])), ['charge']);
   }).timeout(180_000);
 });
 
-describe('promise: a process may be killed at any line', () => {
+describe('guarantee: a process can be killed at any point', () => {
   let stack: RunningStack;
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    // As `npm start` runs it: API and worker are one process and die together.
+    // As with `npm start`, the API and the worker are one process and die together.
     stack = await startStack({ SPLIT_ROLES: 'off' });
   });
   after(() => stack.stop());
   afterEach(() => takeFaultsBack(stack));
 
-  it('charges once when the worker dies while a charge is answered late', async () => {
+  it('charges once when the worker dies while the response to a charge is delayed', async () => {
     await stack.payment.faults([{ operation: 'charge', fault: 'delay-after', delayMs: 60_000 }]);
-    const isCharging = await newCallUnderWay('payment');
+    const isCharging = await newCallInFlight('payment');
     const key = randomUUID();
-    const answer = retried(() => stack.post(ORDER, { key, headers: WAIT }));
+    const response = retried(() => stack.post(ORDER, { key, headers: WAIT }));
     await until(isCharging);
 
     await stack.whileGone('worker', () => takeFaultsBack(stack));
 
-    const { status, headers, json } = await answer;
+    const { status, headers, json } = await response;
     assert.equal(status, 201);
-    // API and worker died as one, and the client asked again.
+    // The API died with the worker, so the client retried.
     assert.equal(headers.get('idempotent-replayed'), 'true');
     const orderId = String(json['orderId']);
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
     assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve']);
-    assert.ok((await stack.payment.calls(orderId)).length >= 2, 'the charge was asked for again');
+    assert.ok((await stack.payment.calls(orderId)).length >= 2, 'the charge was retried');
   }).timeout(180_000);
 
-  it('answers 503 while Temporal stands, and starts the claim on the next request', async () => {
-    await answersUnavailableThenStarts(stack);
+  it('returns 503 while Temporal is suspended, and starts the order on the next request', async () => {
+    await assertUnavailableThenStarts(stack);
   }).timeout(180_000);
 
   for (const role of ['payment', 'inventory'] as const) {
-    it(`has one effect when ${role} dies between its commit and its answer`, async () => {
+    it(`has one effect when ${role} dies between its commit and its response`, async () => {
       const operation = role === 'payment' ? 'charge' : 'reserve';
       await stack[role].faults([{ operation, fault: 'delay-after', delayMs: 60_000 }]);
-      const isUnderWay = await newCallUnderWay(role);
-      const answer = stack.post(ORDER, { headers: WAIT });
-      await until(isUnderWay);
+      const isInFlight = await newCallInFlight(role);
+      const response = stack.post(ORDER, { headers: WAIT });
+      await until(isInFlight);
 
       await stack.kill(role);
 
-      const { status, json } = await answer;
+      const { status, json } = await response;
       assert.equal(status, 201);
       const orderId = String(json['orderId']);
       assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
@@ -94,7 +94,7 @@ describe('promise: a process may be killed at any line', () => {
     }).timeout(180_000);
   }
 
-  it('ends the order when the whole stack is killed in the middle of it and started again', async () => {
+  it('finishes an open order after the whole stack is killed and restarted', async () => {
     await stack.inventory.faults([{ operation: 'reserve', fault: 'hold' }]);
     const key = randomUUID();
     const accepted = await stack.post(ORDER, { key, headers: { prefer: 'respond-async' } });
@@ -104,7 +104,7 @@ describe('promise: a process may be killed at any line', () => {
     await stack.killAll();
     await stack.startAgain();
 
-    // By itself: the client's retry would start a lost one again.
+    // Check before the client retries, because the retry would restart a lost order.
     assert.equal(await ended(stack, orderId), 'confirmed');
     const retry = await stack.post(ORDER, { key, headers: WAIT });
     assert.deepEqual([retry.status, retry.json['orderId']], [201, orderId]);
@@ -112,26 +112,29 @@ describe('promise: a process may be killed at any line', () => {
     assert.deepEqual(await stack.inventory.kinds(orderId), ['reserve']);
   }).timeout(180_000);
 
-  /** @returns whether a call has taken effect since now and is not answered yet; those of earlier tests may be. */
-  async function newCallUnderWay(role: 'payment' | 'inventory'): Promise<() => Promise<boolean>> {
-    const underWay = async (): Promise<readonly string[]> => {
+  /**
+   * @returns a check for a new call that has taken effect but has no response yet. It ignores the
+   * calls of earlier tests.
+   */
+  async function newCallInFlight(role: 'payment' | 'inventory'): Promise<() => Promise<boolean>> {
+    const inFlight = async (): Promise<readonly string[]> => {
       const calls = (await stack[role].json('/calls')) as unknown as readonly SeenCall[];
       return calls.filter(({ effect, status }) => effect && status === null).map(({ key }) => key);
     };
-    const before = new Set(await underWay());
-    return async () => (await underWay()).some((key) => !before.has(key));
+    const before = new Set(await inFlight());
+    return async () => (await inFlight()).some((key) => !before.has(key));
   }
 });
 
-async function answersUnavailableThenStarts(stack: RunningStack): Promise<void> {
+async function assertUnavailableThenStarts(stack: RunningStack): Promise<void> {
   const key = randomUUID();
-  const refused = await stack.whileTemporalStands(() => stack.post(ORDER, { key }));
+  const rejected = await stack.whileTemporalStands(() => stack.post(ORDER, { key }));
 
-  assert.equal(refused.status, 503);
-  assert.equal(refused.json['type'], '/problems/engine-unavailable');
-  assert.ok(refused.headers.has('retry-after'));
+  assert.equal(rejected.status, 503);
+  assert.equal(rejected.json['type'], '/problems/engine-unavailable');
+  assert.ok(rejected.headers.has('retry-after'));
   const retry = await retried(() => stack.post(ORDER, { key, headers: WAIT }));
   assert.equal(retry.status, 201);
-  assert.equal(retry.json['orderId'], refused.json['orderId']);
-  assert.equal(refused.headers.get('location'), retry.headers.get('location'));
+  assert.equal(retry.json['orderId'], rejected.json['orderId']);
+  assert.equal(rejected.headers.get('location'), retry.headers.get('location'));
 }

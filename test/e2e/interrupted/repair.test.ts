@@ -16,7 +16,7 @@ const ASYNC = { prefer: 'respond-async' };
 const NOTHING = { money: 0, reservations: 0 };
 const ALL = { money: 1_000, reservations: 1 };
 
-describe('promise: nothing stays half done', () => {
+describe('guarantee: no order stays half done', () => {
   let stack: RunningStack;
 
   before(async function () {
@@ -25,7 +25,7 @@ describe('promise: nothing stays half done', () => {
   });
   afterEach(() => heal(stack));
 
-  /** An order whose step is held: its workflow is in the middle of it. */
+  /** Places an order whose workflow is blocked in the given step. */
   async function orderHeldAt(operation: 'charge' | 'reserve', key = randomUUID()) {
     const service = operation === 'charge' ? stack.payment : stack.inventory;
     await service.faults([{ operation, fault: 'hold' }]);
@@ -39,7 +39,7 @@ describe('promise: nothing stays half done', () => {
     stack.temporal.workflow.getHandle(String(json['sagaId']));
 
   for (const operation of ['charge', 'reserve'] as const) {
-    it(`undoes an order that is terminated while its ${operation} is under way, with no one's help`, async () => {
+    it(`automatically compensates an order that is terminated while its ${operation} is in flight`, async () => {
       const { accepted, orderId, key, service } = await orderHeldAt(operation);
 
       await workflowOf(accepted).terminate('by an operator');
@@ -48,9 +48,9 @@ describe('promise: nothing stays half done', () => {
 
       assert.equal(status, 'cancelled');
       assert.deepEqual(await held(stack, orderId), NOTHING);
-      const answer = await stack.post(ORDER, { key });
+      const response = await stack.post(ORDER, { key });
       assert.deepEqual(
-        [answer.status, answer.json['type'], answer.headers.get('idempotent-replayed')],
+        [response.status, response.json['type'], response.headers.get('idempotent-replayed')],
         [422, '/problems/order-cancelled', 'true'],
       );
     });
@@ -60,19 +60,21 @@ describe('promise: nothing stays half done', () => {
     const { accepted, orderId, key } = await orderHeldAt('charge');
     await workflowOf(accepted).terminate('by an operator');
 
-    const answer = await stack.post(ORDER, { key, headers: { prefer: 'wait=60' } });
+    const response = await stack.post(ORDER, { key, headers: { prefer: 'wait=60' } });
 
-    assert.equal(answer.status, 422);
-    assert.equal(answer.json['orderId'], orderId);
+    assert.equal(response.status, 422);
+    assert.equal(response.json['orderId'], orderId);
     assert.deepEqual(await held(stack, orderId), NOTHING);
   });
 
-  /** An order with both of its undos stuck, as the services refuse these operations for good. */
-  async function stuckOrder(...refused: readonly ('charge' | 'reserve')[]) {
-    const refuse = (operation: 'charge' | 'refund' | 'reserve' | 'release') =>
+  /**
+   * Places an order with both compensations stuck, because the services keep rejecting the calls.
+   */
+  async function stuckOrder(...rejected: readonly ('charge' | 'reserve')[]) {
+    const reject = (operation: 'charge' | 'refund' | 'reserve' | 'release') =>
       ({ operation, fault: 'error-before', status: 400 }) as const;
-    await stack.payment.faults([...refused, 'refund' as const].map(refuse));
-    await stack.inventory.faults([...refused, 'release' as const].map(refuse));
+    await stack.payment.faults([...rejected, 'refund' as const].map(reject));
+    await stack.inventory.faults([...rejected, 'release' as const].map(reject));
     const accepted = await stack.post(ORDER, { headers: ASYNC });
     const orderId = String(accepted.json['orderId']);
     const path = `/orders/${orderId}`;
@@ -82,13 +84,13 @@ describe('promise: nothing stays half done', () => {
     );
     const resolve = async (step: 'payment' | 'inventory') => {
       const body = { step, who: 'ada', why: 'settled by other means' };
-      const answer = await stack.send(`${path}/undo/resolve`, { token: 'ops-token', body });
-      assert.equal(answer.status, 202);
+      const response = await stack.send(`${path}/undo/resolve`, { token: 'ops-token', body });
+      assert.equal(response.status, 202);
     };
     return { accepted, orderId, path, steps, resolve };
   }
 
-  it('does not do again what a person has settled, when the order is repaired, nor when its rows are lost then', async () => {
+  it('does not repeat a resolved compensation when the order is repaired, or when its rows are then lost', async () => {
     const { accepted, orderId, path, steps, resolve } = await stuckOrder('reserve');
     await resolve('payment');
     const isKept = `select from orders where order_id = $1 and steps -> 0 ->> 'compensationState' = 'resolved'`;
@@ -106,7 +108,7 @@ describe('promise: nothing stays half done', () => {
     );
     assert.equal((await stack.get(path)).json['reason'], 'resolved-by-operator');
 
-    // As a backup would be that was made before the order.
+    // Simulate the restore of a backup from before the order.
     await stack.ordersPool.query('delete from orders where order_id = $1', [orderId]);
     await stack.ordersPool.query('delete from claims where resource_id = $1', [orderId]);
 
@@ -115,12 +117,12 @@ describe('promise: nothing stays half done', () => {
     assert.equal((await stack.get(path)).json['reason'], 'resolved-by-operator');
   });
 
-  for (const [refused, kinds] of [
+  for (const [rejected, kinds] of [
     ['charge', []],
     ['reserve', ['charge']],
   ] as const) {
-    it(`does not do again what a person has settled, when the order is reset: ${refused} refused`, async () => {
-      const { accepted, orderId, resolve } = await stuckOrder(refused);
+    it(`does not repeat a resolved compensation when the order is reset: ${rejected} rejected`, async () => {
+      const { accepted, orderId, resolve } = await stuckOrder(rejected);
       await resolve('inventory');
       await resolve('payment');
       assert.equal(await ended(stack, orderId), 'cancelled');
@@ -137,7 +139,7 @@ describe('promise: nothing stays half done', () => {
     });
   }
 
-  /** Newest first: each reset makes a run that has gone through fewer of the events. */
+  /** Resets to each reset point, newest first, so each new run starts from an earlier event. */
   async function resetToEach(workflowId: string, settled: () => Promise<unknown>): Promise<void> {
     let left = Number.POSITIVE_INFINITY;
     while (left > 0) {
@@ -149,11 +151,12 @@ describe('promise: nothing stays half done', () => {
     }
   }
 
-  it('starts an order again whose workflow was deleted, and charges once', async () => {
+  it('restarts an order whose workflow was deleted, and charges once', async () => {
     const { accepted, orderId } = await orderHeldAt('reserve');
     const { sagaId } = accepted.json;
 
-    // Temporal terminates it first; the reconciler, which leaves a locked row alone, is not to see it so.
+    // Temporal terminates a workflow before it deletes it. The lock keeps the reconciler from
+    // seeing the terminated state.
     await whileRowIsLocked(stack.ordersPool, orderId, async () => {
       await deleteWorkflow(stack.temporal, String(sagaId));
       await until(async () => (await lookUp(stack.temporal, String(sagaId))).kind === 'unknown');
@@ -165,22 +168,22 @@ describe('promise: nothing stays half done', () => {
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
   });
 
-  it('starts an order that was claimed and never started', async () => {
+  it('starts an order that has an idempotency record but no workflow', async () => {
     const key = randomUUID();
-    const refused = await stack.whileTemporalStands(() => stack.post(ORDER, { key }));
-    assert.equal(refused.status, 503);
+    const rejected = await stack.whileTemporalStands(() => stack.post(ORDER, { key }));
+    assert.equal(rejected.status, 503);
 
-    const orderId = String(refused.json['orderId']);
+    const orderId = String(rejected.json['orderId']);
 
     assert.equal(await ended(stack, orderId), 'confirmed');
     assert.deepEqual(await held(stack, orderId), ALL);
   });
 
-  it('writes the rows anew that Postgres has lost', async () => {
+  it('recreates the rows that Postgres has lost', async () => {
     const keys = Array.from({ length: 10 }, () => randomUUID());
-    const answers = await Promise.all(keys.map((key) => stack.post(ORDER, { key })));
-    const ids = answers.map(({ json }) => String(json['orderId']));
-    // As a backup would be that was made ten orders ago.
+    const responses = await Promise.all(keys.map((key) => stack.post(ORDER, { key })));
+    const ids = responses.map(({ json }) => String(json['orderId']));
+    // Simulate the restore of a backup from before these ten orders.
     await stack.ordersPool.query('delete from orders where order_id = any($1)', [ids]);
     await stack.ordersPool.query('delete from claims where resource_id = any($1)', [ids]);
 
@@ -189,7 +192,7 @@ describe('promise: nothing stays half done', () => {
     const again = await Promise.all(keys.map((key) => stack.post(ORDER, { key })));
     assert.deepEqual(
       again.map(({ text }) => text),
-      answers.map(({ text }) => text),
+      responses.map(({ text }) => text),
     );
     for (const orderId of ids) assert.deepEqual(await held(stack, orderId), ALL);
   });
@@ -199,9 +202,9 @@ describe('promise: nothing stays half done', () => {
     const sold = await stack.post({ ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] });
     assert.deepEqual([confirmed.status, sold.status], [201, 422]);
 
-    for (const answer of [confirmed, sold]) {
-      await resetToStart(stack.temporal, workflowOf(answer).workflowId);
-      await workflowOf(answer).result();
+    for (const response of [confirmed, sold]) {
+      await resetToStart(stack.temporal, workflowOf(response).workflowId);
+      await workflowOf(response).result();
     }
 
     assert.deepEqual(await held(stack, String(confirmed.json['orderId'])), ALL);
@@ -210,16 +213,16 @@ describe('promise: nothing stays half done', () => {
     assert.equal(await ended(stack, String(sold.json['orderId'])), 'cancelled');
   });
 
-  it('needs no person when an order that has ended is reset, and a service refuses its undo', async () => {
+  it('needs no operator when a finished order is reset and a service rejects its compensation', async () => {
     const declined = await stack.post({ ...ORDER, paymentMethod: 'pm_declined' });
     const sold = await stack.post({ ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] });
     assert.deepEqual([declined.status, sold.status], [402, 422]);
     await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
     await stack.inventory.faults([{ operation: 'release', fault: 'error-before', status: 400 }]);
 
-    for (const answer of [declined, sold]) {
-      await resetToStart(stack.temporal, workflowOf(answer).workflowId);
-      await workflowOf(answer).result();
+    for (const response of [declined, sold]) {
+      await resetToStart(stack.temporal, workflowOf(response).workflowId);
+      await workflowOf(response).result();
     }
 
     assert.deepEqual(await held(stack, String(sold.json['orderId'])), NOTHING);
@@ -250,14 +253,14 @@ describe('promise: nothing stays half done', () => {
     });
   }
 
-  it('ends an order in one way when it is terminated while its confirming commit is held', async () => {
+  it('ends an order with one outcome when it is terminated while its confirming commit is blocked', async () => {
     const { accepted, orderId, key, service } = await orderHeldAt('reserve');
     await whileRowIsLocked(stack.ordersPool, orderId, async () => {
       await service.faults([]);
       await service.release();
       await until(async () => (await waiters('is_unheard')) > 0);
       await workflowOf(accepted).terminate('by an operator');
-      // The client's retry starts the repair, whose decision stands in line behind the commit.
+      // The client's retry starts the repair, whose decision waits for the lock behind the commit.
       await stack.post(ORDER, { key, headers: ASYNC });
       await until(async () => (await waiters('updated_at = o.updated_at')) > 0);
     });
@@ -266,13 +269,13 @@ describe('promise: nothing stays half done', () => {
       .getHandle(`repair-${orderId}`)
       .result()
       .then((result) => result as { readonly status: string });
-    const answer = await stack.post(ORDER, { key });
+    const response = await stack.post(ORDER, { key });
     assert.equal(await ended(stack, orderId), status);
-    assert.equal(answer.status, status === 'confirmed' ? 201 : 422);
+    assert.equal(response.status, status === 'confirmed' ? 201 : 422);
     assert.deepEqual(await held(stack, orderId), status === 'confirmed' ? ALL : NOTHING);
   });
 
-  it('heals an order once that its client and two reconcilers take up at the same moment', async () => {
+  it('recovers an order once when its client and two reconcilers race', async () => {
     const terminated = await Promise.all(
       Array.from({ length: 3 }, async () => {
         const { accepted, orderId, key } = await orderHeldAt('reserve');
@@ -282,11 +285,11 @@ describe('promise: nothing stays half done', () => {
     );
     await stack.inventory.faults([]);
     const unstarted = await stack.whileTemporalStands(() =>
-      Promise.all(Array.from({ length: 3 }, () => claimOnly())),
+      Promise.all(Array.from({ length: 3 }, () => recordOnly())),
     );
     const orders = [...unstarted, ...terminated];
 
-    // None of the terminated ones can end before a reconciler has taken it up too.
+    // Keep the terminated orders open until a reconciler has picked them up too.
     await stack.payment.faults([{ operation: 'refund', fault: 'hold' }]);
     const letThemEnd = async (): Promise<void> => {
       const terminatedIds = terminated.map(({ orderId }) => orderId);
@@ -300,7 +303,7 @@ describe('promise: nothing stays half done', () => {
       await stack.payment.faults([]);
       await stack.payment.release();
     };
-    const answerTo = async ({ key }: { readonly key: string }): Promise<WireAnswer> => {
+    const responseTo = async ({ key }: { readonly key: string }): Promise<WireAnswer> => {
       for (;;) {
         const rounds = [1, 2].map(() =>
           stack.temporal.workflow.execute('reconcileOrders', {
@@ -308,16 +311,16 @@ describe('promise: nothing stays half done', () => {
             taskQueue: 'orders',
           }),
         );
-        const answer = await stack.post(ORDER, { key, headers: { prefer: 'wait=2' } });
+        const response = await stack.post(ORDER, { key, headers: { prefer: 'wait=2' } });
         await Promise.all(rounds);
-        // Right after it has stood still, Temporal may not be ready to answer.
-        if (answer.status !== 202 && answer.status !== 503) return answer;
+        // Temporal may not respond right after it resumes.
+        if (response.status !== 202 && response.status !== 503) return response;
       }
     };
-    const [answers] = await Promise.all([Promise.all(orders.map(answerTo)), letThemEnd()]);
+    const [responses] = await Promise.all([Promise.all(orders.map(responseTo)), letThemEnd()]);
 
     assert.deepEqual(
-      answers.map(({ status }) => status),
+      responses.map(({ status }) => status),
       [...unstarted.map(() => 201), ...terminated.map(() => 422)],
     );
     for (const { orderId } of unstarted) {
@@ -330,14 +333,14 @@ describe('promise: nothing stays half done', () => {
     }
   });
 
-  /** An order that is claimed while Temporal can not take it. */
-  async function claimOnly() {
+  /** Creates an order's idempotency record while Temporal cannot start its workflow. */
+  async function recordOnly() {
     const key = randomUUID();
     const { json } = await stack.post(ORDER, { key });
     return { key, orderId: String(json['orderId']) };
   }
 
-  /** How many sessions wait for a lock with a statement that has these words. */
+  /** Counts the sessions that wait for a lock in a statement that contains this text. */
   async function waiters(words: string): Promise<number> {
     const { rows } = await stack.ordersPool.query(
       `select from pg_stat_activity where wait_event_type = 'Lock' and strpos(query, $1) > 0`,

@@ -12,13 +12,16 @@ export interface Scenario {
   readonly isHold?: true;
   /** Set if its payment is pending: what the customer does after the upgrade. */
   readonly customerAction?: 'approve' | 'decline' | 'cancel';
-  /** Keep the order open. It runs into them in this order; without any it finishes, unless it is pending. */
+  /**
+   * Faults that keep the order open, in the order that it hits them. Without any it finishes,
+   * unless it is pending.
+   */
   readonly faults?: readonly ServiceFault[];
-  /** Done when the order has reached its first fault. */
+  /** Applied when the order has reached its first fault. */
   readonly interruption?: 'cancel' | 'terminate';
   /** Its status at the time of the upgrade. */
   readonly status: string;
-  /** How often an operator retries its refund in vain before the upgrade. */
+  /** How often an operator retries its refund without success before the upgrade. */
   readonly earlierRetries?: number;
   /** What an operator does about its refund after the upgrade. */
   readonly operatorAction?: 'retry' | 'resolve';
@@ -50,7 +53,7 @@ const CANCELLED = {
   ledgers: ['charge', 'refund', 'reserve', 'release'],
 };
 
-const UNANSWERED_RESERVATION = { operation: 'reserve', fault: 'drop-after' } as const;
+const LOST_RESERVATION_RESPONSE = { operation: 'reserve', fault: 'drop-after' } as const;
 export const REJECTED_REFUND = { operation: 'refund', fault: 'error-before', status: 400 } as const;
 
 export const PENDING = { paymentMethod: 'pm_requires_action' };
@@ -89,7 +92,7 @@ const SCENARIOS: readonly Scenario[] = [
   {
     name: 'under repair',
     body: ORDER,
-    faults: [UNANSWERED_RESERVATION, { operation: 'release', fault: 'drop-after' }],
+    faults: [LOST_RESERVATION_RESPONSE, { operation: 'release', fault: 'drop-after' }],
     interruption: 'terminate',
     status: 'compensating',
     end: CANCELLED,
@@ -97,7 +100,7 @@ const SCENARIOS: readonly Scenario[] = [
   {
     name: 'mid-compensation, before its release',
     body: ORDER,
-    faults: [UNANSWERED_RESERVATION, { operation: 'release', fault: 'drop-before' }],
+    faults: [LOST_RESERVATION_RESPONSE, { operation: 'release', fault: 'drop-before' }],
     interruption: 'cancel',
     status: 'compensating',
     end: CANCELLED,
@@ -153,7 +156,7 @@ const SCENARIOS: readonly Scenario[] = [
       {
         name: 'on hold, mid-reservation',
         body: ORDER,
-        faults: [UNANSWERED_RESERVATION],
+        faults: [LOST_RESERVATION_RESPONSE],
         status: 'processing',
         end: CAPTURED,
       },

@@ -11,7 +11,7 @@ export type Audit = NonNullable<StepDocument['interventions']>;
 
 /** An order's payment compensation, or a step of a refund. */
 export interface Call {
-  /** Of the order or the refund. */
+  /** The path of the order or the refund. */
   readonly path: string;
   readonly step: 'payment' | 'refund' | 'restock';
 }
@@ -36,7 +36,7 @@ async function act(system: System, { path, step }: Call, action: Action, why: st
 }
 
 /** Retries a call that a fault keeps stuck. @returns its audit entries. */
-export async function retryInVain(
+export async function retryUnsuccessfully(
   system: System,
   call: Call,
   fault: ServiceFault & { readonly orderId: string },

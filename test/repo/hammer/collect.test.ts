@@ -3,16 +3,16 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { devNull } from 'node:os';
 import type { Clients } from '../../../hammer/clients.js';
-import { collectBooks } from '../../../hammer/collect.js';
+import { collectFinalState } from '../../../hammer/collect.js';
 import { openJournal } from '../../../hammer/journal.js';
 import type { Journal } from '../../../hammer/journal.js';
 import { SKUS } from '../../../hammer/plan.js';
 import type { Product } from '../../../hammer/product.js';
 
-describe('the books that the hammer is judged by', () => {
-  it('have the stock of every SKU, also where a service does not answer at once', async () => {
+describe('the ledgers that the hammer collects', () => {
+  it('include the stock of every SKU, even if a service fails at first', async () => {
     const asked = new Set<string>();
-    const entries = await booksOf((url) => {
+    const entries = await collectFrom((url) => {
       if (asked.has(url)) return url.startsWith('/stock') ? '{}' : '[]';
       asked.add(url);
       return undefined;
@@ -22,20 +22,20 @@ describe('the books that the hammer is judged by', () => {
     assert.equal(read.length, Object.keys(SKUS).length);
   });
 
-  it('are refused where a ledger gives as many lines as it can, and may have more', async () => {
+  it('are rejected if a ledger may be truncated', async () => {
     const full = JSON.stringify(Array.from({ length: 100_000 }, () => 0));
 
     await assert.rejects(
-      booksOf(() => full),
+      collectFrom(() => full),
       /ledger may have more/,
     );
   });
 });
 
-/** What is read of services that answer so; 503 where they give nothing. */
-async function booksOf(answer: (url: string) => string | undefined): Promise<Journal> {
+/** Collects from a fake service, which returns 503 if the callback returns undefined. */
+async function collectFrom(respond: (url: string) => string | undefined): Promise<Journal> {
   const service = createServer(({ url = '' }, response) => {
-    const body = answer(url);
+    const body = respond(url);
     response.statusCode = body === undefined ? 503 : 200;
     response.end(body);
   });
@@ -44,7 +44,7 @@ async function booksOf(answer: (url: string) => string | undefined): Promise<Jou
   const product = { payment: url, inventory: url } as Product;
   const journal = openJournal(devNull);
   try {
-    await collectBooks(product, { orders: [] } as unknown as Clients, journal);
+    await collectFinalState(product, { orders: [] } as unknown as Clients, journal);
     return journal.entries;
   } finally {
     service.closeAllConnections();
