@@ -346,22 +346,22 @@ describe('every statement on claims and orders', () => {
 describe('statements on claims and orders', () => {
   it('are in the stores only, where the tests above find them', () => {
     assert.deepEqual([...new Set(statementsInSources().map(({ file }) => file))].sort(), [
+      'orders/store/attention.ts',
+      'orders/store/order-changes.ts',
+      'orders/store/order-evidence.ts',
+      'orders/store/order-lists.ts',
+      'orders/store/order-notes.ts',
+      'orders/store/orders.ts',
+      'orders/store/refunds.ts',
       'saga/postgres/records.ts',
       'saga/postgres/statements.ts',
       'saga/postgres/store.ts',
-      'store/attention.ts',
-      'store/order-changes.ts',
-      'store/order-evidence.ts',
-      'store/order-lists.ts',
-      'store/order-notes.ts',
-      'store/orders.ts',
-      'store/refunds.ts',
     ]);
   });
 });
 
 /** Asks whether the tables are there. */
-const READS_NO_ROW = 'api/health.ts';
+const READS_NO_ROW = 'api/routes/health.ts';
 
 const NO_COMPANION: RowWrites = {
   insert: () => ({ sql: () => 'select from claim', values: [] }),
