@@ -1,12 +1,13 @@
 import type { SagaStatus, StepRecord } from '../saga/common/index.js';
-import { formatMoney, isOnlyHeld } from './money.js';
+import { formatMoney } from './money.js';
+import type { Order } from './order.js';
 import type { RefundStatus } from './refund.js';
 
 type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown'>;
 
 interface Step extends Call, Pick<StepRecord, 'compensationState' | 'waitingSince'> {
   /** `refunded` or `voided`. Orders of earlier releases do not have it. */
-  readonly compensationOutcome?: string;
+  readonly compensationOutcome?: string | undefined;
 }
 
 /** The fields of an order document that say where its money is. */
@@ -69,6 +70,22 @@ export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[
   return `Payment of ${amount} ${isWaiting ? 'pending' : 'in progress'}`;
 }
 
+/** The input of `moneyStatement`, from a saga's own records instead of an order document. */
+export const moneyOfSaga = (
+  { amountMinor: amount, currency }: Pick<Order, 'amountMinor' | 'currency'>,
+  status: SagaStatus,
+  steps: readonly StepRecord[],
+): OrderMoney => ({
+  status,
+  amount,
+  currency,
+  steps: steps.map((step) => ({ ...step, compensationOutcome: compensationOutcomeOf(step) })),
+});
+
+/** `refunded`, `released` or `voided`, also if the service reported a repeated call. */
+export const compensationOutcomeOf = ({ details }: StepRecord): string | undefined =>
+  (details?.['outcome'] as string | undefined)?.replace(/^already-/, '');
+
 /** What the refunds have returned. It counts as `amountRefunded` does. */
 export const paidAmount = (refunds: readonly RefundMoney[]): number =>
   totalOf(refunds.filter(isPaid));
@@ -76,6 +93,12 @@ export const paidAmount = (refunds: readonly RefundMoney[]): number =>
 /** What the refunds have reserved and not yet returned. */
 export const pendingAmount = (refunds: readonly RefundMoney[]): number =>
   totalOf(refunds.filter((refund) => refund.status === 'pending' && !isPaid(refund)));
+
+/** Whether the payment is a hold that no capture can have turned into a charge. */
+export const isOnlyHeld = (steps: readonly Call[]): boolean =>
+  steps.some(
+    ({ name, state }) => name === 'capture' && (state === 'pending' || state === 'refused'),
+  );
 
 /** Whether the payment is only a hold, so that its compensation releases it and refunds nothing. */
 export function isHold(steps: readonly Step[]): boolean {

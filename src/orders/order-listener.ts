@@ -1,5 +1,5 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { formatMoney, moneyAtStake } from '../domain/money.js';
+import { moneyOfSaga, moneyStatement } from '../domain/money-statement.js';
 import type { Order } from '../domain/order.js';
 import type { StoreListener } from '../saga/postgres/index.js';
 import { attentionOrders, orderSeconds, ordersEnded } from './metrics.js';
@@ -7,11 +7,12 @@ import { attentionOrders, orderSeconds, ordersEnded } from './metrics.js';
 /** Counts and logs each order's end once. The log entry has no user and no idempotency key. */
 export function orderListener(logger: FastifyBaseLogger): StoreListener<Order> {
   return {
-    onEnded: ({ orderId, amountMinor, currency }, { outcome, steps }, seconds) => {
+    onEnded: (order, { outcome, steps }, seconds) => {
+      const { orderId, amountMinor, currency } = order;
       const reason = outcome.status === 'cancelled' ? outcome.reason : undefined;
       ordersEnded.inc({ outcome: outcome.status, reason: reason ?? 'none' });
       orderSeconds.observe({ outcome: outcome.status }, seconds);
-      const money = (): string => moneyAtStake(formatMoney(amountMinor, currency), steps);
+      const money = (): string => moneyStatement(moneyOfSaga(order, outcome.status, steps));
       const hadOperator = steps.some(({ interventions }) => interventions?.length);
       const entry = {
         orderId,

@@ -1,6 +1,7 @@
 import type { Activities } from '../activities/index.js';
 import { FAILURES } from '../domain/failures.js';
-import { formatMoney, isOnlyHeld, moneyAtStake } from '../domain/money.js';
+import { isOnlyHeld, moneyOfSaga, moneyStatement } from '../domain/money-statement.js';
+import { formatMoney } from '../domain/money.js';
 import { itemsInWords, ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../domain/order.js';
 import type { Order } from '../domain/order.js';
 import { defineSaga, stepKeys } from '../saga/common/index.js';
@@ -57,7 +58,8 @@ export const orderSaga = defineSaga<Order, Activities>()({
   idField: 'orderId',
   searchAttributes: { id: ORDER_ID_ATTRIBUTE, status: ORDER_STATUS_ATTRIBUTE },
   atStake: ({ amountMinor, currency }) => ({ amountAtRiskMinor: amountMinor, currency }),
-  describe: (order, steps) => moneyAtStake(amountOf(order), steps),
+  // The workflow's steps are always current, so they decide the text whatever the status is.
+  describe: (order, steps) => moneyStatement(moneyOfSaga(order, 'processing', steps)),
 });
 
 export type StepName = keyof (typeof orderSaga)['steps'];

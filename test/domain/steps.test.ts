@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
-import { formatMoney, moneyAtStake } from '../../src/domain/money.js';
+import { formatMoney } from '../../src/domain/money.js';
 import { cancelled, stepsAfter } from '../../src/saga/common/index.js';
+import type { StepRecord } from '../../src/saga/common/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
+import { anOrder } from '../support/orders.js';
 
 describe('the steps of an order whose row was lost', () => {
   for (const [reason, payment, inventory] of [
@@ -30,20 +32,31 @@ describe('what people read of an order’s money', () => {
   });
 
   it('says that nothing is held only where nothing can be', () => {
-    const said = (state: 'pending' | 'refused' | 'running' | 'unknown' | 'done') =>
-      moneyAtStake('1000 JPY', [
-        { name: 'payment', key: '', compensationKey: '', state, compensationState: 'none' },
+    const described = (payment: Partial<StepRecord>) =>
+      orderSaga.describe?.(anOrder({ amountMinor: 1_000, currency: 'JPY' }), [
+        {
+          name: 'payment',
+          key: '',
+          compensationKey: '',
+          state: 'unknown',
+          compensationState: 'none',
+          ...payment,
+        },
       ]);
+    const compensated = (outcome: string) =>
+      ({ compensationState: 'done', details: { outcome } }) as const;
 
-    assert.deepEqual(
-      [said('pending'), said('refused'), said('running'), said('unknown'), said('done')],
-      [
-        'nothing is held',
-        'nothing is held',
-        '1000 JPY may be charged',
-        '1000 JPY may be charged',
-        '1000 JPY charged',
-      ],
-    );
+    for (const [payment, statement] of [
+      [{ state: 'pending' }, 'Payment of ¥1,000 in progress'],
+      [{ state: 'refused' }, 'Never charged'],
+      [{ state: 'running' }, 'Payment of ¥1,000 in progress'],
+      [{ state: 'unknown' }, 'May have been charged ¥1,000'],
+      [{ state: 'done' }, 'Charged ¥1,000'],
+      [compensated('voided'), 'Never charged'],
+      [compensated('refunded'), 'Refunded ¥1,000'],
+      [compensated('already-refunded'), 'Refunded ¥1,000'],
+    ] as const) {
+      assert.equal(described(payment), statement, JSON.stringify(payment));
+    }
   });
 });
