@@ -1,50 +1,53 @@
 import type { Attention } from '../../domain/attention.js';
-import type { Order, OrderItem } from '../../domain/order.js';
+import type { Order } from '../../domain/order.js';
 import { amountColumns, amountOf } from '../../platform/amount-columns.js';
 import type { Limits } from '../../saga/common/index.js';
 import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
 import { attentionList, attentionOfOrder } from './attention.js';
+import { column, derived, mappingOf, nullable, optional, required } from './columns.js';
 import { SUPPORT_TABLES } from './support-tables.js';
+
+/** The workflow's input. The API builds it with its fields in this same order. */
+const INPUT = mappingOf<Order>({
+  orderId: derived((row) => row['order_id'] as string),
+  tenant: derived((row) => row['tenant'] as string),
+  amountMinor: {
+    names: Object.keys(amountColumns(0)),
+    write: (amount) => (amount === undefined ? {} : amountColumns(amount)),
+    read: amountOf,
+  },
+  currency: required('currency'),
+  items: required('items'),
+  paymentMethod: required('payment_method'),
+  paymentCustomer: optional('payment_customer'),
+  returnUrl: optional('return_url'),
+  capture: derived((row) =>
+    (row['plan'] as string[] | null)?.includes('capture') ? 'manual' : undefined,
+  ),
+  responseVersion: column('response_version', (stored) => (stored === 2 ? 2 : undefined)),
+});
+
+/** The fields of a request that stay in Postgres. A row that was rebuilt from Temporal does not have them. */
+export interface PrivateFields {
+  readonly userId: string | null;
+  readonly reference: string | null;
+  readonly metadata: Readonly<Record<string, string>>;
+}
+
+export const PRIVATE_FIELDS = mappingOf<PrivateFields>({
+  userId: nullable('user_id'),
+  reference: nullable('reference'),
+  metadata: column('metadata', (stored) => (stored ?? {}) as PrivateFields['metadata']),
+});
 
 /** The table `orders`. It has the whole request, because the workflow may have to start again. */
 export const ORDERS_TABLE: SagaTable<Order> = {
   name: 'orders',
   id: 'order_id',
   support: SUPPORT_TABLES,
-  columns: [
-    ...['user_id', 'reference', 'metadata', 'amount_minor', 'amount_minor_64', 'currency', 'items'],
-    ...['payment_method', 'payment_customer', 'return_url', 'response_version'],
-  ],
-  toColumns: ({
-    amountMinor,
-    currency,
-    items,
-    paymentMethod,
-    paymentCustomer,
-    returnUrl,
-    responseVersion,
-  }) => ({
-    ...amountColumns(amountMinor),
-    currency,
-    items,
-    payment_method: paymentMethod,
-    payment_customer: paymentCustomer,
-    return_url: returnUrl,
-    response_version: responseVersion,
-  }),
-  fromRow: (row) => ({
-    orderId: row['order_id'] as string,
-    tenant: row['tenant'] as string,
-    amountMinor: amountOf(row),
-    currency: row['currency'] as string,
-    items: row['items'] as readonly OrderItem[],
-    paymentMethod: row['payment_method'] as string,
-    ...(row['payment_customer'] !== null && { paymentCustomer: row['payment_customer'] as string }),
-    ...(row['return_url'] !== null && { returnUrl: row['return_url'] as string }),
-    ...((row['plan'] as string[] | null)?.includes('capture') && { capture: 'manual' }),
-    ...(row['response_version'] === 2 && { responseVersion: 2 }),
-  }),
+  ...INPUT,
+  columns: [...PRIVATE_FIELDS.columns, ...INPUT.columns],
 };
 
 const OWN_COLUMNS = `${columnsOf(ORDERS_TABLE)}, o.cancelled_by`;
@@ -70,11 +73,7 @@ export interface Actor {
   readonly who?: string;
 }
 
-export interface OrderRow extends SagaRow<Order> {
-  /** Null if the row was rebuilt from Temporal, which never sees the user, the reference or the metadata. */
-  readonly userId: string | null;
-  readonly reference: string | null;
-  readonly metadata: Readonly<Record<string, string>>;
+export interface OrderRow extends SagaRow<Order>, PrivateFields {
   /** What refunds have returned since the order was confirmed. */
   readonly amountRefunded: number;
   readonly attention: readonly Attention[];
@@ -83,9 +82,7 @@ export interface OrderRow extends SagaRow<Order> {
 
 export const toOrderRow = (row: Columns): OrderRow => ({
   ...toSagaRow(ORDERS_TABLE, row),
-  userId: row['user_id'] as string | null,
-  reference: row['reference'] as string | null,
-  metadata: (row['metadata'] ?? {}) as OrderRow['metadata'],
+  ...PRIVATE_FIELDS.fromRow(row),
   amountRefunded: Number(row['amount_refunded'] ?? 0),
   attention: row['attention'] as readonly Attention[],
   cancelledBy: row['cancelled_by'] ?? {},
