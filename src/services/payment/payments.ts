@@ -1,15 +1,26 @@
 /** What the payment service's routes need. The demo ledger and the provider adapter each implement it. */
+import { Type } from 'typebox';
+import type { Static } from 'typebox';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
 import type { NextAction } from '../../domain/payment.js';
+import { closed, OrderId } from '../schemas.js';
 
-export interface ChargeRequest {
-  readonly orderId: string;
-  /** Minor units by ISO 4217. */
-  readonly amount: number;
-  readonly currency: string;
-  readonly paymentMethod: string;
-  readonly paymentCustomer?: string;
-  readonly returnUrl?: string;
-}
+/** Minor units by ISO 4217. */
+export const Amount = Type.Integer({ minimum: 1, maximum: LARGEST_AMOUNT });
+const text = (maxLength: number) => Type.String({ minLength: 1, maxLength });
+
+export const ChargeRequest = Type.Object(
+  {
+    orderId: OrderId,
+    amount: Amount,
+    currency: Type.String({ pattern: '^[A-Z]{3}$' }),
+    paymentMethod: text(ORDER_LIMITS.paymentMethodLength),
+    paymentCustomer: Type.Optional(text(ORDER_LIMITS.paymentCustomerLength)),
+    returnUrl: Type.Optional(text(ORDER_LIMITS.returnUrlLength)),
+  },
+  closed,
+);
+export type ChargeRequest = Readonly<Static<typeof ChargeRequest>>;
 
 /** Names the charge that a capture, a compensation or a refund applies to. */
 export interface ChargeRef {

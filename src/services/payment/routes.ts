@@ -1,6 +1,5 @@
 import type { FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
-import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
@@ -8,24 +7,10 @@ import type { AnswerKeyedCall } from '../keyed-call.js';
 import { closed, Key, KeyParams, OrderId, OrderQuery } from '../schemas.js';
 import { createServiceApp } from '../service-app.js';
 import type { ServiceDeps, ServiceTraits } from '../service-app.js';
+import { Amount, ChargeRequest } from './payments.js';
 import type { ChargeDetails, Payments } from './payments.js';
 import { PAYMENT_PROBLEMS } from './problems.js';
 
-/** Minor units. */
-const Amount = Type.Integer({ minimum: 1, maximum: LARGEST_AMOUNT });
-const text = (maxLength: number) => Type.String({ minLength: 1, maxLength });
-
-const ChargeBody = Type.Object(
-  {
-    orderId: OrderId,
-    amount: Amount,
-    currency: Type.String({ pattern: '^[A-Z]{3}$' }),
-    paymentMethod: text(ORDER_LIMITS.paymentMethodLength),
-    paymentCustomer: Type.Optional(text(ORDER_LIMITS.paymentCustomerLength)),
-    returnUrl: Type.Optional(text(ORDER_LIMITS.returnUrlLength)),
-  },
-  closed,
-);
 const CaptureBody = Type.Object({ orderId: OrderId }, closed);
 const CompensationBody = Type.Object({ orderId: OrderId, chargeKey: Key }, closed);
 const RefundBody = Type.Object({ orderId: OrderId, amount: Amount }, closed);
@@ -67,7 +52,7 @@ function addChargeRoutes(app: HttpApp, answerKeyedCall: AnswerKeyedCall, payment
     ['/authorizations', 'manual'],
   ] as const;
   for (const [path, capture] of paths) {
-    app.post(path, { schema: { body: ChargeBody } }, (request, reply) =>
+    app.post(path, { schema: { body: ChargeRequest } }, (request, reply) =>
       answerKeyedCall(request, reply, {
         operation: 'charge',
         orderId: request.body.orderId,

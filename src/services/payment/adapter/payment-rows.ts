@@ -55,6 +55,7 @@ export async function findPayment(
 export async function openPayment(pool: pg.Pool, payment: NewPayment): Promise<PaymentRow> {
   const { chargeKey, orderId, amount, currency, capture } = payment;
   const { paymentMethod, paymentCustomer, returnUrl } = payment;
+  // Stored digests must keep matching. Append a new field only for requests that have it.
   const digest = createHash('sha256')
     .update(JSON.stringify([paymentMethod, paymentCustomer, returnUrl]))
     .digest('hex');
