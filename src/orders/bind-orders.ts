@@ -1,6 +1,7 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
+import { moneyOfSaga, moneyStatement } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { mintOrderId } from '../domain/order-id.js';
 import type { Order } from '../domain/order.js';
@@ -11,11 +12,11 @@ import { addFacts, inSpan, ORDER_ID_FACT } from '../platform/tracing/tracing.js'
 import { bindSaga } from '../saga/client/index.js';
 import type { BoundSaga } from '../saga/client/index.js';
 import { sagaStore } from '../saga/postgres/index.js';
+import type { StoreListener } from '../saga/postgres/index.js';
 import { ORDERS_TABLE } from './store/order-rows.js';
 import { orderSaga } from '../workflows/order-saga.js';
 import { version1Workflows } from './legacy/input.js';
-import { claims, requestLabel } from './metrics.js';
-import { orderListener } from './order-listener.js';
+import { attentionOrders, claims, orderSeconds, ordersEnded, requestLabel } from './metrics.js';
 import { pendingResponse, responseOf } from './responses.js';
 
 export type Orders = BoundSaga<Order>;
@@ -51,6 +52,41 @@ export function bindOrders(
       });
     },
   });
+}
+
+/** Counts and logs each order's end once. The log entry has no user and no idempotency key. */
+function orderListener(logger: FastifyBaseLogger): StoreListener<Order> {
+  return {
+    onEnded: (order, { outcome, steps }, seconds) => {
+      const { orderId, amountMinor, currency } = order;
+      const reason = outcome.status === 'cancelled' ? outcome.reason : undefined;
+      ordersEnded.inc({ outcome: outcome.status, reason: reason ?? 'none' });
+      orderSeconds.observe({ outcome: outcome.status }, seconds);
+      const money = (): string => moneyStatement(moneyOfSaga(order, outcome.status, steps));
+      const hadOperator = steps.some(({ interventions }) => interventions?.length);
+      const entry = {
+        orderId,
+        outcome: outcome.status,
+        reason,
+        durationMs: Math.round(seconds * 1_000),
+        steps: Object.fromEntries(
+          steps.map(({ name, state, compensationState: undo, attempts }) => [
+            name,
+            { state, undo, attempts },
+          ]),
+        ),
+        ...(hadOperator && { amountMinor, currency, money: money() }),
+      };
+      logger.info(entry, 'order ended');
+    },
+    onNeedsAttention: ({ orderId, amountMinor, currency }) => {
+      attentionOrders.inc();
+      logger.error({ orderId, amountMinor, currency }, 'an order needs a person');
+    },
+    onNotifyError: (err) => {
+      logger.warn({ err }, 'could not announce an outcome; waiting requests poll for it');
+    },
+  };
 }
 
 /** Temporal allows 20,000 bytes of details, and a character may take six in JSON. */

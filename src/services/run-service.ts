@@ -1,10 +1,12 @@
+import type { FastifyBaseLogger } from 'fastify';
 import type { Config } from '../platform/config.js';
+import { callService } from '../platform/downstream/client.js';
+import type { Service } from '../platform/downstream/service.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { isLoopback } from '../platform/http/local-host.js';
 import { serve } from '../platform/http/serve.js';
 import { createPool } from '../platform/postgres/pool.js';
 import { runRole } from '../platform/run-process.js';
-import { createNotifier } from './notify.js';
 import type { ServiceDeps } from './service-app.js';
 
 /** 20 connections: a call takes one for a few milliseconds, so that is thousands of calls a second. */
@@ -41,4 +43,24 @@ export function runService(
     const app = buildApp({ logger, pool, token, metricsToken, faults, publicUrl, notify });
     await serve(app, { host, port, portVariable, close: () => pool.end() });
   });
+}
+
+/** The customer's browser waits for this call. */
+const NOTIFY_TIMEOUT_MS = 2_000;
+
+/** Wakes an order whose pending payment has settled. One attempt is enough, because the workflow also polls. */
+function createNotifier(
+  api: Service,
+  logger: FastifyBaseLogger,
+): (orderId: string) => Promise<void> {
+  return async (orderId) => {
+    const call = { method: 'POST', path: '/payment-notifications', body: { orderId } } as const;
+    try {
+      const { status } = await callService(api, call, AbortSignal.timeout(NOTIFY_TIMEOUT_MS));
+      if (status >= 300)
+        logger.warn({ orderId, status }, 'the API rejected a payment notification');
+    } catch (err) {
+      logger.warn({ orderId, err }, 'a payment notification did not reach the API');
+    }
+  };
 }

@@ -1,13 +1,14 @@
 import { activityInfo, cancelled } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { FastifyBaseLogger } from 'fastify';
+import { Counter } from 'prom-client';
+import { registry } from '../platform/metrics/registry.js';
 import type {
   DeliveryRef,
   DeliveryResult,
   WebhookActivities,
 } from '../workflows/deliver-webhook.js';
 import { retryDelayMs, withJitter } from './backoff.js';
-import { attempts } from './metrics.js';
 import { GONE } from './queue.js';
 import type { PendingDelivery, Queue } from './queue.js';
 import { send } from './send.js';
@@ -22,6 +23,16 @@ export interface ActivityDependencies {
 }
 
 const MAX_SLOT_WAIT_MS = 30_000;
+
+const attempts = new Counter({
+  name: 'order_saga_webhook_attempts_total',
+  help: 'Attempts to deliver a webhook. The result is succeeded (2xx), rejected (another status) or unreachable.',
+  labelNames: ['result'],
+  registers: [registry],
+});
+
+// A rate needs a value before the first event.
+for (const result of ['succeeded', 'rejected', 'unreachable']) attempts.inc({ result }, 0);
 
 export function createWebhookActivities(dependencies: ActivityDependencies): WebhookActivities {
   const takeSlot = createSlots();

@@ -9,10 +9,18 @@ import { SERVICE_PROBLEMS } from '../../problems.js';
 import type { Charge, ChargeDetails, ChargeRequest, Payments } from '../payments.js';
 import { PAYMENT_PROBLEMS } from '../problems.js';
 import { approvalPath } from './approval.js';
-import { declineCodeOf, GOOD_METHOD, PENDING_METHOD } from './methods.js';
 import { insertDeferred, readCharge, readEntries, settle } from './tables.js';
 import { storeRefund, withCharge } from './tables.js';
 import type { Capture, StoredCharge } from './tables.js';
+
+/** The demo's payment methods. It declines every method but these two. */
+const GOOD_METHOD = 'pm_ok';
+const PENDING_METHOD = 'pm_requires_action';
+
+function declineCodeOf(paymentMethod: string | null): string {
+  if (paymentMethod === PENDING_METHOD) return 'authentication_failed';
+  return paymentMethod === 'pm_declined' ? 'generic_decline' : 'unknown_payment_method';
+}
 
 const charges = participant<{ readonly created_at: Date }>({
   effects: 'charges',
