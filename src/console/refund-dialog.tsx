@@ -7,7 +7,7 @@ import { call } from './api.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
 import type { OrderDocument } from './documents.js';
-import { useKept } from './kept.js';
+import { useKept } from './session-state.js';
 
 /** A refund that takes longer is followed on the order's page. */
 const WAIT_SECONDS = 3;

@@ -1,7 +1,7 @@
 import type { TargetedEvent } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { call } from './api.js';
-import { useKept } from './kept.js';
+import { useKept } from './session-state.js';
 
 /** An empty string stands for no token. */
 export interface Tokens {

@@ -3,7 +3,7 @@ import { useRef, useState } from 'preact/hooks';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
 import { reasonOf } from '../../saga/common/index.js';
 import { newKey } from '../../client/http.js';
-import { useKept } from '../kept.js';
+import { useKept } from '../session-state.js';
 import { Failure } from '../labels.js';
 import { LINKS } from '../route.js';
 import { pressOnce, SendButton } from '../send-button.js';
