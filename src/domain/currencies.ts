@@ -1,7 +1,6 @@
 /*
- * The currencies that people pay in: ISO 4217, list one as of amendment 180, without funds, metals, indexes and codes
- * for tests. Written down here, as what Node lists changes with its version, and has no decimal places where the coins
- * of a currency went out of use.
+ * The currencies of ISO 4217, list one as of amendment 180, without funds, metals, indexes and test codes. Node's own
+ * list is not used: it changes between versions, and gives no decimals to currencies whose coins are out of use.
  */
 const WITHOUT_DECIMALS = codes('BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF');
 const WITH_THREE_DECIMALS = codes('BHD IQD JOD KWD LYD OMR TND');
@@ -21,7 +20,7 @@ export const CURRENCIES: readonly string[] = [
   ...WITH_THREE_DECIMALS,
 ].sort();
 
-/** Of a currency's minor unit; 2 for one that is withdrawn: an old order may have it, and nearly all had two. */
+/** The decimals of a currency's minor unit. A withdrawn currency, which an old order may have, gets the usual 2. */
 export function decimalsOf(currency: string): number {
   if (WITHOUT_DECIMALS.includes(currency)) return 0;
   return WITH_THREE_DECIMALS.includes(currency) ? 3 : 2;

@@ -3,7 +3,7 @@
 /** The default of `MAX_AMOUNT`, in minor units. */
 export const DEFAULT_MAX_AMOUNT = 999_999_999_999;
 
-/** The most that `MAX_AMOUNT` may be: above it, JSON numbers are not exact in JavaScript. */
+/** The most that `MAX_AMOUNT` may be. Above it, JSON numbers are not exact in JavaScript. */
 export const LARGEST_AMOUNT = Number.MAX_SAFE_INTEGER;
 
 /** The largest request body that the API reads. An order of this size fits a Temporal payload with room to spare. */
@@ -17,7 +17,7 @@ export const ORDER_LIMITS = {
   paymentCustomerLength: 255,
   returnUrlLength: 2_048,
   referenceLength: 255,
-  /** As at Stripe. */
+  /** The same limits as Stripe's. */
   metadataKeys: 50,
   metadataKeyLength: 40,
   metadataValueLength: 500,

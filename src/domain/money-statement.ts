@@ -36,7 +36,7 @@ const UNKNOWN = 'outcome unknown: check the provider';
  * @param refunds the order's refunds. If given, they replace `amountRefunded`, which may have been read at another time.
  */
 export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[] = []): string {
-  if (order.status === 'confirmed') return ofConfirmed(order, refunds);
+  if (order.status === 'confirmed') return confirmedStatement(order, refunds);
   const amount = formatMoney(order.amount, order.currency);
   const step = order.steps.find(({ name }) => name === 'payment');
   const payment = paymentOf(order.steps);
@@ -49,15 +49,16 @@ export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[
       // Without an outcome, the order does not say whether there was a charge to refund.
       return payment === 'authorized' ? 'Never charged' : 'No charge remains';
     case 'resolved':
-      if (payment !== 'charged') return `${toReturn(order.steps, amount)} resolved by an operator`;
+      if (payment !== 'charged')
+        return `${compensationText(order.steps, amount)} resolved by an operator`;
       return step.outcomeUnknown
         ? `${amount} resolved by an operator, ${UNKNOWN}`
         : `${amount} settled by an operator`;
     case 'stuck':
-      return `${toReturn(order.steps, amount)} needs an operator`;
+      return `${compensationText(order.steps, amount)} needs an operator`;
     case 'pending':
     case 'running':
-      return `${toReturn(order.steps, amount)} in progress`;
+      return `${compensationText(order.steps, amount)} in progress`;
     default:
   }
   if (payment === 'charged') return `Charged ${amount}`;
@@ -86,11 +87,11 @@ export const moneyOfSaga = (
 export const compensationOutcomeOf = ({ details }: StepRecord): string | undefined =>
   (details?.['outcome'] as string | undefined)?.replace(/^already-/, '');
 
-/** What the refunds have returned. It counts as `amountRefunded` does. */
+/** The amount that the refunds have returned, by the same rule as `amountRefunded`. */
 export const paidAmount = (refunds: readonly RefundMoney[]): number =>
   totalOf(refunds.filter(isPaid));
 
-/** What the refunds have reserved and not yet returned. */
+/** The amount that the refunds have reserved and not yet returned. */
 export const pendingAmount = (refunds: readonly RefundMoney[]): number =>
   totalOf(refunds.filter((refund) => refund.status === 'pending' && !isPaid(refund)));
 
@@ -128,7 +129,7 @@ function isInDoubt(refund: RefundMoney): boolean {
   return isPaid(refund) && (call?.state === 'unknown' || call?.outcomeUnknown === true);
 }
 
-function ofConfirmed(order: OrderMoney, refunds: readonly RefundMoney[]): string {
+function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]): string {
   const money = (amount: number): string => formatMoney(amount, order.currency);
   const inDoubt = totalOf(refunds.filter(isInDoubt));
   const refunded = refunds.length > 0 ? paidAmount(refunds) - inDoubt : (order.amountRefunded ?? 0);
@@ -153,7 +154,7 @@ function paymentOf(steps: readonly Step[]): Payment {
   return capture === 'pending' || capture === 'refused' ? 'authorized' : 'open';
 }
 
-function toReturn(steps: readonly Step[], amount: string): string {
+function compensationText(steps: readonly Step[], amount: string): string {
   const payment = paymentOf(steps);
   if (isHold(steps)) {
     return `${payment === 'authorized' ? 'Authorized' : 'May have authorized'} ${amount}, release of the hold`;

@@ -1,6 +1,6 @@
 import { decimalsOf } from './currencies.js';
 
-/** A formatter is slow to make, and holds memory that the garbage collector does not count. */
+/** Formatters are cached: each is slow to create, and holds memory that the garbage collector does not count. */
 const formats = new Map<string, Intl.NumberFormat>();
 
 /** 4500 USD is "$45.00". @param locale `[]` is the reader's own. */

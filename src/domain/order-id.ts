@@ -2,10 +2,10 @@ import { v7 as uuidv7 } from 'uuid';
 
 const ORDER_ID = /^ORD-[0-9a-f]{32}$/;
 
-/** `ORD-` and 32 hex digits of a UUIDv7: unique without asking anyone, and new ones side by side in the index. */
+/** `ORD-` and the 32 hex digits of a UUIDv7. It needs no coordination, and new ids are adjacent in the index. */
 export const mintOrderId = (): string => `ORD-${uuidv7().replaceAll('-', '')}`;
 
-/** When an order's id was minted, in ms: the time is what a UUIDv7 begins with. */
+/** The id's creation time in ms. A UUIDv7 begins with it. */
 export const mintedAtMs = (orderId: string): number =>
   Number.parseInt(orderId.slice('ORD-'.length, 'ORD-'.length + 12), 16);
 

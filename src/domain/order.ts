@@ -4,8 +4,8 @@ export interface OrderItem {
 }
 
 /**
- * What the workflow knows of an order. It has no user: a history is kept for long, shown in the Web UI
- * and not encrypted by default, so it carries ids, amounts and tokens only.
+ * The workflow's input. It has only ids, amounts and tokens, and no user: a history is retained for a long time, shown
+ * in the Web UI and not encrypted by default.
  */
 export interface Order {
   /** `ORD-` and 32 hex digits of a UUIDv7. */

@@ -1,4 +1,4 @@
-/** What the workflow knows of a refund. The free-text reason stays in Postgres. */
+/** The refund workflow's input. The free-text reason stays in Postgres. */
 export interface Refund {
   /** `REF-` and 32 hex digits. */
   readonly refundId: string;
