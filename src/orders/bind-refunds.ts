@@ -19,13 +19,13 @@ import { pendingRefundResponse, refundResponseOf } from './refund-responses.js';
 
 export type Refunds = BoundSaga<Refund>;
 
-/** 68 years, the most that Postgres takes. A refund's key never expires. */
+/** 68 years, the largest Postgres integer. A refund's key never expires. */
 const RECORD_TTL_SECONDS = 2 ** 31 - 1;
 
 /** A key is unique per order. */
 export const refundScopeOf = (orderId: string): string => `POST:/orders/${orderId}/refunds`;
 
-/** The downstream key derives from it, so even after a loss of both Postgres and Temporal a repeat refunds once. */
+/** The downstream key derives from this id, so a repeat refunds once even if both Postgres and Temporal were lost. */
 export const refundIdOf = ({ scope, keyDigest }: Pick<RecordRef, 'scope' | 'keyDigest'>): string =>
   `REF-${digestOf(`${scope}:${keyDigest}`).slice(0, 32)}`;
 

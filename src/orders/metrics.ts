@@ -10,7 +10,7 @@ export const requestLabel = (kind: RequestKind): string =>
 
 export const claims = new Counter({
   name: 'order_saga_claims_total',
-  help: 'Requests with an idempotency key, by what they found under that key.',
+  help: 'Requests with an idempotency key, by the state of its record.',
   labelNames: ['kind'],
   registers: [registry],
 });
@@ -26,20 +26,20 @@ export const orderSeconds = new Histogram({
   name: 'order_saga_order_duration_seconds',
   help: 'Time from the idempotency record to the stored response.',
   labelNames: ['outcome'],
-  // Up to the day that an order may wait for a person.
+  // An order may wait a day for an operator.
   buckets: [...DURATION_BUCKETS_SECONDS, 300, 1_800, 14_400, 86_400],
   registers: [registry],
 });
 
 export const attentionOrders = new Counter({
   name: 'order_saga_attention_orders_total',
-  help: 'Orders that came to need an operator, counted each time.',
+  help: 'Orders that started to need an operator, counted each time.',
   registers: [registry],
 });
 
 export const healedOrders = new Counter({
   name: 'order_saga_healed_orders_total',
-  help: 'Orders that the reconciler found cut short, by what it did for them.',
+  help: 'Interrupted orders that the reconciler found, by the action that it took.',
   labelNames: ['what'],
   registers: [registry],
 });
@@ -51,7 +51,7 @@ export const refundsEnded = new Counter({
   registers: [registry],
 });
 
-// Shown as 0 from the start: a rate needs a value before the first one.
+// Start each series at 0, because a rate needs a sample before the first event.
 for (const outcome of ['succeeded', 'failed', 'failed-later']) refundsEnded.inc({ outcome }, 0);
 for (const kind of REQUEST_KINDS) claims.inc({ kind: requestLabel(kind) }, 0);
 ordersEnded.inc({ outcome: 'confirmed', reason: 'none' }, 0);

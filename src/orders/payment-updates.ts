@@ -22,7 +22,7 @@ export interface PaymentUpdateDependencies {
 
 export type PaymentUpdates = ReturnType<typeof createPaymentUpdates>;
 
-/** Follows what happens to a payment between the workflow's calls. Only the payment service is believed. */
+/** Tracks a payment between the workflow's calls. Its state always comes from the payment service. */
 export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
   const { payment, orders, refunds, refundStore, logger } = dependencies;
 

@@ -10,7 +10,7 @@ interface OutcomeProblem {
   readonly status: number;
   readonly title: string;
   readonly detail: string;
-  /** `true` on the 502s: a client must not take them for a fault that passes. */
+  /** `true` on the 502s, so that a client does not retry them as transient errors. */
   readonly final?: true;
 }
 
@@ -80,7 +80,7 @@ const OUT_OF_STOCK_WITH_HOLD: OutcomeProblem = {
 
 const COMPENSATED = 'Everything done for the order was compensated. To try again, use a new key.';
 
-/** A step whose reasons have no text above gets these. */
+/** The problems for reasons that have no text above. */
 const DEFAULT_PROBLEMS = STEP_NAMES.flatMap((name): OutcomeProblem[] => [
   ...Object.values(stepOf(orderSaga, name).rejections ?? {}).map((slug) => ({
     slug,
@@ -111,7 +111,7 @@ export const OUTCOME_PROBLEMS: Readonly<Record<string, OutcomeProblem>> = {
   ),
 };
 
-/** The 202 of an open order. The client is to look again after a tenth of the order's age, from 1 s to a minute. */
+/** The 202 of an open order. `Retry-After` is a tenth of the order's age, from 1 s to a minute. */
 export function pendingResponse(orderId: string, workflowId: string) {
   const seconds = Math.floor((Date.now() - mintedAtMs(orderId)) / 10_000);
   return {

@@ -4,7 +4,7 @@ import type { SagaRow } from '../saga/postgres/index.js';
 import { orderSaga } from '../workflows/order-saga.js';
 import { VERSION_1_PLAN } from './legacy/input.js';
 
-/** A row has its steps from the decision on. Until then they are the planned ones that this build knows. */
+/** The stored steps. If the row has none yet, the planned steps that this build knows. */
 export function stepsOf({ id, plan, steps }: SagaRow): readonly StepRecord[] {
   const known = (plan ?? VERSION_1_PLAN).filter((name) => name in orderSaga.steps);
   return steps ?? pendingSteps(orderSaga, id, known);

@@ -7,14 +7,14 @@ import type { OrderRow } from './order-rows.js';
 
 export type OrderChanges = ReturnType<typeof createOrderChanges>;
 
-/** Tells what has become of many rows in one statement. */
+/** Checks many orders for changes in one statement. */
 export function createOrderChanges(pool: pg.Pool, limits: Limits) {
   const changed = changedRows(limits);
   return {
     /**
-     * The rows that are other than they were when they were read.
+     * The rows that have changed since they were read.
      *
-     * @returns by order id; null for a row that is gone.
+     * @returns the rows by order id, with null for a deleted row.
      */
     async since(seen: readonly OrderRow[]): Promise<ReadonlyMap<string, OrderRow | null>> {
       const { rows } = await pool.query<ChangedRow>(changed, [
@@ -31,7 +31,7 @@ export function createOrderChanges(pool: pg.Pool, limits: Limits) {
   };
 }
 
-/** Of a row that is gone all but the id it was seen under is null. */
+/** For a deleted row, every column but `seen_id` is null. */
 type ChangedRow = Columns & { readonly seen_id: string };
 
 /**

@@ -4,7 +4,7 @@ import type { Columns } from '../../saga/postgres/index.js';
 import { orderColumns, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
 
-/** A claim as its row has it, for people who ask what became of a key. */
+/** An idempotency record as it is stored, for `order-saga explain`. */
 export interface ClaimEvidence {
   readonly tenant: string;
   readonly scope: string;
@@ -13,28 +13,28 @@ export interface ClaimEvidence {
   readonly orderId: string;
   readonly workflowId: string;
   readonly status: 'processing' | 'completed';
-  /** Null while the claim is unfinished, as are the last two. */
+  /** Null until the record is completed, like `answerBody`, `completedAt` and `expiresAt`. */
   readonly answerStatus: number | null;
   readonly answerBody: string | null;
   readonly createdAt: Date;
   readonly completedAt: Date | null;
   readonly expiresAt: Date | null;
-  /** By the clock of the database. */
+  /** By the database's clock. */
   readonly isExpired: boolean;
 }
 
 export type OrderEvidence = ReturnType<typeof createOrderEvidence>;
 
-/** Reads what the database has to say about one order or one key. Every method is one statement; none writes. */
+/** Read-only queries about one order or one key. Each method is one statement. */
 export function createOrderEvidence(pool: pg.Pool, limits: Limits) {
   return {
-    /** The claims that name an order: one, or none once it is purged. More would be a contradiction. */
+    /** An order's idempotency records: one, or none after the purge. More than one is a contradiction. */
     async claimsOf(tenant: string, orderId: string): Promise<readonly ClaimEvidence[]> {
-      const { rows } = await pool.query<ClaimEvidence>(CLAIMS_OF_ORDER, [tenant, orderId]);
+      const { rows } = await pool.query<ClaimEvidence>(RECORDS_OF_ORDER, [tenant, orderId]);
       return rows;
     },
 
-    /** The orders that one key was used for, newest first: more than one where it was used again after its life. */
+    /** The orders placed with one key, newest first. There are several if the key was reused after it expired. */
     async ordersOf(tenant: string, workflowId: string): Promise<readonly OrderRow[]> {
       const { rows } = await pool.query<Columns>(ordersOfKey(limits), [tenant, workflowId]);
       return rows.map(toOrderRow);
@@ -42,7 +42,7 @@ export function createOrderEvidence(pool: pg.Pool, limits: Limits) {
   };
 }
 
-const CLAIMS_OF_ORDER = `
+const RECORDS_OF_ORDER = `
   select tenant, scope, key_digest as "keyDigest", request_hash as "requestHash",
     resource_id as "orderId", workflow_id as "workflowId", status, answer_status as "answerStatus",
     answer_body as "answerBody", created_at as "createdAt", completed_at as "completedAt",

@@ -5,7 +5,7 @@ import { attentionCases } from './attention.js';
 import { orderColumns, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
 
-/** A place in a list of orders, between two of them. It stays there, whatever is added to the list. */
+/** A cursor between two orders of a list. New orders do not move it. */
 export interface ListPosition {
   /** Microseconds since 1970, as Postgres has them: a `Date` would round, and orders would be missed. */
   readonly createdAtUs: bigint;
@@ -56,7 +56,7 @@ export function createOrderLists(pool: pg.Pool, limits: Limits) {
   }
 
   return {
-    /** @param after where the page before ended; undefined for the first. */
+    /** @param after the end of the previous page, or undefined for the first page. */
     async page(
       { attention, search, ...fields }: ListFilter,
       after: ListPosition | undefined,
@@ -64,7 +64,7 @@ export function createOrderLists(pool: pg.Pool, limits: Limits) {
     ): Promise<OrderPage> {
       const { tenant, status, userId, reference, createdFrom, createdBefore } = fields;
       const filter = [tenant, status, userId, reference, createdFrom, createdBefore];
-      // One more than is asked for tells whether there is a next page.
+      // The extra row shows whether there is a next page.
       const values = [...filter, after?.createdAtUs, after?.orderId, limit + 1, attention];
       const { rows } = await (search === undefined
         ? pool.query<ListRow>(sql.page, values)
@@ -84,7 +84,7 @@ interface ListRow extends Columns {
   readonly created_at_us: string;
 }
 
-/** Postgres plans each call with its values, so a null is no condition, and an index fits the rest. */
+/** Postgres plans each call with its values, so it drops the null conditions and picks an index for the rest. */
 const FILTERED = `from orders o
   where ($1::text is null or o.tenant = $1)
     and ($2::text is null or o.status = $2)

@@ -6,10 +6,10 @@ type Ref = Pick<SagaRef, 'tenant' | 'id'>;
 
 export type OrderNotes = ReturnType<typeof createOrderNotes>;
 
-/** Writes what support staff want to know, and what no workflow depends on. */
+/** Writes notes for support staff. No workflow depends on them. */
 export function createOrderNotes(pool: pg.Pool) {
   return {
-    /** Notes who asks for a cancel, unless somebody has asked before. */
+    /** Records who requested the cancel, unless one was already requested. */
     async noteCanceller({ tenant, id }: Ref, actor: Actor): Promise<void> {
       await pool.query(NOTE_CANCELLER, [tenant, id, actor]);
     },

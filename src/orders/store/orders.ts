@@ -38,7 +38,7 @@ export function createOrderReader(pool: pg.Pool, limits: Limits) {
     /** The open orders of all tenants. It reads their index, and few rows unless many wait for a customer. */
     countByStatus: async (): Promise<readonly OpenOrderCount[]> =>
       (await pool.query<OpenOrderCount>(countByStatus(limits))).rows,
-    /** Of all tenants. A value that no order has is left out. */
+    /** Counts across all tenants. A value that no order has is left out. */
     countByAttention: async (): Promise<readonly AttentionCount[]> =>
       (await pool.query<AttentionCount>(countByAttention(limits))).rows,
   };

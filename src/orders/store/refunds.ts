@@ -8,7 +8,7 @@ const MAX_NEEDING_ATTENTION = 100;
 
 export type RefundStore = ReturnType<typeof createRefundStore>;
 
-/** What the API needs of refunds besides the saga's store. */
+/** The refund queries that the saga's store does not provide. */
 export function createRefundStore(pool: pg.Pool) {
   const list = async (
     db: Pick<pg.Pool, 'query'>,
@@ -22,7 +22,7 @@ export function createRefundStore(pool: pg.Pool) {
     /** The same under the order's lock, so that no other refund is added until the transaction ends. */
     async lockOfOrder(tx: pg.ClientBase, tenant: string, orderId: string): Promise<RefundRow[]> {
       await tx.query(LOCK_ORDER, [tenant, orderId]);
-      // A statement of its own, whose snapshot has what the lock's last holder added.
+      // A separate statement, so that its snapshot includes what the previous lock holder added.
       return list(tx, OF_ORDER, [tenant, orderId]);
     },
 
@@ -47,7 +47,7 @@ const OF_ORDER = `
 
 const LOCK_ORDER = `select from orders where tenant = $1 and order_id = $2 for no key update`;
 
-/** In the terms of the index `order_refunds_open`. */
+/** Written to match the index `order_refunds_open`. */
 const NEEDS_ATTENTION = `status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is true`;
 
 const NEEDING_ATTENTION = `
