@@ -29,7 +29,7 @@ interface KeyedPost {
   readonly path: string;
   /** Sent as `Idempotency-Key`. */
   readonly key: string;
-  /** The same bytes on every attempt, or the service takes a retry for another request. */
+  /** Must be the same bytes on every attempt, or the service treats a retry as a different request. */
   readonly body: Body;
 }
 
