@@ -9,9 +9,8 @@ import { ActivityFailure, ApplicationFailure } from '@temporalio/workflow';
 import type { ActivityInput, Headers, WorkflowInterceptors } from '@temporalio/workflow';
 
 /**
- * Gives the spans of a workflow that was started with a trace; part of the traced bundle only. They change no command,
- * but for the header that an activity is called with, which a replay does not look at: an order may go on with or
- * without them, whatever it began with.
+ * Creates the spans of a workflow that was started with a trace. Only the traced bundle includes these interceptors.
+ * They change only an activity's headers, which replay ignores, so an order can move between both bundles.
  */
 export function interceptors(): WorkflowInterceptors {
   const inbound = new OpenTelemetryInboundInterceptor();
@@ -57,5 +56,5 @@ async function traceActivity(
 
 const isTraced = (headers: Headers): boolean => TRACE_HEADER in headers;
 
-/** Whoever starts an order decides whether it is traced, so that a sample of orders is whole. */
+/** The client that starts an order decides whether it is traced, so that a sampled order has all its spans. */
 const isInSpan = (): boolean => trace.getActiveSpan() !== undefined;
