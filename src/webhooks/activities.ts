@@ -44,7 +44,7 @@ export function createWebhookActivities(dependencies: ActivityDependencies): Web
         const waitMs = Math.min(500 * 2 ** activityInfo().attempt, MAX_SLOT_WAIT_MS);
         throw retryIn(withJitter(waitMs), 'WebhookSlotsTaken', 'Too many requests are in flight.');
       }
-      // A stopping worker does not wait for a receiver beyond its grace time.
+      // A stopping worker does not wait for a receiver beyond its grace period.
       return Promise.race([attempt(dependencies, delivery).finally(freeSlot), cancelled()]);
     },
     giveUpWebhook: async (delivery) => {

@@ -2,7 +2,7 @@
 
 export const SLOTS_PER_ENDPOINT = 10;
 
-/** Above this number, only an endpoint with nothing in flight gets a slot. So hanging receivers leave room for others. */
+/** Above this number, only an endpoint with nothing in flight gets a slot. Hanging receivers cannot take them all. */
 const SHARED_SLOTS = 40;
 const MAX_SLOTS = 100;
 
