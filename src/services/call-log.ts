@@ -1,33 +1,33 @@
 import type { Operation } from './faults.js';
 
-/** One call as it was seen, whatever became of it. */
+/** A received call, whatever its result. */
 export interface Call {
   readonly operation: Operation;
   readonly key: string;
   readonly orderId: string;
-  /** Whether this call wrote a line of the ledger. A repeat, a refusal and a dropped call did not. */
+  /** Whether this call wrote a ledger entry. A repeat, a rejection and a dropped call do not. */
   effect: boolean;
-  /** Null until an answer was sent, and for ever where none was. */
+  /** Null until the response is sent. It stays null if the connection was cut. */
   status: number | null;
   /** When it arrived, ISO 8601. */
   readonly at: string;
 }
 
-/** 100,000 calls, some 30 MB: more than any load test's hour. Beyond it the oldest tenth is forgotten. */
+/** About 30 MB, enough for an hour of load tests. At the limit, the oldest tenth is dropped. */
 const MAX_CALLS = 100_000;
 
 export type CallLog = ReturnType<typeof createCallLog>;
 
 /**
- * Every call since the process started, in the order of arrival: effects are in the ledger, attempts only
- * here. It is kept in memory and bounded, as it is a witness for tests and not part of the books.
+ * Logs the calls since the process started, in order of arrival. The ledger has only effects, and this log has every
+ * attempt. It exists for tests and diagnosis, so it is bounded and kept in memory.
  *
  * @param maxCalls at least 10.
  */
 export function createCallLog(maxCalls: number = MAX_CALLS) {
   const calls: Call[] = [];
   return {
-    /** @returns the entry, for its owner to complete. */
+    /** @returns the entry. The caller fills in `effect` and `status`. */
     record(operation: Operation, key: string, orderId: string): Call {
       if (calls.length >= maxCalls) calls.splice(0, Math.ceil(maxCalls / 10));
       const at = new Date().toISOString();

@@ -8,10 +8,10 @@ import { SERVICE_PROBLEMS } from './problems.js';
 export const KEY_REUSED = PROTOCOL_PROBLEMS['idempotency-key-reused'];
 
 /**
- * Runs a compensation in a transaction, and puts its result in the terms of the downstream contract.
+ * Runs a compensation in a transaction, and maps its result to an outcome of the downstream contract.
  *
  * @param done the outcome of the call that takes effect, such as `refunded`.
- * @throws Problem `order-mismatch` or `idempotency-key-reused`. Neither leaves anything behind.
+ * @throws Problem `order-mismatch` or `idempotency-key-reused`. Both roll the transaction back.
  */
 export function compensate(
   pool: pg.Pool,

@@ -2,48 +2,48 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
 
-/** The operations of both services: one list of faults may be sent to either. */
+/** The operations of both services, so that the same list of faults can be sent to either. */
 export const OPERATIONS = ['charge', 'capture', 'refund', 'reserve', 'release'] as const;
 export type Operation = (typeof OPERATIONS)[number];
 
 const FAULT_KINDS = ['error-before', 'drop-before', 'drop-after', 'delay-after', 'hold'] as const;
 
-/** 1 s: late enough to be seen, short enough for a caller that waits. */
+/** Long enough to notice, and shorter than a caller's timeout. */
 const DEFAULT_DELAY_MS = 1_000;
-/** 10 min: later than any caller waits, and a typing error does not hold a socket for a day. */
+/** Longer than any caller's timeout. The limit keeps a typo from holding a socket for a day. */
 const MAX_DELAY_MS = 600_000;
 const DEFAULT_STATUS = 500;
 
 export const Fault = Type.Object(
   {
     operation: Type.Enum(OPERATIONS),
-    /** Left out: any order. */
+    /** Default: all orders. */
     orderId: Type.Optional(Type.String({ minLength: 1, maxLength: 64 })),
     fault: Type.Enum(FAULT_KINDS),
-    /** How many calls it befalls. Left out: every one until it is removed. */
+    /** How many calls it affects. Default: all calls until it is removed. */
     times: Type.Optional(Type.Integer({ minimum: 1, maximum: 1_000_000 })),
-    /** Of `delay-after`. */
+    /** For `delay-after`. */
     delayMs: Type.Optional(Type.Integer({ minimum: 0, maximum: MAX_DELAY_MS })),
-    /** Of `error-before`: an error, or a redirect that the caller must not follow. */
+    /** For `error-before`: an error, or a redirect that the caller must not follow. */
     status: Type.Optional(Type.Integer({ minimum: 300, maximum: 599 })),
   },
   { additionalProperties: false },
 );
 export type Fault = Static<typeof Fault>;
 
-/** 1,000 faults: each is looked at on every call. */
+/** The list is bounded because every call scans it. */
 export const FaultList = Type.Array(Fault, { maxItems: 1_000 });
 
-/** How a held call goes on: to its effect, or nowhere, as the service is closing. */
+/** A `released` call takes effect. A `closed` one is dropped, because the service is shutting down. */
 type HoldEnd = 'released' | 'closed';
 
 export interface HeldCall {
   readonly end: HoldEnd;
-  /** To be called when the effect is done or has failed: a release waits for it. */
+  /** Call it when the effect has finished or failed. A release waits for it. */
   readonly done: () => void;
 }
 
-/** What a fault does to a call. Undefined where none applies. */
+/** What a fault does to one call. */
 export type AppliedFault =
   | { readonly kind: 'error-before'; readonly status: number }
   | { readonly kind: 'drop-before' | 'drop-after' | 'hold' }
@@ -52,8 +52,8 @@ export type AppliedFault =
 export type Faults = ReturnType<typeof createFaults>;
 
 /**
- * The faults to inject, and the calls that are being held. In memory: a restart heals everything, and a
- * held call is then lost without an effect, as a request on the wire would be.
+ * The faults to inject and the calls that are held. Both are in memory. A restart clears the faults, and drops held
+ * calls without an effect.
  */
 export function createFaults() {
   let faults: Fault[] = [];
@@ -66,10 +66,10 @@ export function createFaults() {
       faults = list.map((fault) => ({ ...fault }));
     },
 
-    /** The list, `times` being what is left; 0 where a fault is used up. */
+    /** The faults. `times` is the remaining count, and 0 if the fault is used up. */
     list: (): readonly Fault[] => faults,
 
-    /** Uses up one time of the first fault that matches and has one left. */
+    /** Returns the first matching fault that is not used up, and decrements its `times`. */
     take(operation: Operation, orderId: string): AppliedFault | undefined {
       const fault = faults.find(
         (one) =>
@@ -82,7 +82,7 @@ export function createFaults() {
       return toAppliedFault(fault);
     },
 
-    /** Waits for a release, or for the close. It does not end when the client goes away. */
+    /** Waits for a release or the shutdown. It keeps waiting if the client disconnects. */
     hold(): Promise<HeldCall> {
       if (closing.signal.aborted) return Promise.resolve({ end: 'closed', done: () => undefined });
       return new Promise((resolveHold) => {
@@ -95,25 +95,25 @@ export function createFaults() {
       });
     },
 
-    /** Lets every call go that is held now. @returns their number, when their effects are done. */
+    /** Releases the calls that are held now. @returns their number, after their effects have finished. */
     async release(): Promise<number> {
       const released = waiting;
       waiting = [];
-      await Promise.all(released.map((letGo) => letGo('released')));
+      await Promise.all(released.map((resume) => resume('released')));
       return released.length;
     },
 
-    /** Waits, at most until the close: an answer that is late anyway need not delay a shutdown. */
+    /** Sleeps, but ends at the shutdown so that a delayed response does not hold it up. */
     async delay(delayMs: number): Promise<void> {
       await sleep(delayMs, undefined, { signal: closing.signal }).catch(() => undefined);
     },
 
-    /** Ends all waiting. Held calls go without an effect: their callers have no answer and will repeat. */
+    /** Ends all delays and drops the held calls without an effect. Their callers get no response and will retry. */
     close(): void {
       closing.abort();
       const dropped = waiting;
       waiting = [];
-      for (const letGo of dropped) void letGo('closed');
+      for (const resume of dropped) void resume('closed');
     },
   };
 }

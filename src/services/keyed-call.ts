@@ -10,46 +10,46 @@ import type { Call, CallLog } from './call-log.js';
 import type { AppliedFault, Faults, Operation } from './faults.js';
 import { INJECTED_FAULT } from './problems.js';
 
-/** What a call did and what it answers. A refusal is thrown, as a Problem, and has no effect. */
+/** A call's result and response. A rejection is thrown as a `Problem` instead, and has no effect. */
 interface Effect {
   readonly status: number;
   readonly body: object;
-  /** Whether this call, not an earlier one, wrote a line of the ledger. */
+  /** Whether this call, and not an earlier one, wrote a ledger entry. */
   readonly effect: boolean;
 }
 
-/** A state-changing call, once its body is known to be valid. */
+/** A state-changing call with a validated body. */
 interface KeyedCall {
   readonly operation: Operation;
   readonly orderId: string;
-  /** Does the work under the key. Any interleaving with other calls must be safe. */
+  /** Applies the call under its idempotency key. It must be safe to run concurrently with any other call. */
   readonly run: (key: string) => Promise<Effect>;
 }
 
-export type AnswerKeyedCall = (
+export type HandleKeyedCall = (
   request: FastifyRequest,
   reply: FastifyReply,
   call: KeyedCall,
 ) => Promise<unknown>;
 
 /**
- * Makes the one way by which both services answer a state-changing call: the key is read, the call is
- * put on record, a fault befalls it where one is set, and what became of it is logged in one line.
+ * Creates the handler for the state-changing calls of both services. It reads the idempotency key, records the call,
+ * applies a matching fault, and logs the result.
  *
- * @param faults undefined where no faults may be injected.
+ * @param faults undefined if fault injection is off.
  */
 export function createKeyedCalls(
   app: HttpApp,
   callLog: CallLog,
   faults: Faults | undefined,
-): AnswerKeyedCall {
+): HandleKeyedCall {
   const callOf = new WeakMap<FastifyRequest, Call>();
-  // Before the answer leaves, or would leave had its client not gone: whoever asks then finds the status there.
+  // Runs before the response is sent, even if the client has disconnected, so `/calls` has the status by then.
   app.addHook('onSend', (request, reply, payload, done) => {
     const call = callOf.get(request);
     if (call !== undefined) {
       call.status = reply.statusCode;
-      tell(request, call);
+      logCall(request, call);
     }
     done(null, payload);
   });
@@ -70,15 +70,15 @@ export function createKeyedCalls(
         return effect;
       });
     if (faults === undefined || fault === undefined) return send(reply, await takeEffect());
-    return answerLate(faults, fault, takeEffect, {
+    return runWithFault(faults, fault, takeEffect, {
       send: (effect) => send(reply, effect),
       cut: () => cut(request, reply, call),
     });
   };
 }
 
-/** The faults that let the effect happen and then spoil, or hold up, the answer. */
-async function answerLate(
+/** Applies the faults under which a call takes effect, but its response is held, delayed or lost. */
+async function runWithFault(
   faults: Faults,
   fault: AppliedFault,
   takeEffect: () => Promise<Effect>,
@@ -92,7 +92,7 @@ async function answerLate(
       held.done();
     }
   }
-  // A refusal is no effect, but its answer is lost or late all the same.
+  // A rejection has no effect, but its response is also lost or delayed.
   const [settled] = await Promise.allSettled([takeEffect()]);
   if (fault.kind === 'drop-after') return end.cut();
   if (fault.kind === 'delay-after') await faults.delay(fault.delayMs);
@@ -100,7 +100,7 @@ async function answerLate(
   return end.send(settled.value);
 }
 
-/** What is done in the books: a refusal is no error. */
+/** The span of the ledger write. A rejection does not mark it as failed. */
 const spanOf = (orderId: string): SpanOptions => ({
   facts: { [ORDER_ID_FACT]: orderId },
   isRefusal: (error) => error instanceof Problem && error.type.status < 500,
@@ -110,15 +110,15 @@ function send(reply: FastifyReply, { status, body }: Effect): FastifyReply {
   return reply.code(status).send(body);
 }
 
-/** Cuts the connection without an answer. */
+/** Closes the connection without a response. */
 function cut(request: FastifyRequest, reply: FastifyReply, call: Call): FastifyReply {
-  tell(request, call);
+  logCall(request, call);
   reply.hijack();
   request.raw.socket.destroy();
   return reply;
 }
 
-function tell(request: FastifyRequest, call: Call): void {
+function logCall(request: FastifyRequest, call: Call): void {
   const { operation, orderId, effect, status } = call;
   serviceCalls.inc({ operation, effect: String(effect), status: status ?? 'cut' });
   request.log.info({ operation, orderId, effect, status }, 'call');

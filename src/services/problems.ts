@@ -1,9 +1,9 @@
 import type { ProblemType } from '../platform/http/problem.js';
 import { problemTypes } from '../platform/http/protocol-problems.js';
 
-/** What both services answer beyond the problems of the protocol. */
+/** The problems of both services, in addition to the protocol's. */
 export const SERVICE_PROBLEMS = problemTypes({
-  // 422, not 409: a caller that retries conflicts would retry a mistake for ever.
+  // 422, not 409: a caller that retries conflicts would retry this mistake forever.
   'order-mismatch': {
     status: 422,
     title: 'The step key belongs to another order',
@@ -11,7 +11,7 @@ export const SERVICE_PROBLEMS = problemTypes({
   },
 });
 
-/** Answered on demand, with the status that was asked for. */
+/** The response of an `error-before` fault. The fault sets the status. */
 export const INJECTED_FAULT: ProblemType = {
   slug: 'injected-fault',
   status: 500,

@@ -9,10 +9,10 @@ import { createPool } from '../platform/postgres/pool.js';
 import { runRole } from '../platform/run-process.js';
 import type { ServiceDeps } from './service-app.js';
 
-/** 20 connections: a call takes one for a few milliseconds, so that is thousands of calls a second. */
+/** A call holds a connection for a few milliseconds, so this allows thousands of calls per second. */
 const POOL_SIZE = 20;
 
-/** What each service has variables of its own for. */
+/** The settings that each service reads from its own variables. */
 export interface ServiceSettings {
   readonly databaseUrl: string;
   readonly port: number;
@@ -20,7 +20,7 @@ export interface ServiceSettings {
   readonly token: string | undefined;
 }
 
-/** Runs one service until a signal comes; then finishes what it has, but drops the calls that are held. */
+/** Runs a service until SIGINT or SIGTERM. It then finishes the calls in flight, and drops those that a fault holds. */
 export function runService(
   name: string,
   buildApp: (deps: ServiceDeps) => HttpApp,
@@ -30,7 +30,9 @@ export function runService(
     const { databaseUrl, port, portVariable, token } = settingsOf(config);
     const { host, metricsToken, faults } = config;
     if (token === undefined && !isLoopback(host))
-      logger.warn(`anybody who reaches ${name} may call it: set ${name.toUpperCase()}_TOKEN`);
+      logger.warn(
+        `the ${name} service accepts calls from other hosts without a token: set ${name.toUpperCase()}_TOKEN`,
+      );
     const pool = createPool({
       connectionString: databaseUrl,
       max: config.databasePoolSize ?? POOL_SIZE,

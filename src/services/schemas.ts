@@ -1,10 +1,10 @@
 import { Type } from 'typebox';
 import { ORDER_LIMITS } from '../domain/limits.js';
 
-/** Every object is closed, so that a misspelt field is an error and not a default. */
+/** Rejects unknown fields, so that a misspelled field is an error and does not get a default. */
 export const closed = { additionalProperties: false } as const;
 
-/** Postgres stores no U+0000. A body with one is refused before, but paths and queries come here. */
+/** Postgres cannot store U+0000. The body parser already rejects it, and this pattern covers paths and queries. */
 const STORABLE = '^[^\\u0000]*$';
 
 export const OrderId = Type.String({ minLength: 1, maxLength: 64, pattern: STORABLE });
@@ -19,5 +19,5 @@ export const Key = Type.String({ pattern: '^[\\x21\\x23-\\x7e]{1,255}$' });
 
 export const KeyParams = Type.Object({ key: Key }, closed);
 
-/** Left out: every order. */
+/** Without `orderId`, the query covers all orders. */
 export const OrderQuery = Type.Object({ orderId: Type.Optional(OrderId) }, closed);

@@ -16,18 +16,18 @@ import { createCallLog } from './call-log.js';
 import { createFaults, FaultList } from './faults.js';
 import type { Faults } from './faults.js';
 import { createKeyedCalls } from './keyed-call.js';
-import type { AnswerKeyedCall } from './keyed-call.js';
+import type { HandleKeyedCall } from './keyed-call.js';
 import { INJECTED_FAULT, SERVICE_PROBLEMS } from './problems.js';
 import { OrderQuery } from './schemas.js';
 
 export interface ServiceDeps {
   readonly logger: FastifyBaseLogger;
   readonly pool: pg.Pool;
-  /** Demanded as a bearer token; undefined where none is needed. */
+  /** The bearer token that callers must send. Undefined if none is required. */
   readonly token: string | undefined;
-  /** Demanded of those who read the metrics; undefined where everybody may. */
+  /** The bearer token for `/metrics`. Undefined if none is required. */
   readonly metricsToken?: string | undefined;
-  /** Whether the fault endpoints are open. */
+  /** Whether the fault endpoints are enabled. */
   readonly faults: boolean;
   /** The payment service's address for a browser. Default: the Host at which it is called. */
   readonly publicUrl?: string | undefined;
@@ -35,26 +35,28 @@ export interface ServiceDeps {
   readonly notify?: (orderId: string) => Promise<void>;
 }
 
-/** What is of one service alone, but for its routes. */
+/** What differs between the services, apart from their routes. */
 export interface ServiceTraits {
-  /** A statement that fails where the database is away, not migrated, or takes no writes. */
+  /** A statement that fails if the database is down, not migrated or read-only. */
   readonly probe: string;
   readonly problems: Readonly<Record<string, ProblemType>>;
   /** Routes for a customer's browser. They need no bearer token, so their URLs must be unguessable. */
   readonly browserRoutes?: readonly string[];
 }
 
-/** Builds what the two services have in common: token, probes, call log and faults. It does not listen. */
+/**
+ * Builds the parts that both services share: authentication, probes, call log and faults. The caller starts listening.
+ */
 export function createServiceApp(
   deps: ServiceDeps,
   { probe, problems, browserRoutes = [] }: ServiceTraits,
-  addRoutes: (app: HttpApp, answerKeyedCall: AnswerKeyedCall) => void,
+  addRoutes: (app: HttpApp, handleKeyedCall: HandleKeyedCall) => void,
 ): HttpApp {
   const callLog = createCallLog();
   const faults = deps.faults ? createFaults() : undefined;
   const addAllRoutes = (app: HttpApp): void => {
-    refusePages(app, deps.faults && deps.token === undefined, browserRoutes);
-    if (deps.token !== undefined) demandToken(app, deps.token, browserRoutes);
+    rejectBrowsers(app, deps.faults && deps.token === undefined, browserRoutes);
+    if (deps.token !== undefined) requireToken(app, deps.token, browserRoutes);
     addProbes(app, deps.pool, probe);
     addMetricsRoute(app, { token: deps.metricsToken });
     const types = [PROTOCOL_PROBLEMS, SERVICE_PROBLEMS, problems].flatMap(
@@ -68,33 +70,41 @@ export function createServiceApp(
     if (faults !== undefined) addFaultRoutes(app, faults);
     addRoutes(app, createKeyedCalls(app, callLog, faults));
   };
-  // A reservation can be longer than the order that it is made of.
+  // A reservation's body can be larger than its order's.
   return createHttpApp(deps.logger, addAllRoutes, { maxBodyBytes: 2 * MAX_BODY_BYTES });
 }
 
-const NO_PAGES =
+const NO_BROWSERS =
   'No page in a browser may call this service. Send the request without an Origin and, with FAULTS=on and no token ' +
   'set, to an address or a local name.';
 
 /**
- * Workers call us, and no page in a browser: one from anywhere could, on the machine of who opens it.
+ * Rejects requests from browsers. Otherwise any website could call a service on its visitor's machine.
  *
- * @param isForTrials only a service in earnest, or with a token, has a public name: what comes by one is a page.
+ * @param isLocalOnly true with faults on and no token. Such a service has no public name, so a request to one comes
+ * from a web page.
  */
-function refusePages(app: HttpApp, isForTrials: boolean, browserRoutes: readonly string[]): void {
+function rejectBrowsers(
+  app: HttpApp,
+  isLocalOnly: boolean,
+  browserRoutes: readonly string[],
+): void {
   app.addHook('onRequest', (request, _reply, done) => {
-    const isPage = request.headers.origin !== undefined || (isForTrials && isFromOutside(request));
-    const isAllowed = !isPage || browserRoutes.includes(request.routeOptions.url ?? '');
-    done(isAllowed ? undefined : new Problem(PROTOCOL_PROBLEMS['forbidden'], { detail: NO_PAGES }));
+    const isBrowser =
+      request.headers.origin !== undefined || (isLocalOnly && isFromOutside(request));
+    const isAllowed = !isBrowser || browserRoutes.includes(request.routeOptions.url ?? '');
+    done(
+      isAllowed ? undefined : new Problem(PROTOCOL_PROBLEMS['forbidden'], { detail: NO_BROWSERS }),
+    );
   });
 }
 
-/** A probe has no token, nor has who follows the `type` of a refusal; neither learns anything from these. */
-const OPEN: ReadonlySet<string> = new Set([...PROBES, '/problems/:slug']);
+/** Probes and readers of a problem's `type` link have no token. These routes reveal no data. */
+const PUBLIC_ROUTES: ReadonlySet<string> = new Set([...PROBES, '/problems/:slug']);
 
-/** Demands a bearer token on every address but those, unknown addresses included. */
-function demandToken(app: HttpApp, token: string, browserRoutes: readonly string[]): void {
-  const open = new Set([...OPEN, ...browserRoutes]);
+/** Requires a bearer token on all other paths, including unknown ones. */
+function requireToken(app: HttpApp, token: string, browserRoutes: readonly string[]): void {
+  const open = new Set([...PUBLIC_ROUTES, ...browserRoutes]);
   const isAllowed = createTokenCheck(token);
   app.addHook('onRequest', (request, _reply, done) => {
     const isOpen = open.has(request.routeOptions.url ?? '');
@@ -114,7 +124,7 @@ function addProbes(app: HttpApp, pool: pg.Pool, probe: string): void {
   });
 }
 
-/** Anybody who can call the service can break it here: hence only where the configuration says so. */
+/** Any caller can break the service through these routes, so they exist only with `FAULTS=on`. */
 function addFaultRoutes(app: HttpApp, faults: Faults): void {
   app.get('/faults', () => faults.list());
   app.put('/faults', { schema: { body: FaultList } }, (request) => {
@@ -127,7 +137,7 @@ function addFaultRoutes(app: HttpApp, faults: Faults): void {
     return faults.list();
   });
   app.post('/faults/release', noBody, async () => ({ released: await faults.release() }));
-  // Before the server waits for its open requests: those that are held would never end.
+  // Must run before the server waits for its open requests, because held calls would never end.
   app.addHook('preClose', (done) => {
     faults.close();
     done();

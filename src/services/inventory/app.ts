@@ -26,21 +26,23 @@ const ReservationBody = Type.Object(
 );
 const ReleaseBody = Type.Object({ orderId: OrderId, reservationKey: Key }, closed);
 const StockParams = Type.Object({ sku: Sku }, closed);
-/** A billion: below what a Postgres integer holds, above any warehouse. */
+/** The maximum fits a Postgres integer. */
 const StockBody = Type.Object(
   { onHand: Type.Integer({ minimum: 0, maximum: 1_000_000_000 }) },
   closed,
 );
 
-/** The inventory service: reserves once a key, and undoes a key for ever. It does not listen. */
+/**
+ * Builds the inventory service, which reserves once per key and compensates permanently. The caller starts listening.
+ */
 export function buildInventoryApp(deps: ServiceDeps): HttpApp {
   const ledger = createInventoryLedger(deps.pool);
   const traits = { probe: 'select from stock limit 0 for update', problems: INVENTORY_PROBLEMS };
-  return createServiceApp(deps, traits, (app, answerKeyedCall) => {
+  return createServiceApp(deps, traits, (app, handleKeyedCall) => {
     app.post('/reservations', { schema: { body: ReservationBody } }, (request, reply) => {
       const { body } = request;
-      demandDistinctSkus(body.items);
-      return answerKeyedCall(request, reply, {
+      requireDistinctSkus(body.items);
+      return handleKeyedCall(request, reply, {
         operation: 'reserve',
         orderId: body.orderId,
         run: async (key) => {
@@ -52,7 +54,7 @@ export function buildInventoryApp(deps: ServiceDeps): HttpApp {
 
     app.post('/releases', { schema: { body: ReleaseBody } }, (request, reply) => {
       const { body } = request;
-      return answerKeyedCall(request, reply, {
+      return handleKeyedCall(request, reply, {
         operation: 'release',
         orderId: body.orderId,
         run: async (key) => {
@@ -69,13 +71,13 @@ export function buildInventoryApp(deps: ServiceDeps): HttpApp {
       found(await setOnHand(deps.pool, request.params.sku, request.body.onHand)),
     );
     app.get('/ledger', { schema: { querystring: OrderQuery } }, (request) =>
-      ledger.lines(request.query.orderId),
+      ledger.entries(request.query.orderId),
     );
   });
 }
 
-/** Two lines of one SKU would each be checked against the whole stock. */
-function demandDistinctSkus(items: readonly Item[]): void {
+/** Two items with the same SKU would each be checked against the whole stock. */
+function requireDistinctSkus(items: readonly Item[]): void {
   if (new Set(items.map(({ sku }) => sku)).size === items.length) return;
   const detail = 'body/items must not name a SKU twice';
   throw new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });

@@ -7,8 +7,8 @@ import { INVENTORY_PROBLEMS } from './problems.js';
 import { returnStock, takeStock } from './stock.js';
 import type { Item } from './stock.js';
 
-/** 100,000 lines, some 20 MB: more than any test run leaves, so that who adds them up has them all. */
-const MAX_LINES = 100_000;
+/** About 20 MB: more than any test run leaves, so that a test can add them all up. */
+const MAX_ENTRIES = 100_000;
 
 export interface ReservationRequest {
   readonly orderId: string;
@@ -28,7 +28,7 @@ export interface Reservation {
   readonly createdAt: Date;
 }
 
-export interface LedgerLine {
+export interface LedgerEntry {
   readonly kind: 'reserve' | 'release' | 'void';
   readonly key: string;
   readonly orderId: string;
@@ -85,9 +85,9 @@ export function createInventoryLedger(pool: pg.Pool) {
       );
     },
 
-    /** @returns the newest lines of one order or, undefined, of all; the oldest of them first. */
-    async lines(orderId: string | undefined): Promise<readonly LedgerLine[]> {
-      const { rows } = await pool.query<LedgerLine>(LINES, [orderId ?? null, MAX_LINES]);
+    /** @returns the newest entries of one order or of all orders, oldest first. */
+    async entries(orderId: string | undefined): Promise<readonly LedgerEntry[]> {
+      const { rows } = await pool.query<LedgerEntry>(ENTRIES, [orderId ?? null, MAX_ENTRIES]);
       return rows.reverse();
     },
   };
@@ -122,7 +122,7 @@ const toReservation = (row: ReservationRow): Reservation => ({
   createdAt: row.created_at,
 });
 
-const LINES = `
+const ENTRIES = `
   select kind, key, order_id as "orderId", items, created_at as "createdAt"
   from (
     select case kind when 'void' then 'void' else 'reserve' end as kind, reservation_key as key,
@@ -130,6 +130,6 @@ const LINES = `
     from reservations where kind <> 'refusal'
     union all
     select 'release', release_key, order_id, items, created_at, 2 from releases
-  ) as line
+  ) as entry
   where $1::text is null or order_id = $1
   order by created_at desc, side desc limit $2`;

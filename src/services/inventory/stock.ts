@@ -15,10 +15,7 @@ export interface Stock {
   readonly available: number;
 }
 
-/**
- * Sets the stock of SKUs that have none yet, and leaves the others alone: for the first start of a
- * database, and safe at each later one.
- */
+/** Sets the stock of SKUs that have no row yet. It leaves the others alone, so it is safe at every start. */
 export async function seedStock(
   pool: pg.Pool,
   onHandBySku: Readonly<Record<string, number>>,
@@ -31,7 +28,7 @@ export async function readStock(pool: pg.Pool, sku: string): Promise<Stock | und
   return rows[0];
 }
 
-/** Sets what is on hand, be it less than orders have reserved: goods break, and then there are none to reserve. */
+/** Sets the units on hand. They may be fewer than the reserved ones, for example after goods were damaged. */
 export async function setOnHand(
   pool: pg.Pool,
   sku: string,

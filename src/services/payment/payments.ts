@@ -89,6 +89,6 @@ export interface Payments {
   ): Promise<Effect & { readonly refund: Refund }>;
   /** The current state, from the provider if there is one. */
   read(chargeKey: string): Promise<ChargeDetails | undefined>;
-  /** @returns the newest entries of one order or of all, the oldest of them first. */
+  /** @returns the newest entries of one order or of all orders, oldest first. */
   entries(orderId: string | undefined): Promise<readonly LedgerEntry[]>;
 }

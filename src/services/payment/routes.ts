@@ -3,7 +3,7 @@ import { Type } from 'typebox';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import type { AnswerKeyedCall } from '../keyed-call.js';
+import type { HandleKeyedCall } from '../keyed-call.js';
 import { closed, Key, KeyParams, OrderId, OrderQuery } from '../schemas.js';
 import { createServiceApp } from '../service-app.js';
 import type { ServiceDeps, ServiceTraits } from '../service-app.js';
@@ -19,7 +19,7 @@ export interface PaymentAppExtras extends Omit<ServiceTraits, 'problems'> {
   readonly addRoutes?: (app: HttpApp) => void;
 }
 
-/** Serves the payment contract of docs/downstream.md from `payments`. It does not listen. */
+/** Serves the payment contract of docs/downstream.md from `payments`. The caller starts listening. */
 export function createPaymentApp(
   deps: ServiceDeps,
   payments: Payments,
@@ -28,9 +28,9 @@ export function createPaymentApp(
   return createServiceApp(
     deps,
     { ...traits, problems: PAYMENT_PROBLEMS },
-    (app, answerKeyedCall) => {
-      addChargeRoutes(app, answerKeyedCall, payments);
-      addRefundRoutes(app, answerKeyedCall, payments);
+    (app, handleKeyedCall) => {
+      addChargeRoutes(app, handleKeyedCall, payments);
+      addRefundRoutes(app, handleKeyedCall, payments);
 
       app.get('/charges/:key', { schema: { params: KeyParams } }, async (request, reply) => {
         const charge = await payments.read(request.params.key);
@@ -46,14 +46,14 @@ export function createPaymentApp(
   );
 }
 
-function addChargeRoutes(app: HttpApp, answerKeyedCall: AnswerKeyedCall, payments: Payments): void {
+function addChargeRoutes(app: HttpApp, handleKeyedCall: HandleKeyedCall, payments: Payments): void {
   const paths = [
     ['/charges', 'automatic'],
     ['/authorizations', 'manual'],
   ] as const;
   for (const [path, capture] of paths) {
     app.post(path, { schema: { body: ChargeRequest } }, (request, reply) =>
-      answerKeyedCall(request, reply, {
+      handleKeyedCall(request, reply, {
         operation: 'charge',
         orderId: request.body.orderId,
         run: async (key) => {
@@ -69,7 +69,7 @@ function addChargeRoutes(app: HttpApp, answerKeyedCall: AnswerKeyedCall, payment
   const schema = { params: KeyParams, body: CaptureBody };
   app.post('/charges/:key/capture', { schema }, (request, reply) => {
     const ref = { orderId: request.body.orderId, chargeKey: request.params.key };
-    return answerKeyedCall(request, reply, {
+    return handleKeyedCall(request, reply, {
       operation: 'capture',
       orderId: ref.orderId,
       run: async (key) => {
@@ -80,9 +80,9 @@ function addChargeRoutes(app: HttpApp, answerKeyedCall: AnswerKeyedCall, payment
   });
 }
 
-function addRefundRoutes(app: HttpApp, answerKeyedCall: AnswerKeyedCall, payments: Payments): void {
+function addRefundRoutes(app: HttpApp, handleKeyedCall: HandleKeyedCall, payments: Payments): void {
   app.post('/refunds', { schema: { body: CompensationBody } }, (request, reply) =>
-    answerKeyedCall(request, reply, {
+    handleKeyedCall(request, reply, {
       operation: 'refund',
       orderId: request.body.orderId,
       run: async (key) => {
@@ -95,7 +95,7 @@ function addRefundRoutes(app: HttpApp, answerKeyedCall: AnswerKeyedCall, payment
   const schema = { params: KeyParams, body: RefundBody };
   app.post('/charges/:key/refunds', { schema }, (request, reply) => {
     const ref = { chargeKey: request.params.key, orderId: request.body.orderId };
-    return answerKeyedCall(request, reply, {
+    return handleKeyedCall(request, reply, {
       operation: 'refund',
       orderId: ref.orderId,
       run: async (key) => {

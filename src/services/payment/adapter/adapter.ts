@@ -1,6 +1,6 @@
 /**
- * Implements `Payments` over a `Provider`. It holds no lock and no transaction across a provider call, and goes on when
- * its caller hangs up. After any error, the same call continues where the last one ended.
+ * Implements `Payments` over a `Provider`. It holds no lock and no transaction across a provider call, and continues if
+ * its caller disconnects. After any error, a repeat of the call resumes where the last one ended.
  */
 import type { Payments } from '../payments.js';
 import { providerUnavailable } from '../problems.js';

@@ -5,7 +5,7 @@ import { createAdapter } from './adapter.js';
 import type { Provider } from './provider.js';
 import { createRecovery } from './recovery.js';
 
-/** The payment service over a provider. It does not listen. */
+/** The payment service over a provider. The caller starts listening. */
 export function buildAdapterApp(deps: ServiceDeps, provider: Provider): HttpApp {
   const context = { pool: deps.pool, logger: deps.logger, provider };
   const closed = new AbortController();

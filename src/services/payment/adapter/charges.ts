@@ -119,7 +119,7 @@ const STATES = {
   voided: 'voided',
 } as const;
 
-/** A restore may have lost the compensation of a payment that was paid earlier. Its refunds tell. */
+/** A restore may have lost the compensation of a payment that was paid earlier. The provider's refunds reveal that. */
 async function report(context: Context, row: CreatedRow, isNew = false): Promise<Charge> {
   if (requireLive(row).state === 'paid' && !isNew) await syncRefunds(context, row);
   return toCharge(row);

@@ -1,4 +1,4 @@
-/** Cancels, refunds or blocks a charge. The mark is committed before the provider is called. */
+/** Cancels, refunds or blocks a charge. `is_compensated` is committed before the provider is called. */
 import { Problem } from '../../../platform/http/problem.js';
 import type { ChargeRef, Payments } from '../payments.js';
 import { PAYMENT_PROBLEMS, providerUnavailable } from '../problems.js';

@@ -5,7 +5,7 @@ import { runAdapterService } from './service.js';
 export * from './provider.js';
 
 /**
- * Runs the payment service as this process, until a signal comes. It reads the same variables as
+ * Runs the payment service as this process, until SIGINT or SIGTERM. It reads the same variables as
  * `order-saga start payment`, and needs PAYMENT_DATABASE_URL and PAYMENT_TOKEN.
  */
 export function runPaymentService(provider: Provider): Promise<void> {

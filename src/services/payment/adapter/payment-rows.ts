@@ -75,7 +75,7 @@ export async function openPayment(pool: pg.Pool, payment: NewPayment): Promise<P
 /**
  * Blocks the charge permanently, also if it has not arrived.
  *
- * @param key the compensation's. Null if only its refund is known, as after a restore.
+ * @param key the compensation's key. Null if only its refund is known, as after a restore.
  * @throws Problem `order-mismatch`.
  */
 export async function markCompensated(
@@ -122,7 +122,9 @@ const ledgerTimes = (state: string): string => `
   voided_at = coalesce(voided_at,
     case when ${state} = 'voided' or (${state} = 'declined' and authorized_at is not null) then clock_timestamp() end)`;
 
-/** Gives a listed payment its lost row, or gives its id to an open row that has none. Otherwise returns undefined. */
+/**
+ * Inserts the lost row of a listed payment, or stores its id in an open row without one. Otherwise returns undefined.
+ */
 export async function adoptPayment(
   pool: pg.Pool,
   { chargeKey, orderId, amount, currency, capture, id }: ProviderPayment,

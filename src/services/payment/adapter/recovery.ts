@@ -29,7 +29,7 @@ const FIRST_SWEEP_MS = 7 * 86_400_000;
 /** At most 10 pages a second. Stripe allows 25 calls per endpoint. */
 const PAGE_PAUSE_MS = 100;
 const PAGE_RETRIES = 6;
-/** How long a request waits for a sweep, which goes on without it. */
+/** How long a request waits for a sweep, which continues after this timeout. */
 const WAIT_MS = 5_000;
 
 export interface Recovery {
@@ -47,7 +47,7 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
   const { pool, provider, logger } = context;
   const queue = createQueue<undefined>();
   const reported = new Set<string>();
-  let witness: string | undefined;
+  let lastPaymentId: string | undefined;
   /** The start counts as one possible loss. */
   let losses = 1;
   let recoveredLosses = 0;
@@ -62,11 +62,11 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
   }
 
   async function catchUp(): Promise<boolean> {
-    const paymentId = witness;
+    const paymentId = lastPaymentId;
     if (paymentId !== undefined && !(await hasPayment(pool, paymentId))) {
       logger.warn({ paymentId }, 'A payment has lost its row: the database was restored.');
       losses += 1;
-      if (witness === paymentId) witness = undefined;
+      if (lastPaymentId === paymentId) lastPaymentId = undefined;
     }
     if (recoveredLosses === losses) return false;
     await sweep();
@@ -91,9 +91,9 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
     await adopt(unconfirmed);
     await moveCheckpoint(checkpoint, newest);
     // Another process may have made the newest payment.
-    const previous = witness;
+    const previous = lastPaymentId;
     const newestId = await newestPaymentId(pool);
-    if (witness === previous) witness = newestId;
+    if (lastPaymentId === previous) lastPaymentId = newestId;
     recoveredLosses = knownLosses;
     return undefined;
   }
@@ -165,6 +165,6 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
     run: () => keepDoing(sweepOnce, PACE, onError, signal),
     sweep,
     catchUp,
-    remember: (paymentId) => void (witness = paymentId),
+    remember: (paymentId) => void (lastPaymentId = paymentId),
   };
 }

@@ -21,7 +21,7 @@ const COLUMNS = `refund_key as "refundKey", charge_key as "chargeKey", order_id 
   amount_minor::float8 as amount, status, refund_id as "refundId", failure_code as "failureCode",
   extract(epoch from clock_timestamp() - created_at)::float8 as "ageSeconds"`;
 
-/** The same under whatever key the compensation comes. No caller's key has a space. */
+/** Independent of the compensation's own key. It cannot collide with a caller's key, which has no spaces. */
 export const compensationRefundKey = (chargeKey: string): string => `${chargeKey} compensation`;
 
 export const totalOf = (refunds: readonly RefundRow[]): number =>
@@ -81,7 +81,7 @@ export interface RefundChange {
   readonly after: ProviderRefund;
 }
 
-/** Stores what the provider says of a payment's refunds. @returns those whose row changed. */
+/** Stores the provider's view of a payment's refunds. @returns those whose row changed. */
 export function storeRefunds(
   pool: pg.Pool,
   { chargeKey, orderId }: ChargeRef,

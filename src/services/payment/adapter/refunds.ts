@@ -93,7 +93,7 @@ export async function sendRefund(
   return exists ? undefined : (sent.reason ?? new Error('The refund call failed.'));
 }
 
-/** Brings the rows of a paid payment's refunds in line with the provider. */
+/** Updates a paid payment's refund rows from the provider. */
 export async function syncRefunds(
   context: Context,
   row: CreatedRow,
@@ -101,7 +101,7 @@ export async function syncRefunds(
   await store(context, row, await context.provider.refunds(row.paymentId).catch(unknownOutcome));
   const refunds = await refundsOf(context.pool, row.chargeKey);
   if (row.isCompensated || !refunds.some(({ kind }) => kind === 'compensation')) return refunds;
-  // A restore has lost the compensation's mark, or another call has just set it.
+  // A restore has lost `is_compensated`, or another call has just set it.
   await markCompensated(context.pool, row, null);
   throw new StaleRow();
 }

@@ -4,7 +4,7 @@ import { runService } from '../../run-service.js';
 import { buildAdapterApp } from './app.js';
 import type { Provider } from './provider.js';
 
-/** Runs the payment service over a provider until a signal comes. */
+/** Runs the payment service over a provider until SIGINT or SIGTERM. */
 export function runAdapterService(
   createProvider: (logger: FastifyBaseLogger) => Provider,
 ): Promise<void> {

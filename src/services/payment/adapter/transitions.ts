@@ -1,4 +1,4 @@
-/** Moves a payment at the provider, and saves what it has become. */
+/** Changes a payment's state at the provider, and saves the result. */
 import { providerUnavailable } from '../problems.js';
 import type { Context } from './context.js';
 import { savePayment } from './payment-rows.js';
@@ -7,7 +7,7 @@ import { isStored, unknownOutcome } from './provider-errors.js';
 import { Rejected } from './provider.js';
 import type { NewPayment, ProviderPayment } from './provider.js';
 
-/** A row, and the provider's payment that it was last brought in line with. */
+/** A row, and the provider's payment that it was last updated from. */
 export interface Observed {
   readonly row: CreatedRow;
   readonly payment: ProviderPayment;
@@ -75,7 +75,7 @@ export function cancel(context: Context, row: CreatedRow): Promise<Observed> {
   });
 }
 
-/** After any error the payment's state counts, because the call may have taken effect or lost a race. */
+/** After any error it reads the payment's state, because the call may have taken effect or lost a race. */
 async function move(
   context: Context,
   read: CreatedRow,

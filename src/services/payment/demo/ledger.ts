@@ -32,7 +32,7 @@ const charges = participant<{ readonly created_at: Date }>({
   columns: { ...amountColumns(0), currency: null },
 });
 
-/** Payments that move no real money: the ledger in Postgres is all there is. */
+/** Payments that move no real money. They exist only in the Postgres ledger. */
 export function createDemoLedger(pool: pg.Pool): Payments {
   return {
     charge(key, request, capture) {

@@ -1,4 +1,4 @@
-/** Sorts the SDK's errors (https://docs.stripe.com/error-low-level). The originals hold secrets, and go no further. */
+/** Classifies the SDK's errors (https://docs.stripe.com/error-low-level). The originals hold secrets, so none is rethrown. */
 import type { FastifyBaseLogger } from 'fastify';
 import Stripe from 'stripe';
 import { KeySpent, Rejected } from '../adapter/provider.js';

@@ -51,7 +51,7 @@ export function createStripeProvider(config: Config, log: Log): Provider {
       const page = await intents
         .list({ ...paging, created })
         .catch(fail)
-        // localstripe rejects the filter. The whole list is slower, and as correct.
+        // localstripe rejects the filter. The unfiltered list is slower, but gives the same result.
         .catch((error: unknown) => {
           if (!(error instanceof Rejected)) throw error;
           return intents.list(paging).catch(fail);
@@ -118,7 +118,7 @@ const pageAfter = (cursor: string | undefined): Stripe.PaginationParams => ({
 const nextOf = (page: Stripe.ApiList<{ id: string }>): string | undefined =>
   page.has_more ? page.data.at(-1)?.id : undefined;
 
-/** The SDK takes a gateway's JSON error page for a success. That must not pass for an empty list. */
+/** The SDK treats a gateway's JSON error page as a success. That must not count as an empty list. */
 function itemsOf<T>({ data }: Stripe.ApiList<T>): readonly T[] {
   if (!Array.isArray(data)) throw new Error('Stripe returned something other than a list.');
   return data;
