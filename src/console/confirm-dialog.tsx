@@ -5,7 +5,7 @@ import { reasonOf } from '../saga/common/index.js';
 import { Failure } from './labels.js';
 import { pressOnce, SendButton } from './send-button.js';
 
-/** What the page gives to each of its dialogs. */
+/** The props of every dialog. */
 export interface DialogProps {
   readonly token: string;
   /** @param notice what happened, if the action was carried out. */

@@ -46,11 +46,11 @@ function Pages({ tokens }: { readonly tokens: Tokens }) {
   const route = useRoute();
   const attention = useAttention(tokenOf(tokens));
   const hasPlayground = usePlayground();
-  const place = route.page === 'order' ? route.orderId : route.page;
+  const view = route.page === 'order' ? route.orderId : route.page;
   useEffect(() => {
     scrollTo(0, 0);
     attention.reload();
-  }, [place]);
+  }, [view]);
 
   const tab = (href: string, isCurrent: boolean, label: ComponentChildren) => (
     <a href={href} aria-current={isCurrent ? 'page' : undefined}>
@@ -86,7 +86,7 @@ function Pages({ tokens }: { readonly tokens: Tokens }) {
   );
 }
 
-/** Whether the API runs with `FAULTS=on`. Undefined until it has said so. */
+/** Whether the API runs with `FAULTS=on`. Undefined until the settings have loaded. */
 function usePlayground(): boolean | undefined {
   const [isOn, setOn] = useState<boolean>();
   useEffect(() => {
@@ -98,5 +98,5 @@ function usePlayground(): boolean | undefined {
   return isOn;
 }
 
-const root = document.getElementById('desk');
+const root = document.getElementById('console-root');
 if (root !== null) render(<Console />, root);

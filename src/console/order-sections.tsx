@@ -1,4 +1,4 @@
-/** The parts of an order's page that only show. */
+/** The read-only sections of an order's page. */
 import type { ComponentChildren } from 'preact';
 import type { OrderDocument } from './documents.js';
 import { Time } from './labels.js';

@@ -7,12 +7,12 @@ import { call } from './api.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
 import type { OrderDocument } from './documents.js';
-import { useKept } from './session-state.js';
+import { useSessionState } from './session-state.js';
 
 /** A refund that takes longer is followed on the order's page. */
 const WAIT_SECONDS = 3;
 
-/** These come before the API looks at the key, so they say nothing about an earlier attempt. */
+/** The API returns these before it reads the key, so they say nothing about an earlier attempt. */
 const NOT_ADMITTED: readonly number[] = [401, 403, 404, 408, 429];
 
 const UNKNOWN =
@@ -40,7 +40,10 @@ interface RefundDialogProps extends DialogProps {
  */
 export function RefundDialog({ order, refundable: current, token, onClose }: RefundDialogProps) {
   const { orderId, currency } = order;
-  const [unsettled, keep] = useKept<RefundRequest | null>(`order-desk-refund-${orderId}`, null);
+  const [unsettled, keep] = useSessionState<RefundRequest | null>(
+    `order-desk-refund-${orderId}`,
+    null,
+  );
   // The values of the moment when the dialog opened. The API checks the amount against the current ones.
   const [{ key, body: first, refundable }] = useState({
     key: newKey(),

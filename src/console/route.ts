@@ -1,4 +1,4 @@
-/** What the page shows is in the URL's fragment. That works under any path prefix, and reaches no server's log. */
+/** The route is in the URL's fragment. That works under any path prefix, and keeps it out of server logs. */
 import { useEffect, useState } from 'preact/hooks';
 
 export type Route =

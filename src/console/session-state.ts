@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks';
 
-/** State that survives a reload and ends with the tab. The setter stores it before it returns. */
-export function useKept<T>(name: string, first: T): readonly [T, (value: T) => void] {
+/** State in `sessionStorage`: it survives a reload and ends with the tab. The setter stores it before it returns. */
+export function useSessionState<T>(name: string, initial: T): readonly [T, (value: T) => void] {
   const [value, setValue] = useState<T>(() => {
     const stored = sessionStorage.getItem(name);
-    return stored === null ? first : (JSON.parse(stored) as T);
+    return stored === null ? initial : (JSON.parse(stored) as T);
   });
   return [
     value,

@@ -17,7 +17,7 @@ export interface Entry {
   readonly facts?: Readonly<Record<string, string | number | null | undefined>>;
 }
 
-/** How a step or a compensation stands, by its state. One that has not begun has no entry. */
+/** The text and tone for each state of a step or compensation. One that has not begun has no entry. */
 const RESULTS: Readonly<Record<string, readonly [string, Tone]>> = {
   running: ['in progress', 'busy'],
   done: ['succeeded', 'good'],

@@ -1,7 +1,7 @@
 import type { TargetedEvent } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { call } from './api.js';
-import { useKept } from './session-state.js';
+import { useSessionState } from './session-state.js';
 
 /** An empty string stands for no token. */
 export interface Tokens {
@@ -14,7 +14,7 @@ const KINDS = ['tenant', 'operator'] as const;
 /** The public tokens of `npm start`. */
 const DEFAULTS: Tokens = { tenant: 'demo-token', operator: 'ops-token' };
 
-/** The token for what both kinds may do. An operator's sees all tenants, and puts its name on each action. */
+/** The token for actions that both kinds allow. An operator's token sees all tenants, and its name is recorded. */
 export const tokenOf = ({ tenant, operator }: Tokens): string => operator || tenant;
 
 export interface Session {
@@ -25,7 +25,7 @@ export interface Session {
 }
 
 export function useSession(): Session {
-  const [entered, enter] = useKept<Tokens>('order-desk-tokens', DEFAULTS);
+  const [entered, enter] = useSessionState<Tokens>('order-desk-tokens', DEFAULTS);
   const [checked, setChecked] = useState<{ readonly of: Tokens; readonly tokens: Tokens }>();
   useEffect(() => {
     let isCurrent = true;
@@ -89,7 +89,7 @@ export function TokenForm({ session: { entered, enter }, onDone }: TokenFormProp
   );
 }
 
-/** Names the rejected tokens. A default that does not fit this installation is no mistake of the user. */
+/** Names the rejected tokens. A default that does not fit this installation is not reported. */
 export function rejections({ entered, tokens }: Session): string {
   return KINDS.filter(
     (kind) => tokens?.[kind] === '' && !['', DEFAULTS[kind]].includes(entered[kind]),

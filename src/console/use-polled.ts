@@ -11,7 +11,7 @@ export interface Polled<T> {
 }
 
 /**
- * Loads data again and again while the page is visible, one load at a time.
+ * Polls while the page is visible, one load at a time.
  *
  * @param key names what is loaded. Data of an earlier key is never returned.
  */

@@ -3,7 +3,7 @@ import { useRef, useState } from 'preact/hooks';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
 import { reasonOf } from '../../saga/common/index.js';
 import { newKey } from '../../client/http.js';
-import { useKept } from '../session-state.js';
+import { useSessionState } from '../session-state.js';
 import { Failure } from '../labels.js';
 import { LINKS } from '../route.js';
 import { pressOnce, SendButton } from '../send-button.js';
@@ -22,7 +22,7 @@ const FIRST_ORDER = { userId: 'user-1', amount: 4_500, currency: 'USD' };
 
 export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
   const form = useRef<HTMLFormElement>(null);
-  const [last, keep] = useKept<Sent | undefined>('order-desk-sent', undefined);
+  const [last, keep] = useSessionState<Sent | undefined>('order-desk-sent', undefined);
   const [first] = useState({ ...FIRST_ORDER, ...last?.body });
   const [experiment, setExperiment] = useState<Experiment>(
     () => EXPERIMENTS.find(({ id }) => id === last?.experiment.id) ?? EXPERIMENTS[0],
@@ -65,7 +65,7 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
     }
   };
   /** Stores the key first, so that the next press repeats it if the response is lost. */
-  const sendKept = async (
+  const storeAndSend = async (
     placing: Placing,
     send: () => Promise<readonly Result[]>,
   ): Promise<readonly Result[]> => {
@@ -82,7 +82,7 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
   const again = (placing: Placing): void => {
     const ask = async () => [await placeOrder(tokens.operator, placing)];
     const repeat = async () => [await post(placing)];
-    void run('Same key, same body', isOpen ? () => sendKept(placing, ask) : repeat);
+    void run('Same key, same body', isOpen ? () => storeAndSend(placing, ask) : repeat);
   };
   const submit = (event: TargetedEvent<HTMLFormElement>): void => {
     event.preventDefault();
@@ -94,7 +94,7 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
     if (!mayBegin()) return;
     void run(`New key · ${experiment.label}`, async () => {
       if (experiment.fault !== undefined) await setFault(tokens.operator, experiment.fault);
-      return sendKept(placing, async () => [await placeOrder(tokens.operator, placing)]);
+      return storeAndSend(placing, async () => [await placeOrder(tokens.operator, placing)]);
     });
   };
   const otherAmount = ({ body, ...placing }: Placing): void => {
@@ -109,7 +109,7 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
       order(),
     );
     const others = Array.from({ length: AT_ONCE - 1 }, () => ({ ...one, key: keyOf(one) }));
-    void run(what, () => sendKept(one, () => postAll([one, ...others])));
+    void run(what, () => storeAndSend(one, () => postAll([one, ...others])));
   };
 
   return (

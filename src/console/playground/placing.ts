@@ -42,10 +42,10 @@ export interface Sent extends Placing {
   readonly isOpen: boolean;
 }
 
-/** These come before the API looks at the key, so they say nothing about an earlier attempt. */
+/** The API returns these before it reads the key, so they say nothing about an earlier attempt. */
 const NOT_ADMITTED: readonly number[] = [401, 403, 408, 429];
 
-/** Whether a placing is open after these responses. */
+/** Whether it is still unknown, after these responses, if the order was placed. */
 export const isOpenAfter = (results: readonly Result[], wasOpen: boolean): boolean =>
   !results.some(
     ({ isDefinite, status }) => isDefinite && !(wasOpen && NOT_ADMITTED.includes(status)),

@@ -1,4 +1,4 @@
-/** Places test orders, makes the bundled services fail, and shows what comes of it. */
+/** Places test orders, makes the bundled services fail, and shows the results. */
 import { useState } from 'preact/hooks';
 import { reasonOf } from '../../saga/common/index.js';
 import { need } from '../api.js';
