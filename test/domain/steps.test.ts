@@ -13,7 +13,7 @@ describe('the steps of an order whose row was lost', () => {
     ['order-cancelled', ['unknown', 'done'], ['unknown', 'done']],
     ['resolved-by-operator', ['unknown', 'resolved'], ['unknown', 'resolved']],
   ] as const) {
-    it(`are told from its end: ${reason}`, () => {
+    it(`are derived from its outcome: ${reason}`, () => {
       const steps = stepsAfter(orderSaga, 'ORD-1', ['payment', 'inventory'], cancelled(reason));
 
       assert.deepEqual(
@@ -24,14 +24,14 @@ describe('the steps of an order whose row was lost', () => {
   }
 });
 
-describe('what people read of an order’s money', () => {
+describe('the text about an order’s money', () => {
   it('has the decimals of its currency', () => {
     const amounts = ['USD', 'JPY', 'KWD'].map((currency) => formatMoney(4_500, currency));
 
     assert.deepEqual(amounts, ['$45.00', '¥4,500', 'KWD\u00a04.500']);
   });
 
-  it('says that nothing is held only where nothing can be', () => {
+  it('says "Never charged" in the workflow’s details only if no money can have moved', () => {
     const described = (payment: Partial<StepRecord>) =>
       orderSaga.describe?.(anOrder({ amountMinor: 1_000, currency: 'JPY' }), [
         {
