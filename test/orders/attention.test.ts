@@ -115,7 +115,7 @@ describe('what needs an operator', () => {
     }
   });
 
-  it('a finished order needs nobody, and a stuck one is never overdue', async () => {
+  it('a finished order needs no operator, and a stuck one is never overdue', async () => {
     const old = { updated_at: ago(9e6) };
     const orderId = await order(old);
     await refund(orderId, { ...old, status: 'confirmed' });

@@ -20,8 +20,8 @@ describe('the store of open orders', () => {
   });
   after(() => database.drop());
 
-  describe('how far orders are compared', () => {
-    it('moves from what a round began with, and not where a backup was restored meanwhile', async () => {
+  describe('the comparison checkpoint', () => {
+    it('advances only from the value that the round read, so not after a restore', async () => {
       assert.ok(OLD && NEW && NEWEST);
       assert.equal(await openOrders.comparedUntil('orders'), undefined);
       await openOrders.setComparedUntil('orders', OLD, undefined);
@@ -38,7 +38,7 @@ describe('the store of open orders', () => {
   });
 
   describe('open orders that nothing has touched', () => {
-    it('are taken in turn: what was looked at longest ago first, what waits for a person last, and once a minute', async () => {
+    it('are taken least recently checked first, and stuck ones last and once a minute', async () => {
       const [stuck, newer, older] = [anOrder(), anOrder(), anOrder()];
       for (const [order, hours] of [
         [stuck, 3],
@@ -81,7 +81,7 @@ describe('the store of open orders', () => {
       [33, 0],
       [0, 33],
     ] as const) {
-      it(`are all taken within five rounds of ten: ${processing}, and ${stuck} that wait for a person`, async () => {
+      it(`are all taken within five rounds of ten: ${processing} processing and ${stuck} stuck`, async () => {
         await database.pool.query('delete from orders');
         await addUntouched('processing', processing);
         await addUntouched('needs_attention', stuck);
@@ -96,13 +96,13 @@ describe('the store of open orders', () => {
       });
     }
 
-    it('are read no further than they are taken, and none is to be counted, however many there are', async () => {
+    it('are taken and counted without reading the whole table', async () => {
       await database.pool.query('delete from orders');
       await addUntouched('processing', 4_500);
       await addUntouched('needs_attention', 500);
       await database.pool.query('vacuum analyze orders');
 
-      // Counted first, as what is taken changes the rows. All of them have 1,250 pages.
+      // Count first, because taking changes the rows. The table has 1,250 pages.
       const toCount = await pagesRead((pool) => createOrderReader(pool, LIMITS).countByStatus());
       const toTake = await pagesRead((pool) => orderStore(pool).takeUntouched(20, 10));
 
@@ -111,7 +111,7 @@ describe('the store of open orders', () => {
     });
   });
 
-  /** Orders of hours ago, four a page. */
+  /** Inserts orders that are hours old. Four fit in a page. */
   async function addUntouched(status: SagaStatus, count: number): Promise<void> {
     await database.pool.query(
       `insert into orders (order_id, tenant, workflow_id, amount_minor, currency, items, payment_method, status,
@@ -124,7 +124,7 @@ describe('the store of open orders', () => {
     );
   }
 
-  /** What Postgres says that the statement behind a method has read. */
+  /** The number of pages that a method's statement reads, according to EXPLAIN. */
   async function pagesRead(act: (pool: pg.Pool) => Promise<unknown>): Promise<number> {
     let pages = NaN;
     const explaining = {

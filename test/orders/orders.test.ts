@@ -23,103 +23,103 @@ describe('order store', () => {
   after(() => database.drop());
 
   describe('decides once:', () => {
-    it('keeps an order that is confirmed first, and changes nothing for who undoes second', async () => {
-      const order = await claimed();
+    it('keeps an order that is confirmed first, and ignores a later decision to compensate', async () => {
+      const order = await accepted();
 
       assert.deepEqual(await save(order, CONFIRMED), { decision: 'keep' });
-      assert.deepEqual(await decideToUndo(order, 'order-cancelled'), { decision: 'keep' });
+      assert.deepEqual(await decideToCompensate(order, 'order-cancelled'), { decision: 'keep' });
 
       assert.equal((await orders.read('demo', order.orderId))?.status, 'confirmed');
     });
 
-    it('undoes an order that is undone first, and saves no confirmation for who comes second', async () => {
-      const order = await claimed();
+    it('compensates if that is decided first, and rejects a later confirmation', async () => {
+      const order = await accepted();
       const undo = { decision: 'undo', reason: 'order-cancelled' };
 
-      assert.deepEqual(await decideToUndo(order, 'order-cancelled'), undo);
+      assert.deepEqual(await decideToCompensate(order, 'order-cancelled'), undo);
       assert.deepEqual(await save(order, CONFIRMED), undo);
 
       assert.equal((await orders.read('demo', order.orderId))?.status, 'compensating');
-      assert.equal((await claimOf(order)).status, 'processing');
+      assert.equal((await recordOf(order)).status, 'processing');
     });
 
-    it('keeps the reason of who decided first', async () => {
-      const order = await claimed();
+    it('keeps the reason of the first decision', async () => {
+      const order = await accepted();
 
-      await decideToUndo(order, 'out-of-stock');
+      await decideToCompensate(order, 'out-of-stock');
 
-      assert.deepEqual(await decideToUndo(order, 'order-cancelled'), {
+      assert.deepEqual(await decideToCompensate(order, 'order-cancelled'), {
         decision: 'undo',
         reason: 'out-of-stock',
       });
     });
 
-    it('lets one of many that confirm and undo at once win, and tells it to all', async () => {
+    it('picks one winner among concurrent decisions, and returns it to all', async () => {
       await Promise.all(
         Array.from({ length: 40 }, async () => {
-          const order = await claimed();
+          const order = await accepted();
           const decisions = await Promise.all([
             save(order, CONFIRMED),
-            decideToUndo(order, 'order-cancelled'),
+            decideToCompensate(order, 'order-cancelled'),
             save(order, CONFIRMED),
-            decideToUndo(order, 'order-cancelled'),
+            decideToCompensate(order, 'order-cancelled'),
           ]);
           const row = await orders.read('demo', order.orderId);
           assert.deepEqual(
             new Set(decisions.map(({ decision }) => decision)),
             new Set([row?.decision]),
           );
-          assert.equal((await claimOf(order)).status === 'completed', row?.decision === 'keep');
+          assert.equal((await recordOf(order)).status === 'completed', row?.decision === 'keep');
         }),
       );
     });
   });
 
   describe('saves an outcome:', () => {
-    it('completes claim and order in one statement, with the answer that goes over the wire', async () => {
-      const order = await claimed();
+    it('completes the idempotency record and the order in one statement, with the exact response', async () => {
+      const order = await accepted();
 
       await save(order, CONFIRMED, 3_600);
 
-      const answer = responseOf(CONFIRMED, order.orderId, workflowIdOf(order), order);
-      const claim = await claimOf(order);
-      assert.equal(claim.status, 'completed');
-      assert.equal(claim.answer_status, 201);
-      assert.deepEqual(claim.answer_headers, answer.headers);
-      assert.equal(claim.answer_body, answer.body);
-      assert.equal(claim.expires_at.getTime() - claim.completed_at.getTime(), 3_600_000);
+      const response = responseOf(CONFIRMED, order.orderId, workflowIdOf(order), order);
+      const stored = await recordOf(order);
+      assert.equal(stored.status, 'completed');
+      assert.equal(stored.answer_status, 201);
+      assert.deepEqual(stored.answer_headers, response.headers);
+      assert.equal(stored.answer_body, response.body);
+      assert.equal(stored.expires_at.getTime() - stored.completed_at.getTime(), 3_600_000);
     });
 
-    it('changes no answer that was saved before', async () => {
-      const order = await claimed();
-      await decideToUndo(order, 'out-of-stock');
+    it('never changes a stored response', async () => {
+      const order = await accepted();
+      await decideToCompensate(order, 'out-of-stock');
       await save(order, cancelled('out-of-stock'));
-      const first = await claimOf(order);
+      const first = await recordOf(order);
 
       await save(order, cancelled('order-cancelled'));
 
-      assert.deepEqual(await claimOf(order), first);
+      assert.deepEqual(await recordOf(order), first);
       assert.equal((await orders.read('demo', order.orderId))?.reason, 'out-of-stock');
     });
 
-    it('tells once that an order has ended, also where its key is used again past its expiry', async () => {
-      const told: string[] = [];
+    it('reports an order’s end once, even if its idempotency record has expired', async () => {
+      const endedIds: string[] = [];
       const listened = orderStore(database.pool, {
-        onEnded: ({ orderId }) => void told.push(orderId),
+        onEnded: ({ orderId }) => void endedIds.push(orderId),
       });
-      const order = await claimed();
+      const order = await accepted();
       await save(order, CONFIRMED, 3_600, false, listened);
       await database.pool.query('delete from claims where resource_id = $1', [order.orderId]);
 
       await save(order, CONFIRMED, 3_600, true, listened);
 
-      assert.deepEqual(told, [order.orderId]);
-      assert.equal((await claimOf(order)).status, 'completed');
+      assert.deepEqual(endedIds, [order.orderId]);
+      assert.equal((await recordOf(order)).status, 'completed');
     });
 
-    it('tells those who wait for the answer, once, after it is saved', async () => {
-      const [order, next] = [await claimed(), await claimed()];
-      const wordFor = (one: Order): string =>
+    it('notifies waiting requests once, after the response is stored', async () => {
+      const [order, next] = [await accepted(), await accepted()];
+      const payloadFor = (one: Order): string =>
         JSON.stringify({
           workflowId: workflowIdOf(one),
           said: {
@@ -127,25 +127,28 @@ describe('order store', () => {
             runId: 'run',
           },
         });
-      const words = [wordFor(order), wordFor(next)];
-      const heard: string[] = [];
+      const payloads = [payloadFor(order), payloadFor(next)];
+      const received: string[] = [];
       const listening = await database.pool.connect();
       try {
-        listening.on('notification', ({ payload = '' }) => void heard.push(payload));
+        listening.on('notification', ({ payload = '' }) => void received.push(payload));
         await listening.query(`listen ${OUTCOME_CHANNEL}`);
 
         await save(order, CONFIRMED);
         await save(order, CONFIRMED);
         await save(next, CONFIRMED);
-        await until(() => words.every((word) => heard.includes(word)));
+        await until(() => payloads.every((payload) => received.includes(payload)));
       } finally {
         listening.release(true);
       }
 
-      assert.deepEqual(heard.filter((word) => words.includes(word)).sort(), words.sort());
+      assert.deepEqual(
+        received.filter((payload) => payloads.includes(payload)).sort(),
+        payloads.sort(),
+      );
     });
 
-    it('waits for no other that is saved at the same time, though each takes long to get to the disk', async () => {
+    it('does not serialize concurrent saves, even if each commit is slow', async () => {
       const slow = new URL(database.url);
       slow.searchParams.set('options', '-c commit_delay=100000 -c commit_siblings=0');
       const pool = openPool(slow.href);
@@ -159,7 +162,7 @@ describe('order store', () => {
       const saving = Promise.all(saves).finally(() => (isSaved = true));
       await until(async () => {
         const { rows } = await database.pool.query<{ pid: number }>(
-          // The lock of whoever commits a notification is one of an object; tables that grow have others.
+          // Committing a NOTIFY takes an object lock. Extending a table takes other kinds.
           `select pid from pg_stat_activity
            where datname = current_database() and wait_event = 'object' and query like '%insert into orders%'`,
         );
@@ -172,18 +175,18 @@ describe('order store', () => {
       assert.deepEqual(waiting, []);
     });
 
-    it('says that an operator resolved an undo, whatever the reason was at first', async () => {
-      const order = await claimed();
-      await decideToUndo(order, 'out-of-stock');
+    it('replaces the first reason if an operator resolved a compensation', async () => {
+      const order = await accepted();
+      await decideToCompensate(order, 'out-of-stock');
 
       await save(order, cancelled('resolved-by-operator'));
 
       const row = await orders.read('demo', order.orderId);
       assert.deepEqual([row?.status, row?.reason], ['cancelled', 'resolved-by-operator']);
-      assert.match((await claimOf(order)).answer_body, /order-cancelled/);
+      assert.match((await recordOf(order)).answer_body, /order-cancelled/);
     });
 
-    it('writes lost rows anew, without the user and the raw key that the workflow never knew', async () => {
+    it('recreates lost rows, without the user and the raw key, which the workflow never had', async () => {
       const order = anOrder();
 
       await save(order, CONFIRMED);
@@ -192,22 +195,22 @@ describe('order store', () => {
         (await createOrderReader(database.pool, LIMITS).read('demo', order.orderId))?.userId,
         null,
       );
-      assert.equal((await claimOf(order)).idempotency_key, null);
+      assert.equal((await recordOf(order)).idempotency_key, null);
     });
 
-    it('turns a claim that names another, unused order to the one of the workflow', async () => {
+    it('repoints an idempotency record from an unused order to the workflow’s order', async () => {
       const order = anOrder();
-      const unused = await claimed(anOrder(), order);
+      const unused = await accepted(anOrder(), order);
 
       await save(order, CONFIRMED);
 
-      assert.equal((await claimOf(order)).resource_id, order.orderId);
+      assert.equal((await recordOf(order)).resource_id, order.orderId);
       assert.equal(await orders.read('demo', unused.orderId), undefined);
     });
   });
 
-  it('keeps nothing that its client has called off, unless the order had ended before', async () => {
-    const [open, ended] = [await claimed(), await claimed()];
+  it('does not confirm an order with a cancel request, unless its workflow has already ended', async () => {
+    const [open, ended] = [await accepted(), await accepted()];
     const undo = { decision: 'undo', reason: 'order-cancelled' };
     for (const { tenant, orderId } of [open, ended]) {
       assert.equal(await orders.requestCancel(tenant, orderId), 'processing');
@@ -218,11 +221,11 @@ describe('order store', () => {
     assert.deepEqual(await save(ended, CONFIRMED, 3_600, true), { decision: 'keep' });
 
     assert.equal((await orders.read('demo', open.orderId))?.status, 'compensating');
-    assert.equal((await claimOf(open)).status, 'processing');
+    assert.equal((await recordOf(open)).status, 'processing');
     assert.equal((await orders.read('demo', ended.orderId))?.status, 'confirmed');
   });
 
-  it('keeps no order whose key answers with another, unless that answer has expired', async () => {
+  it('does not confirm an order whose key has another order’s response, unless that has expired', async () => {
     const saveUnderKeyOf = async (first: Order, ttlSeconds: number) => {
       await save(first, CONFIRMED, ttlSeconds);
       const order = anOrder();
@@ -237,17 +240,17 @@ describe('order store', () => {
       }
       return [decision, (await orders.read('demo', order.orderId))?.status];
     };
-    const [answered, expired] = [await claimed(), await claimed()];
+    const [completed, expired] = [await accepted(), await accepted()];
 
-    assert.deepEqual(await saveUnderKeyOf(answered, 3_600), ['undo', 'needs_attention']);
+    assert.deepEqual(await saveUnderKeyOf(completed, 3_600), ['undo', 'needs_attention']);
     assert.deepEqual(await saveUnderKeyOf(expired, -1), ['keep', 'confirmed']);
 
-    assert.equal((await claimOf(answered)).resource_id, answered.orderId);
-    assert.equal((await orders.read('demo', answered.orderId))?.status, 'confirmed');
+    assert.equal((await recordOf(completed)).resource_id, completed.orderId);
+    assert.equal((await orders.read('demo', completed.orderId))?.status, 'confirmed');
   });
 
-  it('keeps a confirmed order that was called off too late, also when a run after a reset saves it again', async () => {
-    const order = await claimed();
+  it('keeps an order confirmed after a late cancel, even if a reset run saves it again', async () => {
+    const order = await accepted();
     await orders.requestCancel(order.tenant, order.orderId);
     await save(order, CONFIRMED, 3_600, true);
 
@@ -256,29 +259,29 @@ describe('order store', () => {
     assert.equal((await orders.read('demo', order.orderId))?.status, 'confirmed');
   });
 
-  it('forgets no word of a person when an older state of the undos lands late', async () => {
-    const order = await claimed();
-    await decideToUndo(order, 'out-of-stock');
+  it('keeps operator actions if an older state of the compensations is written late', async () => {
+    const order = await accepted();
+    await decideToCompensate(order, 'out-of-stock');
     const [payment, inventory] = stepsOf(order, 'done') as [StepRecord, StepRecord];
     const stuck: StepRecord = { ...payment, compensationState: 'stuck' };
     const why = { who: 'ada', why: 'repaired', at: new Date().toISOString() };
-    const asked: StepRecord = { ...stuck, interventions: [{ action: 'retry', ...why }] };
-    await recordStuck(order, [asked, inventory]);
+    const retried: StepRecord = { ...stuck, interventions: [{ action: 'retry', ...why }] };
+    await recordStuck(order, [retried, inventory]);
 
     const known = await recordStuck(order, [stuck, inventory]);
 
-    assert.deepEqual(known, [asked, inventory]);
+    assert.deepEqual(known, [retried, inventory]);
   });
 
-  it('tells who undoes an order next what persons said, and which undos they have settled', async () => {
-    const order = await claimed();
-    await decideToUndo(order, 'out-of-stock');
+  it('returns earlier operator actions and resolved compensations to the next run that compensates', async () => {
+    const order = await accepted();
+    await decideToCompensate(order, 'out-of-stock');
     const at = new Date().toISOString();
-    const said = (action: 'retry' | 'resolve') => [{ action, who: 'ada', why: 'because', at }];
+    const actions = (action: 'retry' | 'resolve') => [{ action, who: 'ada', why: 'because', at }];
     const [payment, inventory] = stepsOf(order, 'done') as [StepRecord, StepRecord];
     const steps: StepRecord[] = [
-      { ...payment, compensationState: 'resolved', interventions: said('resolve') },
-      { ...inventory, compensationState: 'stuck', interventions: said('retry') },
+      { ...payment, compensationState: 'resolved', interventions: actions('resolve') },
+      { ...inventory, compensationState: 'stuck', interventions: actions('retry') },
     ];
     await recordStuck(order, steps);
 
@@ -291,24 +294,24 @@ describe('order store', () => {
 
     const dealtWith = decision.decision === 'undo' ? decision.dealtWith : undefined;
     assert.deepEqual(bare(decision), { decision: 'undo', reason: 'out-of-stock' });
-    assert.deepEqual(dealtWith?.map(gistOf), steps.map(gistOf));
+    assert.deepEqual(dealtWith?.map(summaryOf), steps.map(summaryOf));
     assert.deepEqual((await orders.read('demo', order.orderId))?.steps, dealtWith);
   });
 
-  it('puts no undo back that has come further, when the decision is repeated', async () => {
-    const order = await claimed();
-    await decideToUndo(order, 'out-of-stock');
+  it('does not reset the steps’ progress when the decision is repeated', async () => {
+    const order = await accepted();
+    await decideToCompensate(order, 'out-of-stock');
     const steps = stepsOf(order, 'refused');
     await recordStuck(order, steps);
 
-    await decideToUndo(order, 'out-of-stock');
+    await decideToCompensate(order, 'out-of-stock');
 
     assert.deepEqual((await orders.read('demo', order.orderId))?.steps, steps);
   });
 
-  it('deletes an order that was never used with its claim, which would bar the key for ever', async () => {
-    const [unused, used] = [await claimed(), await claimed()];
-    await decideToUndo(used, 'order-cancelled');
+  it('deletes an unused order with its idempotency record, which would otherwise block the key forever', async () => {
+    const [unused, used] = [await accepted(), await accepted()];
+    await decideToCompensate(used, 'order-cancelled');
 
     for (const { tenant, orderId } of [unused, used]) await orders.deleteUnused(tenant, orderId);
 
@@ -317,12 +320,12 @@ describe('order store', () => {
       unused.orderId,
     ]);
     assert.equal(rowCount, 0);
-    assert.equal((await claimOf(used)).status, 'processing');
+    assert.equal((await recordOf(used)).status, 'processing');
   });
 
-  it('keeps what was settled when another undo of the order comes to need a person', async () => {
-    const order = await claimed();
-    await decideToUndo(order, 'out-of-stock');
+  it('keeps a resolved compensation when another one gets stuck', async () => {
+    const order = await accepted();
+    await decideToCompensate(order, 'out-of-stock');
     const [payment, inventory] = stepsOf(order, 'done') as [StepRecord, StepRecord];
     const why = { who: 'ada', why: 'paid back', at: new Date().toISOString() };
     const interventions = [{ action: 'resolve', ...why }] as const;
@@ -330,17 +333,17 @@ describe('order store', () => {
     const stuck: StepRecord = { ...inventory, compensationState: 'stuck' };
     await recordStuck(order, [settled, stuck]);
 
-    // As a repair knows them, which has not come to the payment yet.
+    // The state in a repair that has not reached the payment yet.
     const pending: StepRecord = { ...payment, compensationState: 'pending', interventions };
     const known = await recordStuck(order, [pending, stuck]);
 
-    assert.deepEqual(known.map(gistOf), [settled, stuck].map(gistOf));
+    assert.deepEqual(known.map(summaryOf), [settled, stuck].map(summaryOf));
     assert.deepEqual((await orders.read('demo', order.orderId))?.steps, known);
   });
 
-  it('shows that a person is needed, but not once the order has ended', async () => {
-    const order = await claimed();
-    await decideToUndo(order, 'out-of-stock');
+  it('sets needs_attention, but not after the order has ended', async () => {
+    const order = await accepted();
+    await decideToCompensate(order, 'out-of-stock');
     const steps = stepsOf(order, 'unknown').map((step): StepRecord => ({
       ...step,
       compensationState: 'stuck',
@@ -355,11 +358,11 @@ describe('order store', () => {
     assert.equal(open?.status, 'needs_attention');
     assert.deepEqual(open.steps, steps);
     assert.equal(ended?.status, 'cancelled');
-    assert.ok(known.every(isCompensated), 'a run after a reset would wait for a person for ever');
+    assert.ok(known.every(isCompensated), 'a run after a reset would wait for an operator forever');
   });
 
-  it('lets no claim wait for an order that is being changed, as its change may wait for the claim', async () => {
-    const order = await claimed();
+  it('restores an idempotency record without waiting for a locked order, which could deadlock', async () => {
+    const order = await accepted();
     const changing = await database.pool.connect();
     try {
       await changing.query('begin');
@@ -374,15 +377,17 @@ describe('order store', () => {
     }
   });
 
-  it('shows no tenant the order of another', async () => {
-    const order = await claimed();
+  it('hides an order from other tenants', async () => {
+    const order = await accepted();
 
     assert.equal(await orders.read('other', order.orderId), undefined);
     assert.deepEqual((await orders.read('demo', order.orderId))?.input, order);
   });
 
-  /** Writes claim and order as the API does; the claim belongs to the workflow of `workflowOf`. */
-  async function claimed(order = anOrder(), workflowOf = order): Promise<Order> {
+  /**
+   * Writes the idempotency record and the order as the API does. The record belongs to the workflow of `workflowOf`.
+   */
+  async function accepted(order = anOrder(), workflowOf = order): Promise<Order> {
     const { record, workflowId } = anInput(workflowOf);
     const request = { ...record, key: order.orderId, workflowId };
     const rows = orders.rowWrites(request, () => ({ ...anInput(order), workflowId }), {
@@ -392,7 +397,7 @@ describe('order store', () => {
     return order;
   }
 
-  async function decideToUndo(order: Order, reason: string) {
+  async function decideToCompensate(order: Order, reason: string) {
     return bare(
       await orders.decideToCompensate(
         anInput(order),
@@ -422,7 +427,7 @@ describe('order store', () => {
     );
   }
 
-  interface ClaimRow {
+  interface RecordRow {
     readonly status: string;
     readonly resource_id: string;
     readonly idempotency_key: string | null;
@@ -433,8 +438,8 @@ describe('order store', () => {
     readonly expires_at: Date;
   }
 
-  async function claimOf(order: Order): Promise<ClaimRow> {
-    const { rows } = await database.pool.query<ClaimRow>(
+  async function recordOf(order: Order): Promise<RecordRow> {
+    const { rows } = await database.pool.query<RecordRow>(
       'select * from claims where key_digest = $1',
       [anInput(order).record.keyDigest],
     );
@@ -447,13 +452,13 @@ function stepsOf(order: Order, state: StepState): StepRecord[] {
   return pendingSteps(orderSaga, order.orderId, PLAN).map((step) => ({ ...step, state }));
 }
 
-const gistOf = ({ state, compensationState, interventions }: StepRecord) => ({
+const summaryOf = ({ state, compensationState, interventions }: StepRecord) => ({
   state,
   compensationState,
   interventions,
 });
 
-/** Without what persons said of the undos. */
+/** The decision without the operator actions. */
 function bare(decision: Decision) {
   if (decision.decision === 'keep') return decision;
   return { decision: 'undo', reason: decision.reason };

@@ -22,45 +22,44 @@ const SCOPE = 'POST:/orders';
 const OWNER = 'owner';
 const INTRUDER = 'intruder';
 
-/** Statement and values, as they went to Postgres. */
-interface Ran {
+/** A statement and its values, as sent to Postgres. */
+interface Statement {
   readonly sql: string;
   readonly values: readonly unknown[];
 }
 
-/** An owner's order as an intruder sees it who knows all of it: ids, key and workflow. */
+/** An owner's order, as seen by an intruder who knows its ids, key and workflow. */
 interface Target {
   readonly owned: Order;
   readonly workflowId: string;
-  /** The same order, as the intruder would have it. */
+  /** The same order with the intruder's tenant. */
   readonly wanted: Order;
-  readonly intent: KeyedRequest;
-  readonly companion: RowWrites;
+  readonly request: KeyedRequest;
+  readonly writes: RowWrites;
 }
 
-/** Nothing but the claim remembers a key. */
+/** Only the idempotency record knows of a key in these tests. */
 const isFree = () => Promise.resolve(true);
 
 type Stores = ReturnType<typeof storesOn>;
 
-/** What an intruder gets of each method; the keys are the methods, so that none can be forgotten. */
-const NOTHING: {
+/** An intruder's call of each store method. The type requires every method, so none can be forgotten. */
+const INTRUSIONS: {
   readonly [Store in keyof Stores]: {
     readonly [Method in keyof Stores[Store]]: (stores: Stores, target: Target) => Promise<void>;
   };
 } = {
   claims: {
-    take: async ({ claims }, { intent, companion }) => {
-      const claim = await claims.take(intent, ORDER_OF_INTRUDER, companion, isFree);
-      assert.deepEqual(claim, { kind: 'new', resourceId: ORDER_OF_INTRUDER });
+    take: async ({ claims }, { request, writes }) => {
+      const record = await claims.take(request, ORDER_OF_INTRUDER, writes, isFree);
+      assert.deepEqual(record, { kind: 'new', resourceId: ORDER_OF_INTRUDER });
     },
-    find: async ({ claims }, { intent }) => {
-      assert.equal(await claims.find(intent), undefined);
+    find: async ({ claims }, { request }) => {
+      assert.equal(await claims.find(request), undefined);
     },
-    adopt: ({ claims }, { intent, owned, companion }) =>
-      claims.adopt(intent, owned.orderId, companion),
-    release: ({ claims }, { intent, companion }) =>
-      claims.release(intent, ORDER_OF_INTRUDER, companion),
+    adopt: ({ claims }, { request, owned, writes }) => claims.adopt(request, owned.orderId, writes),
+    release: ({ claims }, { request, writes }) =>
+      claims.release(request, ORDER_OF_INTRUDER, writes),
     purge: () => Promise.resolve(),
   },
   sagas: {
@@ -87,10 +86,10 @@ const NOTHING: {
     },
     rewriteInput: ({ sagas }, { wanted }) =>
       sagas.rewriteInput(anInput({ ...wanted, amountMinor: 1 })),
-    saveOutcome: async ({ sagas }, { wanted, intent }) => {
+    saveOutcome: async ({ sagas }, { wanted, request }) => {
       for (const outcome of [CONFIRMED, cancelled('order-cancelled')]) {
         await assert.rejects(
-          sagas.saveOutcome(anInput(wanted), { ...confirming(intent, 1), outcome }),
+          sagas.saveOutcome(anInput(wanted), { ...confirming(request, 1), outcome }),
         );
       }
     },
@@ -109,7 +108,7 @@ const NOTHING: {
     withStatus: async ({ sagas }, { owned: { orderId: id } }) => {
       assert.equal((await sagas.withStatus([{ tenant: INTRUDER, id }], SAGA_STATUSES)).size, 0);
     },
-    restore: ({ sagas }, { wanted, intent }) => sagas.restore(anInput(wanted), intent),
+    restore: ({ sagas }, { wanted, request }) => sagas.restore(anInput(wanted), request),
     deleteUnused: ({ sagas }, { owned }) => sagas.deleteUnused(INTRUDER, owned.orderId),
     // For all tenants: operators and the reconciler. See below.
     needingAttention: () => Promise.resolve(),
@@ -163,7 +162,7 @@ const NOTHING: {
   },
 };
 
-/** A statement without a tenant that it names, and why: what runs for nobody in particular. */
+/** The methods that work across all tenants. */
 const OF_ALL_TENANTS = [
   'readOfAnyTenant',
   'needingAttention',
@@ -182,21 +181,21 @@ const PAGE = 1_000;
 
 const ORDER_OF_INTRUDER = 'ORD-ffffffffffffffffffffffffffffffff';
 
-describe('every statement on claims and orders', () => {
+describe('every statement on idempotency records and orders', () => {
   let database: TestDatabase;
-  let ran: Ran[];
+  let executed: Statement[];
   let stores: Stores;
 
   before(async () => {
     database = await createDatabase('orders');
   });
   beforeEach(() => {
-    ran = [];
-    stores = storesOn(recording(database.pool, ran));
+    executed = [];
+    stores = storesOn(recording(database.pool, executed));
   });
   after(() => database.drop());
 
-  for (const [store, methods] of Object.entries(NOTHING)) {
+  for (const [store, methods] of Object.entries(INTRUSIONS)) {
     for (const [method, act] of Object.entries(methods)) {
       if (OF_ALL_TENANTS.includes(method)) continue;
 
@@ -204,12 +203,12 @@ describe('every statement on claims and orders', () => {
         for (const expired of [false, true]) {
           const target = await anOwnersOrder(expired);
           const before = await rowsOf(OWNER);
-          ran.length = 0;
+          executed.length = 0;
 
           await act(stores, target);
 
           assert.deepEqual(await rowsOf(OWNER), before);
-          const intruding = ran.filter(
+          const intruding = executed.filter(
             ({ sql, values }) => !values.includes(OWNER) && !sql.includes('pg_notify'),
           );
           assert.ok(intruding.length > 0);
@@ -223,11 +222,11 @@ describe('every statement on claims and orders', () => {
     }
   }
 
-  it('that works for all tenants keeps each row to its own', async () => {
+  it('that works across tenants keeps each row with its own tenant', async () => {
     const target = await anOwnersOrder(false);
     const { orderId } = target.owned;
-    // A claim of another tenant on the same order id, which none can have.
-    await stores.claims.adopt(target.intent, orderId, NO_COMPANION);
+    // Another tenant's record for the same order id. Real requests cannot create one.
+    await stores.claims.adopt(target.request, orderId, NO_ROW_WRITES);
     await database.pool.query("update orders set updated_at = now() - interval '1 hour'");
 
     const read = await stores.orders.readOfAnyTenant(orderId);
@@ -239,46 +238,46 @@ describe('every statement on claims and orders', () => {
     await database.pool.query('delete from claims where tenant = $1', [INTRUDER]);
   });
 
-  it('that purges takes the expired claim of one tenant, and not the other’s of the same key', async () => {
+  it('that purges deletes one tenant’s expired record, and not another tenant’s with the same key', async () => {
     const target = await anOwnersOrder(true);
-    await stores.claims.adopt(target.intent, ORDER_OF_INTRUDER, NO_COMPANION);
+    await stores.claims.adopt(target.request, ORDER_OF_INTRUDER, NO_ROW_WRITES);
 
     while ((await stores.claims.purge(1)) > 0);
 
-    assert.equal(await stores.claims.find({ ...target.intent, tenant: OWNER }), undefined);
-    assert.equal((await stores.claims.find(target.intent))?.kind, 'unfinished');
+    assert.equal(await stores.claims.find({ ...target.request, tenant: OWNER }), undefined);
+    assert.equal((await stores.claims.find(target.request))?.kind, 'unfinished');
     await database.pool.query('delete from claims where tenant = $1', [INTRUDER]);
   });
 
-  it('was run by these tests, all of them', async () => {
+  it('is run by these tests', async () => {
     await runAll();
 
     const written = statementsInSources();
-    const missed = written.filter(({ text }) => !ran.some(({ sql }) => sql.includes(text)));
+    const missed = written.filter(({ text }) => !executed.some(({ sql }) => sql.includes(text)));
 
     assert.ok(written.length > 15);
     assert.deepEqual(missed, []);
   });
 
-  it('reads the rows that it is about, however many orders its tenant has', async () => {
+  it('reads a bounded number of rows, however many orders its tenant has', async () => {
     for (const tenant of [OWNER, INTRUDER]) await fill(tenant, 4 * PAGE);
     await database.pool.query('analyze');
     await runAll();
 
-    for (const { sql, values } of ran) {
+    for (const { sql, values } of executed) {
       const read = await rowsRead(database.pool, sql, values);
       assert.ok(read <= 2 * PAGE, `reads ${read} rows: ${sql}`);
     }
   });
 
-  /** Every method of the stores, hence every statement. */
+  /** Calls every store method, and so runs every statement. */
   async function runAll(): Promise<void> {
-    for (const methods of Object.values(NOTHING)) {
+    for (const methods of Object.values(INTRUSIONS)) {
       for (const act of Object.values(methods)) await act(stores, await anOwnersOrder(false));
     }
-    // A second look at a key whose claim of one's own has expired deletes that claim first.
-    const { intent, companion } = await anOwnersOrder(true);
-    await stores.claims.take({ ...intent, tenant: OWNER }, ORDER_OF_INTRUDER, companion, isFree);
+    // Taking a key whose record has expired deletes that record first.
+    const { request, writes } = await anOwnersOrder(true);
+    await stores.claims.take({ ...request, tenant: OWNER }, ORDER_OF_INTRUDER, writes, isFree);
     await stores.orders.readOfAnyTenant('');
     await stores.sagas.takeUntouched(1, 1);
     await stores.sagas.needingAttention(1);
@@ -290,7 +289,7 @@ describe('every statement on claims and orders', () => {
     await stores.claims.purge(1);
   }
 
-  /** Finished orders with their claims. */
+  /** Inserts finished orders with their idempotency records. */
   async function fill(tenant: string, count: number): Promise<void> {
     await database.pool.query(
       `with filled as (
@@ -308,12 +307,12 @@ describe('every statement on claims and orders', () => {
     );
   }
 
-  /** An order of the owner with its claim; `expired`, its answer is saved and past its life. */
+  /** Inserts an owner's order and its idempotency record. With `expired`, the record is completed and has expired. */
   async function anOwnersOrder(expired: boolean): Promise<Target> {
     const owned = anOrder({ tenant: OWNER });
     const workflowId = workflowIdOf(owned);
     const key = owned.orderId;
-    const intent: KeyedRequest = {
+    const request: KeyedRequest = {
       tenant: INTRUDER,
       scope: SCOPE,
       key,
@@ -321,13 +320,13 @@ describe('every statement on claims and orders', () => {
       requestHash: hex(`request of ${key}`),
       workflowId,
     };
-    const ownersIntent = { ...intent, tenant: OWNER };
-    await stores.claims.take(ownersIntent, owned.orderId, companionOf(ownersIntent), isFree);
+    const ownersRequest = { ...request, tenant: OWNER };
+    await stores.claims.take(ownersRequest, owned.orderId, rowWritesOf(ownersRequest), isFree);
     if (expired) {
-      await stores.sagas.saveOutcome(anInput(owned), confirming(ownersIntent, 0));
+      await stores.sagas.saveOutcome(anInput(owned), confirming(ownersRequest, 0));
     }
     const wanted = { ...owned, tenant: INTRUDER };
-    return { owned, workflowId, wanted, intent, companion: companionOf(intent) };
+    return { owned, workflowId, wanted, request, writes: rowWritesOf(request) };
   }
 
   async function rowsOf(tenant: string): Promise<unknown> {
@@ -343,7 +342,7 @@ describe('every statement on claims and orders', () => {
   }
 });
 
-describe('statements on claims and orders', () => {
+describe('statements on idempotency records and orders', () => {
   it('are in the stores only, where the tests above find them', () => {
     assert.deepEqual([...new Set(statementsInSources().map(({ file }) => file))].sort(), [
       'orders/store/attention.ts',
@@ -360,10 +359,10 @@ describe('statements on claims and orders', () => {
   });
 });
 
-/** Asks whether the tables are there. */
+/** This file only checks that the tables exist. */
 const READS_NO_ROW = 'api/routes/health.ts';
 
-const NO_COMPANION: RowWrites = {
+const NO_ROW_WRITES: RowWrites = {
   insert: () => ({ sql: () => 'select from claim', values: [] }),
   deleteOthers: () => ({ sql: () => 'select from claim', values: [] }),
 };
@@ -384,16 +383,18 @@ function storesOn(pool: pg.Pool) {
   };
 }
 
-/** The pool, with the statements that it and its connections run put on record. */
-function recording<Db extends pg.Pool | pg.PoolClient>(db: Db, ran: Ran[]): Db {
+/** Wraps a pool to record the statements that it and its connections run. */
+function recording<Db extends pg.Pool | pg.PoolClient>(db: Db, executed: Statement[]): Db {
   const query = (config: string | pg.QueryConfig, given: unknown[] = []) => {
     const { text, values = [] } =
       typeof config === 'string' ? { text: config, values: given } : config;
-    if (!/^(begin|commit)/.test(text)) ran.push({ sql: text, values });
+    if (!/^(begin|commit)/.test(text)) executed.push({ sql: text, values });
     return db.query(text, values);
   };
   const connect = (callback: (error: unknown, client?: pg.PoolClient) => void) =>
-    (db as pg.Pool).connect((error, client) => callback(error, client && recording(client, ran)));
+    (db as pg.Pool).connect((error, client) =>
+      callback(error, client && recording(client, executed)),
+    );
   return new Proxy(db, {
     get: (target, name, proxy) =>
       name === 'query'
@@ -412,7 +413,7 @@ interface Plan {
   readonly Plans?: readonly Plan[];
 }
 
-/** Of both tables, by the plan of a statement that is run and taken back. */
+/** The rows that a statement reads from `claims` and `orders`, according to EXPLAIN. The statement is rolled back. */
 async function rowsRead(pool: pg.Pool, sql: string, values: readonly unknown[]): Promise<number> {
   const connection = await pool.connect();
   try {
@@ -437,12 +438,12 @@ function rowsOf(plan: Plan): number {
   return (plan.Plans ?? []).map(rowsOf).reduce((sum, rows) => sum + rows, isTable ? own : 0);
 }
 
-function companionOf(intent: KeyedRequest): RowWrites {
+function rowWritesOf(request: KeyedRequest): RowWrites {
   const sagaOf = (orderId: string) => ({
-    ...anInput(anOrder({ orderId, tenant: intent.tenant })),
-    workflowId: intent.workflowId,
+    ...anInput(anOrder({ orderId, tenant: request.tenant })),
+    workflowId: request.workflowId,
   });
-  return orderStore(undefined as never).rowWrites(intent, sagaOf);
+  return orderStore(undefined as never).rowWrites(request, sagaOf);
 }
 
 function confirming(record: KeyedRequest, ttlSeconds: number) {
