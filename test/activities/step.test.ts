@@ -61,8 +61,8 @@ const GATEWAY_ERRORS = Object.entries<Scripted>({
 
 describe('step activities', () => {
   let server: Server;
-  let answer: (request: IncomingMessage, response: ServerResponse) => void;
-  let row: Pick<OrderRow, 'decision' | 'steps'> | 'away' | undefined;
+  let respond: (request: IncomingMessage, response: ServerResponse) => void;
+  let row: Pick<OrderRow, 'decision' | 'steps'> | 'down' | undefined;
   let onRead: () => void;
   let requests: (Pick<IncomingMessage, 'url' | 'headers'> & { readonly body: string })[];
 
@@ -73,7 +73,7 @@ describe('step activities', () => {
       request.on('data', (chunk: string) => (body += chunk));
       request.on('end', () => {
         requests.push({ url: request.url, headers: request.headers, body });
-        answer(request, response);
+        respond(request, response);
       });
     }).listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -88,7 +88,7 @@ describe('step activities', () => {
     server.close();
   });
 
-  describe('sort an answer to a forward call:', () => {
+  describe('classify the response to a forward call:', () => {
     const rows: readonly (readonly [string, Scripted, string])[] = [
       ['the documented 201', DONE, 'done'],
       ['201 for another amount', { status: 201, body: { ...DONE.body, amount: 1 } }, 'StepUnknown'],
@@ -97,7 +97,7 @@ describe('step activities', () => {
         { status: 201, body: { ...DONE.body, chargeKey: 'x' } },
         'StepUnknown',
       ],
-      ['201 that is no JSON', { status: 201, body: '<html>' }, 'StepUnknown'],
+      ['201 that is not JSON', { status: 201, body: '<html>' }, 'StepUnknown'],
       ['200 for a repeat', { ...DONE, status: 200 }, 'done'],
       ['203 through a proxy', { ...DONE, status: 203 }, 'done'],
       ['200 that says "succeeded"', repeat({ status: 'succeeded', currency: 'jpy' }), 'done'],
@@ -110,9 +110,9 @@ describe('step activities', () => {
       ['202 with the right body', { ...DONE, status: 202 }, 'StepUnknown'],
       ['201 without a body', { status: 201 }, 'StepUnknown'],
       ['204', { status: 204 }, 'StepUnknown'],
-      ['402 of its own', problem(402, 'payment-declined'), 'PaymentDeclined'],
-      ['422 of its own', problem(422, 'payment-declined'), 'PaymentDeclined'],
-      ['402 of a proxy', { status: 402, body: 'pay for the proxy' }, 'StepUnknown'],
+      ['402 from the service', problem(402, 'payment-declined'), 'PaymentDeclined'],
+      ['422 from the service', problem(422, 'payment-declined'), 'PaymentDeclined'],
+      ['402 from a proxy', { status: 402, body: 'pay for the proxy' }, 'StepUnknown'],
       ['402 with an absolute type', DECLINED_ELSEWHERE, 'PaymentDeclined'],
       [
         '402 whose document says 503',
@@ -134,20 +134,20 @@ describe('step activities', () => {
     ];
     for (const [name, scripted, expected] of rows) {
       it(`${name} is ${expected}`, async () => {
-        answer = script(scripted);
+        respond = script(scripted);
 
         assert.equal(await resultOf(() => run('chargePayment', CHARGE)), expected);
       });
     }
 
     it('a connection that is cut is StepUnknown', async () => {
-      answer = (request) => request.socket.destroy();
+      respond = (request) => request.socket.destroy();
 
       assert.equal(await resultOf(() => run('chargePayment', CHARGE)), 'StepUnknown');
     });
 
-    it('an answer that is cut is StepUnknown', async () => {
-      answer = (request, response) => {
+    it('a truncated response is StepUnknown', async () => {
+      respond = (request, response) => {
         response.writeHead(201, { 'content-length': '1000' });
         response.write('{"chargeKey":', () => request.socket.destroy());
       };
@@ -155,8 +155,8 @@ describe('step activities', () => {
       assert.equal(await resultOf(() => run('chargePayment', CHARGE)), 'StepUnknown');
     });
 
-    it('an answer that never ends is StepUnknown, and not kept', async () => {
-      answer = (_request, response) => {
+    it('an endless response is StepUnknown, and is not buffered', async () => {
+      respond = (_request, response) => {
         response.writeHead(201);
         const more = (): void => {
           if (response.writable) response.write('x'.repeat(65_536), more);
@@ -167,23 +167,23 @@ describe('step activities', () => {
       assert.equal(await resultOf(() => run('chargePayment', CHARGE)), 'StepUnknown');
     });
 
-    it('a service that is away is StepUnknown', async () => {
+    it('a service that is down is StepUnknown', async () => {
       const { port } = server.address() as AddressInfo;
-      const away = createServer().listen(0, '127.0.0.1');
-      await once(away, 'listening');
-      const awayPort = (away.address() as AddressInfo).port;
-      away.close();
-      await once(away, 'close');
-      assert.notEqual(awayPort, port);
+      const stopped = createServer().listen(0, '127.0.0.1');
+      await once(stopped, 'listening');
+      const stoppedPort = (stopped.address() as AddressInfo).port;
+      stopped.close();
+      await once(stopped, 'close');
+      assert.notEqual(stoppedPort, port);
 
       assert.equal(
-        await resultOf(() => run('chargePayment', CHARGE, { port: awayPort })),
+        await resultOf(() => run('chargePayment', CHARGE, { port: stoppedPort })),
         'StepUnknown',
       );
     });
   });
 
-  describe('sort an answer to an undo:', () => {
+  describe('classify the response to a compensation:', () => {
     const rows: readonly (readonly [string, Scripted, string])[] = [
       ['refunded', { status: 200, body: { outcome: 'refunded' } }, 'done'],
       ['already refunded', { status: 200, body: { outcome: 'already-refunded' } }, 'done'],
@@ -202,7 +202,7 @@ describe('step activities', () => {
     ];
     for (const [name, scripted, expected] of rows) {
       it(`${name} is ${expected}`, async () => {
-        answer = script(scripted);
+        respond = script(scripted);
 
         assert.equal(await resultOf(() => run('refundPayment', REFUND)), expected);
       });
@@ -210,7 +210,7 @@ describe('step activities', () => {
   });
 
   it('sends the key, the token and equal bytes on every attempt', async () => {
-    answer = script(DONE);
+    respond = script(DONE);
 
     await run('chargePayment', CHARGE, { token: 'secret', attempt: 1 });
     await run('chargePayment', CHARGE, { token: 'secret', attempt: 7 });
@@ -226,14 +226,14 @@ describe('step activities', () => {
     assert.equal(second?.body, first.body);
   });
 
-  it('tells out of stock from declined', async () => {
-    answer = script(problem(422, 'out-of-stock'));
+  it('accepts out-of-stock only from the inventory service', async () => {
+    respond = script(problem(422, 'out-of-stock'));
 
     assert.equal(await resultOf(() => run('reserveInventory', RESERVATION)), 'OutOfStock');
     assert.equal(await resultOf(() => run('chargePayment', CHARGE)), 'StepRejected');
   });
 
-  it('takes a reservation for its own unless the answer names the key of another', async () => {
+  it('accepts a 201 for a reservation unless the response names another key', async () => {
     for (const [body, expected] of [
       [{ reservationKey: RESERVATION.key }, 'done'],
       [{}, 'done'],
@@ -241,13 +241,13 @@ describe('step activities', () => {
       [[], 'StepUnknown'],
       ['<html>', 'StepUnknown'],
     ] as const) {
-      answer = script({ status: 201, body });
+      respond = script({ status: 201, body });
 
       assert.equal(await resultOf(() => run('reserveInventory', RESERVATION)), expected);
     }
   });
 
-  it('takes a 200 for a reservation only if it names the call', async () => {
+  it('accepts a 200 for a reservation only if it names the key or the order', async () => {
     for (const [scripted, expected] of [
       [{ status: 201 }, 'done'],
       [{ status: 200, body: { reservationKey: RESERVATION.key } }, 'done'],
@@ -255,21 +255,21 @@ describe('step activities', () => {
       [{ status: 200, body: { status: 'ok' } }, 'StepUnknown'],
       [{ status: 200 }, 'StepUnknown'],
     ] as const) {
-      answer = script(scripted);
+      respond = script(scripted);
 
       assert.equal(await resultOf(() => run('reserveInventory', RESERVATION)), expected);
     }
   });
 
   it('keeps the Retry-After of a 202', async () => {
-    answer = script({ status: 202, headers: { 'retry-after': '7' } });
+    respond = script({ status: 202, headers: { 'retry-after': '7' } });
 
     const failure = await failureOf(() => run('chargePayment', CHARGE));
 
     assert.equal(failure.nextRetryDelay, 7_000);
   });
 
-  it('keeps what Retry-After asks for, in seconds and as a date, as far as the deadline lets it', async () => {
+  it('follows Retry-After, in seconds or as a date, within the deadline', async () => {
     const inHalfAMinute = new Date(Date.now() + 30_000).toUTCString();
     const cases = [
       ['7', { deadlineMs: 300_000 }, 7_000, 7_000],
@@ -280,7 +280,7 @@ describe('step activities', () => {
       ['3600', { deadlineMs: 0 }, 60_000, 60_000],
     ] as const;
     for (const [header, options, least, most] of cases) {
-      answer = script({ status: 503, headers: { 'retry-after': header } });
+      respond = script({ status: 503, headers: { 'retry-after': header } });
 
       const failure = await failureOf(() => run('chargePayment', CHARGE, options));
 
@@ -289,9 +289,9 @@ describe('step activities', () => {
     }
   });
 
-  it('asks for no delay where Retry-After has none: Temporal would take 0 for the last attempt', async () => {
+  it('sets no retry delay for a zero or invalid Retry-After, because Temporal would treat 0 as the last attempt', async () => {
     for (const header of ['0', '-1', '1.5', '7, 7', 'soon', 'Thu, 01 Jan 1970 00:00:00 GMT']) {
-      answer = script({ status: 503, headers: { 'retry-after': header } });
+      respond = script({ status: 503, headers: { 'retry-after': header } });
 
       const failure = await failureOf(() => run('chargePayment', CHARGE));
 
@@ -299,8 +299,8 @@ describe('step activities', () => {
     }
   });
 
-  it('leaves an undo that waits for a person to its own backoff once that is longer', async () => {
-    answer = script({ status: 503, headers: { 'retry-after': '1' } });
+  it('ignores Retry-After for a stuck compensation once its own backoff is longer', async () => {
+    respond = script({ status: 503, headers: { 'retry-after': '1' } });
     const isAskedAt = async (attempt: number) => {
       const failure = await failureOf(() =>
         run('refundPayment', REFUND, { attempt, deadlineMs: 0 }),
@@ -311,7 +311,7 @@ describe('step activities', () => {
     assert.deepEqual([await isAskedAt(7), await isAskedAt(8)], [true, false]);
   });
 
-  it('calls nothing for an order whose row says that it is undone', async () => {
+  it('makes no forward call if the order’s row has the decision to compensate', async () => {
     row = { decision: 'undo', steps: null };
 
     assert.equal(await resultOf(() => run('chargePayment', CHARGE)), 'StepVoided');
@@ -320,8 +320,8 @@ describe('step activities', () => {
   });
 
   it('needs Postgres only if another run may have decided', async () => {
-    answer = script(DONE);
-    row = 'away';
+    respond = script(DONE);
+    row = 'down';
     const charge = (context: Partial<StepContext>) =>
       resultOf(() => run('chargePayment', CHARGE, { context }));
 
@@ -330,7 +330,7 @@ describe('step activities', () => {
     assert.equal(await charge({ firstRunId: 'before the reset' }), 'StepUnknown');
   });
 
-  it('calls nothing for an order whose row says that it is kept', async () => {
+  it('makes no forward call if the order’s row is committed', async () => {
     row = { decision: 'keep', steps: null };
 
     assert.equal(await resultOf(() => run('chargePayment', CHARGE)), 'SagaCommitted');
@@ -338,8 +338,8 @@ describe('step activities', () => {
     assert.deepEqual(requests, []);
   });
 
-  it('says of a rejection whether an earlier call may still arrive', async () => {
-    answer = script(problem(402, 'payment-declined'));
+  it('reports with a rejection whether an earlier call may still arrive', async () => {
+    respond = script(problem(402, 'payment-declined'));
     for (const [options, calledOnce] of [
       [{}, true],
       [{ attempt: 2 }, false],
@@ -362,7 +362,7 @@ describe('step activities', () => {
       );
 
     it('make only the first of its planned calls', async () => {
-      answer = script(DONE);
+      respond = script(DONE);
 
       assert.deepEqual(await charge(true), {
         attempts: 1,
@@ -373,7 +373,7 @@ describe('step activities', () => {
     });
 
     it('count only its local attempt as the first call', async () => {
-      answer = script(problem(402, 'payment-declined'));
+      respond = script(problem(402, 'payment-declined'));
       for (const isLocal of [true, false]) {
         const { details } = await failureOf(() => charge(isLocal));
 
@@ -381,8 +381,8 @@ describe('step activities', () => {
       }
     });
 
-    it('pass on Retry-After, for which it waits by itself', async () => {
-      answer = script({ status: 503, headers: { 'retry-after': '3600' } });
+    it('pass Retry-After on to the workflow, which does the waiting', async () => {
+      respond = script({ status: 503, headers: { 'retry-after': '3600' } });
 
       const { details } = await failureOf(() => charge(true));
 
@@ -390,26 +390,26 @@ describe('step activities', () => {
     });
   });
 
-  it('makes no undo that a person has settled', async () => {
+  it('skips a compensation that an operator has resolved', async () => {
     const interventions = [
       { action: 'resolve', who: 'ada', why: 'paid back', at: 'then' },
     ] as const;
     const payment = { name: 'payment', compensationState: 'resolved', interventions } as const;
     row = { decision: 'undo', steps: [payment as unknown as StepRecord] };
 
-    const undone = await run('refundPayment', REFUND);
+    const result = await run('refundPayment', REFUND);
 
-    assert.deepEqual(undone, {
+    assert.deepEqual(result, {
       attempts: 0,
       before: { compensationState: 'resolved', interventions },
     });
     assert.deepEqual(requests, []);
   });
 
-  it('ends an attempt at its time limit, as unknown', async () => {
-    answer = () => undefined;
+  it('ends an attempt as StepUnknown at its timeout', async () => {
+    respond = () => undefined;
 
-    const failure = await failureOf(() => run('chargePayment', CHARGE, { limitMs: 50 }));
+    const failure = await failureOf(() => run('chargePayment', CHARGE, { timeoutMs: 50 }));
 
     assert.equal(failure.type, 'StepUnknown');
     assert.match(failure.message, /no response within 50 ms/);
@@ -417,13 +417,13 @@ describe('step activities', () => {
 
   for (const [reason, details, expected] of [
     ['CANCELLED', { cancelRequested: true }, CancelledFailure],
-    // Somebody else must repeat it: nobody called the order off.
+    // The order was not cancelled, so another worker must retry the call.
     ['WORKER_SHUTDOWN', { workerShutdown: true }, ApplicationFailure],
   ] as const) {
     it(`aborts the call at ${reason}, and ends with a ${expected.name}`, async () => {
       const environment = anEnvironment({});
       let hungUp: Promise<unknown> | undefined;
-      answer = (request) => {
+      respond = (request) => {
         hungUp = once(request.socket, 'close');
         environment.cancel(reason, new ActivityCancellationDetails(details));
       };
@@ -441,13 +441,13 @@ describe('step activities', () => {
   ] as const) {
     it(`says why an attempt was ended: ${Object.keys(details).join()}`, async () => {
       const environment = anEnvironment({});
-      answer = () => environment.cancel('CANCELLED', new ActivityCancellationDetails(details));
+      respond = () => environment.cancel('CANCELLED', new ActivityCancellationDetails(details));
 
       await assert.rejects(() => run('refundPayment', REFUND, { environment }), message);
     });
   }
 
-  it('asks for no refund that a person has called off before', async () => {
+  it('sends no refund if the activity was cancelled before the call', async () => {
     const environment = anEnvironment({});
     onRead = () =>
       environment.cancel('CANCELLED', new ActivityCancellationDetails({ cancelRequested: true }));
@@ -457,26 +457,26 @@ describe('step activities', () => {
     assert.deepEqual(requests, []);
   });
 
-  it('hears out a refund that a person has called off: who pays by other means must know of it', async () => {
+  it('finishes an in-flight refund after a cancel, so that an operator does not refund it again', async () => {
     const environment = anEnvironment({});
-    answer = (request, response) => {
+    respond = (request, response) => {
       environment.cancel('CANCELLED', new ActivityCancellationDetails({ cancelRequested: true }));
       script({ status: 201, body: { outcome: 'refunded' } })(request, response);
     };
 
-    const undone = await run('refundPayment', REFUND, { environment });
+    const result = await run('refundPayment', REFUND, { environment });
 
-    assert.deepEqual(undone, { attempts: 1, result: { outcome: 'refunded' } });
+    assert.deepEqual(result, { attempts: 1, result: { outcome: 'refunded' } });
   });
 
   interface RunOptions {
     readonly port?: number;
     readonly token?: string;
     readonly attempt?: number;
-    readonly limitMs?: number;
-    /** Of all attempts; 0 is none. */
+    readonly timeoutMs?: number;
+    /** The deadline for all attempts together. 0 means none. */
     readonly deadlineMs?: number;
-    /** Before this attempt. */
+    /** The time spent before this attempt. */
     readonly spentMs?: number;
     readonly context?: Partial<StepContext>;
     readonly environment?: MockActivityEnvironment;
@@ -490,7 +490,7 @@ describe('step activities', () => {
   function anEnvironment(info: ConstructorParameters<typeof MockActivityEnvironment>[0]) {
     const read = () => {
       onRead();
-      return row === 'away' ? Promise.reject(new Error('Postgres is down')) : Promise.resolve(row);
+      return row === 'down' ? Promise.reject(new Error('Postgres is down')) : Promise.resolve(row);
     };
     const saga = { definition: orderSaga, options: { store: { read } }, readAfterReset: read };
     return new MockActivityEnvironment(
@@ -525,7 +525,7 @@ describe('step activities', () => {
       ...{ saga: 'placeOrder', tenant: 'demo', id: 'ORD-1', workflowId: 'order-1' },
       step: name === 'reserveInventory' ? 'inventory' : 'payment',
       direction: name === 'refundPayment' ? 'compensation' : 'forward',
-      timeoutMs: options.limitMs ?? 50_000,
+      timeoutMs: options.timeoutMs ?? 50_000,
       firstRunId: RUN_ID,
       isFirstStart: true,
       ...options.context,
