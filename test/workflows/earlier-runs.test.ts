@@ -172,7 +172,7 @@ describe('an order that an earlier run may have worked on', () => {
     });
 
     for (const version of [1, 2]) {
-      it(`stays confirmed if a repair starts all the same: version ${version}`, async () => {
+      it(`stays confirmed if a repair starts anyway: version ${version}`, async () => {
         const { input, seen } = await confirmed();
         await restoreBackup(input, 'open');
         const start = { ...input, isFirstStart: false };

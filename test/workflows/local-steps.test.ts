@@ -139,7 +139,7 @@ describe('local steps', () => {
     assert.deepEqual([countOf(seen, 'charge'), effectsHeld(seen)], [1, 0]);
   });
 
-  it('wait for a pending payment, and go on', async () => {
+  it('wait for a pending payment, and resume', async () => {
     const instead = ({ operation, nth }: Call) =>
       operation === 'charge' && nth === 1 ? ('pending' as const) : undefined;
 
@@ -148,7 +148,7 @@ describe('local steps', () => {
     assert.deepEqual([ends, countOf(seen, 'charge'), effectsHeld(seen)], ['confirmed', 2, 2]);
   });
 
-  it('let a call outlast its workflow task, and hear of a cancel that came meanwhile', async () => {
+  it('let a call outlast its workflow task, and see a cancel that came meanwhile', async () => {
     const input = aLocalInput();
     const handle = runs.handleOf(input.workflowId);
     const isCancelSeen = async () => {

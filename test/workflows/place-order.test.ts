@@ -49,7 +49,7 @@ function expected({ payment, inventory, cancelAt }: Case): readonly [string, str
   const afterReserve = 'charge reserve decide release refund save';
   if (inventory === 'refused') return ['charge reserve decide refund save', 'out-of-stock'];
   if (inventory === 'refused-later') return [afterReserve, 'out-of-stock'];
-  // The commit is what learns of a cancel that meets a successful last step.
+  // If a cancel arrives during a successful last step, the commit detects it.
   if (cancelAt === 'reserve' && isDone(inventory))
     return ['charge reserve save decide release refund', 'order-cancelled'];
   if (cancelAt === 'reserve') return [afterReserve, 'order-cancelled'];
@@ -96,13 +96,13 @@ describe('placeOrder', () => {
       let started: ReadonlyMap<Case, ReturnType<typeof runCase>>;
 
       before(() => {
-        // Side by side, because each workflow skips time by itself.
+        // The cases run concurrently, because each workflow skips time by itself.
         const limit = pLimit(6);
         started = new Map(cases.map((one) => [one, limit(() => runCase(one, version))]));
       });
 
       for (const one of cases) {
-        it(`ends right: payment ${one.payment}, inventory ${one.inventory}, cancel at ${one.cancelAt}`, async () => {
+        it(`ends correctly: payment ${one.payment}, inventory ${one.inventory}, cancel at ${one.cancelAt}`, async () => {
           const { ends, seen, id } = await started.get(one)!;
 
           assert.deepEqual([operationsOf(seen), ends], expected(one));

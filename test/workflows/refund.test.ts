@@ -64,7 +64,7 @@ describe('the workflow of a refund', () => {
     ['down', 25],
     ['pending', 4],
   ] as const) {
-    it(`goes on by itself after ${calls} calls that were ${does}`, async () => {
+    it(`finishes without an operator after ${calls} calls that were ${does}`, async () => {
       const { handle, seen } = await start({
         instead: ({ nth }) => (nth <= calls ? does : undefined),
       });

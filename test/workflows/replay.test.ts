@@ -11,13 +11,13 @@ interface StoredHistory {
   readonly events: Record<string, Record<string, unknown>>[];
 }
 
-/** `0.1.0/confirmed.json`, of every version and every way an order can end. */
+/** Paths such as `0.1.0/confirmed.json`, for every version and every ending. */
 const files = readdirSync(HISTORIES, { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.json'))
   .sort();
 
 describe('replay of stored histories', () => {
-  for (const [bundle, where] of [
+  for (const [bundle, suffix] of [
     ['untraced', ''],
     ['traced', ' in a worker that traces'],
   ] as const) {
@@ -30,7 +30,7 @@ describe('replay of stored histories', () => {
     });
 
     for (const file of files) {
-      it(`follows ${file}${where}`, () => {
+      it(`replays ${file}${suffix}`, () => {
         assert.ok(results.has(file), 'it was replayed');
         assert.ifError(results.get(file));
       });
@@ -52,14 +52,14 @@ describe('replay of stored histories', () => {
     }
   });
 
-  it('follows an order that heard of its first calls a task after they were in its history', async () => {
+  it('replays an order that saw its first results one task after they entered its history', async () => {
     await replay(
       'untraced',
-      heardLater(await load('after-0.1.0/cancelled-while-the-first-task-was-lost.json')),
+      withLateResult(await load('after-0.1.0/cancelled-while-the-first-task-was-lost.json')),
     );
   });
 
-  it('fails where the workflow would do something else', async () => {
+  it('fails if the workflow would do something else', async () => {
     const history = await load(files.find((name) => name.endsWith('/out-of-stock.json'))!);
     const refund = history.events.find((event) => event['activityTaskScheduledEventAttributes']);
     refund!['activityTaskScheduledEventAttributes']!['activityType'] = { name: 'somethingElse' };
@@ -69,7 +69,7 @@ describe('replay of stored histories', () => {
     }
   });
 
-  it('fails where the workflow would make another call in the activity of its first step', async () => {
+  it('fails if the workflow would make another call in the activity of its first step', async () => {
     const history = await load('after-0.1.0/confirmed.json');
     const changed = JSON.stringify(history, (name, value: unknown) =>
       name === 'data' && typeof value === 'string'
@@ -88,8 +88,8 @@ async function load(file: string): Promise<StoredHistory> {
   return JSON.parse(await readFile(new URL(file, HISTORIES), 'utf8')) as StoredHistory;
 }
 
-/** As if the answer to a query had taken event 9 along, a local result: its workflow hears of that with event 11. */
-function heardLater({ events }: StoredHistory): StoredHistory {
+/** Simulates a query response that carried event 9, a local result. The workflow then sees it only at event 11. */
+function withLateResult({ events }: StoredHistory): StoredHistory {
   const move = (part: StoredHistory['events'], to: (id: number) => number) =>
     JSON.parse(JSON.stringify(part), (name, value: unknown) =>
       /eventId$/i.test(name) ? String(to(Number(value))) : value,

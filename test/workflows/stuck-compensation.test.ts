@@ -25,7 +25,7 @@ describe('a compensation that fails', () => {
   after(() => runs.stop());
 
   for (const failures of [1, 5, 50]) {
-    it(`takes effect once after ${failures} failures that pass`, async () => {
+    it(`takes effect once after ${failures} transient failures`, async () => {
       const undoFails = ({ nth }: Call) => (nth <= failures ? 'pass' : undefined);
 
       const { ends, seen } = await runs.run({ ...SOLD_OUT, undoFails });
@@ -62,7 +62,7 @@ describe('a compensation that fails', () => {
     );
   });
 
-  it('goes behind all other calls while it waits for an operator, until one asks for it', async () => {
+  it('gets the lowest priority while it is stuck, until an operator retries it', async () => {
     let isFixed = false;
     const { handle } = await runs.start({
       ...SOLD_OUT,

@@ -18,12 +18,12 @@ const failing =
     nth <= times ? ('pass' as const) : undefined;
 
 /**
- * Half a millisecond more than usual: this server has no deadline where one falls on a whole second, and then retries
- * for ever (sdk-java, `TestServiceRetryState.getBackoffIntervalInSeconds`). Once in a thousand times it would.
+ * Adds half a millisecond. This server ignores a deadline that falls on a whole second, and then retries forever
+ * (sdk-java, `TestServiceRetryState.getBackoffIntervalInSeconds`). That would happen in one run of a thousand.
  */
 const OFF_THE_SECOND = { stepDeadlineMs: 300_000.5, attentionAfterSeconds: 900.0005 };
 
-/** One order of each kind, as `place-order.test.ts` has them all on the dev server. */
+/** One order of each kind. `place-order.test.ts` runs all combinations on the dev server. */
 const CASES: readonly (readonly [Scenario, string, string])[] = [
   [DONE, 'confirmed', 'charge reserve save'],
   [{ ...DONE, payment: 'done-later' }, 'confirmed', 'charge reserve save'],
@@ -47,8 +47,8 @@ const CASES: readonly (readonly [Scenario, string, string])[] = [
 ];
 
 /**
- * The SDK's own test server, which is another implementation of Temporal than the dev server. Serially: its
- * clock is one for all, and jumps; so only outcomes are asserted.
+ * The SDK's test server is a different implementation of Temporal than the dev server. All workflows share its clock,
+ * which jumps. So the orders run one at a time, and the test asserts no timings.
  */
 describe('placeOrder on the time-skipping test server', () => {
   let world: World;
@@ -59,7 +59,7 @@ describe('placeOrder on the time-skipping test server', () => {
   before(async function () {
     this.timeout(180_000); // downloads on a fresh machine
     environment = await createTimeSkippingEnvironment();
-    // This server can't list them, so the product's own way, which looks first, is of no use here.
+    // This server cannot list search attributes, which `registerSearchAttributes` does first.
     await environment.connection.operatorService.addSearchAttributes({
       namespace: 'default',
       searchAttributes: Object.fromEntries(SEARCH_ATTRIBUTES.map((name) => [name, KEYWORD])),

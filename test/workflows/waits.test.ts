@@ -63,7 +63,7 @@ describe('an order', () => {
       });
     });
 
-    it('asks once more after its deadline, so an approval whose event was lost still counts', async () => {
+    it('polls once more after its deadline, so an approval whose event was lost still counts', async () => {
       const input = anInput(anOrder(), { waitDeadlineSeconds: 1 });
 
       const { ends, seen } = await runs.run({ ...DONE, instead: pendingFor(1) }, input);
@@ -123,7 +123,7 @@ describe('an order', () => {
       assert.ok(!(await eventsOf(handle)).some((event) => event.timerFiredEventAttributes));
     });
 
-    it('is compensated if a cancel meets the approval', async () => {
+    it('is compensated if a cancel races the approval', async () => {
       const input = anInput();
       const onCall = async ({ operation, nth }: Call) => {
         if (operation === 'charge' && nth === 2) await runs.handleOf(input.workflowId).cancel();

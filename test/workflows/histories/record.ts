@@ -13,13 +13,12 @@ import { RECORDINGS } from './recordings.js';
 import type { Recording } from './recordings.js';
 
 /**
- * `npm run histories`: records one history for each way that a workflow can end, for the version in
- * package.json. Run once a release; what is recorded is never recorded again, since orders of that release
- * may still be open when the next one is deployed. A change that is deployed between releases has a folder of
- * its own: `npm run histories -- after-0.1.0`.
+ * `npm run histories` records one history for each way that a workflow can end, for the version in package.json. Run it
+ * once per release. Never record a history again: orders of that release may still be open when the next one is
+ * deployed. A change that is deployed between releases gets its own folder: `npm run histories -- after-0.1.0`.
  */
 const folder = new URL(`./${process.argv[2] ?? packageJson.version}/`, import.meta.url);
-await mkdir(folder); // fails where it has its histories already
+await mkdir(folder); // fails if the histories already exist
 let receiver: Recording['receiver'] = [];
 const webhooks: WebhookActivities = {
   sendWebhook: () => {
@@ -43,7 +42,7 @@ try {
   await mochaGlobalTeardown();
 }
 
-/** Where a history was made is nobody's business, and no part of what is replayed. */
+/** Removes the details of the recording machine. Replay does not use them. */
 function withoutMachine(name: string, value: unknown): unknown {
   if (name === 'stackTrace') return '';
   return name === 'identity' ? 'worker' : value;

@@ -16,7 +16,7 @@ export interface Recording extends Scenario {
   readonly cancelAt?: Operation;
   /** Plays the operator. */
   readonly operator?: (handle: OrderHandle, heal: () => void) => Promise<void>;
-  /** Whether the refund is rejected until healed. */
+  /** Whether the refund is rejected until `heal` is called. */
   readonly poison?: true;
 }
 
@@ -97,7 +97,7 @@ const stuckStepOf = (handle: OrderHandle, query: string, step: string) =>
     );
   });
 
-/** Operator actions that meet each other, or a call that is still being retried. */
+/** Operator actions that overlap with each other, or with a call that is still being retried. */
 const OPERATORS = {
   'resolved-while-retrying': {
     ...SOLD_OUT,
