@@ -41,7 +41,7 @@ describe('fault endpoints', () => {
   const isCut = (call: Promise<unknown>) => assert.rejects(call, { name: 'TypeError' });
 
   describe('error-before', () => {
-    it('answers the status, has no effect, and lets the next call through', async () => {
+    it('returns the status, has no effect, and lets the next call through', async () => {
       const order = anOrder();
       await payment.setFaults({
         operation: 'charge',
@@ -63,7 +63,7 @@ describe('fault endpoints', () => {
       ]);
     });
 
-    it('is a 500 where no status is given, until it is removed', async () => {
+    it('defaults to 500, and applies until it is removed', async () => {
       const order = anOrder();
       await payment.setFaults({ operation: 'charge', fault: 'error-before' });
 
@@ -103,7 +103,7 @@ describe('fault endpoints', () => {
     ]);
   });
 
-  it('drop-after loses a refusal too', async () => {
+  it('drop-after also loses a rejection', async () => {
     const { orderId, key, body } = anOrder();
     const declined = { ...body, paymentMethod: 'pm_declined' };
     await payment.setFaults({ operation: 'charge', fault: 'drop-after', times: 1 });
@@ -112,7 +112,7 @@ describe('fault endpoints', () => {
     const repeat = await payment.post('/charges', key, declined);
 
     assert.equal(repeat.status, 402);
-    assert.deepEqual(await payment.lines(orderId), []);
+    assert.deepEqual(await payment.entries(orderId), []);
   });
 
   it('delay-after has its effect at once, and responds only after its delay', async () => {
@@ -126,9 +126,9 @@ describe('fault endpoints', () => {
     // Gets its response when the service stops.
     void late.charge().catch(() => undefined);
     await until(async () => (await late.records()).some(([, effect]) => effect));
-    const answer = await soon.charge();
+    const response = await soon.charge();
 
-    assert.equal(answer.status, 201);
+    assert.equal(response.status, 201);
     assert.deepEqual(await soon.records(), [['charge', true, 201]]);
     assert.deepEqual(await late.records(), [['charge', true, null]]);
   });
@@ -137,7 +137,7 @@ describe('fault endpoints', () => {
     const isHeld = (order: ReturnType<typeof anOrder>, calls = 1) =>
       until(async () => (await order.records()).length === calls);
 
-    it('has its effect at the release, though its client is gone', async () => {
+    it('takes effect at the release, even if its client has disconnected', async () => {
       const order = anOrder();
       const client = new AbortController();
       await payment.setFaults({ operation: 'charge', fault: 'hold', times: 1 });
@@ -155,7 +155,7 @@ describe('fault endpoints', () => {
       assert.deepEqual(await order.records(), [['charge', true, 201]]);
     });
 
-    it('answers a client that still waits', async () => {
+    it('responds to a client that is still waiting', async () => {
       const order = anOrder();
       await payment.setFaults({ operation: 'charge', fault: 'hold' });
       const call = order.charge();
@@ -167,7 +167,7 @@ describe('fault endpoints', () => {
       assert.deepEqual(await order.records(), [['charge', true, 201]]);
     });
 
-    it('outlasts DELETE and PUT, and a release lets go only what was held then', async () => {
+    it('survives DELETE and PUT, and a release frees only the calls held at that time', async () => {
       const [one, two] = [anOrder(), anOrder()];
       await payment.setFaults({ operation: 'charge', fault: 'hold' });
       const first = one.charge();
@@ -191,16 +191,16 @@ describe('fault endpoints', () => {
       assert.deepEqual([(await first).status, (await second).status], [201, 201]);
     });
 
-    it('lets a charge land after its refund, where the void bars it', async () => {
+    it('lets a charge arrive after its refund, whose tombstone blocks it', async () => {
       const order = anOrder();
       await payment.setFaults({ operation: 'charge', fault: 'hold', times: 1 });
       const call = order.charge();
       await isHeld(order);
-      const undo = await order.refund();
+      const compensation = await order.refund();
 
       const release = await payment.send('POST', '/faults/release');
 
-      assert.deepEqual([undo.body, release.body], [{ outcome: 'voided' }, { released: 1 }]);
+      assert.deepEqual([compensation.body, release.body], [{ outcome: 'voided' }, { released: 1 }]);
       assert.equal((await call).status, 409);
       assert.deepEqual(await payment.kinds(order.orderId), ['void']);
       assert.deepEqual(await order.records(), [
@@ -209,7 +209,7 @@ describe('fault endpoints', () => {
       ]);
     });
 
-    it('lets 20 held calls of one key go at once, with one effect', async () => {
+    it('releases 20 held calls with one key at once, with one effect', async () => {
       const order = anOrder();
       await payment.setFaults({ operation: 'charge', fault: 'hold' });
       const calls = Array.from({ length: 20 }, () => order.charge());
@@ -224,7 +224,7 @@ describe('fault endpoints', () => {
       assert.equal(effects.length, 1);
     });
 
-    it('drops held calls without an effect, and late answers early, when the service closes', async () => {
+    it('drops held calls without an effect and sends delayed responses at once when the service closes', async () => {
       const closing = await startService('payment', buildPaymentApp);
       const [held, late] = [anOrder(), anOrder()];
       await closing.setFaults(
@@ -232,14 +232,14 @@ describe('fault endpoints', () => {
         { operation: 'charge', fault: 'delay-after', delayMs: 600_000 },
       );
       const cut = isCut(closing.postOnWire('/charges', held.key, held.body));
-      const answered = closing.postOnWire('/charges', late.key, late.body);
+      const responded = closing.postOnWire('/charges', late.key, late.body);
       await until(async () => (await closing.calls(held.orderId)).length === 1);
       await until(async () => (await closing.kinds(late.orderId)).length === 1);
 
       await closing.app.close();
 
       await cut;
-      assert.equal((await answered).status, 201);
+      assert.equal((await responded).status, 201);
       const { rows } = await closing.pool.query('select order_id from charges');
       assert.deepEqual(rows, [{ order_id: late.orderId }]);
       await closing.stop();
@@ -280,37 +280,37 @@ describe('fault endpoints', () => {
     for (const [what, fault] of Object.entries({
       'an unknown operation': { operation: 'steal' },
       'an unknown fault': { fault: 'explode' },
-      'an unknown member': { probability: 1 },
+      'an unknown field': { probability: 1 },
       'times 0': { times: 0 },
       'a negative delay': { delayMs: -1 },
       'a delay above ten minutes': { delayMs: 600_001 },
-      'a status that is none': { status: 99 },
-      'a status that is no error': { status: 200 },
+      'an invalid status': { status: 99 },
+      'a success status': { status: 200 },
       'a status above 599': { status: 600 },
     })) {
-      it(`refuses ${what} and keeps what it has`, async () => {
+      it(`rejects ${what} and keeps the current list`, async () => {
         const kept = { operation: 'refund', fault: 'drop-before', times: 3 };
         await payment.setFaults(kept);
 
-        const answer = await payment.setFaults({
+        const response = await payment.setFaults({
           operation: 'charge',
           fault: 'error-before',
           ...fault,
         });
 
-        assert.deepEqual([answer.status, slugOf(answer)], [400, 'validation-failed']);
+        assert.deepEqual([response.status, slugOf(response)], [400, 'validation-failed']);
         assert.deepEqual((await payment.send('GET', '/faults')).body, [kept]);
       });
     }
 
-    it('refuses a fault outside of a list', async () => {
+    it('rejects a fault that is not in a list', async () => {
       const fault = { operation: 'charge', fault: 'hold' };
 
       assert.equal((await payment.send('PUT', '/faults', fault)).status, 400);
     });
   });
 
-  it('survives a client that goes away in the middle of its body', async () => {
+  it('survives a client that disconnects in the middle of its body', async () => {
     const socket = connect(payment.port, '127.0.0.1');
     socket.write('POST /charges HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n');
     socket.write('Idempotency-Key: half\r\nContent-Length: 100\r\n\r\n{"orderId"');
@@ -320,7 +320,7 @@ describe('fault endpoints', () => {
     assert.equal((await anOrder().charge()).status, 201);
   });
 
-  it('befall the inventory as well', async () => {
+  it('work in the inventory service too', async () => {
     const inventory = await startService('inventory', buildInventoryApp);
     const body = { orderId: 'o', items: [{ sku: 'S', quantity: 1 }] };
     await inventory.send('PUT', '/stock/S', { onHand: 1 });
@@ -334,10 +334,10 @@ describe('fault endpoints', () => {
     await inventory.stop();
   });
 
-  it('are not there with FAULTS off; the calls still are', async () => {
-    const calm = await startService('payment', buildPaymentApp, { faults: false });
+  it('do not exist with FAULTS off, but the call log does', async () => {
+    const withoutFaults = await startService('payment', buildPaymentApp, { faults: false });
     const order = anOrder();
-    await calm.post('/charges', order.key, order.body);
+    await withoutFaults.post('/charges', order.key, order.body);
 
     for (const [method, url] of [
       ['GET', '/faults'],
@@ -345,16 +345,16 @@ describe('fault endpoints', () => {
       ['DELETE', '/faults'],
       ['POST', '/faults/release'],
     ] as const) {
-      const answer = await calm.send(method, url, method === 'PUT' ? [] : undefined);
-      assert.deepEqual([answer.status, slugOf(answer)], [404, 'not-found'], `${method} ${url}`);
+      const response = await withoutFaults.send(method, url, method === 'PUT' ? [] : undefined);
+      assert.deepEqual([response.status, slugOf(response)], [404, 'not-found'], `${method} ${url}`);
     }
-    assert.equal((await calm.calls(order.orderId)).length, 1);
-    await calm.stop();
+    assert.equal((await withoutFaults.calls(order.orderId)).length, 1);
+    await withoutFaults.stop();
   });
 });
 
 describe('call log', () => {
-  it('forgets the oldest tenth when it is full', () => {
+  it('drops the oldest tenth when it is full', () => {
     const log = createCallLog(20);
 
     for (let i = 0; i < 21; i += 1) log.record('charge', `k${i}`, `o${i % 2}`);

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { buildInventoryApp } from '../../src/services/inventory/app.js';
 import { seedStock } from '../../src/services/inventory/stock.js';
 import { slugOf, startService } from './service-harness.js';
-import type { Answer, ServiceUnderTest } from './service-harness.js';
+import type { ServiceResponse, ServiceUnderTest } from './service-harness.js';
 
 describe('inventory service', () => {
   let inventory: ServiceUnderTest;
@@ -13,11 +13,11 @@ describe('inventory service', () => {
   });
   after(() => inventory.stop());
 
-  /** A SKU of the test's own with so many units. */
+  /** Creates a new SKU with this many units. */
   const aSku = async (onHand: number): Promise<string> => {
     const sku = `SKU-${randomUUID()}`;
-    const answer = await inventory.send('PUT', `/stock/${sku}`, { onHand });
-    assert.equal(answer.status, 200);
+    const response = await inventory.send('PUT', `/stock/${sku}`, { onHand });
+    assert.equal(response.status, 200);
     return sku;
   };
   const stock = async (sku: string) => (await inventory.send('GET', `/stock/${sku}`)).body;
@@ -29,39 +29,39 @@ describe('inventory service', () => {
       key,
       reserve: (changes: object = {}) =>
         inventory.post('/reservations', key, { orderId, items, ...changes }),
-      release: (undoKey = `${orderId}:comp:inv`, changes: object = {}) =>
-        inventory.post('/releases', undoKey, { orderId, reservationKey: key, ...changes }),
+      release: (compensationKey = `${orderId}:comp:inv`, changes: object = {}) =>
+        inventory.post('/releases', compensationKey, { orderId, reservationKey: key, ...changes }),
     };
   };
   const effects = async (orderId: string) =>
     (await inventory.calls(orderId)).map(({ effect }) => effect);
-  const outcomeOf = ({ status, body }: Answer) => [status, body['outcome']];
+  const outcomeOf = ({ status, body }: ServiceResponse) => [status, body['outcome']];
 
   describe('a reservation', () => {
-    it('answers 201, raises what is reserved and writes one line', async () => {
+    it('returns 201, raises the reserved count and writes one ledger entry', async () => {
       const sku = await aSku(5);
       const items = [{ sku, quantity: 2 }];
       const order = anOrder(items);
 
-      const answer = await order.reserve();
+      const response = await order.reserve();
 
-      const { createdAt, ...reservation } = answer.body;
-      assert.equal(answer.status, 201);
+      const { createdAt, ...reservation } = response.body;
+      assert.equal(response.status, 201);
       assert.deepEqual(reservation, { reservationKey: order.key, orderId: order.orderId, items });
       assert.deepEqual(await stock(sku), { sku, onHand: 5, reserved: 2, available: 3 });
-      assert.deepEqual(await inventory.lines(order.orderId), [
+      assert.deepEqual(await inventory.entries(order.orderId), [
         { kind: 'reserve', key: order.key, orderId: order.orderId, items, createdAt },
       ]);
     });
 
-    it('happens once among 30 at the same time, and all get the same answer', async () => {
+    it('is made once by 30 concurrent calls, which all get the same response', async () => {
       const sku = await aSku(100);
       const order = anOrder([{ sku, quantity: 3 }]);
 
-      const answers = await Promise.all(Array.from({ length: 30 }, () => order.reserve()));
+      const responses = await Promise.all(Array.from({ length: 30 }, () => order.reserve()));
 
-      for (const answer of answers) {
-        assert.deepEqual([answer.status, answer.body], [201, answers[0]!.body]);
+      for (const response of responses) {
+        assert.deepEqual([response.status, response.body], [201, responses[0]!.body]);
       }
       assert.equal((await stock(sku))['reserved'], 3);
       assert.equal((await effects(order.orderId)).filter(Boolean).length, 1);
@@ -74,16 +74,16 @@ describe('inventory service', () => {
         { sku: few, quantity: 2 },
       ]);
 
-      const answer = await order.reserve();
+      const response = await order.reserve();
 
-      assert.deepEqual([answer.status, slugOf(answer)], [422, 'out-of-stock']);
-      assert.deepEqual(answer.body['skus'], [few]);
+      assert.deepEqual([response.status, slugOf(response)], [422, 'out-of-stock']);
+      assert.deepEqual(response.body['skus'], [few]);
       assert.equal((await stock(plenty))['reserved'], 0);
-      assert.deepEqual(await inventory.lines(order.orderId), []);
+      assert.deepEqual(await inventory.entries(order.orderId), []);
       assert.deepEqual(await effects(order.orderId), [false]);
     });
 
-    it('that was refused stays refused when stock has come since', async () => {
+    it('that was rejected stays rejected after a restock', async () => {
       const sku = await aSku(0);
       const order = anOrder([{ sku, quantity: 1 }]);
       await order.reserve();
@@ -99,35 +99,35 @@ describe('inventory service', () => {
     });
 
     it('of an unknown SKU is out of stock', async () => {
-      const answer = await anOrder([{ sku: 'no-such-thing', quantity: 1 }]).reserve();
+      const response = await anOrder([{ sku: 'no-such-thing', quantity: 1 }]).reserve();
 
-      assert.deepEqual([answer.status, slugOf(answer)], [422, 'out-of-stock']);
+      assert.deepEqual([response.status, slugOf(response)], [422, 'out-of-stock']);
     });
 
-    it('is refused under its key with other items or another order', async () => {
+    it('is rejected if its key is reused with other items or another order', async () => {
       const sku = await aSku(10);
       const order = anOrder([{ sku, quantity: 1 }]);
       await order.reserve();
 
-      const answers = [
+      const responses = [
         await order.reserve({ items: [{ sku, quantity: 2 }] }),
         await order.reserve({ orderId: 'another' }),
       ];
 
-      for (const answer of answers) {
-        assert.deepEqual([answer.status, slugOf(answer)], [409, 'idempotency-key-reused']);
+      for (const response of responses) {
+        assert.deepEqual([response.status, slugOf(response)], [409, 'idempotency-key-reused']);
       }
       assert.equal((await stock(sku))['reserved'], 1);
     });
 
-    it('gives 10 of 50 orders one of 10 units each, at the same time', async () => {
+    it('succeeds for exactly 10 of 50 concurrent orders if 10 units are in stock', async () => {
       const sku = await aSku(10);
       const orders = Array.from({ length: 50 }, () => anOrder([{ sku, quantity: 1 }]));
 
-      const answers = await Promise.all(orders.map((order) => order.reserve()));
+      const responses = await Promise.all(orders.map((order) => order.reserve()));
 
-      assert.equal(answers.filter(({ status }) => status === 201).length, 10);
-      assert.equal(answers.filter((answer) => slugOf(answer) === 'out-of-stock').length, 40);
+      assert.equal(responses.filter(({ status }) => status === 201).length, 10);
+      assert.equal(responses.filter((response) => slugOf(response) === 'out-of-stock').length, 40);
       assert.deepEqual(await stock(sku), { sku, onHand: 10, reserved: 10, available: 0 });
     });
 
@@ -149,28 +149,28 @@ describe('inventory service', () => {
   });
 
   describe('a release', () => {
-    it('gives the stock back once, whatever undo keys it comes with', async () => {
+    it('returns the stock once, even under different compensation keys', async () => {
       const sku = await aSku(5);
       const order = anOrder([{ sku, quantity: 2 }]);
       await order.reserve();
 
-      const answers = [
+      const responses = [
         await order.release(`1${order.orderId}`),
         await order.release(`1${order.orderId}`),
         await order.release(`2${order.orderId}`),
       ];
       const late = await order.reserve();
 
-      assert.deepEqual(answers.map(outcomeOf), [
+      assert.deepEqual(responses.map(outcomeOf), [
         [200, 'released'],
         [200, 'already-released'],
         [200, 'already-released'],
       ]);
       assert.deepEqual([late.status, slugOf(late)], [409, 'reservation-voided']);
       assert.deepEqual(await stock(sku), { sku, onHand: 5, reserved: 0, available: 5 });
-      const lines = await inventory.lines(order.orderId);
+      const entries = await inventory.entries(order.orderId);
       assert.deepEqual(
-        lines.map(({ kind, key }) => [kind, key]),
+        entries.map(({ kind, key }) => [kind, key]),
         [
           ['reserve', order.key],
           ['release', `1${order.orderId}`],
@@ -182,14 +182,14 @@ describe('inventory service', () => {
       const sku = await aSku(5);
       const order = anOrder([{ sku, quantity: 2 }]);
 
-      const undos = [await order.release(`1${order.orderId}`), await order.release()];
+      const compensations = [await order.release(`1${order.orderId}`), await order.release()];
       const late = await order.reserve();
 
-      assert.deepEqual(undos.map(outcomeOf), Array(2).fill([200, 'voided']));
+      assert.deepEqual(compensations.map(outcomeOf), Array(2).fill([200, 'voided']));
       assert.deepEqual([late.status, slugOf(late)], [409, 'reservation-voided']);
       assert.deepEqual(await stock(sku), { sku, onHand: 5, reserved: 0, available: 5 });
-      const [line, ...rest] = await inventory.lines(order.orderId);
-      const { createdAt, ...voided } = line as unknown as Record<string, unknown>;
+      const [entry, ...rest] = await inventory.entries(order.orderId);
+      const { createdAt, ...voided } = entry as unknown as Record<string, unknown>;
       assert.equal(typeof createdAt, 'string');
       assert.deepEqual(rest, []);
       assert.deepEqual(voided, {
@@ -200,19 +200,19 @@ describe('inventory service', () => {
       });
     });
 
-    it('of a refused reservation is voided, writes nothing and leaves the refusal', async () => {
+    it('of a rejected reservation returns voided, writes no entry and keeps the rejection', async () => {
       const order = anOrder([{ sku: await aSku(0), quantity: 1 }]);
       await order.reserve();
 
-      const undo = await order.release();
+      const compensation = await order.release();
       const late = await order.reserve();
 
-      assert.deepEqual(outcomeOf(undo), [200, 'voided']);
+      assert.deepEqual(outcomeOf(compensation), [200, 'voided']);
       assert.deepEqual([late.status, slugOf(late)], [422, 'out-of-stock']);
-      assert.deepEqual(await inventory.lines(order.orderId), []);
+      assert.deepEqual(await inventory.entries(order.orderId), []);
     });
 
-    it('with another order id is refused; under a used key, too', async () => {
+    it('is rejected with another order’s id, or under a used key', async () => {
       const sku = await aSku(5);
       const [one, two] = [anOrder([{ sku, quantity: 1 }]), anOrder([{ sku, quantity: 1 }])];
       await Promise.all([one.reserve(), two.reserve()]);
@@ -224,8 +224,8 @@ describe('inventory service', () => {
 
       assert.deepEqual([wrongOrder.status, slugOf(wrongOrder)], [422, 'order-mismatch']);
       assert.deepEqual(outcomeOf(right), [200, 'released']);
-      for (const answer of [usedKey, forwardKey]) {
-        assert.deepEqual([answer.status, slugOf(answer)], [409, 'idempotency-key-reused']);
+      for (const response of [usedKey, forwardKey]) {
+        assert.deepEqual([response.status, slugOf(response)], [409, 'idempotency-key-reused']);
       }
       assert.equal((await stock(sku))['reserved'], 1);
     });
@@ -241,10 +241,11 @@ describe('inventory service', () => {
 
     await Promise.all(
       orders.map(async (order, i) => {
-        const undos = [() => order.release(`1${order.orderId}`), () => order.release()];
-        const calls = [...(i % 3 === 0 ? [] : undos), order.reserve, order.reserve];
-        const answers = await Promise.all(calls.map((call) => call()));
-        for (const answer of answers) assert.ok(answer.status < 500, JSON.stringify(answer.body));
+        const compensations = [() => order.release(`1${order.orderId}`), () => order.release()];
+        const calls = [...(i % 3 === 0 ? [] : compensations), order.reserve, order.reserve];
+        const responses = await Promise.all(calls.map((call) => call()));
+        for (const response of responses)
+          assert.ok(response.status < 500, JSON.stringify(response.body));
       }),
     );
 
@@ -260,12 +261,12 @@ describe('inventory service', () => {
     assert.equal(rows.length, 2);
     for (const { sku, held, reserved } of rows) {
       assert.equal(reserved, held, sku);
-      assert.ok(reserved > 0, 'an order that is not undone must have got its units');
+      assert.ok(reserved > 0, 'an order that is not compensated must have its units');
     }
   });
 
   describe('stock', () => {
-    it('is set as a whole, to less than is reserved too, of which none can be had until it is back', async () => {
+    it('can be set below the reserved count, and then none is available until a release', async () => {
       const sku = await aSku(5);
       const order = anOrder([{ sku, quantity: 3 }]);
       await order.reserve();
@@ -281,9 +282,9 @@ describe('inventory service', () => {
     });
 
     it('of an unknown SKU is 404', async () => {
-      const answer = await inventory.send('GET', '/stock/no-such-thing');
+      const response = await inventory.send('GET', '/stock/no-such-thing');
 
-      assert.deepEqual([answer.status, slugOf(answer)], [404, 'not-found']);
+      assert.deepEqual([response.status, slugOf(response)], [404, 'not-found']);
     });
 
     it('is seeded once: a later start leaves it alone', async () => {
@@ -298,10 +299,10 @@ describe('inventory service', () => {
     });
 
     for (const body of [{ onHand: -1 }, { onHand: '5' }, { onHand: 1, reserved: 0 }, {}]) {
-      it(`refuses ${JSON.stringify(body)}`, async () => {
-        const answer = await inventory.send('PUT', `/stock/SKU-${randomUUID()}`, body);
+      it(`rejects ${JSON.stringify(body)}`, async () => {
+        const response = await inventory.send('PUT', `/stock/SKU-${randomUUID()}`, body);
 
-        assert.deepEqual([answer.status, slugOf(answer)], [400, 'validation-failed']);
+        assert.deepEqual([response.status, slugOf(response)], [400, 'validation-failed']);
       });
     }
   });
@@ -314,15 +315,15 @@ describe('inventory service', () => {
     ],
     'a quantity of 0': [{ sku: 'DEFAULT', quantity: 0 }],
     'a quantity in a string': [{ sku: 'DEFAULT', quantity: '1' }],
-    'an unknown member': [{ sku: 'DEFAULT', quantity: 1, price: 1 }],
+    'an unknown field': [{ sku: 'DEFAULT', quantity: 1, price: 1 }],
     '1,001 items': Array.from({ length: 1_001 }, (_, i) => ({ sku: `S${i}`, quantity: 1 })),
   })) {
-    it(`refuses ${what}, and puts nothing on record`, async () => {
+    it(`rejects ${what}, and records no call`, async () => {
       const order = anOrder(items as { sku: string; quantity: number }[]);
 
-      const answer = await order.reserve();
+      const response = await order.reserve();
 
-      assert.deepEqual([answer.status, slugOf(answer)], [400, 'validation-failed']);
+      assert.deepEqual([response.status, slugOf(response)], [400, 'validation-failed']);
       assert.deepEqual(await inventory.calls(order.orderId), []);
     });
   }
@@ -332,9 +333,9 @@ describe('inventory service', () => {
     const path = `/stock/${encodeURIComponent(sku)}`;
     await inventory.send('PUT', path, { onHand: 1_000_000 });
 
-    const answer = await anOrder([{ sku, quantity: 1_000_000 }]).reserve();
+    const response = await anOrder([{ sku, quantity: 1_000_000 }]).reserve();
 
-    assert.equal(answer.status, 201);
+    assert.equal(response.status, 201);
     assert.equal((await inventory.send('GET', path)).body['available'], 0);
   });
 });

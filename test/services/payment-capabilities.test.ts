@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { buildPaymentApp } from '../../src/services/payment/app.js';
 import { until } from '../support/until.js';
 import { slugOf, startService } from './service-harness.js';
-import type { Answer, ServiceUnderTest } from './service-harness.js';
+import type { ServiceResponse, ServiceUnderTest } from './service-harness.js';
 
 /** The statements with which release de654b5 compensates a charge. */
 const OLD_VOID = `insert into charges (charge_key, kind, order_id, amount_minor) values ($1, 'void', $2, 0)
@@ -40,7 +40,7 @@ describe('the demo payment service’s capabilities', () => {
         payment.post(`${path}/refunds`, `${orderId}:${id}:refund`, { orderId, amount }),
       page: async () => new URL(((await read())['nextAction'] as { url: string }).url).pathname,
       ledger: async () =>
-        (await payment.lines(orderId)).map((one) => `${one.kind} ${Reflect.get(one, 'amount')}`),
+        (await payment.entries(orderId)).map((one) => `${one.kind} ${Reflect.get(one, 'amount')}`),
     };
   }
   const submit = (url: string, result: string) =>
@@ -50,7 +50,7 @@ describe('the demo payment service’s capabilities', () => {
       headers: { 'content-type': 'application/x-www-form-urlencoded', origin: 'null' },
       payload: `result=${result}`,
     });
-  const problemOf = (answer: Answer) => [answer.status, slugOf(answer)];
+  const problemOf = (response: ServiceResponse) => [response.status, slugOf(response)];
 
   describe('a pending payment', () => {
     for (const [path, state, ledger] of [
@@ -163,12 +163,12 @@ describe('the demo payment service’s capabilities', () => {
     await charge('/authorizations');
     const orderId = 'another';
 
-    for (const answer of [
+    for (const response of [
       await payment.post(`${path}/capture`, randomUUID(), { orderId }),
       await payment.post(`${path}/refunds`, randomUUID(), { orderId, amount: 1 }),
       await payment.post('/refunds', randomUUID(), { orderId, chargeKey: key }),
     ]) {
-      assert.deepEqual(problemOf(answer), [422, 'order-mismatch']);
+      assert.deepEqual(problemOf(response), [422, 'order-mismatch']);
     }
     assert.deepEqual(await ledger(), ['authorize 1000']);
   });
@@ -187,11 +187,11 @@ describe('the demo payment service’s capabilities', () => {
       const order = anOrder();
       await order.charge();
 
-      const answers = await Promise.all(
+      const responses = await Promise.all(
         Array.from({ length: 20 }, (_, id) => order.refund(300, id)),
       );
 
-      const failed = answers.filter(({ status }) => status !== 201);
+      const failed = responses.filter(({ status }) => status !== 201);
       assert.deepEqual(
         failed.map(({ body }) => body['failureCode']),
         Array(17).fill('amount_too_large'),

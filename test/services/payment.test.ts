@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { buildPaymentApp } from '../../src/services/payment/app.js';
 import { slugOf, startService } from './service-harness.js';
-import type { Answer, ServiceUnderTest } from './service-harness.js';
+import type { ServiceResponse, ServiceUnderTest } from './service-harness.js';
 
 describe('payment service', () => {
   let payment: ServiceUnderTest;
@@ -21,26 +21,26 @@ describe('payment service', () => {
       key,
       body,
       charge: (changes: object = {}) => payment.post('/charges', key, { ...body, ...changes }),
-      refund: (undoKey = `${orderId}:comp:pay`, changes: object = {}) =>
-        payment.post('/refunds', undoKey, { orderId, chargeKey: key, ...changes }),
+      refund: (compensationKey = `${orderId}:comp:pay`, changes: object = {}) =>
+        payment.post('/refunds', compensationKey, { orderId, chargeKey: key, ...changes }),
     };
   };
   type Order = ReturnType<typeof anOrder>;
   const effects = async ({ orderId }: Order) =>
     (await payment.calls(orderId)).map(({ effect }) => effect);
-  const outcomeOf = ({ status, body }: Answer) => [status, body['outcome']];
+  const outcomeOf = ({ status, body }: ServiceResponse) => [status, body['outcome']];
 
   describe('a large amount', () => {
     for (const amount of [15_000_000, 2 ** 31, Number.MAX_SAFE_INTEGER]) {
       it(`${amount} is exact in the charge, its repeat, its refund and the ledger`, async () => {
         const order = anOrder();
 
-        const answers = [await order.charge({ amount }), await order.charge({ amount })];
+        const responses = [await order.charge({ amount }), await order.charge({ amount })];
         await order.refund();
 
         const amounts = [
-          ...answers.map(({ body }) => body),
-          ...(await payment.lines(order.orderId)),
+          ...responses.map(({ body }) => body),
+          ...(await payment.entries(order.orderId)),
         ];
         assert.deepEqual(
           amounts.map((one) => (one as { amount?: unknown }).amount),
@@ -49,7 +49,7 @@ describe('payment service', () => {
       });
     }
 
-    it('is not refunded as nothing by a process that knows only the 32-bit column', async () => {
+    it('cannot be refunded as 0 by a process that knows only the 32-bit column', async () => {
       const order = anOrder();
       await order.charge({ amount: 2 ** 31 });
 
@@ -64,20 +64,20 @@ describe('payment service', () => {
   });
 
   describe('a charge', () => {
-    it('answers 201 with the charge and writes one line', async () => {
+    it('returns 201 with the charge and writes one ledger entry', async () => {
       const order = anOrder();
 
-      const answer = await order.charge();
+      const response = await order.charge();
 
-      assert.equal(answer.status, 201);
-      const { createdAt, ...charge } = answer.body;
+      assert.equal(response.status, 201);
+      const { createdAt, ...charge } = response.body;
       assert.deepEqual(charge, {
         chargeKey: order.key,
         orderId: order.orderId,
         amount: 1000,
         currency: 'JPY',
       });
-      assert.deepEqual(await payment.lines(order.orderId), [
+      assert.deepEqual(await payment.entries(order.orderId), [
         {
           kind: 'charge',
           key: order.key,
@@ -89,7 +89,7 @@ describe('payment service', () => {
       ]);
     });
 
-    it('is the same charge, and no second one, when it is repeated', async () => {
+    it('returns the same charge when it is repeated', async () => {
       const order = anOrder();
       const first = await order.charge();
 
@@ -100,13 +100,13 @@ describe('payment service', () => {
       assert.deepEqual(await effects(order), [true, false]);
     });
 
-    it('happens once among 30 at the same time', async () => {
+    it('is made once by 30 concurrent calls', async () => {
       const order = anOrder();
 
-      const answers = await Promise.all(Array.from({ length: 30 }, () => order.charge()));
+      const responses = await Promise.all(Array.from({ length: 30 }, () => order.charge()));
 
-      for (const answer of answers) {
-        assert.deepEqual([answer.status, answer.body], [201, answers[0]!.body]);
+      for (const response of responses) {
+        assert.deepEqual([response.status, response.body], [201, responses[0]!.body]);
       }
       assert.deepEqual(await payment.kinds(order.orderId), ['charge']);
       assert.equal((await effects(order)).filter(Boolean).length, 1);
@@ -118,65 +118,65 @@ describe('payment service', () => {
       { orderId: 'another' },
       { paymentMethod: 'pm_declined' },
     ]) {
-      it(`is refused under its key with another ${Object.keys(change)[0]}`, async () => {
+      it(`is rejected if its key is reused with another ${Object.keys(change)[0]}`, async () => {
         const order = anOrder();
         await order.charge();
 
-        const answer = await order.charge(change);
+        const response = await order.charge(change);
 
-        assert.deepEqual([answer.status, slugOf(answer)], [409, 'idempotency-key-reused']);
+        assert.deepEqual([response.status, slugOf(response)], [409, 'idempotency-key-reused']);
         assert.deepEqual(await payment.kinds(order.orderId), ['charge']);
         assert.deepEqual(await payment.kinds('another'), []);
       });
     }
 
     for (const paymentMethod of ['pm_declined', 'pm_unheard_of']) {
-      it(`with ${paymentMethod} is declined, remembered, and no line`, async () => {
+      it(`with ${paymentMethod} stores a decline without a ledger entry`, async () => {
         const order = anOrder();
 
-        const answers = [
+        const responses = [
           await order.charge({ paymentMethod }),
           await order.charge({ paymentMethod }),
         ];
 
-        for (const answer of answers) {
-          assert.deepEqual([answer.status, slugOf(answer)], [402, 'payment-declined']);
+        for (const response of responses) {
+          assert.deepEqual([response.status, slugOf(response)], [402, 'payment-declined']);
         }
-        assert.deepEqual(await payment.lines(order.orderId), []);
+        assert.deepEqual(await payment.entries(order.orderId), []);
         assert.deepEqual(await effects(order), [false, false]);
       });
     }
 
-    it('can not follow a refusal under the same key', async () => {
+    it('cannot follow a decline under the same key', async () => {
       const order = anOrder();
       await order.charge({ paymentMethod: 'pm_declined' });
 
-      const answer = await order.charge({ paymentMethod: 'pm_ok' });
+      const response = await order.charge({ paymentMethod: 'pm_ok' });
 
-      assert.deepEqual([answer.status, slugOf(answer)], [409, 'idempotency-key-reused']);
-      assert.deepEqual(await payment.lines(order.orderId), []);
+      assert.deepEqual([response.status, slugOf(response)], [409, 'idempotency-key-reused']);
+      assert.deepEqual(await payment.entries(order.orderId), []);
     });
   });
 
   describe('a refund', () => {
-    it('gives the charge back once, whatever undo keys it comes with', async () => {
+    it('refunds the charge once, even under different compensation keys', async () => {
       const order = anOrder();
       await order.charge();
 
-      const answers = [
+      const responses = [
         await order.refund('u1' + order.orderId),
         await order.refund('u1' + order.orderId),
         await order.refund('u2' + order.orderId),
       ];
 
-      assert.deepEqual(answers.map(outcomeOf), [
+      assert.deepEqual(responses.map(outcomeOf), [
         [200, 'refunded'],
         [200, 'already-refunded'],
         [200, 'already-refunded'],
       ]);
-      const lines = await payment.lines(order.orderId);
+      const entries = await payment.entries(order.orderId);
       assert.deepEqual(
-        lines.map(({ kind, key }) => [kind, key]),
+        entries.map(({ kind, key }) => [kind, key]),
         [
           ['charge', order.key],
           ['refund', 'u1' + order.orderId],
@@ -185,31 +185,31 @@ describe('payment service', () => {
       assert.deepEqual(await effects(order), [true, true, false, false]);
     });
 
-    it('bars its charge from then on, which never answers its old 201', async () => {
+    it('blocks its charge, whose repeat no longer returns 201', async () => {
       const order = anOrder();
       await order.charge();
       await order.refund();
 
-      const answer = await order.charge();
+      const response = await order.charge();
 
-      assert.deepEqual([answer.status, slugOf(answer)], [409, 'charge-voided']);
+      assert.deepEqual([response.status, slugOf(response)], [409, 'charge-voided']);
       assert.deepEqual(await payment.kinds(order.orderId), ['charge', 'refund']);
     });
 
-    it('that comes before its charge voids the key, each time it is asked', async () => {
+    it('that comes before its charge voids the key, and returns voided for each repeat', async () => {
       const order = anOrder();
 
-      const undos = [
+      const compensations = [
         await order.refund('v1' + order.orderId),
         await order.refund('v2' + order.orderId),
       ];
       const late = await order.charge();
-      const undoAgain = await order.refund('v1' + order.orderId);
+      const repeated = await order.refund('v1' + order.orderId);
 
-      assert.deepEqual([...undos, undoAgain].map(outcomeOf), Array(3).fill([200, 'voided']));
+      assert.deepEqual([...compensations, repeated].map(outcomeOf), Array(3).fill([200, 'voided']));
       assert.deepEqual([late.status, slugOf(late)], [409, 'charge-voided']);
-      const [line, ...rest] = await payment.lines(order.orderId);
-      const { createdAt, ...voided } = line as unknown as Record<string, unknown>;
+      const [entry, ...rest] = await payment.entries(order.orderId);
+      const { createdAt, ...voided } = entry as unknown as Record<string, unknown>;
       assert.equal(typeof createdAt, 'string');
       assert.deepEqual(rest, []);
       assert.deepEqual(voided, {
@@ -222,19 +222,19 @@ describe('payment service', () => {
       assert.deepEqual(await effects(order), [true, false, false, false]);
     });
 
-    it('of a declined charge is voided, writes nothing and leaves the refusal', async () => {
+    it('of a declined charge returns voided, writes no entry and keeps the decline', async () => {
       const order = anOrder();
       await order.charge({ paymentMethod: 'pm_declined' });
 
-      const undo = await order.refund();
+      const compensation = await order.refund();
       const late = await order.charge({ paymentMethod: 'pm_declined' });
 
-      assert.deepEqual(outcomeOf(undo), [200, 'voided']);
+      assert.deepEqual(outcomeOf(compensation), [200, 'voided']);
       assert.deepEqual([late.status, slugOf(late)], [402, 'payment-declined']);
-      assert.deepEqual(await payment.lines(order.orderId), []);
+      assert.deepEqual(await payment.entries(order.orderId), []);
     });
 
-    it('with the order id of another order is refused and leaves nothing, not even its key', async () => {
+    it('with another order’s id is rejected and does not use up its key', async () => {
       const order = anOrder();
       await order.charge();
 
@@ -245,48 +245,50 @@ describe('payment service', () => {
       assert.deepEqual(outcomeOf(right), [200, 'refunded']);
     });
 
-    it('is refused under an undo key that was used for another charge', async () => {
+    it('is rejected under a key that compensated another charge', async () => {
       const [one, two] = [anOrder(), anOrder()];
       await Promise.all([one.charge(), two.charge()]);
       await one.refund('shared' + one.orderId);
 
-      const answer = await two.refund('shared' + one.orderId);
+      const response = await two.refund('shared' + one.orderId);
 
-      assert.deepEqual([answer.status, slugOf(answer)], [409, 'idempotency-key-reused']);
+      assert.deepEqual([response.status, slugOf(response)], [409, 'idempotency-key-reused']);
       assert.deepEqual(await payment.kinds(two.orderId), ['charge']);
     });
 
-    it('is refused under a key that was used to charge, and a charge under an undo key', async () => {
+    it('is rejected under a charge’s key, as is a charge under a refund’s key', async () => {
       const [one, two] = [anOrder(), anOrder()];
       await one.charge();
       await two.refund();
 
       const refundUnderChargeKey = await one.refund(one.key);
-      const chargeUnderUndoKey = await payment.post(
+      const chargeUnderRefundKey = await payment.post(
         '/charges',
         `${two.orderId}:comp:pay`,
         two.body,
       );
 
-      for (const answer of [refundUnderChargeKey, chargeUnderUndoKey]) {
-        assert.deepEqual([answer.status, slugOf(answer)], [409, 'idempotency-key-reused']);
+      for (const response of [refundUnderChargeKey, chargeUnderRefundKey]) {
+        assert.deepEqual([response.status, slugOf(response)], [409, 'idempotency-key-reused']);
       }
       assert.deepEqual(await payment.kinds(one.orderId), ['charge']);
       assert.deepEqual(await payment.kinds(two.orderId), ['void']);
     });
   });
 
-  it('ends every race of charges and refunds at nothing or the whole amount, refunded once', async () => {
+  it('ends every race of charges and refunds either voided, or charged and refunded once', async () => {
     const orders = Array.from({ length: 200 }, anOrder);
 
     const races = await Promise.all(
       orders.map(async (order, index) => {
         const charges = [() => order.charge(), () => order.charge()];
-        const undos = [0, 1, 2].map((n) => () => order.refund(`${n}${order.orderId}`));
-        // A tenth begins with a charge and a tenth with an undo: on some machines one side wins all other races.
-        const lead = [charges[0], undos[0]][index % 10];
+        const compensations = [0, 1, 2].map((n) => () => order.refund(`${n}${order.orderId}`));
+        // A tenth starts with a charge and a tenth with a refund, because on some machines one side wins every race.
+        const lead = [charges[0], compensations[0]][index % 10];
         const led = lead === undefined ? [] : [await lead()];
-        const others = shuffle([...charges, ...undos], index + 1).filter((call) => call !== lead);
+        const others = shuffle([...charges, ...compensations], index + 1).filter(
+          (call) => call !== lead,
+        );
         return [...led, ...(await Promise.all(others.map((call) => call())))];
       }),
     );
@@ -305,7 +307,7 @@ describe('payment service', () => {
       assert.deepEqual(kinds, ['charge', 'refund']);
       assert.deepEqual(outcomes, ['already-refunded', 'already-refunded', 'refunded']);
     }
-    // Both endings must have been met, or the race was none.
+    // Both endings must occur, or the test has not covered the race.
     assert.ok(refunded > 0 && refunded < orders.length, `${refunded} of ${orders.length} refunded`);
     const { rows } = await payment.pool.query<{ refunds: number; net: number }>(
       `select count(r.*)::integer as refunds, sum(c.amount_minor - coalesce(r.amount_minor, 0))::integer as net
@@ -315,7 +317,7 @@ describe('payment service', () => {
     assert.deepEqual(rows[0], { refunds: refunded, net: 0 });
   });
 
-  it('shows what became of a key, and 404 for one it never saw', async () => {
+  it('returns a charge’s state by its key, and 404 for an unknown key', async () => {
     const [charged, refunded, declined, voided] = [anOrder(), anOrder(), anOrder(), anOrder()];
     await Promise.all([charged.charge(), refunded.charge()]);
     await declined.charge({ paymentMethod: 'pm_declined' });
@@ -339,22 +341,22 @@ describe('payment service', () => {
     const key = order.orderId.padEnd(255, '/%');
     await payment.post('/charges', key, order.body);
 
-    const answer = await payment.send('GET', `/charges/${encodeURIComponent(key)}`);
+    const response = await payment.send('GET', `/charges/${encodeURIComponent(key)}`);
 
-    assert.deepEqual([answer.status, answer.body['chargeKey']], [200, key]);
+    assert.deepEqual([response.status, response.body['chargeKey']], [200, key]);
   });
 
-  it('lists all orders, oldest line first, where none is named', async () => {
+  it('lists the entries of all orders, oldest first, if no order is named', async () => {
     const [one, two] = [anOrder(), anOrder()];
     await one.charge();
     await two.charge();
     await one.refund();
 
-    const answer = await payment.send('GET', '/ledger');
+    const response = await payment.send('GET', '/ledger');
 
-    const lines = (answer.body as unknown as { orderId: string; kind: string }[]).slice(-3);
+    const entries = (response.body as unknown as { orderId: string; kind: string }[]).slice(-3);
     assert.deepEqual(
-      lines.map(({ orderId, kind }) => [orderId, kind]),
+      entries.map(({ orderId, kind }) => [orderId, kind]),
       [
         [one.orderId, 'charge'],
         [two.orderId, 'charge'],
@@ -363,24 +365,24 @@ describe('payment service', () => {
     );
   });
 
-  describe('refuses, and puts nothing on record,', () => {
+  describe('rejects, and records nothing for,', () => {
     const { body } = anOrder();
     for (const [what, change] of Object.entries({
       'an amount of 0': { amount: 0 },
       'a negative amount': { amount: -1 },
       'an amount above the limit': { amount: 2 ** 53 },
       'an amount in a string': { amount: '1000' },
-      'a currency in small letters': { currency: 'jpy' },
+      'a lowercase currency': { currency: 'jpy' },
       'an empty order id': { orderId: '' },
       'an order id of 65 characters': { orderId: 'x'.repeat(65) },
-      'an unknown member': { paid: true },
+      'an unknown field': { paid: true },
     })) {
       it(what, async () => {
         const key = randomUUID();
 
-        const answer = await payment.post('/charges', key, { ...body, ...change });
+        const response = await payment.post('/charges', key, { ...body, ...change });
 
-        assert.deepEqual([answer.status, slugOf(answer)], [400, 'validation-failed']);
+        assert.deepEqual([response.status, slugOf(response)], [400, 'validation-failed']);
         assert.equal((await payment.send('GET', `/charges/${key}`)).status, 404);
       });
     }
@@ -396,7 +398,7 @@ describe('payment service', () => {
         assert.deepEqual([missing.status, slugOf(missing)], [400, 'idempotency-key-missing']);
         assert.deepEqual([invalid.status, slugOf(invalid)], [400, 'idempotency-key-invalid']);
         assert.deepEqual(await payment.calls(orderId), []);
-        assert.deepEqual(await payment.lines(orderId), []);
+        assert.deepEqual(await payment.entries(orderId), []);
       });
     }
 
@@ -409,7 +411,7 @@ describe('payment service', () => {
   });
 });
 
-/** A shuffle that a failed run can repeat: the seed is the order's index. */
+/** A seeded shuffle, so that a failed run can be repeated. */
 function shuffle<T>(list: readonly T[], seed: number): T[] {
   const shuffled = [...list];
   let state = seed;

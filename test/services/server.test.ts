@@ -12,7 +12,7 @@ import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { until } from '../support/until.js';
 
-/** The payment server as a process of its own; the inventory's differs in names only. */
+/** Starts a built service as a child process. */
 function start(name: 'payment' | 'inventory', env: Record<string, string>) {
   const child = spawn(process.execPath, [`dist/services/${name}/server.js`], {
     env: { PATH: process.env['PATH'] ?? '', ...env },
@@ -59,7 +59,7 @@ describe('service processes', () => {
     await Promise.all(databases.map(({ drop }) => drop()));
   });
 
-  it('serve, and at SIGTERM answer what they have and drop what they hold, also at a second one', async () => {
+  it('finish calls in flight and drop held calls on SIGTERM, even if it is sent twice', async () => {
     const { url, port, child, database, output } = await startOn('payment', { FAULTS: 'on' });
     await until(isReady(url));
     const faults = [
@@ -85,7 +85,7 @@ describe('service processes', () => {
     assert.match(output(), /"operation":"charge","orderId":"late","effect":true,"status":201/);
   });
 
-  it('start without faults unless told to, and with a token where one is set', async () => {
+  it('have faults off by default, and require a token if one is set', async () => {
     const { url, child } = await startOn('inventory', { INVENTORY_TOKEN: 'secret' });
     await until(isReady(url));
     const headers = { authorization: 'Bearer secret' };
@@ -142,12 +142,12 @@ describe('service processes', () => {
     api.close();
   });
 
-  it('warn where others can reach them and no token is set', async () => {
+  it('warn if other hosts can reach them and no token is set', async () => {
     const shared = { HOST: '0.0.0.0' };
     const open = await startOn('payment', shared);
     const closed = await startOn('inventory', { ...shared, INVENTORY_TOKEN: 'secret' });
 
-    // Said after the warning, if there is one.
+    // This is logged after the warning, if there is one.
     await until(() => [open, closed].every(({ output }) => output().includes('listening')));
 
     assert.match(open.output(), /"level":40,.*set PAYMENT_TOKEN/);
@@ -172,7 +172,7 @@ describe('service processes', () => {
   });
 });
 
-/** Charges over a connection that the client would like to keep. */
+/** Charges over a keep-alive connection. */
 function charge(port: number, orderId: string): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     const call = request(

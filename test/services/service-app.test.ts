@@ -26,7 +26,7 @@ for (const [name, build] of [
       'another scheme': 'Basic secret',
       'an empty one': 'Bearer ',
     })) {
-      it(`refuses ${what} on every address, known or not`, async () => {
+      it(`rejects ${what} on every path, known or not`, async () => {
         const headers = authorization === undefined ? {} : { authorization };
 
         for (const [method, url] of [
@@ -38,14 +38,14 @@ for (const [name, build] of [
           ['PUT', '/faults'],
           ['GET', '/no-such-thing'],
         ] as const) {
-          const answer = await service.send(
+          const response = await service.send(
             method,
             url,
             method === 'GET' ? undefined : {},
             headers,
           );
-          assert.deepEqual([answer.status, slugOf(answer)], [401, 'unauthorized'], url);
-          assert.equal(answer.headers['www-authenticate'], 'Bearer');
+          assert.deepEqual([response.status, slugOf(response)], [401, 'unauthorized'], url);
+          assert.equal(response.headers['www-authenticate'], 'Bearer');
         }
         const { body } = await service.send('GET', '/calls', undefined, {
           authorization: 'Bearer secret',
@@ -54,14 +54,14 @@ for (const [name, build] of [
       });
     }
 
-    it('lets the token in, and without one probes and who reads what a refusal means', async () => {
+    it('accepts the token, and needs none for probes and problem pages', async () => {
       const ledger = await service.send('GET', '/ledger', undefined, {
         authorization: 'bearer secret',
       });
       const page = await fetch(`http://127.0.0.1:${service.port}/ledger`, {
         headers: { origin: 'http://elsewhere.example' },
       });
-      assert.equal(page.status, 403, 'no page in a browser calls a service');
+      assert.equal(page.status, 403, 'a browser must not be able to call a service');
       assert.match(await page.text(), /without an Origin/);
       const open = [
         await service.send('GET', '/healthz'),
@@ -85,7 +85,7 @@ for (const [name, build] of [
       return { pool, app: build({ logger, pool, token, faults }) };
     };
 
-    it('is called by a name that anybody may have only without faults, or with a token', async () => {
+    it('accepts a public host name only without faults or with a token', async () => {
       const statuses: number[] = [];
       for (const [faults, token] of [[true], [false], [true, 'secret']] as const) {
         const { app, pool } = await withoutDatabase(faults, token);
@@ -98,7 +98,7 @@ for (const [name, build] of [
       assert.deepEqual(statuses, [403, 200, 200]);
     });
 
-    it('is alive, not ready, and answers 503 that says when to come back', async () => {
+    it('is alive but not ready, and returns 503 with Retry-After', async () => {
       const { app, pool } = await withoutDatabase();
       const headers = { 'idempotency-key': 'k' };
       const calls =
@@ -120,28 +120,28 @@ for (const [name, build] of [
 
       const alive = await app.inject('/healthz');
       const ready = await app.inject('/readyz');
-      const answers = await Promise.all(
+      const responses = await Promise.all(
         calls.map((call) => app.inject({ method: 'POST', headers, ...call })),
       );
 
       assert.equal(alive.statusCode, 200);
-      for (const answer of [ready, ...answers]) {
-        assert.equal(answer.statusCode, 503);
-        assert.equal(answer.json<{ type: string }>().type, '/problems/store-unavailable');
-        assert.equal(answer.headers['retry-after'], '1');
+      for (const response of [ready, ...responses]) {
+        assert.equal(response.statusCode, 503);
+        assert.equal(response.json<{ type: string }>().type, '/problems/store-unavailable');
+        assert.equal(response.headers['retry-after'], '1');
       }
       await app.close();
       await pool.end();
     });
   });
 
-  describe(`${name} service whose database takes no writes`, () => {
-    it('is not ready, and works again with the first call after that', async () => {
+  describe(`${name} service whose database is read-only`, () => {
+    it('is not ready, and recovers with the first call once it is writable', async () => {
       const database = await createDatabase(name);
       const pool = openPool(database.url, { max: 1 });
       const logger = pino({ level: 'silent' });
       const app = build({ logger, pool, token: undefined, faults: false });
-      const undo = () =>
+      const compensate = () =>
         app.inject({
           method: 'POST',
           headers: { 'idempotency-key': 'u' },
@@ -151,12 +151,12 @@ for (const [name, build] of [
         });
       await database.makeReadOnly(true);
 
-      const answers = [await app.inject('/readyz'), await undo()];
+      const responses = [await app.inject('/readyz'), await compensate()];
       await database.makeReadOnly(false);
-      answers.push(await undo(), await app.inject('/readyz'));
+      responses.push(await compensate(), await app.inject('/readyz'));
 
       assert.deepEqual(
-        answers.map(({ statusCode }) => statusCode),
+        responses.map(({ statusCode }) => statusCode),
         [503, 503, 200, 200],
       );
       await app.close();
@@ -166,9 +166,9 @@ for (const [name, build] of [
   });
 
   describe(`${name} service whose connections are cut`, () => {
-    it('answers 503 or the result, never a wrong one, and goes on', async () => {
+    it('returns 503 or the correct result, and recovers', async () => {
       const service = await startService(name, build);
-      const [forward, undo, changes] =
+      const [forward, compensate, bodyOf] =
         name === 'payment'
           ? [
               '/charges',
@@ -185,7 +185,7 @@ for (const [name, build] of [
               '/releases',
               (orderId: string) => ({ orderId, items: [{ sku: 'S', quantity: 1 }] }),
             ];
-      const undoKeyName = name === 'payment' ? 'chargeKey' : 'reservationKey';
+      const stepKeyField = name === 'payment' ? 'chargeKey' : 'reservationKey';
       if (name === 'inventory') await service.send('PUT', '/stock/S', { onHand: 1_000 });
       let cuts = 0;
       const end = new AbortController();
@@ -198,13 +198,13 @@ for (const [name, build] of [
             )
             .catch(() => ({ rowCount: 0 }));
           cuts += rowCount ?? 0;
-          // Less and less often: on a slow machine nothing would get through between two cuts.
+          // The pause grows, or no call would finish between two cuts on a slow machine.
           await new Promise((resolve) => setTimeout(resolve, 10 + cuts));
         }
       })();
 
       const statuses = new Set<number>();
-      const insist = async (url: string, key: string, body: object): Promise<void> => {
+      const postUntilDefinite = async (url: string, key: string, body: object): Promise<void> => {
         await until(async () => {
           const { status } = await service.post(url, key, body);
           statuses.add(status);
@@ -214,16 +214,19 @@ for (const [name, build] of [
       await Promise.all(
         Array.from({ length: 40 }, async (_, i) => {
           const orderId = `o${i}`;
-          await insist(forward, `${orderId}:f`, changes(orderId));
-          await insist(undo, `${orderId}:u`, { orderId, [undoKeyName]: `${orderId}:f` });
+          await postUntilDefinite(forward, `${orderId}:f`, bodyOf(orderId));
+          await postUntilDefinite(compensate, `${orderId}:u`, {
+            orderId,
+            [stepKeyField]: `${orderId}:f`,
+          });
         }),
       ).finally(() => end.abort());
       await cutting;
 
-      // Over a connection of its own: of the pool's, one may be cut and not know it yet.
+      // Use a new pool: the service's may still hold a connection that was cut.
       const own = openPool(service.databaseUrl, { max: 1 });
-      const { rows } = await own.query<{ undone: number }>(
-        `select count(*)::integer as undone from ${name === 'payment' ? 'refunds' : 'releases'}`,
+      const { rows } = await own.query<{ compensated: number }>(
+        `select count(*)::integer as compensated from ${name === 'payment' ? 'refunds' : 'releases'}`,
       );
       await own.end();
       assert.ok(cuts > 0);
@@ -231,7 +234,7 @@ for (const [name, build] of [
         [...statuses].every((status) => [200, 201, 503].includes(status)),
         [...statuses].join(),
       );
-      assert.deepEqual(rows, [{ undone: 40 }]);
+      assert.deepEqual(rows, [{ compensated: 40 }]);
       if (name === 'inventory') {
         assert.equal((await service.send('GET', '/stock/S')).body['reserved'], 0);
       }

@@ -5,14 +5,14 @@ import type { ServiceDeps } from '../../src/services/service-app.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 
-/** An answer; `body` is what its JSON says, or undefined where it had none. */
-export interface Answer {
+/** `body` is the parsed JSON, or an empty object if there was none. */
+export interface ServiceResponse {
   readonly status: number;
   readonly body: Record<string, unknown>;
   readonly headers: Record<string, unknown>;
 }
 
-export interface Line {
+export interface LedgerEntry {
   readonly kind: string;
   readonly key: string;
   readonly orderId: string;
@@ -31,7 +31,7 @@ export interface CallRecord {
 
 export type ServiceUnderTest = Awaited<ReturnType<typeof startService>>;
 
-/** One service on a database of its own, listening on a free port, with the calls a test makes to it. */
+/** Starts a service with its own database on a free port, and returns helpers to call it. */
 export async function startService(
   name: 'payment' | 'inventory',
   build: (deps: ServiceDeps) => HttpApp,
@@ -53,7 +53,7 @@ export async function startService(
     url: string,
     body?: unknown,
     headers: Record<string, string> = {},
-  ): Promise<Answer> => {
+  ): Promise<ServiceResponse> => {
     const payload = body === undefined ? {} : { payload: body as object };
     const response = await app.inject({ method, url, headers, ...payload });
     const parsed = response.body === '' ? {} : response.json<Record<string, unknown>>();
@@ -70,7 +70,7 @@ export async function startService(
     send,
     post: (url: string, key: string, body: unknown) =>
       send('POST', url, body, { 'idempotency-key': key }),
-    /** Over a real connection, where it matters that one can be cut. */
+    /** Posts over a real connection, for tests that cut it. */
     postOnWire: (url: string, key: string, body: unknown, signal?: AbortSignal) =>
       fetch(`http://127.0.0.1:${port}${url}`, {
         method: 'POST',
@@ -79,9 +79,9 @@ export async function startService(
         ...(signal === undefined ? {} : { signal }),
       }),
     setFaults: (...faults: readonly object[]) => send('PUT', '/faults', faults),
-    lines: (orderId: string) => list<Line>(`/ledger?orderId=${orderId}`),
+    entries: (orderId: string) => list<LedgerEntry>(`/ledger?orderId=${orderId}`),
     kinds: async (orderId: string) =>
-      (await list<Line>(`/ledger?orderId=${orderId}`)).map(({ kind }) => kind),
+      (await list<LedgerEntry>(`/ledger?orderId=${orderId}`)).map(({ kind }) => kind),
     calls: (orderId: string) => list<CallRecord>(`/calls?orderId=${orderId}`),
     stop: async () => {
       await app.close();
@@ -90,5 +90,5 @@ export async function startService(
   };
 }
 
-export const slugOf = ({ body }: Answer): string =>
+export const slugOf = ({ body }: ServiceResponse): string =>
   typeof body['type'] === 'string' ? body['type'].replace('/problems/', '') : '';

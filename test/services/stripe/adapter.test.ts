@@ -125,7 +125,7 @@ describe('the payment service in Stripe mode', () => {
       assert.notEqual(third, first);
     });
 
-    it('goes on when its caller hangs up', async () => {
+    it('continues when its caller disconnects', async () => {
       const url = await service.app.listen({ host: '127.0.0.1', port: 0 });
       const [create, caller] = [stripe.hold('create'), new AbortController()];
       const call = fetch(`${url}/charges`, {

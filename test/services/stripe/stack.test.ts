@@ -91,7 +91,7 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
     assert.deepEqual([order.status, stripe.moneyOf(idOf(order))], [422, NOTHING]);
   });
 
-  it('goes on after 3-D Secure when the webhook comes', async () => {
+  it('resumes after 3-D Secure when the webhook comes', async () => {
     const order = await pay('pm_card_authenticationRequired', {
       returnUrl: 'https://shop.example/done',
     });
@@ -105,7 +105,7 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
     );
   });
 
-  it('goes on without a webhook when the shop reads the order, and stores no client secret', async () => {
+  it('resumes without a webhook when the shop reads the order, and stores no client secret', async () => {
     sendWebhooks(0);
     const order = await pay('pm_card_authenticationRequired');
     const { id, client_secret: clientSecret } = stripe.intentOf(idOf(order));
