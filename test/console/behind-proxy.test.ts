@@ -22,8 +22,8 @@ for (const setting of ['PUBLIC_URL', 'X-Forwarded-Prefix'] as const) {
         if (!url.startsWith(PREFIX)) return void response.writeHead(404).end();
         const added = setting === 'PUBLIC_URL' ? {} : { 'x-forwarded-prefix': PREFIX };
         const options = { method, headers: { ...request.headers, ...added } };
-        const upstream = forward(api + url.slice(PREFIX.length), options, (answer) => {
-          answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers));
+        const upstream = forward(api + url.slice(PREFIX.length), options, (reply) => {
+          reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers));
         });
         request.pipe(upstream.on('error', () => response.destroy()));
       });

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { chromium } from 'playwright-core';
 import type { Browser } from 'playwright-core';
 
-/** The headless shell first: it draws the same pages for half the work. */
+/** The headless shell comes first: it renders the same pages with half the work. */
 const NAMES = [
   'chromium-headless-shell',
   'chromium',
@@ -21,13 +21,13 @@ const UNPACK = `
   import chromium from '@sparticuz/chromium';
   process.stdout.write(await chromium.executablePath());`;
 
-/** Starts a Chromium: the one of this machine, otherwise the headless shell of an npm package, for Linux on x64. */
+/** Starts the installed Chromium. Without one, it uses an npm package's headless shell, which needs Linux on x64. */
 export async function startBrowser(): Promise<Browser> {
   const found = findChromium();
   if (found === undefined) return startPackaged();
   return chromium.launch({
     executablePath: found,
-    // Chromium's sandbox refuses root, whom CI often is.
+    // Chromium's sandbox does not run as root, and CI often does.
     chromiumSandbox: process.getuid?.() !== 0,
     args: ['--disable-dev-shm-usage'],
   });
@@ -42,7 +42,7 @@ function findChromium(): string | undefined {
   );
 }
 
-/** @throws Error that says how to get a browser, where the packaged one is not made for this machine. */
+/** @throws Error with installation advice if the packaged browser does not support this platform. */
 async function startPackaged(): Promise<Browser> {
   if (process.platform !== 'linux' || process.arch !== 'x64') {
     throw new Error(
@@ -50,7 +50,7 @@ async function startPackaged(): Promise<Browser> {
         'CHROMIUM_PATH.',
     );
   }
-  // Unpacked anew each time, in some two seconds: a copy that a killed run left half-written would be taken for whole.
+  // Unpacking takes about two seconds. It is not cached, because a killed run could leave an incomplete copy.
   const folder = await mkdtemp(join(tmpdir(), 'order-saga-chromium-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
   const { stdout } = await promisify(execFile)(
@@ -58,17 +58,17 @@ async function startPackaged(): Promise<Browser> {
     ['--input-type=module', '--eval', UNPACK],
     {
       cwd: fileURLToPath(new URL('../..', import.meta.url)),
-      // As on its home ground it then brings the libraries that a bare machine lacks.
+      // On AWS Lambda, the package also unpacks the shared libraries that a bare machine lacks.
       env: { ...process.env, TMPDIR: folder, AWS_EXECUTION_ENV: 'AWS_Lambda_nodejs20.x' },
     },
   );
-  // Its own file of this name looks for the fonts in /tmp, wherever they were unpacked; without them no text is drawn.
+  // The package's fonts.conf always looks in /tmp. Without fonts, no text is drawn.
   const fonts = join(folder, 'fonts');
-  const whereFontsAre = `<fontconfig><dir>${fonts}</dir><cachedir>${fonts}/cache</cachedir></fontconfig>`;
-  await writeFile(join(fonts, 'fonts.conf'), whereFontsAre);
+  const fontConfig = `<fontconfig><dir>${fonts}</dir><cachedir>${fonts}/cache</cachedir></fontconfig>`;
+  await writeFile(join(fonts, 'fonts.conf'), fontConfig);
   return chromium.launch({
     executablePath: stdout,
-    // It comes without the helper that a sandbox needs; it sees our own pages only.
+    // The package lacks the sandbox helper. The browser loads only our own pages.
     chromiumSandbox: false,
     args: ['--disable-dev-shm-usage'],
     env: {

@@ -12,13 +12,13 @@ import { until } from '../support/until.js';
 import { startBrowser } from './browser.js';
 
 /** A folder for screenshots. None are taken if it is not set. */
-const PICTURES = process.env['DESK_PICTURES'];
+const SCREENSHOTS = process.env['CONSOLE_SCREENSHOTS'];
 
 const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 const REJECT_REFUNDS = [{ operation: 'refund', fault: 'error-before', status: 400 }];
 const MARKUP = '<img src="x" alt="markup"><b>bold</b>';
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 describe('support console', function () {
   this.timeout(120_000);
@@ -34,7 +34,7 @@ describe('support console', function () {
   });
   beforeEach(() => newPage());
   afterEach(async function () {
-    if (this.currentTest?.state === 'failed') await picture(`failed-${Date.now()}`);
+    if (this.currentTest?.state === 'failed') await takeScreenshot(`failed-${Date.now()}`);
     await page.context().close();
     await heal(stack);
     assert.deepEqual(errors.splice(0), []);
@@ -337,7 +337,7 @@ describe('support console', function () {
     assert.equal(await page.getByRole('navigation').count(), 0);
   });
 
-  it('says when it is out of date, and goes on after the API restarts', async () => {
+  it('says when it is out of date, and recovers after the API restarts', async () => {
     await open(await place());
     await moneyIs('Charged $45.00');
 
@@ -555,7 +555,7 @@ describe('support console', function () {
 
   async function newPage(options: BrowserContextOptions = {}): Promise<void> {
     page = await (await browser.newContext(options)).newPage();
-    page.setDefaultTimeout(PATIENCE_MS);
+    page.setDefaultTimeout(TIMEOUT_MS);
     page.on('pageerror', (error) => errors.push(String(error)));
     page.on('console', (message) => {
       const isExpected = /status of (40[129]|422|504)/.test(message.text());
@@ -661,13 +661,13 @@ describe('support console', function () {
        document.dispatchEvent(new Event('visibilitychange'));`,
     );
 
-  async function picture(name: string): Promise<void> {
-    if (PICTURES === undefined) return;
-    await page.screenshot({ path: join(PICTURES, `${name}.png`), fullPage: true });
+  async function takeScreenshot(name: string): Promise<void> {
+    if (SCREENSHOTS === undefined) return;
+    await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`), fullPage: true });
   }
 
   async function checkPage(name: string): Promise<void> {
-    await picture(name);
+    await takeScreenshot(name);
     const { violations } = await new AxeBuilder({ page }).analyze();
     assert.deepEqual(
       violations.map(({ id, nodes }) => `${name}, ${id}: ${nodes[0]?.html ?? ''}`),
