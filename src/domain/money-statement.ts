@@ -1,12 +1,13 @@
 import type { SagaStatus, StepRecord } from '../saga/common/index.js';
-import { formatMoney, isOnlyHeld } from './money.js';
+import { formatMoney } from './money.js';
+import type { Order } from './order.js';
 import type { RefundStatus } from './refund.js';
 
 type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown'>;
 
 interface Step extends Call, Pick<StepRecord, 'compensationState' | 'waitingSince'> {
   /** `refunded` or `voided`. Orders of earlier releases do not have it. */
-  readonly compensationOutcome?: string;
+  readonly compensationOutcome?: string | undefined;
 }
 
 /** The fields of an order document that say where its money is. */
@@ -35,7 +36,7 @@ const UNKNOWN = 'outcome unknown: check the provider';
  * @param refunds the order's refunds. If given, they replace `amountRefunded`, which may have been read at another time.
  */
 export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[] = []): string {
-  if (order.status === 'confirmed') return ofConfirmed(order, refunds);
+  if (order.status === 'confirmed') return confirmedStatement(order, refunds);
   const amount = formatMoney(order.amount, order.currency);
   const step = order.steps.find(({ name }) => name === 'payment');
   const payment = paymentOf(order.steps);
@@ -48,15 +49,16 @@ export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[
       // Without an outcome, the order does not say whether there was a charge to refund.
       return payment === 'authorized' ? 'Never charged' : 'No charge remains';
     case 'resolved':
-      if (payment !== 'charged') return `${toReturn(order.steps, amount)} resolved by an operator`;
+      if (payment !== 'charged')
+        return `${compensationText(order.steps, amount)} resolved by an operator`;
       return step.outcomeUnknown
         ? `${amount} resolved by an operator, ${UNKNOWN}`
         : `${amount} settled by an operator`;
     case 'stuck':
-      return `${toReturn(order.steps, amount)} needs an operator`;
+      return `${compensationText(order.steps, amount)} needs an operator`;
     case 'pending':
     case 'running':
-      return `${toReturn(order.steps, amount)} in progress`;
+      return `${compensationText(order.steps, amount)} in progress`;
     default:
   }
   if (payment === 'charged') return `Charged ${amount}`;
@@ -69,13 +71,35 @@ export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[
   return `Payment of ${amount} ${isWaiting ? 'pending' : 'in progress'}`;
 }
 
-/** What the refunds have returned. It counts as `amountRefunded` does. */
+/** The input of `moneyStatement`, from a saga's own records instead of an order document. */
+export const moneyOfSaga = (
+  { amountMinor: amount, currency }: Pick<Order, 'amountMinor' | 'currency'>,
+  status: SagaStatus,
+  steps: readonly StepRecord[],
+): OrderMoney => ({
+  status,
+  amount,
+  currency,
+  steps: steps.map((step) => ({ ...step, compensationOutcome: compensationOutcomeOf(step) })),
+});
+
+/** `refunded`, `released` or `voided`, also if the service reported a repeated call. */
+export const compensationOutcomeOf = ({ details }: StepRecord): string | undefined =>
+  (details?.['outcome'] as string | undefined)?.replace(/^already-/, '');
+
+/** The amount that the refunds have returned, by the same rule as `amountRefunded`. */
 export const paidAmount = (refunds: readonly RefundMoney[]): number =>
   totalOf(refunds.filter(isPaid));
 
-/** What the refunds have reserved and not yet returned. */
+/** The amount that the refunds have reserved and not yet returned. */
 export const pendingAmount = (refunds: readonly RefundMoney[]): number =>
   totalOf(refunds.filter((refund) => refund.status === 'pending' && !isPaid(refund)));
+
+/** Whether the payment is a hold that no capture can have turned into a charge. */
+export const isOnlyHeld = (steps: readonly Call[]): boolean =>
+  steps.some(
+    ({ name, state }) => name === 'capture' && (state === 'pending' || state === 'refused'),
+  );
 
 /** Whether the payment is only a hold, so that its compensation releases it and refunds nothing. */
 export function isHold(steps: readonly Step[]): boolean {
@@ -105,7 +129,7 @@ function isInDoubt(refund: RefundMoney): boolean {
   return isPaid(refund) && (call?.state === 'unknown' || call?.outcomeUnknown === true);
 }
 
-function ofConfirmed(order: OrderMoney, refunds: readonly RefundMoney[]): string {
+function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]): string {
   const money = (amount: number): string => formatMoney(amount, order.currency);
   const inDoubt = totalOf(refunds.filter(isInDoubt));
   const refunded = refunds.length > 0 ? paidAmount(refunds) - inDoubt : (order.amountRefunded ?? 0);
@@ -130,7 +154,7 @@ function paymentOf(steps: readonly Step[]): Payment {
   return capture === 'pending' || capture === 'refused' ? 'authorized' : 'open';
 }
 
-function toReturn(steps: readonly Step[], amount: string): string {
+function compensationText(steps: readonly Step[], amount: string): string {
   const payment = paymentOf(steps);
   if (isHold(steps)) {
     return `${payment === 'authorized' ? 'Authorized' : 'May have authorized'} ${amount}, release of the hold`;

@@ -1,16 +1,18 @@
+import type { FastifyBaseLogger } from 'fastify';
 import type { Config } from '../platform/config.js';
+import { callService } from '../platform/downstream/client.js';
+import type { Service } from '../platform/downstream/service.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { isLoopback } from '../platform/http/local-host.js';
 import { serve } from '../platform/http/serve.js';
 import { createPool } from '../platform/postgres/pool.js';
 import { runRole } from '../platform/run-process.js';
-import { createNotifier } from './notify.js';
 import type { ServiceDeps } from './service-app.js';
 
-/** 20 connections: a call takes one for a few milliseconds, so that is thousands of calls a second. */
+/** A call holds a connection for a few milliseconds, so this allows thousands of calls per second. */
 const POOL_SIZE = 20;
 
-/** What each service has variables of its own for. */
+/** The settings that each service reads from its own variables. */
 export interface ServiceSettings {
   readonly databaseUrl: string;
   readonly port: number;
@@ -18,7 +20,7 @@ export interface ServiceSettings {
   readonly token: string | undefined;
 }
 
-/** Runs one service until a signal comes; then finishes what it has, but drops the calls that are held. */
+/** Runs a service until SIGINT or SIGTERM. It then finishes the calls in flight, and drops those that a fault holds. */
 export function runService(
   name: string,
   buildApp: (deps: ServiceDeps) => HttpApp,
@@ -28,7 +30,9 @@ export function runService(
     const { databaseUrl, port, portVariable, token } = settingsOf(config);
     const { host, metricsToken, faults } = config;
     if (token === undefined && !isLoopback(host))
-      logger.warn(`anybody who reaches ${name} may call it: set ${name.toUpperCase()}_TOKEN`);
+      logger.warn(
+        `the ${name} service accepts calls from other hosts without a token: set ${name.toUpperCase()}_TOKEN`,
+      );
     const pool = createPool({
       connectionString: databaseUrl,
       max: config.databasePoolSize ?? POOL_SIZE,
@@ -41,4 +45,24 @@ export function runService(
     const app = buildApp({ logger, pool, token, metricsToken, faults, publicUrl, notify });
     await serve(app, { host, port, portVariable, close: () => pool.end() });
   });
+}
+
+/** The customer's browser waits for this call. */
+const NOTIFY_TIMEOUT_MS = 2_000;
+
+/** Wakes an order whose pending payment has settled. One attempt is enough, because the workflow also polls. */
+function createNotifier(
+  api: Service,
+  logger: FastifyBaseLogger,
+): (orderId: string) => Promise<void> {
+  return async (orderId) => {
+    const call = { method: 'POST', path: '/payment-notifications', body: { orderId } } as const;
+    try {
+      const { status } = await callService(api, call, AbortSignal.timeout(NOTIFY_TIMEOUT_MS));
+      if (status >= 300)
+        logger.warn({ orderId, status }, 'the API rejected a payment notification');
+    } catch (err) {
+      logger.warn({ orderId, err }, 'a payment notification did not reach the API');
+    }
+  };
 }
