@@ -3,6 +3,9 @@ import { parseConfig, required } from '../platform/config.js';
 import type { Config, Environment } from '../platform/config.js';
 import { isLoopback } from '../platform/http/local-host.js';
 import { isLiveKey, PAYMENT_CAPABILITIES } from '../platform/payment-config.js';
+import { SETTINGS } from '../platform/settings/index.js';
+import { PROXY_ADDRESSES } from '../platform/settings/services.js';
+import { ALL_SERVERS } from '../platform/settings/setting.js';
 import { switchOf } from '../platform/variables.js';
 import { mintToken } from '../platform/tokens.js';
 
@@ -32,37 +35,15 @@ const sharedDefaults = (set: Environment): Environment =>
         ...(set['INVENTORY_URL'] === undefined && { INVENTORY_TOKEN: mintToken() }),
       };
 
-/** Handed to the roles as they are set. Those that say where the servers are come from the launcher. */
-const PASSED_ON = [
-  'PAYMENT_TOKEN',
-  'INVENTORY_TOKEN',
-  'DATABASE_POOL_SIZE',
-  'PAYLOAD_ENCRYPTION_KEYS',
-  'IDEMPOTENCY_TTL_SECONDS',
-  'STEP_TIMEOUT_MS',
-  'STEP_DEADLINE_MS',
-  'STEP_EXECUTION',
-  'MAX_ACTIVITIES_PER_SECOND',
-  'WAIT_SECONDS',
-  'RECONCILE_INTERVAL_SECONDS',
-  'ATTENTION_AFTER_SECONDS',
-  'PURGE_INTERVAL_SECONDS',
-  'API_KEYS',
-  'OPERATOR_KEYS',
-  'RATE_LIMIT_PER_MINUTE',
-  'TRUST_PROXY',
-  'PUBLIC_URL',
-  'MAX_AMOUNT',
-  'OUTBOUND_PROXY',
-  ...['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => [name, name.toLowerCase()]),
-  'PAYMENT_PROVIDER',
-  'PAYMENT_CAPABILITIES',
-  'PAYMENT_CAPTURE',
-  'PAYMENT_ACTION_TIMEOUT_SECONDS',
-  'ORDER_DEFAULTS',
-  'WEBHOOK_ALLOW_PRIVATE',
-  'FAULTS',
-  'METRICS_TOKEN',
+/**
+ * The variables that stack.json records as they are set. `temporalEnvironment` decides on Temporal's, and
+ * `joiningEnvironment` overrides those that say where the servers are.
+ */
+const PASSED_ON: readonly string[] = [
+  ...SETTINGS.filter(({ usedBy }) => ALL_SERVERS.some((server) => usedBy.includes(server)))
+    .filter(({ name, inStackFile }) => inStackFile !== false && !name.startsWith('TEMPORAL_'))
+    .map(({ name }) => name),
+  ...Object.values(PROXY_ADDRESSES).map(({ name }) => name.toLowerCase()),
 ];
 
 export interface StackSettings {

@@ -37,7 +37,7 @@ export function switchOf(value = ''): boolean | undefined {
 export interface Variables {
   /** Trimmed. An empty variable counts as unset, here and in all other readers. */
   readonly text: (name: string) => string | undefined;
-  readonly integer: (name: string, fallback: number, min: number, max: number) => number;
+  readonly integer: <F>(name: string, fallback: F, min: number, max: number) => number | F;
   /** An on/off switch, in any usual spelling. */
   readonly flag: (name: string) => boolean | undefined;
   /** Ignores case. @param allowed in lower case. */

@@ -2,18 +2,17 @@ import assert from 'node:assert/strict';
 import { joiningEnvironment, stackSettings } from '../../src/launcher/environment.js';
 
 describe('what the roles of npm start are told', () => {
+  const joiningWith = (env: Record<string, string>) =>
+    joiningEnvironment(stackSettings(env), {
+      databaseUrl: 'postgres://db/orders',
+      paymentDatabaseUrl: 'postgres://db/payment',
+      inventoryDatabaseUrl: 'postgres://db/inventory',
+      temporalAddress: '127.0.0.1:1',
+      temporalUiUrl: undefined,
+      temporalConfigFile: '/none',
+    });
   const tokensWith = (env: Record<string, string>) => {
-    const { PAYMENT_TOKEN: payment, INVENTORY_TOKEN: inventory } = joiningEnvironment(
-      stackSettings(env),
-      {
-        databaseUrl: 'postgres://db/orders',
-        paymentDatabaseUrl: 'postgres://db/payment',
-        inventoryDatabaseUrl: 'postgres://db/inventory',
-        temporalAddress: '127.0.0.1:1',
-        temporalUiUrl: undefined,
-        temporalConfigFile: '/none',
-      },
-    );
+    const { PAYMENT_TOKEN: payment, INVENTORY_TOKEN: inventory } = joiningWith(env);
     return { payment, inventory };
   };
   const HOST = '0.0.0.0';
@@ -83,5 +82,21 @@ describe('what the roles of npm start are told', () => {
     assert.equal(tokensWith({ HOST, PAYMENT_URL }).payment, undefined);
     assert.ok(tokensWith({ HOST, PAYMENT_URL }).inventory);
     assert.equal(tokensWith({ HOST, PAYMENT_URL, PAYMENT_TOKEN: 'own' }).payment, 'own');
+  });
+
+  it('records the settings of the stack for stack.json, but no secret that a command does not need', () => {
+    const shared = { STEP_TIMEOUT_MS: '5', API_KEYS: 'shop:token', no_proxy: 'localhost' };
+
+    const joining = joiningWith({
+      ...shared,
+      STRIPE_SECRET_KEY: 'sk_test_hidden',
+      STRIPE_WEBHOOK_SECRET: 'whsec_hidden',
+      OTEL_EXPORTER_OTLP_HEADERS: 'authorization=hidden',
+      ORDER_SAGA_TOKEN: 'hidden',
+      TEMPORAL_API_KEY: 'hidden',
+    });
+
+    assert.deepEqual(joining, { ...joining, ...shared });
+    assert.doesNotMatch(JSON.stringify(joining), /hidden/);
   });
 });

@@ -7,18 +7,6 @@ import { ALL_PROBLEMS } from '../../src/api/problems.js';
 import { namedTests } from '../support/named-tests.js';
 import packageJson from '../../package.json' with { type: 'json' };
 
-/** Read by `@temporalio/envconfig`, not by us. */
-const OF_ENVCONFIG = ['TEMPORAL_API_KEY', 'TEMPORAL_CONFIG_FILE', 'TEMPORAL_PROFILE'];
-
-/** Read by OpenTelemetry's SDK, not by us. */
-const OF_OPEN_TELEMETRY = [
-  'OTEL_EXPORTER_OTLP_HEADERS',
-  'OTEL_RESOURCE_ATTRIBUTES',
-  'OTEL_SERVICE_NAME',
-  'OTEL_TRACES_SAMPLER',
-  'OTEL_TRACES_SAMPLER_ARG',
-];
-
 /** Written apart, as this file is searched too. */
 const LEFT_UNDONE = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'X' + 'XX'].join('|')})\\b`);
 
@@ -29,24 +17,14 @@ const readme = read('README.md');
 
 describe('the house is tidy:', () => {
   it('nothing is marked as left undone', () => {
-    assert.deepEqual(linesWith(LEFT_UNDONE, within('src/', 'test/', 'bench/', 'hammer/')), []);
-  });
-
-  it('.env.example has the variables that are read, and no others', () => {
-    const known = namesIn(
-      ['config', 'payment-config', 'downstream/service', 'temporal/encryption-keys']
-        .map((name) => read(`src/platform/${name}.ts`))
-        .join(),
-      /'([A-Z][A-Z0-9_]*_[A-Z0-9_]+|HOST|PORT|FAULTS)'/g,
+    assert.deepEqual(
+      linesWith(LEFT_UNDONE, within('src/', 'scripts/', 'test/', 'bench/', 'hammer/')),
+      [],
     );
-    const shown = namesIn(read('.env.example'), /^(?:# )?([A-Z][A-Z0-9_]*)=/gm);
-
-    assert.ok(known.length > 20);
-    assert.deepEqual(shown, [...known, ...OF_ENVCONFIG, ...OF_OPEN_TELEMETRY].sort());
   });
 
   it('only the configuration and the launcher read the environment', () => {
-    const others = within('src/', 'bench/').filter(
+    const others = within('src/', 'scripts/', 'bench/').filter(
       (file) => file !== 'src/platform/config.ts' && !file.startsWith('src/launcher/'),
     );
 
@@ -67,7 +45,7 @@ describe('the house is tidy:', () => {
       finished.add(file);
     };
 
-    for (const file of within('src/')) visit(file, []);
+    for (const file of within('src/', 'scripts/')) visit(file, []);
 
     assert.ok(finished.size > 100);
   });
@@ -147,7 +125,7 @@ function listFiles(): readonly string[] {
     // Listed and deleted is possible in a work tree.
     return listed.split('\0').filter((file) => file !== '' && existsSync(join(root, file)));
   } catch {
-    return ['src', 'test', 'bench', 'hammer', 'docs', 'migrations']
+    return ['src', 'scripts', 'test', 'bench', 'hammer', 'docs', 'migrations']
       .flatMap((folder) =>
         readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
           .filter((entry) => entry.isFile())

@@ -28,7 +28,6 @@ export interface ServiceNames {
   readonly token: string;
 }
 
-/** Splits a configured URL into the part that may be printed and its secrets. */
 export function readService(
   variables: Variables,
   names: ServiceNames,
@@ -40,6 +39,16 @@ export function readService(
     if (variables.text(names.url) === undefined) variables.reject(`${names.url} must be set.`);
     return { url: '', token };
   }
+  return toService(variables, names, text, token);
+}
+
+/** Splits a valid URL into the part that may be printed and its secrets. */
+export function toService(
+  variables: Variables,
+  names: ServiceNames,
+  text: string,
+  token: string | undefined,
+): Service {
   const { origin, pathname, username, password, search, hash } = new URL(text);
   const hasLogin = username !== '' || password !== '';
   // In http://user:12/ab@host, "user" parses as the host and the rest of the password as the path.

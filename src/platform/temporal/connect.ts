@@ -4,11 +4,11 @@ import type { DataConverter } from '@temporalio/common';
 import { loadClientConnectConfig } from '@temporalio/envconfig';
 import type { ClientConnectConfig } from '@temporalio/envconfig';
 import { callsToEnd } from '../../saga/client/index.js';
-import { TEMPORAL_SWITCHES } from '../config.js';
 import type { Environment } from '../config.js';
+import { ORDERS } from '../settings/orders.js';
+import { TEMPORAL_SWITCHES } from '../settings/servers.js';
 import { currentTracing } from '../tracing/tracing.js';
 import { readVariables } from '../variables.js';
-import { readEncryptionKeys } from './encryption-keys.js';
 import { dataConverterOf } from './encryption.js';
 
 /** 100 ms, then doubling to one second: a Temporal that is back must be used again at once, not in two minutes. */
@@ -42,7 +42,7 @@ export function temporalConfig(env: Environment): TemporalConfig {
       }),
     ),
   );
-  const dataConverter = dataConverterOf(readVariables(env, readEncryptionKeys));
+  const dataConverter = dataConverterOf(readVariables(env, ORDERS.encryptionKeys.read));
   return { ...loadClientConnectConfig({ overrideEnvVars }), dataConverter };
 }
 

@@ -1,0 +1,5 @@
+/** `npx tsx scripts/env-example.ts` writes `.env.example` from the table of settings. */
+import { ENV_EXAMPLE, envExampleText } from './env-example-text.js';
+import { writeIfChanged } from './write-if-changed.js';
+
+await writeIfChanged(ENV_EXAMPLE, envExampleText());

@@ -1,0 +1,84 @@
+/** Builds the configuration from the table of settings, with the rules that involve more than one of them. */
+import { toService } from './downstream/service.js';
+import type { Service } from './downstream/service.js';
+import { readPaymentConfig } from './payment-config.js';
+import { CLIENTS, COMMAND_LINE, ORDERS } from './settings/orders.js';
+import {
+  DATABASES,
+  LAUNCHER,
+  LISTENING,
+  REVERSE_PROXY,
+  TEMPORAL,
+  TEMPORAL_SWITCHES,
+} from './settings/servers.js';
+import { DOWNSTREAM } from './settings/services.js';
+import { readSection } from './settings/setting.js';
+import { LOGS_AND_METRICS, TRACES } from './settings/telemetry.js';
+import type { Variables } from './variables.js';
+
+/** Temporal Cloud allows 500 actions per second by default. Retries in an outage must leave room for the rest. */
+const CLOUD_ACTIVITIES_PER_SECOND = 150;
+const CLOUD_ADDRESS = /\.(?:tmprl\.cloud|api\.temporal\.io)(?::\d+)?$/i;
+
+/** The return type is inferred, because `Config` derives from it. */
+export function readConfig(variables: Variables) {
+  const { deploymentName, buildId, ...values } = {
+    ...readSection(LISTENING, variables),
+    ...readSection(REVERSE_PROXY, variables),
+    ...readSection(LAUNCHER, variables),
+    ...readSection(DATABASES, variables),
+    ...readSection(TEMPORAL, variables),
+    ...readSection(DOWNSTREAM, variables),
+    ...readSection(CLIENTS, variables),
+    ...readSection(COMMAND_LINE, variables),
+    ...readSection(ORDERS, variables),
+    ...readSection(LOGS_AND_METRICS, variables),
+  };
+  const service = (name: 'payment' | 'inventory'): Service => {
+    const names = { url: DOWNSTREAM[`${name}Url`].name, token: DOWNSTREAM[`${name}Token`].name };
+    const url = values[`${name}Url`] ?? `http://127.0.0.1:${values[`${name}Port`]}`;
+    const { outboundProxy: proxy } = values;
+    return { ...toService(variables, names, url, values[`${name}Token`]), proxy };
+  };
+  const payment = service('payment');
+  const inventory = service('inventory');
+  const payments = readPaymentConfig(variables, {
+    [CLIENTS.apiKeys.name]: values.apiKeys,
+    [CLIENTS.operatorKeys.name]: values.operatorKeys,
+  });
+  const isVersioned = deploymentName !== undefined && buildId !== undefined;
+  if (!isVersioned && deploymentName !== buildId) {
+    variables.reject(
+      'TEMPORAL_DEPLOYMENT_NAME and TEMPORAL_WORKER_BUILD_ID go together: set both.',
+    );
+  }
+  // Checked here too, so that a wrong value stops every process and the launcher.
+  for (const name of TEMPORAL_SWITCHES) variables.flag(name);
+  const isCloud = CLOUD_ADDRESS.test(values.temporalAddress ?? '');
+  const activityLimit =
+    values.maxActivitiesPerSecond ?? (isCloud ? CLOUD_ACTIVITIES_PER_SECOND : 0);
+
+  return {
+    ...values,
+    payment,
+    inventory,
+    payments,
+    /** Safe to print. To call a service, pass `payment` or `inventory` to the downstream client. */
+    paymentUrl: payment.url,
+    inventoryUrl: inventory.url,
+    /** Undefined leaves the worker unversioned. */
+    workerVersion: isVersioned ? { deploymentName, buildId } : undefined,
+    orderDefaults: values.orderDefaults ?? payments.provider === 'demo',
+    /** Undefined is no limit. */
+    maxActivitiesPerSecond: activityLimit || undefined,
+    faults: values.faults && !payments.isLive,
+    /** Whether traces are sent. */
+    tracing: isTracingOn(variables),
+  };
+}
+
+/** The general endpoint is checked only if it is used: it may be meant for another program. */
+function isTracingOn(variables: Variables): boolean {
+  const collector = TRACES.tracesEndpoint.read(variables) ?? TRACES.endpoint.read(variables);
+  return TRACES.isDisabled.read(variables) !== true && collector !== undefined;
+}

@@ -1,0 +1,30 @@
+/**
+ * The table of settings. `Config`, `.env.example` and the variables in the launcher's stack.json derive from it.
+ *
+ * To add a setting, add a row to a section, run `npx tsx scripts/env-example.ts`, and pass the variable on in
+ * docker-compose.yml. A test fails if either file disagrees with the table.
+ */
+import { CLIENTS, COMMAND_LINE, ORDERS } from './orders.js';
+import { DATABASES, LAUNCHER, LISTENING, REVERSE_PROXY, TEMPORAL } from './servers.js';
+import { DOWNSTREAM, PAYMENTS } from './services.js';
+import type { Section, Setting } from './setting.js';
+import { LOGS_AND_METRICS, TRACES } from './telemetry.js';
+
+/** By their headings in `.env.example`. */
+export const SECTIONS: Readonly<Record<string, Section>> = {
+  Listening: LISTENING,
+  'Behind a reverse proxy (docs/deployment.md)': REVERSE_PROXY,
+  '`npm start` only': LAUNCHER,
+  'Your own Postgres; `npm start` then starts none': DATABASES,
+  'Your own Temporal; `npm start` then starts none': TEMPORAL,
+  'Downstream services (docs/downstream.md)': DOWNSTREAM,
+  'Payments (docs/downstream.md)': PAYMENTS,
+  Clients: CLIENTS,
+  'The `order-saga` command; without these it uses the stack that runs on DATA_DIR': COMMAND_LINE,
+  Orders: ORDERS,
+  'Logs, metrics and traces (docs/operations.md)': { ...LOGS_AND_METRICS, ...TRACES },
+};
+
+export const SETTINGS: readonly Setting[] = Object.values(SECTIONS).flatMap((section) =>
+  Object.values(section),
+);

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { ENV_EXAMPLE, envExampleText } from '../../scripts/env-example-text.js';
+import { parseConfig } from '../../src/platform/config.js';
+import { SETTINGS } from '../../src/platform/settings/index.js';
+
+describe('the table of settings', () => {
+  const names = SETTINGS.map(({ name }) => name);
+
+  it('is the source of .env.example', () => {
+    assert.equal(
+      readFileSync(ENV_EXAMPLE, 'utf8'),
+      envExampleText(),
+      '.env.example is stale. Run: npx tsx scripts/env-example.ts',
+    );
+  });
+
+  it('has each variable once', () => {
+    assert.deepEqual(names, [...new Set(names)]);
+  });
+
+  it('has every variable that the configuration reads, and no reader that it skips', () => {
+    const read = new Set<string>();
+    const env: Record<string, string> = { OUTBOUND_PROXY: 'on', HTTP_PROXY: 'proxy:3128' };
+    const get = (_env: unknown, name: string): string | undefined => {
+      // The proxy variables are also read in lower case.
+      read.add(name.toUpperCase());
+      return env[name];
+    };
+
+    parseConfig(new Proxy(env, { get }));
+
+    assert.deepEqual(
+      [...read].filter((name) => !names.includes(name)),
+      [],
+    );
+    assert.deepEqual(
+      SETTINGS.filter((row) => 'read' in row && !read.has(row.name)),
+      [],
+    );
+  });
+});
