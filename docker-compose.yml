@@ -32,13 +32,20 @@ x-role: &role
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
 
-x-service-env: &service-env
+x-telemetry-env: &telemetry-env
   LOG_LEVEL: ${LOG_LEVEL:-info}
   METRICS_TOKEN: ${METRICS_TOKEN:-}
-  # The collector's address. If it is empty, tracing is off.
+  # The collector's address. If both are empty, tracing is off.
   OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
+  OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: ${OTEL_EXPORTER_OTLP_TRACES_ENDPOINT:-}
+  OTEL_EXPORTER_OTLP_HEADERS: ${OTEL_EXPORTER_OTLP_HEADERS:-}
+  OTEL_RESOURCE_ATTRIBUTES: ${OTEL_RESOURCE_ATTRIBUTES:-}
   OTEL_TRACES_SAMPLER: ${OTEL_TRACES_SAMPLER:-}
   OTEL_TRACES_SAMPLER_ARG: ${OTEL_TRACES_SAMPLER_ARG:-}
+  OTEL_SDK_DISABLED: ${OTEL_SDK_DISABLED:-}
+
+x-service-env: &service-env
+  <<: *telemetry-env
   # `on` lets anybody who can reach the two services break them on purpose.
   FAULTS: ${FAULTS:-off}
   PAYMENT_TOKEN: ${PAYMENT_TOKEN:-}
@@ -52,15 +59,11 @@ x-proxy-env: &proxy-env
   NO_PROXY: payment,inventory,${NO_PROXY:-}
 
 x-order-env: &order-env
-  <<: *proxy-env
-  LOG_LEVEL: ${LOG_LEVEL:-info}
-  METRICS_TOKEN: ${METRICS_TOKEN:-}
-  OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
-  OTEL_TRACES_SAMPLER: ${OTEL_TRACES_SAMPLER:-}
-  OTEL_TRACES_SAMPLER_ARG: ${OTEL_TRACES_SAMPLER_ARG:-}
+  <<: [*telemetry-env, *proxy-env]
   DATABASE_URL: postgres://orders:${ORDERS_DB_PASSWORD:-orders-local-only}@postgres:5432/orders
   TEMPORAL_ADDRESS: temporal:7233
   TEMPORAL_NAMESPACE: ${TEMPORAL_NAMESPACE:-default}
+  TEMPORAL_UI_URL: ${TEMPORAL_UI_URL:-http://127.0.0.1:${TEMPORAL_UI_PORT:-8233}}
   TASK_QUEUE: ${TASK_QUEUE:-orders}
   PAYLOAD_ENCRYPTION_KEYS: ${PAYLOAD_ENCRYPTION_KEYS:-}
   DATABASE_POOL_SIZE: ${DATABASE_POOL_SIZE:-}
@@ -211,7 +214,6 @@ services:
       PUBLIC_URL: ${PUBLIC_URL:-}
       MAX_AMOUNT: ${MAX_AMOUNT:-}
       WAIT_SECONDS: ${WAIT_SECONDS:-10}
-      TEMPORAL_UI_URL: ${TEMPORAL_UI_URL:-http://127.0.0.1:${TEMPORAL_UI_PORT:-8233}}
       ORDER_DEFAULTS: ${ORDER_DEFAULTS:-}
       # The API never calls Stripe. It reads the key so that a live one stops a start with the demo tokens.
       STRIPE_SECRET_KEY: ${STRIPE_SECRET_KEY:-}

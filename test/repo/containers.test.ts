@@ -3,9 +3,12 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { parseConfig } from '../../src/platform/config.js';
+import { SETTINGS } from '../../src/platform/settings/index.js';
+import { ALL_SERVERS } from '../../src/platform/settings/setting.js';
 import { ROOT } from '../e2e/cluster/deploy-step.js';
 
 interface Service {
+  readonly image?: string;
   readonly build?: string;
   readonly pull_policy?: string;
   readonly environment?: Readonly<Record<string, string>>;
@@ -22,6 +25,10 @@ interface ComposeFile {
   };
 }
 
+/** Variables that configure Compose itself, and that no process reads. */
+const COMPOSE_ONLY =
+  /^(?:POSTGRES_PASSWORD|\w+_DB_PASSWORD|NETWORK_PREFIX|TEMPORAL_RETENTION|WORKER_STOP_GRACE)$/;
+
 describe('the Dockerfile and docker-compose.yml', () => {
   let text: string;
   let compose: ComposeFile;
@@ -37,6 +44,53 @@ describe('the Dockerfile and docker-compose.yml', () => {
     return Object.fromEntries(entries.map(([name, value]) => [name, String(value ?? '')]));
   };
   const configOf = (service: string, set?: Variables) => parseConfig(environmentOf(service, set));
+
+  it('pass each setting to the containers that use it, as the table of settings says', () => {
+    const set = Object.fromEntries(SETTINGS.map(({ name }) => [name, `value-of-${name}`]));
+
+    const disagreements = ALL_SERVERS.flatMap((service) => {
+      const env = environmentOf(service, set);
+      return SETTINGS.filter(({ usedBy }) => usedBy.includes(service)).flatMap(
+        ({ name, compose: mark }) => {
+          const expected = mark === 'fixed' || mark === 'omitted' ? mark : 'passed on';
+          const isPassedOn = env[name]?.endsWith(`value-of-${name}`);
+          const actual = isPassedOn === undefined ? 'omitted' : isPassedOn ? 'passed on' : 'fixed';
+          return actual === expected ? [] : [`${service}: ${name} is ${actual}, not ${expected}`];
+        },
+      );
+    });
+
+    assert.deepEqual(disagreements, []);
+  });
+
+  it('name no variable that is missing from the table of settings', () => {
+    const given = Object.values(compose.services)
+      .filter(({ image }) => image?.startsWith('order-saga:'))
+      .flatMap(({ environment = {} }) => Object.keys(environment));
+    const interpolated = (text.match(/(?<=\$\{)\w+/g) ?? []).filter(
+      (name) => !COMPOSE_ONLY.test(name),
+    );
+
+    assert.ok(given.length > 50 && interpolated.length > 50);
+    assert.deepEqual(
+      [...given, ...interpolated].filter((name) => !SETTINGS.some((row) => row.name === name)),
+      [],
+    );
+  });
+
+  it('have no default that disagrees with the table of settings', () => {
+    // The lookahead lets a nested variable match too.
+    const defaults = [...text.matchAll(/\$\{(\w+):?-(?=([^}]+))/g)];
+
+    const disagreements = defaults.flatMap(([, name, value = '']) =>
+      SETTINGS.filter(
+        (row) => row.name === name && row.compose !== 'own default' && row.default !== value,
+      ).map((row) => `${row.name} defaults to ${value}, not ${row.default ?? 'nothing'}`),
+    );
+
+    assert.ok(defaults.length > 20);
+    assert.deepEqual(disagreements, []);
+  });
 
   it('give the API and the worker the bundled service’s capabilities and token', () => {
     for (const service of ['api', 'worker']) {
