@@ -10,16 +10,14 @@ import type { LaunchOptions, ServedRole } from './launch-options.js';
 import { temporalDatabase } from './orphans.js';
 import { createDatabases, startPostgres } from './postgres.js';
 import type { PostgresServer } from './postgres.js';
-import { startRole, untilAnswering } from './server-process.js';
+import { READY_TIMEOUT_MS, waitForUrl } from './readiness.js';
+import { startRole } from './server-process.js';
 import { seedInventory, useNewestLevel } from './seed.js';
 import type { RoleName } from './stack-file.js';
 import type { OpenStack } from './stack.js';
 import { cacheFolder, findTemporalCli } from './temporal-cli.js';
 import { oldestServerFor } from './temporal-database-version.js';
 import { startTemporal } from './temporal.js';
-
-/** Two minutes until all is ready: five seconds on an idle machine, half a minute where two cores do everything. */
-const READY_TIMEOUT_MS = 120_000;
 
 /**
  * Above the roles' own hard exit, which logs what kept them: 15 s after the signal, for the worker after the running
@@ -196,7 +194,7 @@ async function bringUpTemporal(
             return onChild(begun);
           },
         });
-        if (child !== undefined) await untilAnswering(child, uiUrl, READY_TIMEOUT_MS, stopping);
+        if (child !== undefined) await waitForUrl(child, uiUrl, READY_TIMEOUT_MS, stopping);
       },
     },
     uiUrl,
@@ -229,7 +227,7 @@ async function bringUpRole(
   );
   const child = supervised.child();
   if (url !== undefined && child !== undefined) {
-    await untilAnswering(child, `${url}/readyz`, READY_TIMEOUT_MS, signal);
+    await waitForUrl(child, `${url}/readyz`, READY_TIMEOUT_MS, signal);
   }
 }
 

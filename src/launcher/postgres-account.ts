@@ -1,7 +1,4 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-
-const execute = promisify(execFile);
+import { execute } from './program.js';
 
 /** The account that Postgres runs as where ours is root, which it refuses to run as. */
 export interface Account {

@@ -1,28 +1,21 @@
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import pg from 'pg';
 import { startChild } from './child.js';
 import type { Child } from './child.js';
 import { removeStaleLock } from './postgres-lock.js';
 import { chownTo, passwordFile, placeCluster } from './postgres-place.js';
 import type { Place } from './postgres-place.js';
-
-const execute = promisify(execFile);
-
-/** 90 s until it accepts: 0.03 s after a clean stop, some seconds when it has a log to replay. */
-const START_TIMEOUT_MS = 90_000;
+import { execute } from './program.js';
+import { startFailure, waitForStart } from './readiness.js';
 
 /** Fifteen seconds for the remains of a killed server to go: its children see its death within one. */
 const REMAINS_TIMEOUT_MS = 15_000;
 
 /** Twenty seconds for a fast shutdown, which writes a checkpoint; killed later it loses nothing, but must recover. */
 const STOP_GRACE_MS = 20_000;
-
-const POLL_INTERVAL_MS = 30;
 
 /** Said by a server that finds the remains of a killed one, which go by themselves. */
 const REMAINS = /lock file .* already exists|pre-existing shared memory|Address already in use/;
@@ -146,8 +139,9 @@ async function startServer(place: Place, options: PostgresOptions, url: string):
     });
     try {
       await options.onChild?.(child);
-      await untilAccepting(child, options, place.data, url);
-      return child;
+      const isOurs = async (): Promise<boolean> => (await dataDirectoryAt(url)) === place.data;
+      if (await waitForStart(child, isOurs, options.signal)) return child;
+      throw new Error(await startFailure('Postgres', child));
     } catch (error) {
       await child.stop('SIGINT', STOP_GRACE_MS);
       if (!REMAINS.test(await child.output())) throw error;
@@ -155,23 +149,6 @@ async function startServer(place: Place, options: PostgresOptions, url: string):
       await sleep(500);
     }
   }
-}
-
-async function untilAccepting(
-  child: Child,
-  options: PostgresOptions,
-  data: string,
-  url: string,
-): Promise<void> {
-  const deadline = Date.now() + START_TIMEOUT_MS;
-  while (child.running() && Date.now() < deadline) {
-    options.signal?.throwIfAborted();
-    if ((await dataDirectoryAt(url)) === data) return;
-    await sleep(POLL_INTERVAL_MS);
-  }
-  const lastWords = (await child.output()).trim().split('\n').slice(-5).join('\n');
-  const what = child.running() ? `did not respond within ${START_TIMEOUT_MS / 1_000} s` : 'ended';
-  throw new Error(`Postgres ${what}; see ${child.logFile}\n${lastWords}`);
 }
 
 /** Whose server answers there? Another one on the same port must not be taken for ours. */

@@ -1,8 +1,5 @@
-import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
-import { promisify } from 'node:util';
-
-const execute = promisify(execFile);
+import { execute } from './program.js';
 
 /**
  * When a process was started, in whatever unit the system has; pid and start together name one process for ever,

@@ -1,11 +1,11 @@
-import { spawn } from 'node:child_process';
 import { mkdir, rm, stat } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { exists } from './exists.js';
-import { ended, isExecutable } from './program.js';
+import { isExecutable, run } from './program.js';
+import { scriptUrl } from './programs.js';
 import { withProgress } from './progress.js';
 import type { TemporalCliOptions } from './temporal-cli-options.js';
 import { CLI_VERSION } from './temporal-cli-pypi.js';
@@ -41,22 +41,20 @@ export async function cliFromSdk(options: TemporalCliOptions): Promise<string> {
 
 /** Downloads in a process of its own: it can be given up, and the SDK's native runtime stays out of ours. */
 async function downloadBySdk(folder: string, signal?: AbortSignal): Promise<string> {
-  const script = fileURLToPath(new URL(`./sdk-download${extension()}`, import.meta.url));
+  const script = fileURLToPath(scriptUrl('launcher/sdk-download'));
   const path = join(folder, `temporal-v${CLI_VERSION}`);
-  const child = spawn(process.execPath, [...process.execArgv, script, folder, `v${CLI_VERSION}`], {
-    ...(signal !== undefined && { signal }),
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
+  const command = [process.execPath, ...process.execArgv, script, folder, `v${CLI_VERSION}`];
+  const download = run(command, 'not reachable', { signal });
   const giveUp = setTimeout(() => {
     void exists(`${path}.downloading`).then((begun) => {
-      if (!begun) child.kill('SIGKILL');
+      if (!begun) download.child.kill('SIGKILL');
     });
   }, SDK_DOWNLOAD_BEGINS_MS);
   try {
-    await ended(child, 'not reachable');
+    await download;
   } catch (error) {
     // The SDK would wait a minute for who began it.
-    if (child.killed) await rm(`${path}.downloading`, { force: true });
+    if (download.child.killed) await rm(`${path}.downloading`, { force: true });
     throw error;
   } finally {
     clearTimeout(giveUp);
@@ -72,9 +70,4 @@ function sdkVersion(): string {
 async function isOurs(path: string): Promise<boolean> {
   const { uid, mode } = await stat(path);
   return (uid === 0 || uid === userInfo().uid) && (mode & 0o022) === 0;
-}
-
-/** `.js` when built, `.ts` under tsx. */
-function extension(): string {
-  return import.meta.url.endsWith('.ts') ? '.ts' : '.js';
 }

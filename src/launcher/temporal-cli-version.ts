@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import { ended } from './program.js';
+import { run } from './program.js';
 import type { OldestServer } from './temporal-cli-options.js';
 
 export interface CliVersions {
@@ -44,10 +43,5 @@ export function compareVersions(a: string, b: string): number {
   return sortable(a).localeCompare(sortable(b), 'en', { numeric: true });
 }
 
-async function outputOf(path: string, args: readonly string[]): Promise<string> {
-  const child = spawn(path, args, { stdio: ['ignore', 'pipe', 'pipe'] });
-  let output = '';
-  child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
-  await ended(child, 'does not run');
-  return output;
-}
+const outputOf = (path: string, args: readonly string[]): Promise<string> =>
+  run([path, ...args], 'does not run');

@@ -1,10 +1,10 @@
 import { rename, rm, writeFile } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../domain/order.js';
 import { startChild } from './child.js';
 import type { Child } from './child.js';
 import { exists } from './exists.js';
 import { answers } from './ports.js';
+import { startFailure, waitForStart } from './readiness.js';
 import { hasServerFlag, versionsOf } from './temporal-cli-version.js';
 import {
   oldestServerFor,
@@ -13,14 +13,8 @@ import {
   versionFile,
 } from './temporal-database-version.js';
 
-/** 90 s until the server answers: it takes two seconds on an idle machine, ten on a loaded CI runner. */
-const START_TIMEOUT_MS = 90_000;
-
 /** Ten seconds for a clean stop; it takes one. Killed later it loses nothing, its store being a WAL. */
 const STOP_GRACE_MS = 10_000;
-
-/** Twenty times a second: what waits is a person at `npm start`, or a test run. */
-const POLL_INTERVAL_MS = 50;
 
 /**
  * The dev server's queues poll 20 times a second by default, one shard for all, which delays each step of an order.
@@ -148,17 +142,10 @@ async function waysOut(path: string | undefined): Promise<string> {
  */
 async function untilServing(child: Child, options: TemporalOptions): Promise<void> {
   const { port, signal, dbFilename } = options;
-  const deadline = Date.now() + START_TIMEOUT_MS;
-  while (child.running() && Date.now() < deadline) {
-    signal?.throwIfAborted();
-    if (/^Temporal Server:/m.test(await child.output()) && (await answers(port))) return;
-    await sleep(POLL_INTERVAL_MS);
-  }
-  const lastWords = (await child.output()).trim().split('\n').slice(-5).join('\n');
-  const what = child.running() ? `did not respond within ${START_TIMEOUT_MS / 1_000} s` : 'ended';
-  throw new Error(
-    `The Temporal server ${what}; see ${child.logFile}\n${lastWords}${await waysOut(dbFilename)}`,
-  );
+  const isServing = async (): Promise<boolean> =>
+    /^Temporal Server:/m.test(await child.output()) && (await answers(port));
+  if (await waitForStart(child, isServing, signal)) return;
+  throw new Error((await startFailure('The Temporal server', child)) + (await waysOut(dbFilename)));
 }
 
 /** How the server is called: with all that makes it fast, and as durable as Postgres. */
