@@ -1,32 +1,21 @@
-import { dirname, join } from 'node:path';
 import { freePort } from '../platform/http/free-port.js';
-import { migrate } from '../platform/postgres/migrate.js';
-import type { Child } from './child.js';
+import { bringUpDatabases } from './bring-up-databases.js';
+import { bringUpTemporal } from './bring-up-temporal.js';
 import { logFile, writeTemporalProfile } from './data-folder.js';
 import { joiningEnvironment, roleEnvironment } from './environment.js';
-import type { ServerAddresses, StackSettings } from './environment.js';
+import type { StackSettings } from './environment.js';
 import type { Addresses } from './greeting.js';
 import type { LaunchOptions, ServedRole } from './launch-options.js';
-import { temporalDatabase } from './orphans.js';
-import { createDatabases, startPostgres } from './postgres.js';
-import type { PostgresServer } from './postgres.js';
 import { READY_TIMEOUT_MS, waitForUrl } from './readiness.js';
 import { startRole } from './server-process.js';
-import { seedInventory, useNewestLevel } from './seed.js';
 import type { RoleName } from './stack-file.js';
 import type { OpenStack } from './stack.js';
-import { cacheFolder, findTemporalCli } from './temporal-cli.js';
-import { oldestServerFor } from './temporal-database-version.js';
-import { startTemporal } from './temporal.js';
 
 /**
  * Above the roles' own hard exit, which logs what kept them: 15 s after the signal, for the worker after the running
  * attempt and the margins around it.
  */
 const ROLE_STOP_GRACE_MS = 30_000;
-
-/** As for Postgres and Temporal when they are started: see there. */
-const SERVER_STOP_GRACE_MS = 20_000;
 
 /** Starts the servers that nobody else runs for us, then the roles, the API last; returns when all are ready. */
 export async function bringUp(
@@ -40,14 +29,7 @@ export async function bringUp(
     bringUpDatabases(stack, settings, options),
     bringUpTemporal(stack, settings, options),
   ]);
-  const { databaseUrl, paymentDatabaseUrl, inventoryDatabaseUrl } = databases;
-  const joining = joiningEnvironment(settings, {
-    databaseUrl,
-    paymentDatabaseUrl,
-    inventoryDatabaseUrl,
-    ...temporal,
-    temporalConfigFile,
-  });
+  const joining = joiningEnvironment(settings, { ...databases, ...temporal, temporalConfigFile });
   await stack.record({ env: joining });
   const api = `http://${host}:${config.port}`;
   const workerPort = config.workerPort === 0 ? await freePort() : config.workerPort;
@@ -76,130 +58,9 @@ export async function bringUp(
     inventory: settings.env['INVENTORY_URL'] === undefined ? urls.inventory : config.inventoryUrl,
     temporal: temporal.temporalAddress,
     temporalUi: joining['TEMPORAL_UI_URL'],
-    postgres: withoutPassword(databaseUrl),
+    postgres: withoutPassword(databases.databaseUrl),
     postgresFolder: databases.folder,
   };
-}
-
-interface Databases {
-  readonly databaseUrl: string;
-  readonly paymentDatabaseUrl: string;
-  readonly inventoryDatabaseUrl: string;
-  readonly folder: string | undefined;
-}
-
-async function bringUpDatabases(
-  stack: OpenStack,
-  settings: StackSettings,
-  options: LaunchOptions,
-): Promise<Databases> {
-  const { databaseUrl, paymentDatabaseUrl, inventoryDatabaseUrl } = settings.config;
-  let orders = databaseUrl;
-  let payment = paymentDatabaseUrl;
-  let inventory = inventoryDatabaseUrl;
-  let folder: string | undefined;
-  if (orders === undefined || payment === undefined || inventory === undefined) {
-    const server = await bringUpPostgres(stack, settings, options);
-    await createDatabases(server, ['orders', 'payment', 'inventory']);
-    orders ??= server.url('orders');
-    payment ??= server.url('payment');
-    inventory ??= server.url('inventory');
-    folder = server.folder;
-  }
-  await Promise.all([
-    migrate('orders', orders),
-    migrate('payment', payment),
-    migrate('inventory', inventory),
-  ]);
-  await Promise.all([seedInventory(inventory), useNewestLevel(orders)]);
-  return {
-    databaseUrl: orders,
-    paymentDatabaseUrl: payment,
-    inventoryDatabaseUrl: inventory,
-    folder,
-  };
-}
-
-async function bringUpPostgres(
-  stack: OpenStack,
-  { config, dataDir }: StackSettings,
-  { say }: LaunchOptions,
-): Promise<PostgresServer> {
-  let server: PostgresServer | undefined;
-  await stack.start(
-    {
-      name: 'postgres',
-      roles: ['postgres'],
-      stopSignal: 'SIGINT',
-      stopGraceMs: SERVER_STOP_GRACE_MS,
-      begin: async (onChild, signal) => {
-        server = await startPostgres({
-          dataDir,
-          port: config.postgresPort,
-          logFile: await logFile(dataDir, 'postgres'),
-          say,
-          signal,
-          onPlace: (postgresFolder) => stack.record({ postgresFolder }),
-          onChild,
-        });
-      },
-    },
-    `postgres://127.0.0.1:${config.postgresPort}`,
-  );
-  if (server === undefined) throw new Error('Postgres was started, but is not running.');
-  return server;
-}
-
-async function bringUpTemporal(
-  stack: OpenStack,
-  { config, dataDir, env }: StackSettings,
-  { say, signal }: LaunchOptions,
-): Promise<Pick<ServerAddresses, 'temporalAddress' | 'temporalUiUrl'>> {
-  if (config.temporalAddress !== undefined) {
-    return { temporalAddress: config.temporalAddress, temporalUiUrl: config.temporalUiUrl };
-  }
-  const cli = await findTemporalCli({
-    cliPath: config.temporalCliPath,
-    oldestServer: await oldestServerFor(
-      temporalDatabase(dataDir),
-      await logFile(dataDir, 'temporal'),
-    ),
-    env,
-    cacheDir: await cacheFolder(env['XDG_CACHE_HOME'], join(dataDir, 'cache')),
-    say,
-    signal,
-  });
-  say(`Temporal CLI ${cli.version} (server ${cli.serverVersion}) from ${cli.source}: ${cli.path}`);
-  const address = `127.0.0.1:${config.temporalPort}`;
-  const uiUrl = `http://127.0.0.1:${config.temporalUiPort}`;
-  await stack.start(
-    {
-      name: 'temporal',
-      roles: ['temporal'],
-      stopSignal: 'SIGTERM',
-      stopGraceMs: SERVER_STOP_GRACE_MS,
-      begin: async (onChild, stopping) => {
-        let child: Child | undefined;
-        await startTemporal({
-          cliPath: cli.path,
-          port: config.temporalPort,
-          uiPort: config.temporalUiPort,
-          namespace: config.temporalNamespace,
-          dbFilename: temporalDatabase(dataDir),
-          logFile: await logFile(dataDir, 'temporal'),
-          env: { PATH: env['PATH'] ?? '', HOME: env['HOME'] ?? dirname(cli.path) },
-          signal: stopping,
-          onChild: (begun) => {
-            child = begun;
-            return onChild(begun);
-          },
-        });
-        if (child !== undefined) await waitForUrl(child, uiUrl, READY_TIMEOUT_MS, stopping);
-      },
-    },
-    uiUrl,
-  );
-  return { temporalAddress: address, temporalUiUrl: uiUrl };
 }
 
 async function bringUpRole(

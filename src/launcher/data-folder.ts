@@ -20,6 +20,10 @@ async function realName(folder: string): Promise<string> {
   }
 }
 
+export function temporalDatabase(dataDir: string): string {
+  return join(dataDir, 'temporal.db');
+}
+
 /** The log of a role; a log that has grown large is set aside first. */
 export async function logFile(dataDir: string, program: RoleName | 'app'): Promise<string> {
   const folder = join(dataDir, 'logs');

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { temporalDatabase } from './data-folder.js';
 import { hasArguments, startOf } from './process-identity.js';
 import { readStack, removeStack, ROLES } from './stack-file.js';
 import type { RoleName, Stack } from './stack-file.js';
@@ -14,10 +15,6 @@ function markerOf(role: RoleName, dataDir: string, postgresFolder: string): read
   if (role === 'temporal') return ['--db-filename', temporalDatabase(dataDir)];
   if (role === 'postgres') return ['-D', join(postgresFolder, 'data')];
   return [`--data-dir=${dataDir}`];
-}
-
-export function temporalDatabase(dataDir: string): string {
-  return join(dataDir, 'temporal.db');
 }
 
 /**

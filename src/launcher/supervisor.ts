@@ -19,6 +19,9 @@ const SOUND_AFTER_MS = 10_000;
 /** A minute between looks at the log of a role that may run for months: it grows by some MB meanwhile. */
 const LOG_INTERVAL_MS = 60_000;
 
+/** Postgres and Temporal get this long for a clean shutdown. A later kill loses no data. */
+export const SERVER_STOP_GRACE_MS = 20_000;
+
 export interface Role {
   readonly name: string;
   /** What the process is in `stack.json`; one process may be two roles. */

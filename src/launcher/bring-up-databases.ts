@@ -1,0 +1,79 @@
+import { migrate } from '../platform/postgres/migrate.js';
+import { logFile } from './data-folder.js';
+import type { StackSettings } from './environment.js';
+import type { LaunchOptions } from './launch-options.js';
+import { createDatabases, startPostgres } from './postgres.js';
+import type { PostgresServer } from './postgres.js';
+import { seedInventory, useNewestLevel } from './seed.js';
+import type { OpenStack } from './stack.js';
+import { SERVER_STOP_GRACE_MS } from './supervisor.js';
+
+interface Databases {
+  readonly databaseUrl: string;
+  readonly paymentDatabaseUrl: string;
+  readonly inventoryDatabaseUrl: string;
+  readonly folder: string | undefined;
+}
+
+/** Starts the embedded Postgres unless all three databases are elsewhere, then migrates and seeds them. */
+export async function bringUpDatabases(
+  stack: OpenStack,
+  settings: StackSettings,
+  options: LaunchOptions,
+): Promise<Databases> {
+  const { databaseUrl, paymentDatabaseUrl, inventoryDatabaseUrl } = settings.config;
+  let orders = databaseUrl;
+  let payment = paymentDatabaseUrl;
+  let inventory = inventoryDatabaseUrl;
+  let folder: string | undefined;
+  if (orders === undefined || payment === undefined || inventory === undefined) {
+    const server = await bringUpPostgres(stack, settings, options);
+    await createDatabases(server, ['orders', 'payment', 'inventory']);
+    orders ??= server.url('orders');
+    payment ??= server.url('payment');
+    inventory ??= server.url('inventory');
+    folder = server.folder;
+  }
+  await Promise.all([
+    migrate('orders', orders),
+    migrate('payment', payment),
+    migrate('inventory', inventory),
+  ]);
+  await Promise.all([seedInventory(inventory), useNewestLevel(orders)]);
+  return {
+    databaseUrl: orders,
+    paymentDatabaseUrl: payment,
+    inventoryDatabaseUrl: inventory,
+    folder,
+  };
+}
+
+async function bringUpPostgres(
+  stack: OpenStack,
+  { config, dataDir }: StackSettings,
+  { say }: LaunchOptions,
+): Promise<PostgresServer> {
+  let server: PostgresServer | undefined;
+  await stack.start(
+    {
+      name: 'postgres',
+      roles: ['postgres'],
+      stopSignal: 'SIGINT',
+      stopGraceMs: SERVER_STOP_GRACE_MS,
+      begin: async (onChild, signal) => {
+        server = await startPostgres({
+          dataDir,
+          port: config.postgresPort,
+          logFile: await logFile(dataDir, 'postgres'),
+          say,
+          signal,
+          onPlace: (postgresFolder) => stack.record({ postgresFolder }),
+          onChild,
+        });
+      },
+    },
+    `postgres://127.0.0.1:${config.postgresPort}`,
+  );
+  if (server === undefined) throw new Error('Postgres was started, but is not running.');
+  return server;
+}

@@ -1,0 +1,64 @@
+import { dirname, join } from 'node:path';
+import type { Child } from './child.js';
+import { logFile, temporalDatabase } from './data-folder.js';
+import type { ServerAddresses, StackSettings } from './environment.js';
+import type { LaunchOptions } from './launch-options.js';
+import { READY_TIMEOUT_MS, waitForUrl } from './readiness.js';
+import type { OpenStack } from './stack.js';
+import { SERVER_STOP_GRACE_MS } from './supervisor.js';
+import { cacheFolder, findTemporalCli } from './temporal-cli.js';
+import { oldestServerFor } from './temporal-database-version.js';
+import { startTemporal } from './temporal.js';
+
+/** Starts the embedded Temporal server and its Web UI, unless `TEMPORAL_ADDRESS` names another server. */
+export async function bringUpTemporal(
+  stack: OpenStack,
+  { config, dataDir, env }: StackSettings,
+  { say, signal }: LaunchOptions,
+): Promise<Pick<ServerAddresses, 'temporalAddress' | 'temporalUiUrl'>> {
+  if (config.temporalAddress !== undefined) {
+    return { temporalAddress: config.temporalAddress, temporalUiUrl: config.temporalUiUrl };
+  }
+  const cli = await findTemporalCli({
+    cliPath: config.temporalCliPath,
+    oldestServer: await oldestServerFor(
+      temporalDatabase(dataDir),
+      await logFile(dataDir, 'temporal'),
+    ),
+    env,
+    cacheDir: await cacheFolder(env['XDG_CACHE_HOME'], join(dataDir, 'cache')),
+    say,
+    signal,
+  });
+  say(`Temporal CLI ${cli.version} (server ${cli.serverVersion}) from ${cli.source}: ${cli.path}`);
+  const address = `127.0.0.1:${config.temporalPort}`;
+  const uiUrl = `http://127.0.0.1:${config.temporalUiPort}`;
+  await stack.start(
+    {
+      name: 'temporal',
+      roles: ['temporal'],
+      stopSignal: 'SIGTERM',
+      stopGraceMs: SERVER_STOP_GRACE_MS,
+      begin: async (onChild, stopping) => {
+        let child: Child | undefined;
+        await startTemporal({
+          cliPath: cli.path,
+          port: config.temporalPort,
+          uiPort: config.temporalUiPort,
+          namespace: config.temporalNamespace,
+          dbFilename: temporalDatabase(dataDir),
+          logFile: await logFile(dataDir, 'temporal'),
+          env: { PATH: env['PATH'] ?? '', HOME: env['HOME'] ?? dirname(cli.path) },
+          signal: stopping,
+          onChild: (begun) => {
+            child = begun;
+            return onChild(begun);
+          },
+        });
+        if (child !== undefined) await waitForUrl(child, uiUrl, READY_TIMEOUT_MS, stopping);
+      },
+    },
+    uiUrl,
+  );
+  return { temporalAddress: address, temporalUiUrl: uiUrl };
+}
