@@ -28,7 +28,7 @@ describe('the table of settings', () => {
       return env[name];
     };
 
-    parseConfig(new Proxy(env, { get }));
+    parseConfig(new Proxy<typeof env>(env, { get }));
 
     assert.deepEqual(
       [...read].filter((name) => !names.includes(name)),
