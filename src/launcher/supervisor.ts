@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf } from '../saga/common/index.js';
 import type { Child, Exit } from './child.js';
-import { lastWords } from './last-words.js';
+import { lastWords } from './exit-reason.js';
 import type { RoleName } from './stack-file.js';
 
 /** A second before a role is started again: a crash heals at once, and a loop of crashes burns no CPU. */
