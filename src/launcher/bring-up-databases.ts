@@ -57,17 +57,17 @@ async function bringUpPostgres(
   await stack.start(
     {
       name: 'postgres',
-      roles: ['postgres'],
+      entries: ['postgres'],
       stopSignal: 'SIGINT',
       stopGraceMs: SERVER_STOP_GRACE_MS,
-      begin: async (onChild, signal) => {
+      start: async (onChild, signal) => {
         server = await startPostgres({
           dataDir,
           port: config.postgresPort,
           logFile: await logFile(dataDir, 'postgres'),
           say,
           signal,
-          onPlace: (postgresFolder) => stack.record({ postgresFolder }),
+          onFolder: (postgresFolder) => stack.record({ postgresFolder }),
           onChild,
         });
       },

@@ -36,10 +36,10 @@ export async function bringUpTemporal(
   await stack.start(
     {
       name: 'temporal',
-      roles: ['temporal'],
+      entries: ['temporal'],
       stopSignal: 'SIGTERM',
       stopGraceMs: SERVER_STOP_GRACE_MS,
-      begin: async (onChild, stopping) => {
+      start: async (onChild, stopping) => {
         let child: Child | undefined;
         await startTemporal({
           cliPath: cli.path,
@@ -50,9 +50,9 @@ export async function bringUpTemporal(
           logFile: await logFile(dataDir, 'temporal'),
           env: { PATH: env['PATH'] ?? '', HOME: env['HOME'] ?? dirname(cli.path) },
           signal: stopping,
-          onChild: (begun) => {
-            child = begun;
-            return onChild(begun);
+          onChild: (started) => {
+            child = started;
+            return onChild(started);
           },
         });
         if (child !== undefined) await waitForUrl(child, uiUrl, READY_TIMEOUT_MS, stopping);

@@ -7,17 +7,17 @@ import type { StackSettings } from './environment.js';
 import type { Addresses } from './greeting.js';
 import type { LaunchOptions, ServedRole } from './launch-options.js';
 import { READY_TIMEOUT_MS, waitForUrl } from './readiness.js';
-import { startRole } from './server-process.js';
+import { startAppProcess } from './server-process.js';
 import type { RoleName } from './stack-file.js';
 import type { OpenStack } from './stack.js';
 
 /**
- * Above the roles' own hard exit, which logs what kept them: 15 s after the signal, for the worker after the running
- * attempt and the margins around it.
+ * Longer than a process's own shutdown timeout, so that it can log what delayed it. That timeout is 15 s, and for the
+ * worker it also covers the running attempt.
  */
-const ROLE_STOP_GRACE_MS = 30_000;
+const STOP_GRACE_MS = 30_000;
 
-/** Starts the servers that nobody else runs for us, then the roles, the API last; returns when all are ready. */
+/** Starts the embedded servers, then the app's processes. Resolves when all are ready. */
 export async function bringUp(
   stack: OpenStack,
   settings: StackSettings,
@@ -40,20 +40,20 @@ export async function bringUp(
     inventory: `http://${host}:${config.inventoryPort}`,
     worker: config.splitRoles ? `http://${host}:${workerPort}` : undefined,
   };
-  // Not among what a further role gets: it would want the port of this one.
+  // WORKER_PORT stays out of stack.json, because a worker that joins later needs another port.
   const environment = {
     ...roleEnvironment(settings.env, joining),
     WORKER_PORT: String(workerPort),
   };
-  const role = (name: ServedRole): Promise<void> =>
-    bringUpRole(stack, name, urls[name], environment, settings, options);
-  const before = config.splitRoles ? [role('worker')] : [];
-  await allOrFirstError([role('payment'), role('inventory'), ...before]);
-  // Last, so that whoever finds the API ready finds everything ready.
-  await role(config.splitRoles ? 'api' : 'app');
+  const start = (name: ServedRole): Promise<void> =>
+    bringUpProcess(stack, name, urls[name], environment, settings, options);
+  const before = config.splitRoles ? [start('worker')] : [];
+  await allOrFirstError([start('payment'), start('inventory'), ...before]);
+  // The API starts last, so a ready API means that the whole stack is ready.
+  await start(config.splitRoles ? 'api' : 'app');
   return {
     ...urls,
-    // What the orders go to: it may be somebody else's.
+    // Show the services that orders call, which may be the user's own.
     payment: settings.env['PAYMENT_URL'] === undefined ? urls.payment : config.paymentUrl,
     inventory: settings.env['INVENTORY_URL'] === undefined ? urls.inventory : config.inventoryUrl,
     temporal: temporal.temporalAddress,
@@ -63,7 +63,7 @@ export async function bringUp(
   };
 }
 
-async function bringUpRole(
+async function bringUpProcess(
   stack: OpenStack,
   name: ServedRole,
   url: string | undefined,
@@ -74,14 +74,13 @@ async function bringUpRole(
   const supervised = await stack.start(
     {
       name,
-      roles: rolesOf(name),
+      entries: entriesOf(name),
       stopSignal: 'SIGTERM',
-      stopGraceMs:
-        ROLE_STOP_GRACE_MS + (rolesOf(name).includes('worker') ? config.stepTimeoutMs : 0),
-      begin: async (onChild, stopping) => {
+      stopGraceMs: STOP_GRACE_MS + (entriesOf(name).includes('worker') ? config.stepTimeoutMs : 0),
+      start: async (onChild, stopping) => {
         const log = await logFile(dataDir, name);
-        const role = { program: programOf(name), dataDir, env, logFile: log, url };
-        await startRole(role, onChild, stopping);
+        const command = { program: programOf(name), dataDir, env, logFile: log, url };
+        await startAppProcess(command, onChild, stopping);
       },
     },
     url,
@@ -92,12 +91,12 @@ async function bringUpRole(
   }
 }
 
-/** What a program is in `stack.json`. */
-function rolesOf(name: ServedRole): readonly RoleName[] {
+/** The entries of a process in `stack.json`. */
+function entriesOf(name: ServedRole): readonly RoleName[] {
   return name === 'app' ? ['api', 'worker'] : [name];
 }
 
-/** Waits for all before it throws: what is still being started then is known before everything is stopped. */
+/** Like `Promise.all`, but rejects only after all have settled, so that the shutdown sees every started process. */
 async function allOrFirstError<T extends readonly Promise<unknown>[]>(
   promises: readonly [...T],
 ): Promise<{ -readonly [K in keyof T]: Awaited<T[K]> }> {

@@ -1,12 +1,14 @@
 import { spawn } from 'node:child_process';
 import { open } from 'node:fs/promises';
-import { cutLog } from './data-folder.js';
+import { rotateLog } from './data-folder.js';
 
 export interface ChildCommand {
   readonly command: string;
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  /** Standard output and error are appended here; a child thus outlives its launcher unharmed. */
+  /**
+   * Standard output and error are appended here. With no pipe to the launcher, a child survives the launcher's death.
+   */
   readonly logFile: string;
   readonly cwd?: string;
   readonly uid?: number;
@@ -18,22 +20,22 @@ export interface Exit {
   readonly signal: NodeJS.Signals | null;
 }
 
-/** A process we started, in a process group of its own. */
+/** A child process in its own process group. */
 export interface Child {
   readonly pid: number;
   readonly logFile: string;
-  /** Resolves when it has ended, however. */
+  /** Resolves when the process exits, for any reason. */
   readonly exited: Promise<Exit>;
   readonly running: () => boolean;
-  /** What it has written since it was started, the last 64 kB of it. */
+  /** The last 64 kB that the process has written since it started. */
   readonly output: () => Promise<string>;
-  /** Empties its log where that has grown large; an older one is kept. */
-  readonly cutLog: (maxBytes?: number) => Promise<void>;
-  /** Asks it to end and waits; after the grace it is killed. */
+  /** Rotates the log if it is too large. */
+  readonly rotateLog: (maxBytes?: number) => Promise<void>;
+  /** Sends the signal and waits for the exit. Kills the process after the grace period. */
   readonly stop: (signal: NodeJS.Signals, graceMs: number) => Promise<Exit>;
 }
 
-/** 64 kB hold what a process says at its start and its last words; a log of weeks does not fit into a string. */
+/** Enough for a process's startup messages and its last error. A log of several weeks would not fit into a string. */
 const MAX_OUTPUT_BYTES = 65_536;
 
 async function endOf(path: string, begin: number): Promise<string> {
@@ -52,10 +54,10 @@ async function endOf(path: string, begin: number): Promise<string> {
 }
 
 /**
- * Starts a process in a group of its own: a terminal's ctrl-c goes to the whole foreground group, and
- * only the launcher must hear it, which then stops the roles in their order.
+ * Starts a process in its own process group. A terminal sends ctrl-c to the whole foreground group, and only the
+ * launcher must get it, so that it can stop the processes in order.
  *
- * @throws Error where the program can't be run at all.
+ * @throws Error if the program cannot be run.
  */
 export async function startChild(options: ChildCommand): Promise<Child> {
   const log = await open(options.logFile, 'a', 0o600);
@@ -90,10 +92,10 @@ export async function startChild(options: ChildCommand): Promise<Child> {
     logFile: options.logFile,
     exited,
     running,
-    // Deleted under it, with the whole folder perhaps: no reason to leave the other roles alone.
+    // The log may have been deleted with the data folder. That must not keep the launcher from stopping the rest.
     output: () => endOf(options.logFile, logBegin).catch(() => ''),
-    cutLog: async (maxBytes) => {
-      if (await cutLog(options.logFile, maxBytes)) logBegin = 0;
+    rotateLog: async (maxBytes) => {
+      if (await rotateLog(options.logFile, maxBytes)) logBegin = 0;
     },
     stop: async (signal, graceMs) => {
       if (running()) child.kill(signal);

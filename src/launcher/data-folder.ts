@@ -3,10 +3,10 @@ import { basename, dirname, join } from 'node:path';
 import type { StackSettings } from './environment.js';
 import type { RoleName } from './stack-file.js';
 
-/** 10 MB a log: weeks of an idle stack, and still opened by any editor. One older file is kept. */
+/** Holds weeks of an idle stack, and any editor can open it. One older file is kept. */
 const MAX_LOG_BYTES = 10_000_000;
 
-/** The settings with symlinks of the data folder followed, so that one folder has one name. Makes nothing. */
+/** Resolves symlinks in the data folder's path, so that one folder has one name. Creates nothing. */
 export async function resolvedFolder(settings: StackSettings): Promise<StackSettings> {
   return { ...settings, dataDir: await realName(settings.dataDir) };
 }
@@ -24,7 +24,7 @@ export function temporalDatabase(dataDir: string): string {
   return join(dataDir, 'temporal.db');
 }
 
-/** The log of a role; a log that has grown large is set aside first. */
+/** Returns the path of a process's log, after rotating the log if it is too large. */
 export async function logFile(dataDir: string, program: RoleName | 'app'): Promise<string> {
   const folder = join(dataDir, 'logs');
   await mkdir(folder, { recursive: true });
@@ -34,12 +34,12 @@ export async function logFile(dataDir: string, program: RoleName | 'app'): Promi
 }
 
 /**
- * Empties a log that has grown large, and keeps a copy. Who writes to it appends, and so goes on at the new end; a line
- * that comes between copy and cut is lost.
+ * Copies and truncates a log that is too large. The writer appends, so it continues at the new end. A line that is
+ * written between the copy and the truncation is lost.
  *
- * @returns whether it was large.
+ * @returns whether the log was rotated.
  */
-export async function cutLog(path: string, maxBytes = MAX_LOG_BYTES): Promise<boolean> {
+export async function rotateLog(path: string, maxBytes = MAX_LOG_BYTES): Promise<boolean> {
   if (!(await isLarge(path, maxBytes))) return false;
   await copyFile(path, olderLog(path));
   await truncate(path);
@@ -55,8 +55,8 @@ const isLarge = (path: string, maxBytes: number): Promise<boolean> =>
   );
 
 /**
- * A Temporal configuration file that says nothing: with it in `TEMPORAL_CONFIG_FILE`, no role reads the one in the
- * home folder. Its one profile must be there: `@temporalio/envconfig` 1.24 trips over a file without any.
+ * Writes an empty Temporal profile file. With it in `TEMPORAL_CONFIG_FILE`, no process reads the one in the home
+ * folder. It needs one profile, because `@temporalio/envconfig` 1.24 fails on a file without any.
  */
 export async function writeTemporalProfile(dataDir: string): Promise<string> {
   const path = join(dataDir, 'temporal.toml');

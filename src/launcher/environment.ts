@@ -9,13 +9,13 @@ import { ALL_SERVERS } from '../platform/settings/setting.js';
 import { switchOf } from '../platform/variables.js';
 import { mintToken } from '../platform/tokens.js';
 
-/** What the embedded stack sets where the user doesn't: it is for one machine, and for trying things out. */
+/** Defaults of the embedded stack, which is for trials on one machine. */
 const DEFAULTS = {
-  // Lets thousands of parallel posts through: whoever tries out a race must not be told to slow down.
+  // A user who tries out a race with thousands of parallel requests must not be rate limited.
   RATE_LIMIT_PER_MINUTE: '1000000',
 };
 
-/** Tokens that all the world knows, and a way to break things: only for a stack that the world can't reach. */
+/** Public tokens and fault injection are safe only if no other machine can reach the stack. */
 const LOOPBACK_DEFAULTS = {
   API_KEYS: 'demo:demo-token',
   OPERATOR_KEYS: 'ops:ops-token',
@@ -24,10 +24,10 @@ const LOOPBACK_DEFAULTS = {
 };
 
 /**
- * Tokens for the two services where others can reach them: without one they refund and release at anybody's word. None
- * where others may break them as well, and the worker must not send one to a service of the user's own.
+ * Generates tokens for the bundled services if other machines can reach them, because anybody could otherwise refund
+ * and release. A stack with FAULTS on is open on purpose and gets none. Neither does a user's own service.
  */
-const sharedDefaults = (set: Environment): Environment =>
+const networkDefaults = (set: Environment): Environment =>
   switchOf(set['FAULTS'])
     ? {}
     : {
@@ -50,7 +50,7 @@ export interface StackSettings {
   readonly config: Config;
   /** Absolute. */
   readonly dataDir: string;
-  /** The host by which the roles are reached, ready for a URL. */
+  /** The host at which the processes are reached, in the form that a URL needs. */
   readonly host: string;
   readonly env: Environment;
 }
@@ -65,9 +65,9 @@ export interface ServerAddresses {
   readonly temporalConfigFile: string;
 }
 
-/** Reads the environment with the embedded stack's defaults. @throws ConfigError that names what is wrong. */
+/** Reads the environment with the embedded stack's defaults. @throws ConfigError */
 export function stackSettings(userEnv: Environment): StackSettings {
-  // A variable set to nothing counts as unset, as everywhere.
+  // An empty variable counts as unset.
   const set = Object.fromEntries(
     Object.entries(userEnv).filter(([, value]) => value !== undefined && value.trim() !== ''),
   );
@@ -77,7 +77,7 @@ export function stackSettings(userEnv: Environment): StackSettings {
   const isBundled = set['PAYMENT_URL'] === undefined;
   const env = {
     ...DEFAULTS,
-    ...(isTrial ? LOOPBACK_DEFAULTS : sharedDefaults(set)),
+    ...(isTrial ? LOOPBACK_DEFAULTS : networkDefaults(set)),
     ...(isBundled && { PAYMENT_CAPABILITIES: PAYMENT_CAPABILITIES.join() }),
     ...(isStripe && isBundled && { PAYMENT_TOKEN: mintToken() }),
     ...set,
@@ -90,10 +90,11 @@ export function stackSettings(userEnv: Environment): StackSettings {
 }
 
 /**
- * What a further role needs to join the stack; also what the stack's own roles get.
+ * The variables that a process needs to join the stack. The stack's own processes get them too, and stack.json records
+ * them.
  *
- * The Temporal variables outdo whatever the shell or a profile in the home folder says: an embedded stack must
- * not join a namespace that they happen to name.
+ * The Temporal variables override the shell and any profile in the home folder, so that an embedded stack never joins a
+ * namespace that those name.
  */
 export function joiningEnvironment(
   { config, dataDir, host, env }: StackSettings,
@@ -127,7 +128,7 @@ export function joiningEnvironment(
   };
 }
 
-/** The whole environment of a role: the user's, without what it says of Temporal, and with what joins the stack. */
+/** The whole environment of a process: the user's variables except Temporal's, plus those that join the stack. */
 export function roleEnvironment(
   env: Environment,
   joining: Readonly<Record<string, string>>,
@@ -139,7 +140,7 @@ export function roleEnvironment(
   return { ...Object.fromEntries(kept), ...joining };
 }
 
-/** TLS and API key are for somebody else's server; the embedded one has neither. */
+/** TLS and the API key apply only to an external server. The embedded one has neither. */
 function temporalEnvironment(config: Config, env: Environment): Record<string, string> {
   if (config.temporalAddress === undefined) return { TEMPORAL_TLS: 'false' };
   return Object.fromEntries(

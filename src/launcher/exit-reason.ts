@@ -3,15 +3,15 @@ import type { Child } from './child.js';
 /** pino's level of a fatal line. */
 const FATAL = 60;
 
-/** Three lines: an error message with its advice; the rest is in the log file, which is named beside it. */
+/** Enough for an error message and its advice. The log file has the rest. */
 const LINES = 3;
 
-/** Why a role ended, as it said itself: its fatal log line, else its last lines, and where its log is. */
-export async function lastWords(child: Child): Promise<readonly string[]> {
+/** Why a process exited: its fatal log entry or else its last lines, followed by the path of its log. */
+export async function exitReason(child: Child): Promise<readonly string[]> {
   const lines = (await child.output()).split('\n').filter((line) => line.trim() !== '');
   const fatal = lines.map(fatalMessage).findLast((message) => message !== undefined);
-  const words = fatal === undefined ? lines.slice(-LINES) : [fatal];
-  return [...words, `see ${child.logFile}`];
+  const reason = fatal === undefined ? lines.slice(-LINES) : [fatal];
+  return [...reason, `see ${child.logFile}`];
 }
 
 function fatalMessage(line: string): string | undefined {

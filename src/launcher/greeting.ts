@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Config } from '../platform/config.js';
 import type { StackSettings } from './environment.js';
 import { passwordFile } from './postgres-place.js';
-import { ROLES } from './stack-file.js';
+import { PROCESSES } from './stack-file.js';
 import type { Stack } from './stack-file.js';
 
 export interface Addresses {
@@ -18,7 +18,7 @@ export interface Addresses {
   readonly postgresFolder: string | undefined;
 }
 
-/** What is shown when the stack is ready: where everything is, an order to paste, and how to stop. */
+/** The text for a ready stack: its addresses, an example order, and how to stop it. */
 export function greeting(settings: StackSettings, addresses: Addresses): readonly string[] {
   const { dataDir, config } = settings;
   const rows: readonly (readonly [string, string | undefined])[] = [
@@ -31,8 +31,8 @@ export function greeting(settings: StackSettings, addresses: Addresses): readonl
     ['Temporal Web UI', addresses.temporalUi],
     ['Temporal', addresses.temporal],
     ['Postgres', addresses.postgres],
-    // Of ours only: the orders may be in another one, though payment or inventory are in ours.
-    ['Its password is in', config.databaseUrl === undefined ? passwordFile(dataDir) : undefined],
+    // Shown only if the orders database is embedded. The other two may be embedded without it.
+    ['Password file', config.databaseUrl === undefined ? passwordFile(dataDir) : undefined],
     ['Data', dataDir],
     ['Postgres data', addresses.postgresFolder],
     ['Logs', join(dataDir, 'logs')],
@@ -99,27 +99,27 @@ function exampleOrder(
   ];
 }
 
-/** What a second start is told. */
-export function runningAlready(
+/** The message for a second start on the same data folder. */
+export function alreadyRunning(
   dataDir: string,
   launcherPid: number,
   stack: Stack | undefined,
 ): readonly string[] {
-  const roles = ROLES.flatMap((name) => {
+  const processes = PROCESSES.flatMap((name) => {
     const entry = stack?.roles[name];
     return entry === undefined
       ? []
       : [`  ${name.padEnd(10)} pid ${entry.pid}  ${entry.url ?? ''}`.trimEnd()];
   });
   return [
-    `The stack in ${dataDir} runs already (launcher pid ${launcherPid}); nothing was changed.`,
-    ...roles,
+    `The stack in ${dataDir} is already running (launcher pid ${launcherPid}). Nothing was changed.`,
+    ...processes,
     `Stop it with ctrl-c in its terminal, or with: kill ${launcherPid}`,
     'To run a second stack, set another DATA_DIR and other ports.',
   ];
 }
 
-/** In single quotes for a shell. */
+/** Quotes a text for a shell. */
 function quoted(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -4,12 +4,12 @@ import type { RoleName } from './stack-file.js';
 
 export interface LaunchOptions {
   readonly env: Environment;
-  /** What a role runs; replaced in tests. */
-  readonly programOf: (role: ServedRole) => Program;
+  /** The program of each process. Tests replace it. */
+  readonly programOf: (name: ServedRole) => Program;
   readonly say: (line: string) => void;
   /** Aborted when the stack is to stop. */
   readonly signal: AbortSignal;
 }
 
-/** A program of ours; `app` is API and worker in one process. */
+/** One of the app's processes. `app` is the API and the worker in one process. */
 export type ServedRole = 'app' | Exclude<RoleName, 'temporal' | 'postgres'>;

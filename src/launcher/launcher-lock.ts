@@ -8,17 +8,17 @@ interface Holder {
   readonly dataDir: string;
 }
 
-/** The pid of the launcher that runs the stack of this data folder; undefined where none is alive. */
-export async function livingLauncher(dataDir: string): Promise<number | undefined> {
+/** The pid of the launcher that runs this data folder's stack, or undefined if none is running. */
+export async function runningLauncher(dataDir: string): Promise<number | undefined> {
   const holder = await readHolder(lockFile(dataDir));
   if (holder?.dataDir !== dataDir) return undefined;
   return (await startOf(holder.pid)) === holder.started ? holder.pid : undefined;
 }
 
 /**
- * Makes this process the one launcher of the data folder, which must be there.
+ * Takes the lock of the data folder, which must exist.
  *
- * @returns false where another one is, or became so at the same moment.
+ * @returns false if another launcher holds it, or took it at the same moment.
  */
 export async function takeLock(dataDir: string): Promise<boolean> {
   const path = lockFile(dataDir);
@@ -30,9 +30,9 @@ export async function takeLock(dataDir: string): Promise<boolean> {
   };
   await writeFile(mine, JSON.stringify(holder));
   try {
-    // A link is made only where there is no file yet, and is complete from its first moment.
+    // A hard link fails if the file exists, and never shows a partly written file.
     if (await linked(mine, path)) return true;
-    if ((await livingLauncher(dataDir)) !== undefined) return false;
+    if ((await runningLauncher(dataDir)) !== undefined) return false;
     return await replaceDead(dataDir, mine);
   } finally {
     await rm(mine, { force: true });
@@ -44,7 +44,7 @@ export async function releaseLock(dataDir: string): Promise<void> {
   if ((await readHolder(path))?.pid === process.pid) await rm(path, { force: true });
 }
 
-/** Takes a dead launcher's lock away; what was taken is looked at again, for another one may have been faster. */
+/** Replaces a dead launcher's lock. It checks the removed file again, because another launcher may have been faster. */
 async function replaceDead(dataDir: string, mine: string): Promise<boolean> {
   const path = lockFile(dataDir);
   const taken = `${mine}.taken`;

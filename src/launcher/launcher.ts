@@ -4,9 +4,9 @@ import { bringUp } from './bring-up.js';
 import { resolvedFolder } from './data-folder.js';
 import { stackSettings } from './environment.js';
 import type { StackSettings } from './environment.js';
-import { greeting, runningAlready } from './greeting.js';
+import { greeting, alreadyRunning } from './greeting.js';
 import type { LaunchOptions } from './launch-options.js';
-import { livingLauncher, releaseLock, takeLock } from './launcher-lock.js';
+import { runningLauncher, releaseLock, takeLock } from './launcher-lock.js';
 import { stopOrphans } from './orphans.js';
 import { portProblems } from './ports.js';
 import type { WantedPort } from './ports.js';
@@ -14,11 +14,11 @@ import { readStack, removeStack } from './stack-file.js';
 import { openStack } from './stack.js';
 
 /**
- * Runs the whole stack until it is told to stop, and leaves nothing running.
+ * Runs the whole stack until the signal is aborted, and leaves nothing running.
  *
- * A stack that lives is left alone, and ports that are taken are named: both before anything is made or started.
+ * Before it creates or starts anything, it checks for a running stack and for ports that are in use.
  *
- * @returns the exit code: 0 after a stop that was asked for.
+ * @returns the exit code, which is 0 after a requested stop.
  */
 export async function launch(options: LaunchOptions): Promise<number> {
   const { say } = options;
@@ -40,7 +40,7 @@ export async function launch(options: LaunchOptions): Promise<number> {
   }
 }
 
-/** @returns false where another launcher has it. @throws Error that says what to do where it can't be written to. */
+/** @returns false if another launcher holds the lock. @throws Error if the folder is not writable. */
 async function lockFolder(dataDir: string): Promise<boolean> {
   try {
     await mkdir(dataDir, { recursive: true, mode: 0o711 });
@@ -48,7 +48,7 @@ async function lockFolder(dataDir: string): Promise<boolean> {
   } catch (cause) {
     const reason = reasonOf(cause);
     throw new Error(
-      `DATA_DIR is ${dataDir}, which can not be written to (${reason}). Set it to another folder.`,
+      `DATA_DIR is ${dataDir}, which is not writable (${reason}). Set it to another folder.`,
       { cause },
     );
   }
@@ -65,16 +65,16 @@ async function usableSettings(options: LaunchOptions): Promise<StackSettings | u
 }
 
 async function sayRunning(dataDir: string, say: (line: string) => void): Promise<boolean> {
-  const pid = await livingLauncher(dataDir);
+  const pid = await runningLauncher(dataDir);
   if (pid === undefined) return false;
-  for (const line of runningAlready(dataDir, pid, await readStack(dataDir))) say(line);
+  for (const line of alreadyRunning(dataDir, pid, await readStack(dataDir))) say(line);
   return true;
 }
 
 async function run(settings: StackSettings, options: LaunchOptions): Promise<number> {
   const { say, signal } = options;
   const failed = new AbortController();
-  // A role that is stopped because another one failed must not be started again either.
+  // After a failed start, the supervisors must not restart the processes that are being stopped.
   const stopping = AbortSignal.any([signal, failed.signal]);
   const stack = openStack(settings, stopping, say);
   let exitCode = 0;

@@ -2,47 +2,47 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { temporalDatabase } from './data-folder.js';
 import { hasArguments, startOf } from './process-identity.js';
-import { readStack, removeStack, ROLES } from './stack-file.js';
+import { readStack, removeStack, PROCESSES } from './stack-file.js';
 import type { RoleName, Stack } from './stack-file.js';
 
-/** Twenty seconds for an orphan to drain, as for a role that is stopped by its launcher. */
+/** How long an orphan may drain before it is killed. */
 const GRACE_MS = 20_000;
 
 const POLL_INTERVAL_MS = 50;
 
-/** The arguments by which a process is known as this role of this data folder's stack. */
-function markerOf(role: RoleName, dataDir: string, postgresFolder: string): readonly string[] {
-  if (role === 'temporal') return ['--db-filename', temporalDatabase(dataDir)];
-  if (role === 'postgres') return ['-D', join(postgresFolder, 'data')];
+/** The arguments that identify a process as part of this data folder's stack. Older releases used the same ones. */
+function markerOf(name: RoleName, dataDir: string, postgresFolder: string): readonly string[] {
+  if (name === 'temporal') return ['--db-filename', temporalDatabase(dataDir)];
+  if (name === 'postgres') return ['-D', join(postgresFolder, 'data')];
   return [`--data-dir=${dataDir}`];
 }
 
 /**
- * Stops what a killed launcher left running: each process that its `stack.json` names, if it is still a process of
- * this data folder; a pid alone may be anybody's by now.
+ * Stops the processes that a killed launcher left running. It checks the arguments of each process in `stack.json`,
+ * because the system may have reused the pid.
  */
 export async function stopOrphans(dataDir: string, say: (line: string) => void): Promise<void> {
   const stack = await readStack(dataDir);
   if (stack === undefined) return;
-  for (const role of ROLES) await stopOrphan(stack, role, say);
+  for (const name of PROCESSES) await stopOrphan(stack, name, say);
   await removeStack(dataDir);
 }
 
 async function stopOrphan(
   stack: Stack,
-  role: RoleName,
+  name: RoleName,
   say: (line: string) => void,
 ): Promise<void> {
-  const pid = stack.roles[role]?.pid;
+  const pid = stack.roles[name]?.pid;
   if (pid === undefined) return;
-  const marker = markerOf(role, stack.dataDir, stack.postgresFolder ?? '');
+  const marker = markerOf(name, stack.dataDir, stack.postgresFolder ?? '');
   const started = await startOf(pid);
   if (started === undefined || !(await hasArguments(pid, marker))) return;
-  say(`Stopping ${role} (pid ${pid}), left over by a launcher that was killed.`);
+  say(`Stopping ${name} (pid ${pid}), left over by a launcher that was killed.`);
   // SIGINT is Postgres' fast shutdown; its SIGTERM waits for every client to leave.
-  kill(pid, role === 'postgres' ? 'SIGINT' : 'SIGTERM');
+  kill(pid, name === 'postgres' ? 'SIGINT' : 'SIGTERM');
   const deadline = Date.now() + GRACE_MS;
-  // Not until its arguments are gone: it loses them a moment before its end.
+  // Watch the start time, because a process loses its arguments shortly before it exits.
   while ((await startOf(pid)) === started) {
     if (Date.now() > deadline) kill(pid, 'SIGKILL');
     await sleep(POLL_INTERVAL_MS);
@@ -53,6 +53,6 @@ function kill(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // Gone meanwhile.
+    // The process has already exited.
   }
 }

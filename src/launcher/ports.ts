@@ -17,7 +17,7 @@ export async function freeStackPorts(): Promise<Record<string, string>> {
   return ports;
 }
 
-/** One line for each port that can't be had, which names the variable to set. */
+/** Returns a message for each unavailable port, with the variable to set. */
 export async function portProblems(wanted: readonly WantedPort[]): Promise<readonly string[]> {
   const problems: string[] = [];
   const owners = new Map<number, string>();
@@ -30,7 +30,7 @@ export async function portProblems(wanted: readonly WantedPort[]): Promise<reado
       continue;
     }
     owners.set(port, variable);
-    const reason = await whyNot(host, port);
+    const reason = await whyUnavailable(host, port);
     if (reason === undefined) continue;
     problems.push(
       /ENOTFOUND|EADDRNOTAVAIL/.test(reason)
@@ -41,15 +41,15 @@ export async function portProblems(wanted: readonly WantedPort[]): Promise<reado
   return [...new Set(problems)];
 }
 
-async function whyNot(host: string, port: number): Promise<string | undefined> {
-  // Some systems let one listen beside a server on all addresses, hence the call as well.
+async function whyUnavailable(host: string, port: number): Promise<string | undefined> {
+  // Connect first, because some systems allow a listener on a port that another server has bound on all addresses.
   if (await answers(port)) return 'is in use';
   const code = await listenError(host, port);
   if (code === undefined) return undefined;
-  return code === 'EADDRINUSE' ? 'is in use' : `can't be listened on (${code})`;
+  return code === 'EADDRINUSE' ? 'is in use' : `cannot be opened (${code})`;
 }
 
-/** Whether somebody takes connections on this port. */
+/** Whether a server accepts connections on this port. */
 export function answers(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(port, '127.0.0.1');

@@ -1,6 +1,6 @@
 import { execute } from './program.js';
 
-/** The account that Postgres runs as where ours is root, which it refuses to run as. */
+/** The account that Postgres runs as if the launcher is root. Postgres does not run as root. */
 export interface Account {
   readonly uid: number;
   readonly gid: number;
@@ -9,10 +9,10 @@ export interface Account {
 const USER = 'postgres';
 
 /**
- * The account for the server: none of its own for a plain user; for root the system's `postgres`,
- * which is made where it is missing.
+ * For root, returns the system's `postgres` account and creates it if it is missing. For any other user, returns
+ * undefined.
  *
- * @throws Error that says what to do, where it can't be made.
+ * @throws Error with advice if the account cannot be created.
  */
 export async function postgresAccount(): Promise<Account | undefined> {
   if (process.getuid?.() !== 0) return undefined;
@@ -24,7 +24,7 @@ export async function postgresAccount(): Promise<Account | undefined> {
   } catch (error) {
     cause = error;
   }
-  // Also where that failed: another stack may have made the user at the same moment.
+  // Look again even after a failure, because another stack may have created the user at the same moment.
   const made = await lookUp();
   if (made !== undefined) return made;
   throw new Error(
@@ -35,7 +35,7 @@ export async function postgresAccount(): Promise<Account | undefined> {
   );
 }
 
-/** Tells whether the account can get to a path and enter or run it: tried, as modes alone do not tell. */
+/** Whether the account can enter or run a path. It tries, because file modes alone do not tell. */
 export async function canReach(account: Account | undefined, path: string): Promise<boolean> {
   try {
     await execute('test', ['-x', path], { cwd: '/', ...account });

@@ -2,12 +2,12 @@ import { readdir, readFile, readlink, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /**
- * Removes the lock file of a killed server whose pid is taken for a living one: in a container whose first process does
- * not reap, a killed Postgres stays a zombie for ever; and after a restart of the machine somebody else may have it.
+ * Removes the lock file of a killed server whose pid still seems to be in use. In a container whose first process does
+ * not reap children, a killed Postgres stays a zombie. After a reboot, another process may have the pid.
  *
- * Only where no process of that server holds the data folder open any more, as /proc tells.
+ * The lock stays if /proc shows that any process still works in the data folder.
  *
- * @returns whether the lock is gone.
+ * @returns whether the lock was removed.
  */
 export async function removeStaleLock(data: string): Promise<boolean> {
   const lock = join(data, 'postmaster.pid');

@@ -16,12 +16,12 @@ import { canReach, postgresAccount } from './postgres-account.js';
 import type { Account } from './postgres-account.js';
 import { copyBinaries, installedPostgres, isComplete } from './postgres-binaries.js';
 
-/** Where a cluster goes that root starts in a folder which the server's account can't enter. */
-const ELSEWHERE = '/var/lib/order-saga';
+/** Holds the cluster if root starts the stack in a folder that the Postgres account cannot enter. */
+const OUTSIDE_ROOT = '/var/lib/order-saga';
 
 const STAGING_PREFIX = 'initializing-';
 
-export interface Place {
+export interface Cluster {
   readonly folder: string;
   /** The cluster itself, `PGDATA`. */
   readonly data: string;
@@ -29,7 +29,7 @@ export interface Place {
   /** `bin`, `lib` and `share` of PostgreSQL. */
   readonly native: string;
   readonly account: Account | undefined;
-  /** A folder to make a cluster in, which `commit` turns into `data`. */
+  /** Creates a staging folder for a new cluster. `commit` moves the cluster to `data`. */
   readonly stage: () => Promise<Staging>;
 }
 
@@ -39,9 +39,9 @@ interface Staging {
   readonly commit: () => Promise<void>;
 }
 
-/** The folder of a cluster that can't be below `DATA_DIR`: one for each data folder, the same at each start. */
+/** The folder of a cluster that cannot be in `DATA_DIR`. Each data folder always gets the same one. */
 export function folderElsewhere(dataDir: string): string {
-  return join(ELSEWHERE, createHash('sha256').update(dataDir).digest('hex').slice(0, 32));
+  return join(OUTSIDE_ROOT, createHash('sha256').update(dataDir).digest('hex').slice(0, 32));
 }
 
 export function passwordFile(dataDir: string): string {
@@ -49,13 +49,13 @@ export function passwordFile(dataDir: string): string {
 }
 
 /**
- * Decides where the cluster is: below the data folder, or elsewhere if root starts us and the server's account cannot
- * enter that folder. An existing cluster stays where it is. Binaries that cannot run from `node_modules` are copied
- * beside the cluster; nothing is written to `node_modules`.
+ * Chooses the cluster's folder. It is inside the data folder, unless the launcher is root and the Postgres account
+ * cannot enter that folder. An existing cluster stays where it is. Binaries that cannot run from `node_modules` are
+ * copied beside the cluster, and nothing is written to `node_modules`.
  *
- * @param dataDir absolute, and there.
+ * @param dataDir an existing folder, as an absolute path.
  */
-export async function placeCluster(dataDir: string, say: (line: string) => void): Promise<Place> {
+export async function placeCluster(dataDir: string, say: (line: string) => void): Promise<Cluster> {
   const account = await postgresAccount();
   const installed = installedPostgres();
   const inside = join(dataDir, 'postgres');
@@ -65,17 +65,17 @@ export async function placeCluster(dataDir: string, say: (line: string) => void)
     !(account !== undefined && (await exists(join(elsewhere, 'data'))));
   if (!reachable && (await exists(join(inside, 'data')))) {
     throw new Error(
-      `The Postgres cluster in ${inside} can't be reached by the account it runs as. Let other users ` +
+      `The Postgres account cannot reach the cluster in ${inside}. Let other users ` +
         `enter each folder above it (chmod o+x).`,
     );
   }
   const folder = reachable ? inside : elsewhere;
-  await stayWithData(dataDir, folder);
+  await recordFolder(dataDir, folder);
   await mkdir(folder, { recursive: true });
-  // To be passed through by the server's account, whatever the umask.
+  // The Postgres account must be able to enter it, whatever the umask is.
   if (account !== undefined) await chmod(folder, 0o711);
   if (!reachable) {
-    say(`Postgres runs as another user, who can't enter ${dataDir}: its data is in ${folder}`);
+    say(`Postgres runs as another user, who cannot enter ${dataDir}. Its data is in ${folder}`);
     await chmod(dirname(folder), 0o711);
     await setAsideOrphan(dataDir, folder, say);
   }
@@ -95,10 +95,10 @@ export async function placeCluster(dataDir: string, say: (line: string) => void)
 }
 
 /**
- * Remembers where the cluster of a data folder is. Its place elsewhere has the folder's path in its name: a data folder
- * that was moved must not begin anew without a word.
+ * Records the cluster's folder, and throws if the data is still in the previous one. The name of an outside folder
+ * depends on the data folder's path, so a moved data folder would otherwise silently start with empty databases.
  */
-async function stayWithData(dataDir: string, folder: string): Promise<void> {
+async function recordFolder(dataDir: string, folder: string): Promise<void> {
   const file = join(dataDir, 'postgres-folder');
   const before = (await exists(file)) ? (await readFile(file, 'utf8')).trim() : folder;
   const isThere = await exists(join(folder, 'data'));
@@ -129,7 +129,7 @@ async function stageIn(folder: string, account: Account | undefined): Promise<St
   };
 }
 
-/** Whoever removes a data folder wants to begin anew; a cluster that was elsewhere must not come back half. */
+/** A user who removes the data folder wants a fresh start, so its outside cluster must not be reused. */
 async function setAsideOrphan(
   dataDir: string,
   folder: string,

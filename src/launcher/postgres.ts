@@ -7,18 +7,19 @@ import { startChild } from './child.js';
 import type { Child } from './child.js';
 import { removeStaleLock } from './postgres-lock.js';
 import { chownTo, passwordFile, placeCluster } from './postgres-place.js';
-import type { Place } from './postgres-place.js';
+import type { Cluster } from './postgres-place.js';
 import { execute } from './program.js';
 import { startFailure, waitForStart } from './readiness.js';
 
-/** Fifteen seconds for the remains of a killed server to go: its children see its death within one. */
-const REMAINS_TIMEOUT_MS = 15_000;
+/** How long to wait for the child processes of a killed server to exit. They notice its death within a second. */
+const OLD_SERVER_TIMEOUT_MS = 15_000;
 
-/** Twenty seconds for a fast shutdown, which writes a checkpoint; killed later it loses nothing, but must recover. */
+/** A fast shutdown writes a checkpoint. A server that is killed instead loses nothing, but needs crash recovery. */
 const STOP_GRACE_MS = 20_000;
 
-/** Said by a server that finds the remains of a killed one, which go by themselves. */
-const REMAINS = /lock file .* already exists|pre-existing shared memory|Address already in use/;
+/** What a new server logs while the child processes of a killed one are still exiting. */
+const STILL_EXITING =
+  /lock file .* already exists|pre-existing shared memory|Address already in use/;
 
 const SUPERUSER = 'postgres';
 
@@ -27,11 +28,11 @@ export interface PostgresOptions {
   readonly port: number;
   readonly logFile: string;
   readonly say: (line: string) => void;
-  /** Gives the start up: nothing is left running. */
+  /** Aborts the start, and leaves nothing running. */
   readonly signal?: AbortSignal;
-  /** Told where the cluster is, before anything is started there. */
-  readonly onPlace?: (folder: string) => Promise<void>;
-  /** Told of the server's process before it is waited for. */
+  /** Called with the cluster's folder before the server starts. */
+  readonly onFolder?: (folder: string) => Promise<void>;
+  /** Called as soon as the process exists, before it is ready. */
   readonly onChild?: (child: Child) => Promise<void>;
   /** Further settings, `name=value`. */
   readonly settings?: readonly string[];
@@ -39,41 +40,41 @@ export interface PostgresOptions {
 
 export interface PostgresServer {
   readonly url: (database: string) => string;
-  /** Where the cluster is: below `DATA_DIR`, unless the account can't get there. */
+  /** The cluster's folder. It is in `DATA_DIR` unless the Postgres account cannot enter that. */
   readonly folder: string;
   readonly child: Child;
   readonly stop: () => Promise<void>;
 }
 
 /**
- * Starts the PostgreSQL of a data folder on 127.0.0.1, making the cluster at the first start, and waits until it
- * accepts. Durable as Postgres is by default: nothing committed is lost when killed.
+ * Starts a data folder's PostgreSQL on 127.0.0.1, and waits until it accepts connections. The first start creates the
+ * cluster. A kill loses no committed data.
  *
- * @throws Error with the server's own last words when it ends or doesn't answer.
+ * @throws Error with the end of the server's log if it exits or does not respond.
  */
 export async function startPostgres(options: PostgresOptions): Promise<PostgresServer> {
-  const place = await placeCluster(options.dataDir, options.say);
-  await options.onPlace?.(place.folder);
-  const password = await passwordOf(options.dataDir, place);
-  if (!place.exists) await makeCluster(place, password);
+  const cluster = await placeCluster(options.dataDir, options.say);
+  await options.onFolder?.(cluster.folder);
+  const password = await passwordOf(options.dataDir, cluster);
+  if (!cluster.exists) await createCluster(cluster, password);
   const url = (database: string): string =>
-    // Whatever PGSSLMODE demands of servers elsewhere.
+    // sslmode overrides PGSSLMODE, which is meant for other servers.
     `postgres://${SUPERUSER}:${password}@127.0.0.1:${options.port}/${database}?sslmode=disable`;
-  const child = await startServer(place, options, url('postgres'));
+  const child = await startServer(cluster, options, url('postgres'));
   const stop = async (): Promise<void> => {
-    // SIGINT is Postgres' "fast": it ends the sessions that are left, and shuts down cleanly.
+    // SIGINT is the fast shutdown, which ends the remaining sessions and exits cleanly.
     await child.stop('SIGINT', STOP_GRACE_MS);
   };
-  return { url, folder: place.folder, child, stop };
+  return { url, folder: cluster.folder, child, stop };
 }
 
-/** Makes the databases that are missing. */
+/** Creates the missing databases. */
 export async function createDatabases(
   server: PostgresServer,
   databases: readonly string[],
 ): Promise<void> {
   const client = new pg.Client({ connectionString: server.url('postgres') });
-  // The query that loses its connection says so; without a listener the launcher would end as well.
+  // A lost connection fails the query. Without a listener it would also crash the launcher.
   client.on('error', () => undefined);
   await client.connect();
   try {
@@ -87,74 +88,80 @@ export async function createDatabases(
   }
 }
 
-/** Kept beside the cluster, for us alone; made before it, so that a cluster without it is damage. */
-async function passwordOf(dataDir: string, place: Place): Promise<string> {
+/** Reads or creates the password file. It is created before the cluster, so a cluster without it is damaged. */
+async function passwordOf(dataDir: string, cluster: Cluster): Promise<string> {
   const path = passwordFile(dataDir);
   try {
     const password = (await readFile(path, 'utf8')).trim();
     if (password === '') throw new Error('It is empty.');
     return password;
   } catch (error) {
-    if (place.exists) {
-      throw new Error(`The password of the Postgres cluster in ${place.data} can't be read.`, {
+    if (cluster.exists) {
+      throw new Error(`Cannot read the password of the Postgres cluster in ${cluster.data}.`, {
         cause: error,
       });
     }
     const password = randomBytes(24).toString('hex');
-    // At one stroke: on a full disk half of it would be there, and bar every later start.
+    // Write atomically. On a full disk, a partial file would block every later start.
     await writeFile(`${path}.new`, `${password}\n`, { mode: 0o600 });
     await rename(`${path}.new`, path);
     return password;
   }
 }
 
-/** Made under another name and then renamed: a first start that is cut short leaves no half cluster. */
-async function makeCluster(place: Place, password: string): Promise<void> {
-  const staging = await place.stage();
+/**
+ * Creates the cluster in a staging folder and renames it, so that an interrupted first start leaves no partial cluster.
+ */
+async function createCluster(cluster: Cluster, password: string): Promise<void> {
+  const staging = await cluster.stage();
   const passwordPath = join(staging.folder, 'password');
   await writeFile(passwordPath, `${password}\n`, { mode: 0o600 });
-  await chownTo(place.account, passwordPath);
+  await chownTo(cluster.account, passwordPath);
   await execute(
-    join(place.native, 'bin', 'initdb'),
+    join(cluster.native, 'bin', 'initdb'),
     [
       ...['--pgdata', staging.data, '--username', SUPERUSER, '--pwfile', passwordPath],
       ...['--auth', 'scram-sha-256', '--encoding', 'UTF8', '--locale', 'C', '--no-instructions'],
     ],
-    { cwd: '/', env: { LC_ALL: 'C' }, ...place.account },
+    { cwd: '/', env: { LC_ALL: 'C' }, ...cluster.account },
   );
   await staging.commit();
 }
 
-async function startServer(place: Place, options: PostgresOptions, url: string): Promise<Child> {
-  const patience = Date.now() + REMAINS_TIMEOUT_MS;
+async function startServer(
+  cluster: Cluster,
+  options: PostgresOptions,
+  url: string,
+): Promise<Child> {
+  const deadline = Date.now() + OLD_SERVER_TIMEOUT_MS;
   for (;;) {
     options.signal?.throwIfAborted();
     const child = await startChild({
-      command: join(place.native, 'bin', 'postgres'),
-      args: serverArguments(place, options),
+      command: join(cluster.native, 'bin', 'postgres'),
+      args: serverArguments(cluster, options),
       env: { LC_ALL: 'C' },
       logFile: options.logFile,
       cwd: '/',
-      ...place.account,
+      ...cluster.account,
     });
     try {
       await options.onChild?.(child);
-      const isOurs = async (): Promise<boolean> => (await dataDirectoryAt(url)) === place.data;
+      const isOurs = async (): Promise<boolean> => (await dataDirectoryAt(url)) === cluster.data;
       if (await waitForStart(child, isOurs, options.signal)) return child;
       throw new Error(await startFailure('Postgres', child));
     } catch (error) {
       await child.stop('SIGINT', STOP_GRACE_MS);
-      if (!REMAINS.test(await child.output())) throw error;
-      if (Date.now() > patience && !(await removeStaleLock(place.data))) throw error;
+      if (!STILL_EXITING.test(await child.output())) throw error;
+      if (Date.now() > deadline && !(await removeStaleLock(cluster.data))) throw error;
       await sleep(500);
     }
   }
 }
 
-/** Whose server answers there? Another one on the same port must not be taken for ours. */
+/** The data directory of the server at this URL, which tells this server from another one on the same port. */
 async function dataDirectoryAt(url: string): Promise<string | undefined> {
   const client = new pg.Client({ connectionString: url, connectionTimeoutMillis: 2_000 });
-  // A connection that is lost between two queries is told of here only.
+  // Without a listener, a connection that is lost between queries would crash the launcher.
   client.on('error', () => undefined);
   try {
     await client.connect();
@@ -167,12 +174,12 @@ async function dataDirectoryAt(url: string): Promise<string | undefined> {
   }
 }
 
-function serverArguments(place: Place, options: PostgresOptions): readonly string[] {
+function serverArguments(cluster: Cluster, options: PostgresOptions): readonly string[] {
   const settings = [
     'listen_addresses=127.0.0.1',
-    // A socket file in the temp folder is one more thing to clash over.
+    // A socket file in the temp folder could collide with that of another server.
     'unix_socket_directories=',
-    // API, worker and services take some 80 with their pools; twice that lets one more of each role join.
+    // The pools of the API, the worker and the services use about 80. The rest lets one more of each process join.
     'max_connections=200',
     'fsync=on',
     'synchronous_commit=on',
@@ -180,7 +187,7 @@ function serverArguments(place: Place, options: PostgresOptions): readonly strin
     ...(options.settings ?? []),
   ];
   return [
-    ...['-D', place.data, '-p', String(options.port)],
+    ...['-D', cluster.data, '-p', String(options.port)],
     ...settings.flatMap((setting) => ['-c', setting]),
   ];
 }

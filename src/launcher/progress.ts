@@ -1,10 +1,10 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** Two seconds between lines: soon enough to show that something moves, few enough for a CI log. */
+/** Often enough to show progress, and rarely enough for a CI log. */
 const PROGRESS_INTERVAL_MS = 2_000;
 
-/** Runs something that downloads into a folder, and says every other second how much has come. */
+/** Runs a download into a folder, and reports its size as it grows. */
 export async function withProgress<T>(
   label: string,
   folder: string,
@@ -36,7 +36,7 @@ function seconds(since: number): string {
   return ((Date.now() - since) / 1_000).toFixed(1);
 }
 
-/** Bytes of all files below a folder; files that vanish meanwhile count nothing. */
+/** The total size of the files in a folder. A file that disappears meanwhile counts as 0. */
 async function sizeOf(folder: string): Promise<number> {
   const entries = await readdir(folder, { recursive: true }).catch(() => []);
   const sizes = await Promise.all(

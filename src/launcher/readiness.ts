@@ -1,7 +1,7 @@
 /** Waits for a child process to be ready, and explains why it is not. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Child } from './child.js';
-import { lastWords } from './exit-reason.js';
+import { exitReason } from './exit-reason.js';
 
 /** A process listens within two seconds on an idle machine, and within ten on a loaded one. Postgres may replay its WAL first. */
 export const START_TIMEOUT_MS = 90_000;
@@ -58,5 +58,5 @@ export async function waitForUrl(
   if (await waitForStart(child, isOk, signal, timeoutMs)) return;
   signal.throwIfAborted();
   const what = child.running() ? `not ready after ${timeoutMs / 1_000} s: ${last}` : 'ended';
-  throw new Error([`${url}: ${what}`, ...(await lastWords(child))].join('\n    '));
+  throw new Error([`${url}: ${what}`, ...(await exitReason(child))].join('\n    '));
 }

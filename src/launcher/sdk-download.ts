@@ -1,8 +1,8 @@
 /**
- * Process: has the SDK download its Temporal CLI into a folder.
+ * A program that makes the SDK download its Temporal CLI into a folder.
  *
- * The SDK offers no download without a start, so a dev server runs for a moment.
- * Arguments: folder, version. Exit code 0 means that `<folder>/temporal-<version>` is there.
+ * The SDK cannot download without starting a server, so a dev server runs briefly.
+ * Arguments: folder, version. Exit code 0 means that `<folder>/temporal-<version>` exists.
  */
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { DefaultLogger, Runtime } from '@temporalio/worker';
@@ -12,7 +12,7 @@ const [, , downloadDir = '', version = ''] = process.argv;
 Runtime.install({ logger: new DefaultLogger('ERROR') });
 try {
   const environment = await TestWorkflowEnvironment.createLocal({
-    // Years: the SDK deletes and fetches again what is older, and a pinned version never changes.
+    // The SDK downloads the file again after the TTL, but a pinned version never changes.
     server: {
       executable: { type: 'cached-download', downloadDir, version, ttl: '10000 days' },
     },

@@ -3,10 +3,10 @@ import { createPool } from '../platform/postgres/pool.js';
 import { raiseLevel } from '../platform/postgres/upgrade-level.js';
 import { seedStock } from '../services/inventory/stock.js';
 
-/** What a newcomer's orders find: plenty, one piece to race for, and none. */
+/** The demo SKUs: one with plenty of stock, one with a single item to race for, and one sold out. */
 const STOCK = { DEFAULT: 1_000_000, LOW: 1, 'SOLD-OUT': 0 };
 
-/** Fills the stock of a new inventory; what is there is left alone. */
+/** Stocks the demo SKUs. It does not change a SKU that exists. */
 export const seedInventory = (url: string): Promise<void> =>
   withPool(url, (pool) => seedStock(pool, STOCK));
 
@@ -22,7 +22,7 @@ async function withPool(
     max: 1,
     applicationName: 'order-saga start',
     onIdleError: () => undefined,
-    // Half a minute, as where two cores start everything: it is a start that would fail.
+    // Generous, because a timeout here fails the start, and the machine is busy starting everything else.
     connectTimeoutMs: 30_000,
   });
   try {

@@ -5,44 +5,44 @@ import { START_TIMEOUT_MS, waitForUrl } from './readiness.js';
 /** A process that never listened has nothing to drain. */
 const STOP_GRACE_MS = 2_000;
 
-/** A program of ours: what `node` is to run. */
+/** What `node` runs. */
 export interface Program {
   readonly script: string;
   readonly nodeOptions: readonly string[];
   readonly args?: readonly string[];
 }
 
-export interface ServerRole {
+export interface AppCommand {
   readonly program: Program;
   readonly dataDir: string;
   readonly env: Readonly<Record<string, string>>;
   readonly logFile: string;
-  /** Its address; undefined where it has none. */
+  /** The process's base URL, or undefined if it has none. */
   readonly url: string | undefined;
 }
 
 /**
- * Starts a role as a process of its own and waits until it listens.
+ * Starts one of the app's processes and waits until it listens.
  *
- * @throws Error with the role's last words when it ends or stays silent; nothing is left running then.
+ * @throws Error with the end of its log if it exits or does not respond. The process is then stopped.
  */
-export async function startRole(
-  role: ServerRole,
+export async function startAppProcess(
+  command: AppCommand,
   onChild: (child: Child) => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {
-  const { program, dataDir, url } = role;
+  const { program, dataDir, url } = command;
   const child = await startChild({
     command: process.execPath,
-    // The role doesn't read the last argument: by it the process is known as one of this data folder.
+    // The process ignores the last argument. `orphans.ts` uses it to recognize this data folder's processes.
     args: [
       ...program.nodeOptions,
       program.script,
       ...(program.args ?? []),
       `--data-dir=${dataDir}`,
     ],
-    env: role.env,
-    logFile: role.logFile,
+    env: command.env,
+    logFile: command.logFile,
   });
   try {
     await onChild(child);

@@ -1,24 +1,24 @@
 import { readFile, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
-/** In the order in which they are stopped: whoever calls goes before whom it calls. */
-export const ROLES = ['api', 'worker', 'payment', 'inventory', 'temporal', 'postgres'] as const;
-export type RoleName = (typeof ROLES)[number];
+/** In shutdown order: a caller stops before the process that it calls. */
+export const PROCESSES = ['api', 'worker', 'payment', 'inventory', 'temporal', 'postgres'] as const;
+export type RoleName = (typeof PROCESSES)[number];
 
-export interface RoleEntry {
+export interface ProcessEntry {
   readonly pid: number;
   readonly url?: string;
 }
 
-/** What `DATA_DIR/stack.json` says of a running stack. */
+/** The contents of `DATA_DIR/stack.json`, which describes a running stack. */
 export interface Stack {
   readonly launcher: { readonly pid: number };
-  /** The folder it was written for: a copy of it elsewhere is about processes of another stack. */
+  /** The folder that the file was written for. A copy in another folder describes another stack's processes. */
   readonly dataDir: string;
-  /** Where the Postgres cluster is, when it is embedded: not always below the data folder. */
+  /** The folder of the embedded Postgres cluster, which may be outside the data folder. */
   readonly postgresFolder?: string;
-  readonly roles: Readonly<Partial<Record<RoleName, RoleEntry>>>;
-  /** What a further `npm run start:<role>` needs to join. */
+  readonly roles: Readonly<Partial<Record<RoleName, ProcessEntry>>>;
+  /** The variables that another process, such as `npm run start:worker`, needs to join the stack. */
   readonly env: Readonly<Record<string, string>>;
 }
 
@@ -26,7 +26,7 @@ export function stackFile(dataDir: string): string {
   return join(dataDir, 'stack.json');
 }
 
-/** The stack recorded in this data folder; undefined where there is none, or only a copy or a torso. */
+/** Reads the data folder's stack.json. Undefined if the file is missing, damaged, or copied from another folder. */
 export async function readStack(dataDir: string): Promise<Stack | undefined> {
   try {
     const stack = JSON.parse(await readFile(stackFile(dataDir), 'utf8')) as Stack;
@@ -36,13 +36,13 @@ export async function readStack(dataDir: string): Promise<Stack | undefined> {
   }
 }
 
-/** The same, for a data folder as a person names it. */
+/** Like `readStack`, for a path that may be relative or contain symlinks. */
 export async function findStack(folder: string): Promise<Stack | undefined> {
   const path = resolve(folder);
   return readStack(await realpath(path).catch(() => path));
 }
 
-/** Replaces the file at one stroke, for readers who watch it. It holds tokens and passwords, so it is ours alone. */
+/** Replaces the file atomically, because others poll it. Only its owner can read it: it holds tokens and passwords. */
 export async function writeStack(stack: Stack): Promise<void> {
   const path = stackFile(stack.dataDir);
   const fresh = `${path}.${process.pid}`;

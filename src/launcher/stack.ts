@@ -1,10 +1,10 @@
 import type { StackSettings } from './environment.js';
-import { ROLES, writeStack } from './stack-file.js';
-import type { RoleEntry, RoleName } from './stack-file.js';
+import { PROCESSES, writeStack } from './stack-file.js';
+import type { ProcessEntry, RoleName } from './stack-file.js';
 import { supervise } from './supervisor.js';
-import type { Role, Supervised } from './supervisor.js';
+import type { ProcessSpec, Supervised } from './supervisor.js';
 
-/** Roles that stop together; each group after the one before: callers first, so that nobody's calls are cut. */
+/** The processes of a group stop together. Callers stop first, so that their in-flight calls can finish. */
 const STOP_ORDER: readonly (readonly RoleName[])[] = [
   ['api', 'worker'],
   ['payment', 'inventory'],
@@ -12,15 +12,15 @@ const STOP_ORDER: readonly (readonly RoleName[])[] = [
   ['postgres'],
 ];
 
-/** The running stack: its roles, and the file that tells of them. */
+/** The running stack's processes and its `stack.json`. */
 export interface OpenStack {
-  /** Starts a role, keeps it running, and records each of its processes in `stack.json`. */
-  readonly start: (role: Role, url?: string) => Promise<Supervised>;
+  /** Starts a process, keeps it running, and records its current pid in `stack.json`. */
+  readonly start: (spec: ProcessSpec, url?: string) => Promise<Supervised>;
   readonly record: (facts: {
     env?: Record<string, string>;
     postgresFolder?: string;
   }) => Promise<void>;
-  /** Stops every role in its order. */
+  /** Stops all processes in order. */
   readonly stop: () => Promise<void>;
 }
 
@@ -30,14 +30,14 @@ export function openStack(
   say: (line: string) => void,
 ): OpenStack {
   const supervised = new Map<RoleName, Supervised>();
-  const entries = new Map<RoleName, RoleEntry>();
+  const entries = new Map<RoleName, ProcessEntry>();
   let env: Record<string, string> = {};
   let postgresFolder: string | undefined;
   let writing: Promise<void> = Promise.resolve();
 
-  // One after the other: the last write must be the one that knows most.
+  // Writes are serialized, so that the last one has the newest state.
   const write = (): Promise<void> => {
-    // One that failed, on a full disk perhaps, is made good by the next.
+    // If a write fails, as on a full disk, the next one still runs.
     const before = writing.catch(() => undefined);
     writing = before.then(() =>
       writeStack({
@@ -45,7 +45,7 @@ export function openStack(
         dataDir,
         ...(postgresFolder !== undefined && { postgresFolder }),
         roles: Object.fromEntries(
-          ROLES.flatMap((name) => {
+          PROCESSES.flatMap((name) => {
             const entry = entries.get(name);
             return entry === undefined ? [] : [[name, entry]];
           }),
@@ -57,14 +57,14 @@ export function openStack(
   };
 
   return {
-    start: async (role, url) => {
+    start: async (spec, url) => {
       const onPid = (pid: number): Promise<void> => {
-        for (const name of role.roles)
+        for (const name of spec.entries)
           entries.set(name, { pid, ...(url !== undefined && { url }) });
         return write();
       };
-      const one = supervise(role, signal, onPid, say);
-      for (const name of role.roles) supervised.set(name, one);
+      const one = supervise(spec, signal, onPid, say);
+      for (const name of spec.entries) supervised.set(name, one);
       await one.start();
       return one;
     },
@@ -75,9 +75,9 @@ export function openStack(
     },
     stop: async () => {
       for (const group of STOP_ORDER) {
-        const roles = [...new Set(group.flatMap((name) => supervised.get(name) ?? []))];
-        if (roles.length > 0) say(`Stopping ${roles.map(({ name }) => name).join(' and ')} …`);
-        await Promise.all(roles.map((role) => role.stop()));
+        const running = [...new Set(group.flatMap((name) => supervised.get(name) ?? []))];
+        if (running.length > 0) say(`Stopping ${running.map(({ name }) => name).join(' and ')} …`);
+        await Promise.all(running.map((one) => one.stop()));
       }
     },
   };

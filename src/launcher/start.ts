@@ -1,4 +1,4 @@
-/** Process: `order-saga start`, the whole stack on this machine. */
+/** The entry point of `order-saga start`, which runs the whole stack on this machine. */
 import { launch } from './launcher.js';
 import { programOf } from './programs.js';
 import { stopOnSignal } from './stop-on-signal.js';

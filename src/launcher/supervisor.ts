@@ -1,34 +1,31 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf } from '../saga/common/index.js';
 import type { Child, Exit } from './child.js';
-import { lastWords } from './exit-reason.js';
+import { exitReason } from './exit-reason.js';
 import type { RoleName } from './stack-file.js';
 
-/** A second before a role is started again: a crash heals at once, and a loop of crashes burns no CPU. */
+/** Short enough for a quick recovery, and long enough that a crash loop uses little CPU. */
 const RESTART_DELAY_MS = 1_000;
 
-/** Half a minute at most between attempts, so that a role comes back soon after its cause is mended. */
+/** Caps the backoff, so that a process returns soon after the cause is fixed. */
 const MAX_RESTART_DELAY_MS = 30_000;
 
-/**
- * A role that lived for ten seconds was sound, and so was one that somebody stopped or killed; one that crashed earlier
- * waits twice as long each time.
- */
-const SOUND_AFTER_MS = 10_000;
+/** The restart delay doubles after each crash. It resets if the process ran this long, exited with 0 or was killed. */
+const HEALTHY_AFTER_MS = 10_000;
 
-/** A minute between looks at the log of a role that may run for months: it grows by some MB meanwhile. */
+/** How often the size of a log is checked. It grows by a few MB at most in that time. */
 const LOG_INTERVAL_MS = 60_000;
 
 /** Postgres and Temporal get this long for a clean shutdown. A later kill loses no data. */
 export const SERVER_STOP_GRACE_MS = 20_000;
 
-export interface Role {
+export interface ProcessSpec {
   readonly name: string;
-  /** What the process is in `stack.json`; one process may be two roles. */
-  readonly roles: readonly RoleName[];
-  /** Starts it; a server is also waited for. Tells of the child as soon as there is one. */
-  readonly begin: (onChild: (child: Child) => Promise<void>, signal: AbortSignal) => Promise<void>;
-  /** A signal on which it ends cleanly, and how long that may take. */
+  /** Its entries in `stack.json`. `app` has two: `api` and `worker`. */
+  readonly entries: readonly RoleName[];
+  /** Starts the process and waits until it listens. Calls `onChild` as soon as the process exists. */
+  readonly start: (onChild: (child: Child) => Promise<void>, signal: AbortSignal) => Promise<void>;
+  /** The signal for a clean shutdown. */
   readonly stopSignal: NodeJS.Signals;
   readonly stopGraceMs: number;
 }
@@ -36,31 +33,31 @@ export interface Role {
 export interface Supervised {
   readonly name: string;
   readonly child: () => Child | undefined;
-  /** Starts it for the first time, and from then on again whenever it dies. */
+  /** Starts the process, and restarts it whenever it exits. */
   readonly start: () => Promise<void>;
   readonly stop: () => Promise<void>;
 }
 
 /**
- * Keeps one role running until the signal is aborted.
+ * Keeps one process running until the signal is aborted.
  *
- * @param onPid told of each new process, before anything else happens.
+ * @param onPid called with each new pid, before the process is ready.
  */
 export function supervise(
-  role: Role,
+  spec: ProcessSpec,
   signal: AbortSignal,
   onPid: (pid: number) => Promise<void>,
   say: (line: string) => void,
 ): Supervised {
   let child: Child | undefined;
   let watching: Promise<void> = Promise.resolve();
-  // What fails, as on a full disk, is tried again.
-  setInterval(() => void child?.cutLog().catch(() => undefined), LOG_INTERVAL_MS).unref();
-  const begin = async (): Promise<void> => {
+  // A failed rotation, as on a full disk, is retried at the next interval.
+  setInterval(() => void child?.rotateLog().catch(() => undefined), LOG_INTERVAL_MS).unref();
+  const startProcess = async (): Promise<void> => {
     signal.throwIfAborted();
-    await role.begin(async (begun) => {
-      child = begun;
-      await onPid(begun.pid);
+    await spec.start(async (started) => {
+      child = started;
+      await onPid(started.pid);
     }, signal);
   };
   const keepAlive = async (): Promise<void> => {
@@ -69,40 +66,40 @@ export function supervise(
       const since = Date.now();
       const exit = await child.exited;
       if (isAborted(signal)) return;
-      const wasEnded = exit.signal === 'SIGKILL' || exit.code === 0;
-      const wasSound = wasEnded || Date.now() - since >= SOUND_AFTER_MS;
-      delayMs = wasSound ? RESTART_DELAY_MS : Math.min(delayMs, MAX_RESTART_DELAY_MS);
-      say(`${role.name} ${describe(exit)}; it is started again in ${delayMs / 1_000} s.`);
-      for (const line of exit.signal === null ? await lastWords(child) : []) say(`    ${line}`);
+      const wasStopped = exit.signal === 'SIGKILL' || exit.code === 0;
+      const wasHealthy = wasStopped || Date.now() - since >= HEALTHY_AFTER_MS;
+      delayMs = wasHealthy ? RESTART_DELAY_MS : Math.min(delayMs, MAX_RESTART_DELAY_MS);
+      say(`${spec.name} ${describe(exit)}. Restarting in ${delayMs / 1_000} s.`);
+      for (const line of exit.signal === null ? await exitReason(child) : []) say(`    ${line}`);
       await sleep(delayMs, undefined, { signal });
       delayMs *= 2;
       try {
-        await begin();
-        say(`${role.name} runs again (pid ${child.pid}).`);
+        await startProcess();
+        say(`${spec.name} was restarted (pid ${child.pid}).`);
       } catch (error) {
         if (isAborted(signal)) return;
-        say(`${role.name} did not start: ${reasonOf(error)}`);
+        say(`${spec.name} did not start: ${reasonOf(error)}`);
       }
     }
   };
   return {
-    name: role.name,
+    name: spec.name,
     child: () => child,
     start: async () => {
-      await begin();
+      await startProcess();
       watching = keepAlive().catch((error: unknown) => {
-        // The only thing that cuts it short is the signal.
+        // The signal rejects the sleep between restarts.
         if (!signal.aborted) throw error;
       });
     },
     stop: async () => {
-      await child?.stop(role.stopSignal, role.stopGraceMs);
+      await child?.stop(spec.stopSignal, spec.stopGraceMs);
       await watching;
     },
   };
 }
 
-/** Read anew after each wait, which narrowing would forbid. */
+/** A function, because TypeScript would keep `signal.aborted` narrowed across an await. */
 function isAborted(signal: AbortSignal): boolean {
   return signal.aborted;
 }

@@ -8,16 +8,16 @@ export interface OldestServer {
 export interface TemporalCliOptions {
   /** Value of `TEMPORAL_CLI_PATH`. */
   readonly cliPath?: string | undefined;
-  /** Left out: the oldest that the stack runs on. */
+  /** Defaults to the oldest version that the stack supports. */
   readonly oldestServer?: OldestServer | undefined;
   /** The environment that pip runs in, and whose `PATH` is searched. */
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Downloads are kept here, so that only the first start needs a network. */
   readonly cacheDir: string;
-  /** Told what is being tried and used, a line each. */
+  /** Receives progress messages, one line each. */
   readonly say: (line: string) => void;
-  /** Gives the search up, and a download with it. */
+  /** Aborts the search and any download. */
   readonly signal?: AbortSignal;
-  /** Fetches the SDK's own download into a folder and returns the path; replaced in tests. */
+  /** Runs the SDK's download into a folder and returns the path. Tests replace it. */
   readonly sdkDownload?: (folder: string, signal?: AbortSignal) => Promise<string>;
 }

@@ -11,22 +11,22 @@ import type { TemporalCliOptions } from './temporal-cli-options.js';
 import { CLI_VERSION } from './temporal-cli-pypi.js';
 
 /**
- * Ten seconds until the SDK's download has begun. Where it is blocked it mostly fails at once, but a
- * firewall that swallows packets would hold `npm start` up for minutes. Once it has begun it may take its time.
+ * How long the SDK's download may take to begin. A blocked download usually fails at once, but a firewall that drops
+ * packets would delay `npm start` for minutes. A download that has begun has no timeout.
  */
 const SDK_DOWNLOAD_BEGINS_MS = 10_000;
 
 /**
- * The SDK keeps its downloads in the system's temp folder, under names that anybody could take first:
- * one found there is used only when it is ours or root's. What we have it download goes to our own folder.
+ * Finds an earlier download. The SDK's default folder is the system's temp folder, where any user could plant a file,
+ * so a file counts only if it belongs to this user or root. The launcher's own downloads go to its cache folder.
  */
-export async function keptSdkDownload({ cacheDir }: TemporalCliOptions): Promise<string> {
+export async function cachedSdkDownload({ cacheDir }: TemporalCliOptions): Promise<string> {
   const kept = [
     join(cacheDir, `temporal-v${CLI_VERSION}`),
     join(tmpdir(), `temporal-v${CLI_VERSION}`),
     join(tmpdir(), `temporal-sdk-typescript-${sdkVersion()}`),
   ];
-  for (const path of kept) if ((await isExecutable(path)) && (await isOurs(path))) return path;
+  for (const path of kept) if ((await isExecutable(path)) && (await isTrusted(path))) return path;
   throw new Error('none');
 }
 
@@ -39,7 +39,7 @@ export async function cliFromSdk(options: TemporalCliOptions): Promise<string> {
   );
 }
 
-/** Downloads in a process of its own: it can be given up, and the SDK's native runtime stays out of ours. */
+/** Downloads in a child process, which can be killed, and which keeps the SDK's native runtime out of the launcher. */
 async function downloadBySdk(folder: string, signal?: AbortSignal): Promise<string> {
   const script = fileURLToPath(scriptUrl('launcher/sdk-download'));
   const path = join(folder, `temporal-v${CLI_VERSION}`);
@@ -53,7 +53,7 @@ async function downloadBySdk(folder: string, signal?: AbortSignal): Promise<stri
   try {
     await download;
   } catch (error) {
-    // The SDK would wait a minute for who began it.
+    // The SDK would wait a minute for the killed download to finish.
     if (download.child.killed) await rm(`${path}.downloading`, { force: true });
     throw error;
   } finally {
@@ -67,7 +67,7 @@ function sdkVersion(): string {
   return (manifest as { version: string }).version;
 }
 
-async function isOurs(path: string): Promise<boolean> {
+async function isTrusted(path: string): Promise<boolean> {
   const { uid, mode } = await stat(path);
   return (uid === 0 || uid === userInfo().uid) && (mode & 0o022) === 0;
 }

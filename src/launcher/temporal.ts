@@ -13,22 +13,21 @@ import {
   versionFile,
 } from './temporal-database-version.js';
 
-/** Ten seconds for a clean stop; it takes one. Killed later it loses nothing, its store being a WAL. */
+/** A clean shutdown takes about a second. A kill loses no data, because the database has a WAL. */
 const STOP_GRACE_MS = 10_000;
 
 /**
- * The dev server's queues poll 20 times a second by default, one shard for all, which delays each step of an order.
+ * By default the dev server has one shard whose queues poll 20 times a second, which delays each step of an order.
  *
- * The queue that feeds the Web UI and lists is read each second only, up to 1,000 tasks at a time: an order that has
- * ended by then is written there once instead of twice, and each writing is a fifth of the server's CPU an order. With
- * eight in flight two slow cores take 300 ms for one. One after another, as all writes share one connection, and orders
- * would wait for the whole batch. Nor are the search attributes, which are registered before it serves, read anew for
- * every call.
+ * The visibility queue is read only once a second, up to 1,000 tasks at a time. An order that has finished by then is
+ * written once instead of twice, and each write costs a fifth of the server's CPU per order. With eight orders in
+ * flight, one takes 300 ms on two slow cores. The tasks run one at a time, because all writes share one connection and
+ * orders would otherwise wait for the whole batch. The search attributes are registered before the server is ready, so
+ * it need not reload them for every call.
  *
- * A queue goes through all tasks since its last checkpoint whenever it reads new ones, so an order costs the more the
- * more there were: each 2 s, not each 30.
+ * Each read of a queue scans all tasks since its last checkpoint, so checkpoints come every 2 s instead of every 30 s.
  *
- * It keeps 2,000 workflows in memory instead of 128,000. Eager starts and activities skip the task queue.
+ * The server caches 2,000 workflows instead of 128,000. Eager starts and activities skip the task queue.
  */
 const TUNING = [
   'history.transferProcessorMaxPollRPS=2000',
@@ -44,7 +43,7 @@ const TUNING = [
   'system.enableActivityEagerExecution=true',
 ];
 
-/** Memory for speed: at Go's default of 100 the collector takes a fifth of the server's time. */
+/** Trades memory for speed. At Go's default of 100, garbage collection takes a fifth of the server's time. */
 const SERVER_ENVIRONMENT = { GOGC: '200' };
 
 const SEARCH_ATTRIBUTES = [ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE];
@@ -52,18 +51,18 @@ const SEARCH_ATTRIBUTES = [ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE];
 export interface TemporalOptions {
   readonly cliPath: string;
   readonly port: number;
-  /** No Web UI when left out. */
+  /** Omit it to run without the Web UI. */
   readonly uiPort?: number;
   readonly namespace: string;
-  /** Kept in this file; in memory when left out. */
+  /** The SQLite file. Omit it to keep the data in memory. */
   readonly dbFilename?: string;
   readonly logFile: string;
   readonly dynamicConfig?: readonly string[];
-  /** Gives the start up: nothing is left running. */
+  /** Aborts the start, and leaves nothing running. */
   readonly signal?: AbortSignal;
-  /** Told of the server's process before it is waited for. */
+  /** Called as soon as the process exists, before it is ready. */
   readonly onChild?: (child: Child) => Promise<void>;
-  /** Environment of the server, to which what it needs is added. */
+  /** The server's environment. `GOGC` is added to it. */
   readonly env: Readonly<Record<string, string>>;
 }
 
@@ -74,10 +73,10 @@ export interface TemporalServer {
 }
 
 /**
- * Starts a Temporal dev server on 127.0.0.1, tuned, with the search attributes of orders registered, and
- * waits until it takes calls. On disk it is as durable as Postgres: nothing acknowledged is lost when killed.
+ * Starts a tuned Temporal dev server on 127.0.0.1 with the search attributes of orders, and waits until it is ready.
+ * With a database file, a kill loses no acknowledged write.
  *
- * @throws Error with the server's own last words when it ends or doesn't answer.
+ * @throws Error with the end of the server's log if it exits or does not respond.
  */
 export async function startTemporal(options: TemporalOptions): Promise<TemporalServer> {
   const finishDatabase = await prepareDatabase(options);
@@ -102,10 +101,11 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
 }
 
 /**
- * The server makes its schema at the first start, in a hundred steps, and can't complete one that was cut short. So a
- * new database has a mark beside it until the server serves; one that still has it holds nothing yet, and is made anew.
+ * The server creates its schema at the first start, in about a hundred steps, and cannot resume after an interruption.
+ * So a new database has a marker file until the server is ready. A database that still has the marker holds no data,
+ * and is created again.
  *
- * @returns what removes the mark once the server serves.
+ * @returns a function that removes the marker.
  * @throws Error if a newer server wrote the database.
  */
 async function prepareDatabase(options: TemporalOptions): Promise<() => Promise<void>> {
@@ -116,7 +116,7 @@ async function prepareDatabase(options: TemporalOptions): Promise<() => Promise<
   const { serverVersion } = await versionsOf(options.cliPath, oldest);
   const mark = unfinishedMark(path);
   if (await exists(mark)) {
-    // Aside, not away: somebody may have put a backup there since.
+    // Rename instead of deleting, because the user may have restored a backup there.
     for (const end of ['', '-wal', '-shm']) {
       await rename(`${path}${end}`, `${path}.old${end}`).catch(() => undefined);
     }
@@ -126,8 +126,8 @@ async function prepareDatabase(options: TemporalOptions): Promise<() => Promise<
   return () => rm(mark, { force: true });
 }
 
-/** For a database that another release has made: the server makes tables for a new one only. */
-async function waysOut(path: string | undefined): Promise<string> {
+/** Advice for a database from another release. The server creates tables only in a new database. */
+async function databaseAdvice(path: string | undefined): Promise<string> {
   if (path === undefined || (await exists(unfinishedMark(path)))) return '';
   return (
     `\nIf another release of the Temporal CLI created ${path}, set TEMPORAL_CLI_PATH to that one, ` +
@@ -137,18 +137,19 @@ async function waysOut(path: string | undefined): Promise<string> {
 }
 
 /**
- * The server itself says when it serves, once its namespace and search attributes are there; that it says so is
- * proof that the port is its own, for it ends when it can't have it. The connection is for the firewall's sake.
+ * The server prints its banner once the namespace and search attributes exist. The banner also proves that the port is
+ * its own, because it exits if it cannot bind. The connection checks that no firewall blocks the port.
  */
 async function untilServing(child: Child, options: TemporalOptions): Promise<void> {
   const { port, signal, dbFilename } = options;
   const isServing = async (): Promise<boolean> =>
     /^Temporal Server:/m.test(await child.output()) && (await answers(port));
   if (await waitForStart(child, isServing, signal)) return;
-  throw new Error((await startFailure('The Temporal server', child)) + (await waysOut(dbFilename)));
+  throw new Error(
+    (await startFailure('The Temporal server', child)) + (await databaseAdvice(dbFilename)),
+  );
 }
 
-/** How the server is called: with all that makes it fast, and as durable as Postgres. */
 async function serverArguments(options: TemporalOptions): Promise<readonly string[]> {
   const dynamicConfig = [...TUNING, ...(options.dynamicConfig ?? [])];
   const store =
@@ -158,10 +159,11 @@ async function serverArguments(options: TemporalOptions): Promise<readonly strin
           ...['--db-filename', options.dbFilename],
           // As durable as the default journal, at half the cost.
           ...['--sqlite-pragma', 'journal_mode=WAL', '--sqlite-pragma', 'synchronous=FULL'],
-          // An order changes a row in dozens of trees, and a page is written whole: 1 kB instead of 4. In quotes, as
-          // the driver sets them by name, and it must come before the journal. A database that is there keeps its own.
+          // An order changes dozens of B-trees and pages are written whole, so use 1 kB pages instead of 4 kB. The
+          // driver applies pragmas in name order, and the quotes sort this one before journal_mode. An existing
+          // database keeps its page size.
           ...['--sqlite-pragma', '"page_size"=1024'],
-          // 40 MB of log between checkpoints instead of 1: at each one every order stands still.
+          // Checkpoint after 40 MB of WAL instead of 1 MB, because each checkpoint pauses all orders.
           ...['--sqlite-pragma', 'wal_autocheckpoint=40000'],
         ];
   return [
@@ -172,7 +174,7 @@ async function serverArguments(options: TemporalOptions): Promise<readonly strin
     ...SEARCH_ATTRIBUTES.flatMap((name) => ['--search-attribute', `${name}=Keyword`]),
     ...dynamicConfig.flatMap((value) => ['--dynamic-config-value', value]),
     ...['--log-level', 'warn', '--color', 'never'],
-    // A profile in the home folder, or in the shell, is about some other server.
+    // A profile in the home folder or the shell is meant for another server.
     ...['--disable-config-file', '--disable-config-env'],
   ];
 }

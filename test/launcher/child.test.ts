@@ -5,27 +5,27 @@ import { join } from 'node:path';
 import { startChild } from '../../src/launcher/child.js';
 import { until } from '../support/until.js';
 
-/** Writes numbered lines until it is told to stop, and then its last words. */
+/** Writes numbered lines until SIGTERM, and then a last line. */
 const TALKER = `
   let line = 0;
   setInterval(() => console.log('line ' + ++line), 1);
   process.on('SIGTERM', () => console.log('the end') ?? process.exit());
 `;
 
-describe('a role that runs for long', () => {
-  it('goes on writing whole lines to its log when that is cut, and its last words are found', async () => {
+describe('a long-running process', () => {
+  it('keeps writing whole lines after its log is rotated, and its last output can be read', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'order-saga-log-'));
     const logFile = join(folder, 'talker.log');
     const lines = async (path = logFile) => (await readFile(path, 'utf8')).split('\n').slice(0, -1);
     const command = { command: process.execPath, args: ['-e', TALKER], env: {} };
-    // Behind what an earlier process has written.
+    // The log already has the output of an earlier process.
     await (
       await startChild({ ...command, args: ['-p', '"x".repeat(1000)'], logFile })
     ).exited;
     const child = await startChild({ ...command, logFile });
     await until(async () => (await lines()).length > 10);
 
-    await child.cutLog(100);
+    await child.rotateLog(100);
     await until(async () => (await lines()).length > 0);
     await child.stop('SIGTERM', 10_000);
 

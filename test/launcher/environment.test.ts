@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { joiningEnvironment, stackSettings } from '../../src/launcher/environment.js';
 
-describe('what the roles of npm start are told', () => {
+describe('the environment of the processes of npm start', () => {
   const joiningWith = (env: Record<string, string>) =>
     joiningEnvironment(stackSettings(env), {
       databaseUrl: 'postgres://db/orders',
@@ -17,7 +17,7 @@ describe('what the roles of npm start are told', () => {
   };
   const HOST = '0.0.0.0';
 
-  it('has a secret for each service that others can reach, and none on loopback', () => {
+  it('has a token for each service that other machines can reach, and none on loopback', () => {
     const { payment = '', inventory = '' } = tokensWith({ HOST });
 
     assert.ok(payment.length > 40 && inventory.length > 40);
@@ -76,7 +76,7 @@ describe('what the roles of npm start are told', () => {
     );
   });
 
-  it('has no secret but the one that was set for a service of the user’s own', () => {
+  it('generates no token for the user’s own service', () => {
     const PAYMENT_URL = 'http://payment.example';
 
     assert.equal(tokensWith({ HOST, PAYMENT_URL }).payment, undefined);

@@ -52,9 +52,9 @@ describe('the greeting of npm start', () => {
     assert.doesNotMatch(text, /hidden|demo-token|pm_card|pm_ok|faults/i);
   });
 
-  it('says where the password is of the Postgres that it shows, unless that is another than ours', () => {
-    assert.match(shown({}), /Its password is in/);
-    assert.match(shown({ PAYMENT_DATABASE_URL: 'postgres://db/payment' }), /Its password is in/);
-    assert.doesNotMatch(shown({ DATABASE_URL: 'postgres://db/orders' }), /Its password is in/);
+  it('shows the password file only if the orders database is embedded', () => {
+    assert.match(shown({}), /Password file/);
+    assert.match(shown({ PAYMENT_DATABASE_URL: 'postgres://db/payment' }), /Password file/);
+    assert.doesNotMatch(shown({ DATABASE_URL: 'postgres://db/orders' }), /Password file/);
   });
 });

@@ -20,7 +20,7 @@ const READY = 'Ctrl-c drains and stops everything';
 const PLAIN_USER = { uid: 65_534, gid: 65_534 };
 
 describe('a data folder that was moved', () => {
-  it('is not begun anew while its cluster is still where it was', async () => {
+  it('does not start with empty databases while its cluster is in the old folder', async () => {
     const env = await stackEnvironment();
     const before = join(folderOf(env), 'before');
     await mkdir(join(before, 'data'), { recursive: true });
@@ -35,12 +35,12 @@ describe('a data folder that was moved', () => {
   });
 });
 
-// Only root can become somebody else; whoever runs the tests as a plain user runs all of them as one.
+// Only root can switch users. For any other user, the other launcher tests already cover the non-root case.
 if (process.getuid?.() === 0) {
   describe('the embedded stack started by root', function () {
     this.timeout(180_000);
 
-    it('puts Postgres elsewhere when only root can enter the data folder, and says so', async () => {
+    it('puts Postgres outside a data folder that only root can enter, and prints where', async () => {
       const env = await stackEnvironment();
       const elsewhere = folderElsewhere(env.DATA_DIR);
       await chmod(folderOf(env), 0o700);
@@ -59,7 +59,7 @@ if (process.getuid?.() === 0) {
     });
   });
 
-  describe('the embedded stack started by a plain user', function () {
+  describe('the embedded stack started by a non-root user', function () {
     this.timeout(180_000);
     const checkout = fileURLToPath(new URL('../..', import.meta.url));
     let mayEnter = false;
@@ -69,7 +69,7 @@ if (process.getuid?.() === 0) {
     });
 
     it('keeps everything in its data folder', async () => {
-      // In a checkout below root's home a plain user has nothing to start: refusing is all there is to see.
+      // A non-root user cannot read a checkout in root's home folder, so there the start can only fail.
       const env = await stackEnvironment();
       const folder = folderOf(env);
       const cli = join(folder, 'temporal');

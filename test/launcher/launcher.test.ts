@@ -17,7 +17,7 @@ import { until } from '../support/until.js';
 
 const READY = 'Ctrl-c drains and stops everything';
 
-// One stack through its life, as starting one takes seconds: each test finds it as the one before left it.
+// The tests share one stack and depend on their order, because a start takes seconds.
 describe('the embedded stack', function () {
   this.timeout(180_000);
   let env: Awaited<ReturnType<typeof stackEnvironment>>;
@@ -30,13 +30,13 @@ describe('the embedded stack', function () {
   });
 
   after(async () => {
-    // The last test stops it; a failed one may have left it.
+    // The last test stops the stack, unless it fails.
     if ((await living([launcher.pid])).length > 0) process.kill(launcher.pid, 'SIGTERM');
     await launcher.exitCode;
     await removeFolders(env);
   });
 
-  it('says where everything is, with an order to paste', () => {
+  it('prints its addresses and an example order', () => {
     const output = launcher.output();
 
     for (const name of ['PORT', 'PAYMENT_PORT', 'INVENTORY_PORT', 'TEMPORAL_UI_PORT']) {
@@ -46,7 +46,7 @@ describe('the embedded stack', function () {
     assert.ok(output.includes('Temporal CLI'));
   });
 
-  it('tells in stack.json of living processes and of how to join', async () => {
+  it('records its running processes and the variables to join it in stack.json', async () => {
     const stack = await stackOf(env.DATA_DIR);
 
     assert.deepEqual(Object.keys(stack.roles).sort(), [
@@ -57,7 +57,7 @@ describe('the embedded stack', function () {
     assert.deepEqual(await stockOf(stack), { DEFAULT: 1_000_000, LOW: 1, 'SOLD-OUT': 0 });
   });
 
-  it('is named and left alone by a second start', async () => {
+  it('is reported and left unchanged by a second start', async () => {
     const before = await readFile(join(env.DATA_DIR, 'stack.json'), 'utf8');
 
     const second = launchStack(env);
@@ -68,7 +68,7 @@ describe('the embedded stack', function () {
     assert.equal((await living(pidsOf(await stackOf(env.DATA_DIR)))).length, 6);
   });
 
-  it('keeps its ports: another folder is told which variables to set, and is not made', async () => {
+  it('makes a start on another folder name the ports in use, without creating that folder', async () => {
     const DATA_DIR = join(folderOf(env), 'other');
 
     const other = launchStack({ ...env, DATA_DIR });
@@ -82,28 +82,28 @@ describe('the embedded stack', function () {
     await assert.rejects(access(DATA_DIR));
   });
 
-  it('says so where its folder can not be written to', async () => {
+  it('reports a data folder that is not writable', async () => {
     const other = await stackEnvironment();
     const DATA_DIR = join(folderOf(env), 'a-file');
     await writeFile(DATA_DIR, '');
 
-    const refused = launchStack({ ...other, DATA_DIR });
+    const failed = launchStack({ ...other, DATA_DIR });
 
-    assert.equal(await refused.exitCode, 1);
-    const words = `DATA_DIR is ${DATA_DIR}, which can not be written to`;
-    assert.ok(refused.output().includes(words), refused.output());
+    assert.equal(await failed.exitCode, 1);
+    const message = `DATA_DIR is ${DATA_DIR}, which is not writable`;
+    assert.ok(failed.output().includes(message), failed.output());
     await removeFolders(other);
   });
 
-  for (const role of ['payment', 'temporal', 'postgres'] as const) {
-    it(`starts ${role} again when it is killed`, async () => {
-      const killed = (await stackOf(env.DATA_DIR)).roles[role]!.pid;
+  for (const name of ['payment', 'temporal', 'postgres'] as const) {
+    it(`restarts ${name} when it is killed`, async () => {
+      const killed = (await stackOf(env.DATA_DIR)).roles[name]!.pid;
 
       process.kill(killed, 'SIGKILL');
 
-      await launcher.says(`${role} was ended by SIGKILL`);
-      await launcher.says(`${role} runs again`);
-      const fresh = (await stackOf(env.DATA_DIR)).roles[role]!.pid;
+      await launcher.says(`${name} was ended by SIGKILL`);
+      await launcher.says(`${name} was restarted`);
+      const fresh = (await stackOf(env.DATA_DIR)).roles[name]!.pid;
       assert.notEqual(fresh, killed);
       assert.deepEqual(await living([fresh]), [fresh]);
     });
@@ -125,7 +125,7 @@ describe('the embedded stack', function () {
     assert.deepEqual(await stockOf(stack), { DEFAULT: 1_000_000, LOW: 7, 'SOLD-OUT': 0 });
   });
 
-  it('drains and leaves nothing running on ctrl-c, however often it comes', async () => {
+  it('drains and leaves nothing running after a repeated ctrl-c', async () => {
     const stack = await stackOf(env.DATA_DIR);
 
     // A terminal's ctrl-c goes to the whole group.
@@ -134,23 +134,23 @@ describe('the embedded stack', function () {
 
     assert.equal(await launcher.exitCode, 0);
     assert.deepEqual(await living(pidsOf(stack)), []);
-    for (const role of ['app', 'payment', 'inventory'] as const) {
-      assert.match(await logOf(role), /got SIGTERM\ndrained\n$/);
-      assert.doesNotMatch(await logOf(role), /SIGINT/);
+    for (const name of ['app', 'payment', 'inventory'] as const) {
+      assert.match(await logOf(name), /got SIGTERM\ndrained\n$/);
+      assert.doesNotMatch(await logOf(name), /SIGINT/);
     }
     await assert.rejects(access(join(env.DATA_DIR, 'stack.json')));
     assert.match(await logOf('postgres'), /database system is shut down\n$/);
   });
 
-  function logOf(role: RoleName | 'app'): Promise<string> {
-    return readFile(join(env.DATA_DIR, 'logs', `${role}.log`), 'utf8');
+  function logOf(name: RoleName | 'app'): Promise<string> {
+    return readFile(join(env.DATA_DIR, 'logs', `${name}.log`), 'utf8');
   }
 });
 
 describe('a start of the embedded stack', function () {
   this.timeout(180_000);
 
-  it('leaves nothing running when ctrl-c comes in the middle of it', async () => {
+  it('leaves nothing running if ctrl-c interrupts it', async () => {
     const env = await stackEnvironment();
     const launcher = launchStack(env);
     let stack: Stack | undefined;

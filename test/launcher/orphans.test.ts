@@ -4,12 +4,12 @@ import type { ChildProcess } from 'node:child_process';
 import { access, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { livingLauncher, releaseLock, takeLock } from '../../src/launcher/launcher-lock.js';
+import { runningLauncher, releaseLock, takeLock } from '../../src/launcher/launcher-lock.js';
 import { stopOrphans } from '../../src/launcher/orphans.js';
 import { stackFile, writeStack } from '../../src/launcher/stack-file.js';
 import { living } from '../support/launched-stack.js';
 
-describe('what a killed launcher leaves', () => {
+describe('after a launcher was killed, the next one', () => {
   let dataDir: string;
   let processes: ChildProcess[];
 
@@ -22,7 +22,7 @@ describe('what a killed launcher leaves', () => {
     await rm(dataDir, { recursive: true });
   });
 
-  it('is stopped where pid and data folder agree', async () => {
+  it('stops a process whose pid and data folder match', async () => {
     const pid = await sleeper(`--data-dir=${dataDir}`);
     await record(pid, dataDir);
 
@@ -32,7 +32,7 @@ describe('what a killed launcher leaves', () => {
     await assert.rejects(access(stackFile(dataDir)));
   });
 
-  it('is left alone where the pid has become that of another process', async () => {
+  it('does not stop a process that has reused the pid', async () => {
     const pid = await sleeper('--anything');
     await record(pid, dataDir);
 
@@ -41,7 +41,7 @@ describe('what a killed launcher leaves', () => {
     assert.deepEqual(await living([pid]), [pid]);
   });
 
-  it("is left alone where it is another folder's, though this one has a copy of its stack.json", async () => {
+  it("does not stop another folder's process that a copied stack.json names", async () => {
     const pid = await sleeper('--data-dir=/somewhere/else');
     await record(pid, dataDir);
     const text = await readFile(stackFile(dataDir), 'utf8');
@@ -52,23 +52,23 @@ describe('what a killed launcher leaves', () => {
     assert.deepEqual(await living([pid]), [pid]);
   });
 
-  it('does not bar the next launcher, which then bars others', async () => {
+  it('takes over the lock, and then blocks other launchers', async () => {
     const dead = { pid: await ended(), started: '1', dataDir };
     await writeFile(join(dataDir, 'launcher.lock'), JSON.stringify(dead));
 
-    assert.equal(await livingLauncher(dataDir), undefined);
+    assert.equal(await runningLauncher(dataDir), undefined);
     assert.equal(await takeLock(dataDir), true);
-    assert.equal(await livingLauncher(dataDir), process.pid);
+    assert.equal(await runningLauncher(dataDir), process.pid);
     assert.equal(await takeLock(dataDir), false);
     await releaseLock(dataDir);
-    assert.equal(await livingLauncher(dataDir), undefined);
+    assert.equal(await runningLauncher(dataDir), undefined);
   });
 
-  it('does not bar the next launcher when its pid has become that of another process', async () => {
+  it('ignores a lock whose pid another process has reused', async () => {
     const reused = { pid: process.pid, started: 'long ago', dataDir };
     await writeFile(join(dataDir, 'launcher.lock'), JSON.stringify(reused));
 
-    assert.equal(await livingLauncher(dataDir), undefined);
+    assert.equal(await runningLauncher(dataDir), undefined);
   });
 
   function record(pid: number, folder: string): Promise<void> {

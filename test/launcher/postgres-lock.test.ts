@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeStaleLock } from '../../src/launcher/postgres-lock.js';
 
-describe('the lock file of a Postgres that is gone', () => {
+describe('the lock file of a killed Postgres', () => {
   let folder: string;
 
   before(async () => {
@@ -14,7 +14,7 @@ describe('the lock file of a Postgres that is gone', () => {
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it('is removed though somebody else has its pid now, but not while a server is in the folder', async () => {
+  it('is removed if another process has reused its pid, but not while a server runs in the folder', async () => {
     await writeFile(join(folder, 'postmaster.pid'), `${process.pid}\n`);
     const server = spawn('sleep', ['60'], { cwd: folder });
     await once(server, 'spawn');

@@ -28,7 +28,7 @@ describe('the oldest Temporal server that may open a database', () => {
     await assert.rejects(oldestWith({ db: '', 'db.version': '' }), /db\.version must contain/);
   });
 
-  it('goes by numbers, with a prerelease before its release', () => {
+  it('is compared numerically, with a prerelease before its release', () => {
     const sorted = [
       '1.9.0',
       '1.31.0-99.0',

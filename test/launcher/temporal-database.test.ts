@@ -14,7 +14,7 @@ describe("the database of Temporal's server", () => {
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it('is made anew where its first start was cut short, and is kept from then on', async () => {
+  it('is created again after an interrupted first start, and then kept', async () => {
     const dbFilename = join(folder, 'temporal.db');
     await writeFile(dbFilename, 'half a schema');
     await writeFile(`${dbFilename}.unfinished`, '');
@@ -27,9 +27,9 @@ describe("the database of Temporal's server", () => {
     assert.ok(!(await readdir(folder)).includes('temporal.db.unfinished'));
   });
 
-  it('has both ways out named where the server can not go on with it', async () => {
+  it('gets an error that names both fixes if the server cannot use it', async () => {
     const dbFilename = join(folder, 'of-another-release.db');
-    await writeFile(dbFilename, ''); // which has no table yet
+    await writeFile(dbFilename, ''); // A database without tables.
 
     await assert.rejects(
       startAndStop(dbFilename),
