@@ -1,40 +1,40 @@
 import type pg from 'pg';
-import { inTransaction } from '../platform/postgres/transaction.js';
+import { inTransaction } from './postgres/transaction.js';
 
-/** Who a token stands for. */
+/** The owner of a token. */
 export interface Client {
   readonly kind: 'tenant' | 'operator';
   readonly name: string;
 }
 
-/** What may be told of a token. */
+/** The fields of a token that are safe to show. */
 export interface ClientToken extends Client {
-  /** The first digits of its digest, from which no token follows. */
+  /** The first digits of its digest. The token cannot be derived from them. */
   readonly id: string;
   readonly createdAt: Date;
-  /** Null while it is good without limit. */
+  /** Null if it does not expire. */
   readonly expiresAt: Date | null;
   readonly isGood: boolean;
 }
 
-/** 12 of 64 hex digits: no two of a million tokens share them. */
+/** 12 of the digest's 64 hex digits, which makes a collision unlikely even among a million tokens. */
 export const TOKEN_ID_DIGITS = 12;
 
 export type ClientStore = ReturnType<typeof createClientStore>;
 
-/** The clients that are kept in Postgres, by the digests of their tokens. */
+/** Stores clients in Postgres by the digests of their tokens. */
 export function createClientStore(pool: pg.Pool) {
-  /** One change after another: a statement does not see the token that another is about to commit. */
+  /** Serializes changes, because a statement does not see a token that another one is about to commit. */
   const change = (sql: string, values: readonly unknown[]): Promise<number> =>
     inTransaction(pool, async (client) => {
-      // The API reads on meanwhile.
+      // This lock mode does not block the API's reads.
       await client.query('lock table client_tokens in share row exclusive mode');
       const { rowCount } = await client.query(sql, [...values]);
       return rowCount ?? 0;
     });
 
   return {
-    /** @returns undefined where no good token has this digest. */
+    /** @returns undefined if no valid token has this digest. */
     async find(digest: string): Promise<Client | undefined> {
       const { rows } = await pool.query<Client>(FIND, [digest]);
       return rows[0];
@@ -45,31 +45,31 @@ export function createClientStore(pool: pg.Pool) {
       return rows[0]?.found === true;
     },
 
-    /** @returns false where the client has a good token already. */
+    /** @returns false if the client already has a valid token. */
     async add({ kind, name }: Client, digest: string): Promise<boolean> {
       return (await change(ADD, [kind, name, digest])) === 1;
     },
 
     /**
-     * Gives a client another token; the ones it has end after the overlap.
+     * Gives a client a new token. Its current tokens expire after the overlap.
      *
-     * @returns false where there is no such client.
+     * @returns false if there is no such client.
      */
     async rotate({ kind, name }: Client, digest: string, overlapSeconds: number): Promise<boolean> {
       return (await change(ROTATE, [kind, name, digest, overlapSeconds])) === 1;
     },
 
     /**
-     * Ends the good tokens of a client at once.
+     * Revokes a client's valid tokens immediately.
      *
-     * @param tokenId only this one; undefined for all.
-     * @returns how many.
+     * @param tokenId the one token to revoke, or undefined for all.
+     * @returns the number of revoked tokens.
      */
     revoke({ kind, name }: Client, tokenId: string | undefined): Promise<number> {
       return change(REVOKE, [kind, name, tokenId ?? '']);
     },
 
-    /** All tokens there ever were, those that are no longer good included. */
+    /** Lists all tokens, including expired and revoked ones. */
     async list(): Promise<readonly ClientToken[]> {
       const { rows } = await pool.query<ClientToken>(LIST);
       return rows;
@@ -77,23 +77,23 @@ export function createClientStore(pool: pg.Pool) {
   };
 }
 
-const IS_GOOD = '(expires_at is null or expires_at > now())';
+const IS_VALID = '(expires_at is null or expires_at > now())';
 
-const FIND = `select kind, name from client_tokens where token_digest = $1 and ${IS_GOOD}`;
+const FIND = `select kind, name from client_tokens where token_digest = $1 and ${IS_VALID}`;
 
 const HAS_TENANTS = `
-  select exists (select from client_tokens where kind = 'tenant' and ${IS_GOOD}) as found`;
+  select exists (select from client_tokens where kind = 'tenant' and ${IS_VALID}) as found`;
 
 const ADD = `
   insert into client_tokens (kind, name, token_digest)
   select $1, $2, $3
-  where not exists (select from client_tokens where kind = $1 and name = $2 and ${IS_GOOD})`;
+  where not exists (select from client_tokens where kind = $1 and name = $2 and ${IS_VALID})`;
 
-/** "least" takes no account of null: a token without limit gets one, one with a nearer limit keeps it. */
+/** `least` ignores null, so a token without an expiry gets one, and a token with an earlier expiry keeps it. */
 const ROTATE = `
   with old as (
     update client_tokens set expires_at = least(expires_at, now() + make_interval(secs => $4))
-    where kind = $1 and name = $2 and ${IS_GOOD}
+    where kind = $1 and name = $2 and ${IS_VALID}
     returning token_digest
   )
   insert into client_tokens (kind, name, token_digest)
@@ -101,10 +101,10 @@ const ROTATE = `
 
 const REVOKE = `
   update client_tokens set expires_at = now()
-  where kind = $1 and name = $2 and starts_with(token_digest, $3) and ${IS_GOOD}`;
+  where kind = $1 and name = $2 and starts_with(token_digest, $3) and ${IS_VALID}`;
 
 const LIST = `
   select left(token_digest, ${TOKEN_ID_DIGITS}) as id, kind, name, created_at as "createdAt",
-    expires_at as "expiresAt", ${IS_GOOD} as "isGood"
+    expires_at as "expiresAt", ${IS_VALID} as "isGood"
   from client_tokens
   order by kind desc, name, created_at`;

@@ -16,7 +16,7 @@ export function parseConfig(env: Environment): Config {
   return readVariables(env, readConfig);
 }
 
-/** Reads the process's own environment. On a mistake it says so on standard error and ends the process. */
+/** Parses `process.env`. If it is invalid, prints the problems to standard error and exits with 1. */
 export function configOfProcess(): Config {
   try {
     return parseConfig(process.env);
@@ -27,7 +27,7 @@ export function configOfProcess(): Config {
   }
 }
 
-/** The limits that every order takes along in its workflow's input. */
+/** The limits that each order's workflow gets in its input. */
 export function limitsOf(config: Config): Limits {
   return {
     stepTimeoutMs: config.stepTimeoutMs,
@@ -47,10 +47,10 @@ export function serviceOf(config: Config, name: string, env: Environment = proce
   return { ...service, proxy: config.outboundProxy };
 }
 
-/** For libraries that read variables of their own; ours are all in `Config`. */
+/** The raw environment, for the command line and for libraries that read their own variables. */
 export const processEnvironment = (): Environment => process.env;
 
-/** A variable a role can't do without. @throws ConfigError that names it. */
+/** Returns the value of a mandatory variable. @throws ConfigError if it is unset. */
 export function required(name: string, value: string | undefined, by = 'this process'): string {
   if (value === undefined) throw new ConfigError([`${name} must be set for ${by}.`]);
   return value;

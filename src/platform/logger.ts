@@ -6,16 +6,16 @@ import { traceIds } from './tracing/tracing.js';
 const STDOUT = 1;
 
 /**
- * One JSON line an event, on standard output unless told otherwise. Tokens, keys and bodies are not logged, nor let
- * through by accident.
+ * Writes one JSON line per event, by default to standard output. Tokens, idempotency keys and bodies are redacted in
+ * case a caller logs them by accident.
  */
 export function createLogger(
-  role: string,
+  processName: string,
   level: string,
   destination: DestinationStream = standardOutput(),
 ): Logger {
   const options = {
-    name: `order-saga ${role}`,
+    name: `order-saga ${processName}`,
     level,
     mixin: traceIds,
     serializers: { err: errorForLog, error: errorForLog },
@@ -27,13 +27,14 @@ export function createLogger(
   return pino(options, destination);
 }
 
-/** 1 MB of lines wait for the reader of a pipe; what comes beyond is lost. */
+/** The buffer for a slow reader of a pipe. Lines beyond it are dropped. */
 const MAX_WAITING_BYTES = 1_000_000;
 
 /**
- * Standard output, which may fail. The reader of a pipe may stand still, so pino writes to one from another thread.
- * The disk of a file may be full and a terminal gone, and pino would then stop the role: its flush of a fatal line
- * tries for ever (sonic-boom 4). So there each line is written at once, and lost where it can't be.
+ * A destination for standard output that never blocks or crashes the process. The reader of a pipe may stall, so pino
+ * writes to a pipe asynchronously. A file's disk may be full or a terminal closed, and pino would then hang, because
+ * sonic-boom 4 retries the flush of a fatal line forever. So those get synchronous writes, and a line that fails is
+ * dropped.
  */
 function standardOutput(): DestinationStream {
   const kind = fstatSync(STDOUT);
@@ -55,7 +56,10 @@ function standardOutput(): DestinationStream {
   };
 }
 
-/** Of an error what tells its kind: a driver's further members may hold a whole row, key and user included. */
+/**
+ * Logs only an error's type, message, stack and code. A driver's other fields may hold a whole row, with its key and
+ * user.
+ */
 function errorForLog(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
   const { type, message, stack, code } = stdSerializers.err(error);

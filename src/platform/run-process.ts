@@ -5,18 +5,21 @@ import type { Config } from './config.js';
 import { createLogger } from './logger.js';
 import { startTracing } from './tracing/start.js';
 
-/** Runs a role as this process. What it throws ends it with one readable line, not a stack: its cause is outside. */
+/**
+ * Sets up configuration, logging and tracing, and runs a process's main function. An error exits with one line and no
+ * stack trace, because its cause is usually in the environment.
+ */
 export async function runRole(
-  role: string,
+  name: string,
   run: (config: Config, logger: FastifyBaseLogger) => Promise<void>,
 ): Promise<void> {
   const config = configOfProcess();
-  const logger = createLogger(role, config.logLevel);
+  const logger = createLogger(name, config.logLevel);
   // Node would print warnings, such as pg's about sslmode, as plain text.
   process.removeAllListeners('warning').on('warning', (err) => logger.warn({ err }, err.name));
   try {
-    // Before anything is built that is traced.
-    await startTracing(role, config, logger);
+    // Tracing must start before anything that it instruments is created.
+    await startTracing(name, config, logger);
     await run(config, logger);
   } catch (error) {
     process.stderr.write(`${reasonOf(error)}\n`);

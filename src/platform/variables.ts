@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** A bearer token and whose it is. */
+/** A bearer token and its owner. */
 export interface Credential {
   /** 1–64 of `[A-Za-z0-9._-]`: a tenant, or an operator's name. */
   readonly name: string;
@@ -46,7 +46,7 @@ export interface Variables {
   readonly credentials: (name: string) => readonly Credential[];
   /** IP addresses and subnets. */
   readonly addresses: (name: string) => readonly string[];
-  /** Reports a mistake. @param problem names the variable, and repeats no secret. */
+  /** Reports an invalid value. @param problem must name the variable, and must not repeat a secret. */
   readonly reject: (problem: string) => void;
 }
 

@@ -2,5 +2,5 @@ import { readFileSync } from 'node:fs';
 
 const manifest = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
 
-/** This release, as `package.json` names it. */
+/** The version in `package.json`. */
 export const VERSION: string = (JSON.parse(manifest) as { readonly version: string }).version;

@@ -5,7 +5,7 @@ import type { Environment } from '../../src/platform/config.js';
 import { temporalConfig } from '../../src/platform/temporal/connect.js';
 
 describe('the environment', () => {
-  it('is refused as a whole, with a line for each variable that is wrong, and none of their secrets', () => {
+  it('is rejected with one line per invalid variable, and without their secrets', () => {
     const wrong = {
       IDEMPOTENCY_TTL_SECONDS: '7d',
       WAIT_SECONDS: '61',
@@ -30,7 +30,7 @@ describe('the environment', () => {
     );
   });
 
-  it('limits activities on Temporal Cloud only, unless it is told otherwise', () => {
+  it('limits activities on Temporal Cloud only, unless a limit is set', () => {
     const limitAt = (TEMPORAL_ADDRESS: string, MAX_ACTIVITIES_PER_SECOND = '') =>
       parseConfig({ TEMPORAL_ADDRESS, MAX_ACTIVITIES_PER_SECOND }).maxActivitiesPerSecond;
 
@@ -41,7 +41,7 @@ describe('the environment', () => {
     assert.equal(limitAt('temporal:7233', '40'), 40);
   });
 
-  it('may have the service links of Kubernetes, which are no ports of ours', () => {
+  it('ignores Kubernetes service links in port variables', () => {
     const link = 'tcp://10.96.0.7:3001';
     const links = { PAYMENT_PORT: link, WORKER_PORT: link, TEMPORAL_UI_PORT: link };
 
@@ -50,7 +50,7 @@ describe('the environment', () => {
     assert.throws(() => parseConfig({ PORT: link }), ConfigError);
   });
 
-  it('has to name a host where Postgres is reached by a socket, and is told so', () => {
+  it('needs a host in a Postgres socket URL, and the error says so', () => {
     const socketOn = (host: string): string =>
       `postgres://u:secret@${host}/orders?host=/cloudsql/db`;
 

@@ -7,8 +7,8 @@ import { built } from '../support/build.js';
 
 const LOGGER = fileURLToPath(new URL('../../dist/platform/logger.js', import.meta.url));
 
-/** What every role does: it logs, and logs an uncaught error as fatal. */
-const ROLE = `
+/** Like every process, this one logs events, and logs an uncaught error as fatal. */
+const PROGRAM = `
   const { createLogger } = await import(${JSON.stringify(LOGGER)});
   const logger = createLogger('api', 'info');
   process.on('uncaughtException', (error) => logger.fatal(error));
@@ -17,17 +17,17 @@ const ROLE = `
   setTimeout(() => process.exit(7), 50);`;
 
 describe('the log', () => {
-  it('keeps no role from its work where the disk is full', async () => {
+  it('does not block the process when the disk is full', async () => {
     await built();
     const full = await open('/dev/full', 'w');
     const stdio = ['ignore', full.fd, 'inherit'] as const;
-    const role = spawn(process.execPath, ['--input-type=module', '-e', ROLE], {
+    const child = spawn(process.execPath, ['--input-type=module', '-e', PROGRAM], {
       stdio: [...stdio],
       timeout: 60_000,
       killSignal: 'SIGKILL',
     });
 
-    assert.deepEqual(await once(role, 'exit'), [7, null]);
+    assert.deepEqual(await once(child, 'exit'), [7, null]);
     await full.close();
   });
 });

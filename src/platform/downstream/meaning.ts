@@ -41,7 +41,7 @@ const textOf = (value: unknown): string =>
 export const outcomeOf = ({ status, body }: ServiceResponse): unknown =>
   status >= 200 && status < 300 ? body?.['outcome'] : undefined;
 
-/** Whether the service itself has turned the call down, so that a retry would change nothing. */
+/** Whether the service itself has rejected the call, so that a retry would change nothing. */
 export function isDefiniteError(response: ServiceResponse): boolean {
   const { status, problem, body } = response;
   // The two differ if a gateway has changed the status (RFC 9457, 5).
@@ -72,12 +72,12 @@ export function summaryOf({ status, problem, location }: ServiceResponse): strin
   return status >= 400 ? `${status} without a problem document of the service` : String(status);
 }
 
-/** What a response may tell support staff. */
+/** The details of a response that support staff may see. */
 export interface Facts {
   readonly paymentId?: string;
   readonly declineCode?: string;
   readonly failureCode?: string;
-  /** The unavailable ones. */
+  /** The SKUs that are out of stock. */
   readonly skus?: readonly string[];
 }
 

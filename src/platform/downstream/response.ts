@@ -34,7 +34,7 @@ const EXCERPT_LENGTH = 200;
 /** Statuses that a service decides on, and that a gateway has no reason to send. */
 const BUSINESS_STATUSES = new Set([402, 409, 422]);
 
-/** @param url what was asked for. @throws Error if the body is cut off or too large. */
+/** @param url the request's URL. @throws Error if the body is cut off or too large. */
 export async function readResponse(
   { statusCode: status, headers, body: stream }: Dispatcher.ResponseData,
   url: URL,

@@ -1,4 +1,4 @@
-/** Where a downstream service is, and how to get in. */
+/** The address and credentials of a downstream service. */
 import { unescape } from 'node:querystring';
 import { ENCODE_PASSWORD, HTTP } from '../variables.js';
 import type { Variables } from '../variables.js';

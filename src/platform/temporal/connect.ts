@@ -11,13 +11,13 @@ import { currentTracing } from '../tracing/tracing.js';
 import { readVariables } from '../variables.js';
 import { dataConverterOf } from './encryption.js';
 
-/** 100 ms, then doubling to one second: a Temporal that is back must be used again at once, not in two minutes. */
+/** The reconnect backoff. gRPC's default grows to two minutes, which would delay recovery after an outage. */
 const FIRST_RECONNECT_MS = 100;
 const MAX_RECONNECT_MS = 1_000;
 
 /**
- * 15 s of silence, and 5 s for an answer: so long a dead line goes unnoticed, not the SDK's 45 s. Temporal refuses a
- * client that asks more often than each 10 s (`frontend.keepAliveMinTime`).
+ * Detects a dead connection in 20 s instead of the SDK's 45 s. Temporal rejects a client that pings more often than
+ * every 10 s (`frontend.keepAliveMinTime`).
  */
 const KEEP_ALIVE_AFTER_MS = 15_000;
 const KEEP_ALIVE_TIMEOUT_MS = 5_000;
@@ -27,9 +27,9 @@ export interface TemporalConfig extends ClientConnectConfig {
 }
 
 /**
- * The way to Temporal as `@temporalio/envconfig` defines it: address, namespace, TLS and API key from
- * `TEMPORAL_…` variables and a profile file. The embedded stack points `TEMPORAL_CONFIG_FILE` to an empty
- * file, so that nobody's own profile leads its roles elsewhere.
+ * Reads the address, namespace, TLS settings and API key with `@temporalio/envconfig`, from `TEMPORAL_…` variables and
+ * a profile file. The embedded stack points `TEMPORAL_CONFIG_FILE` to an empty file, so that a user's profile cannot
+ * send its processes to another server.
  *
  * @throws ConfigError for a switch that is neither on nor off, or an invalid encryption key.
  */
@@ -46,8 +46,8 @@ export function temporalConfig(env: Environment): TemporalConfig {
   return { ...loadClientConnectConfig({ overrideEnvVars }), dataConverter };
 }
 
-/** 5 s for calls that were given up, which end with their next retry; a drain must not last longer for them. */
-const CLOSE_LIMIT_MS = 5_000;
+/** How long `close` waits for abandoned calls, which end at their next retry. They must not delay a shutdown further. */
+const CLOSE_TIMEOUT_MS = 5_000;
 
 const LOOPBACK = /^(localhost|127\.|\[::1\])/;
 
@@ -58,11 +58,10 @@ export interface Temporal {
 }
 
 /**
- * Makes a client that connects at its first call, and again after every loss.
+ * Creates a client that connects at its first call, and reconnects after each lost connection. A process can therefore
+ * start and report "not ready" while Temporal is down.
  *
- * So a process starts, answers what it can and says "not ready" while Temporal is away.
- *
- * @param config what `temporalConfig` read.
+ * @param config the result of `temporalConfig`.
  */
 export function connectTemporal(config: TemporalConfig): Temporal {
   const { address = 'localhost' } = config.connectionOptions;
@@ -73,7 +72,7 @@ export function connectTemporal(config: TemporalConfig): Temporal {
       'grpc.keepalive_timeout_ms': KEEP_ALIVE_TIMEOUT_MS,
       'grpc.initial_reconnect_backoff_ms': FIRST_RECONNECT_MS,
       'grpc.max_reconnect_backoff_ms': MAX_RECONNECT_MS,
-      // A company's proxy, which gRPC finds in http_proxy, has no way back to this machine.
+      // gRPC uses http_proxy, but a corporate proxy cannot reach this machine's loopback address.
       ...(LOOPBACK.test(address) && { 'grpc.enable_http_proxy': 0 }),
     },
   });
@@ -87,13 +86,13 @@ export function connectTemporal(config: TemporalConfig): Temporal {
     }),
     namespace,
     close: async () => {
-      await callsToEnd(connection, CLOSE_LIMIT_MS);
+      await callsToEnd(connection, CLOSE_TIMEOUT_MS);
       await connection.close();
     },
   };
 }
 
-/** What a client adds to what it starts, so that the workflow goes on with the trace. */
+/** The interceptors that propagate the current trace to a workflow. */
 export function clientInterceptors(): WorkflowClientInterceptor[] {
   const tracing = currentTracing();
   return tracing === undefined ? [] : [tracing.temporal.client];

@@ -4,17 +4,17 @@ import proto from '@temporalio/proto';
 const { TASK_QUEUE_TYPE_WORKFLOW } = proto.temporal.api.enums.v1.TaskQueueType;
 const VERSIONED = proto.temporal.api.enums.v1.WorkerVersioningMode.WORKER_VERSIONING_MODE_VERSIONED;
 
-/** 75 s: a worker polls again after a minute at most, while Temporal lists a dead one for five. */
+/** A live worker polls at least once a minute. Temporal keeps listing a dead one for five minutes. */
 export const POLLER_AGE_MS = 75_000;
 
 export interface Poller {
-  /** By the clock of Temporal, ms since 1970. */
+  /** Milliseconds since 1970, by Temporal's clock. */
   readonly polledAtMs: number;
-  /** False for a worker of a build that is neither the current one nor ramping up: it polls, and is given no orders. */
+  /** False if the worker's build is neither current nor ramping. Such a worker polls, but gets no new orders. */
   readonly isGivenOrders: boolean;
 }
 
-/** Who asks a task queue for orders, as far as Temporal remembers. */
+/** Lists the workers that have recently polled a task queue for workflow tasks. */
 export async function pollersOf(
   client: Client,
   namespace: string,
@@ -41,6 +41,6 @@ export async function pollersOf(
   }));
 }
 
-/** What is wrong where workers poll and none of them is given orders. */
+/** The message for a task queue whose workers all poll without getting new orders. */
 export const noneIsCurrent = (taskQueue: string): string =>
-  `none of those that poll ${taskQueue} is of the current build, so none is given an order`;
+  `no worker that polls ${taskQueue} is of the current build, so none gets new orders`;

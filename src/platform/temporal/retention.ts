@@ -4,20 +4,19 @@ import { withinTimeLimit } from '../../saga/client/index.js';
 import { keepDoing } from '../../saga/runtime/index.js';
 import { historyRetention, keyTtl } from '../metrics/retention.js';
 
-/** 10 s: one call. */
 const CALL_TIMEOUT_MS = 10_000;
 
-/** An hour: somebody may lower it as a disk fills up, and Temporal takes none that is shorter. */
-const LOOK_INTERVAL_MS = 3_600_000;
+/** An operator may lower the retention at any time, as when a disk fills up. Temporal's minimum is an hour. */
+const CHECK_INTERVAL_MS = 3_600_000;
 
-/** A minute before the next look where Temporal was away. */
+/** The delay after a failed check. */
 const RETRY_MS = 60_000;
 
 /**
- * Warns where an answer is kept longer than Temporal remembers the workflow that gave it: should the row be
- * lost in between, the same key would make a second order.
+ * Warns if a response is stored for longer than Temporal retains its workflow. If the row were lost in between, the
+ * same key would create a second order.
  *
- * @param signal ends it.
+ * @param signal stops the checks.
  */
 export async function watchRetention(
   client: Client,
@@ -25,10 +24,10 @@ export async function watchRetention(
   ttlSeconds: number,
   logger: Pick<FastifyBaseLogger, 'warn'>,
   signal: AbortSignal,
-  intervalMs = LOOK_INTERVAL_MS,
+  intervalMs = CHECK_INTERVAL_MS,
 ): Promise<void> {
   let known: number | undefined;
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     const { config } = await withinTimeLimit(client.connection, CALL_TIMEOUT_MS, () =>
       client.workflowService.describeNamespace({ namespace }),
     );
@@ -44,7 +43,7 @@ export async function watchRetention(
     known = retentionSeconds;
   };
   await keepDoing(
-    look,
+    check,
     { intervalMs, retryMs: Math.min(RETRY_MS, intervalMs) },
     (err) => logger.warn({ err }, 'could not compare IDEMPOTENCY_TTL_SECONDS with the retention'),
     signal,

@@ -2,7 +2,7 @@ import { Runtime } from '@temporalio/worker';
 import type { TelemetryOptions } from '@temporalio/worker';
 import type { FastifyBaseLogger } from 'fastify';
 
-/** Sets up the SDK's runtime, of which a process has one, to log where the role does. */
+/** Installs the SDK's runtime with the process's logger. A process can do this only once. */
 export function installRuntime(
   logger: FastifyBaseLogger,
   telemetryOptions: TelemetryOptions,
@@ -21,7 +21,7 @@ export function installRuntime(
       warn: (message, meta) => logger.warn(meta ?? {}, message),
       error: (message, meta) => logger.error(meta ?? {}, message),
     },
-    // We stop the worker ourselves, once, whatever number of signals come.
+    // The process stops the worker itself, once, however many signals arrive.
     shutdownSignals: [],
   });
 }

@@ -6,27 +6,26 @@ import type { FastifyBaseLogger } from 'fastify';
 import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../../domain/order.js';
 import { withinTimeLimit } from '../../saga/client/index.js';
 
-/** All that we search for; a start that names one the server does not know is refused. */
+/** The server rejects a workflow start that has an unregistered search attribute. */
 export const SEARCH_ATTRIBUTES = [ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE] as const;
 
 const { INDEXED_VALUE_TYPE_KEYWORD } = proto.temporal.api.enums.v1.IndexedValueType;
 
-/** 5 s a call: the first call on a connection also makes it. */
+/** Includes the time to connect, for the first call. */
 const CALL_TIMEOUT_MS = 5_000;
 
-/** gRPC's ALREADY_EXISTS: another process was first. */
-const NOT_NEW: ReadonlySet<number> = new Set([6]);
+/** gRPC's ALREADY_EXISTS: another process registered them first. */
+const ALREADY_EXISTS: ReadonlySet<number> = new Set([6]);
 
-/** gRPC's PERMISSION_DENIED, UNIMPLEMENTED and UNAUTHENTICATED: this server will never let us. */
-const NOT_FOR_US: ReadonlySet<number> = new Set([7, 12, 16]);
+/** gRPC's PERMISSION_DENIED, UNIMPLEMENTED and UNAUTHENTICATED. A retry cannot succeed. */
+const DENIED: ReadonlySet<number> = new Set([7, 12, 16]);
 
-/** gRPC's INVALID_ARGUMENT: of a search by what the namespace does not have. */
+/** gRPC's INVALID_ARGUMENT: the query names a search attribute that the namespace lacks. */
 const NOT_SEARCHABLE: ReadonlySet<number> = new Set([3]);
 
-const isNotForUs = (error: unknown): boolean =>
-  isGrpcServiceError(error) && NOT_FOR_US.has(error.code);
+const isDenied = (error: unknown): boolean => isGrpcServiceError(error) && DENIED.has(error.code);
 
-/** What to run where a role may not register search attributes. */
+/** The command that an operator runs if a process may not register search attributes. */
 export function registerCommand(namespace: string): string {
   const own = SEARCH_ATTRIBUTES.map((name) => `--name ${name} --type Keyword`).join(' ');
   const cloud = SEARCH_ATTRIBUTES.map((name) => `--search-attribute ${name}=Keyword`).join(' ');
@@ -37,9 +36,9 @@ export function registerCommand(namespace: string): string {
 }
 
 /**
- * Lists our search attributes that the namespace lacks.
+ * Lists the app's search attributes that the namespace lacks.
  *
- * @throws Error where one exists with another type: that can only be mended by hand.
+ * @throws Error if one exists with another type, which an operator has to fix.
  */
 export async function missingSearchAttributes(
   connection: ConnectionLike,
@@ -49,7 +48,7 @@ export async function missingSearchAttributes(
   try {
     ({ customAttributes } = await connection.operatorService.listSearchAttributes({ namespace }));
   } catch (error) {
-    if (!isNotForUs(error)) throw error;
+    if (!isDenied(error)) throw error;
     return unsearchable(connection, namespace);
   }
   for (const name of SEARCH_ATTRIBUTES) {
@@ -61,7 +60,9 @@ export async function missingSearchAttributes(
   return SEARCH_ATTRIBUTES.filter((name) => customAttributes[name] === undefined);
 }
 
-/** The same by a search for each: Temporal Cloud refuses its operator service to everybody. */
+/**
+ * Finds the missing attributes with one query each, because Temporal Cloud denies all access to its operator service.
+ */
 async function unsearchable(
   connection: ConnectionLike,
   namespace: string,
@@ -81,10 +82,9 @@ async function unsearchable(
 }
 
 /**
- * Registers our search attributes where they are missing. Safe when several processes start at once.
+ * Registers the missing search attributes. Safe when several processes start at once.
  *
- * A server that keeps them in Postgres caches them for up to a minute, so a start may still be refused
- * for a while after this has returned.
+ * A server on Postgres caches them for up to a minute, so it may still reject a workflow start after this returns.
  */
 export async function registerSearchAttributes(
   connection: ConnectionLike,
@@ -99,17 +99,17 @@ export async function registerSearchAttributes(
     try {
       await connection.operatorService.addSearchAttributes({ namespace, searchAttributes });
     } catch (error) {
-      if (!(isGrpcServiceError(error) && NOT_NEW.has(error.code))) throw error;
+      if (!(isGrpcServiceError(error) && ALREADY_EXISTS.has(error.code))) throw error;
     }
   });
 }
 
-/** 2 s between attempts: a Temporal that starts beside us is there in seconds. */
+/** A Temporal server that starts together with this process is ready within seconds. */
 const RETRY_MS = 2_000;
 
 /**
- * Registers our search attributes however long it takes, for a process that starts meanwhile. Where it is
- * not allowed to, it says which command does it, and stops trying.
+ * Retries the registration until it succeeds, while the process continues to start. If permission is denied, it logs
+ * the command to run and stops.
  */
 export async function keepRegistering(
   connection: ConnectionLike,
@@ -122,12 +122,12 @@ export async function keepRegistering(
       await registerSearchAttributes(connection, namespace);
       return;
     } catch (err) {
-      if (isNotForUs(err)) {
+      if (isDenied(err)) {
         const command = registerCommand(namespace);
-        logger.error({ err }, `may not register the search attributes; run: ${command}`);
+        logger.error({ err }, `not permitted to register the search attributes; run: ${command}`);
         return;
       }
-      logger.warn({ err }, `can not register the search attributes: again in ${RETRY_MS} ms`);
+      logger.warn({ err }, `cannot register the search attributes; retrying in ${RETRY_MS} ms`);
       await setTimeout(RETRY_MS, undefined, { signal }).catch(() => undefined);
     }
   }

@@ -21,18 +21,18 @@ import { within } from '../../saga/common/index.js';
 import { traceTemporal } from './temporal.js';
 import type { SpanOptions, Tracing } from './tracing.js';
 
-/** 2 s at a stop for the last spans: a collector that hangs must not hold a deploy up. */
-const STOP_LIMIT_MS = 2_000;
+/** How long a shutdown waits to export the last spans. A collector that hangs must not delay a deploy. */
+const STOP_TIMEOUT_MS = 2_000;
 
 /**
- * Makes what traces this process and sends its spans by OTLP over HTTP. Where to, what is sampled, in which batches:
- * all that is read from OpenTelemetry's own variables, by its SDK. One a process.
+ * Creates the process's tracer, which exports spans by OTLP over HTTP. OpenTelemetry's SDK reads the endpoint, the
+ * sampler and the batch settings from its own variables. Call it once per process.
  *
- * @param role part of the name that the spans go by, unless `OTEL_SERVICE_NAME` gives another.
+ * @param processName part of the service name, unless `OTEL_SERVICE_NAME` is set.
  */
-export function createTracing(role: string, logger: FastifyBaseLogger): Tracing {
-  tellOfTroubles(logger);
-  const resource = resourceFromAttributes({ 'service.name': `order-saga-${role}` }).merge(
+export function createTracing(processName: string, logger: FastifyBaseLogger): Tracing {
+  logDiagnostics(logger);
+  const resource = resourceFromAttributes({ 'service.name': `order-saga-${processName}` }).merge(
     detectResources({ detectors: [envDetector] }),
   );
   const processor = new BatchSpanProcessor(new OTLPTraceExporter());
@@ -42,7 +42,7 @@ export function createTracing(role: string, logger: FastifyBaseLogger): Tracing 
 
   return {
     startRequest: (name, facts, traceparent) => {
-      // Nothing else that a caller sends goes on with the trace: `tracestate` and `baggage` would carry its text along.
+      // Only `traceparent` is propagated, because `tracestate` and `baggage` would carry a client's text.
       const caller = propagation.extract(ROOT_CONTEXT, { traceparent });
       const span = tracer.startSpan(name, { kind: SpanKind.SERVER, attributes: facts }, caller);
       const within = trace.setSpan(caller, span);
@@ -78,11 +78,11 @@ export function createTracing(role: string, logger: FastifyBaseLogger): Tracing 
       return active === undefined ? {} : { trace_id: active.traceId, span_id: active.spanId };
     },
     temporal: traceTemporal(processor, resource),
-    stop: () => within(STOP_LIMIT_MS, provider.shutdown()).catch(() => undefined),
+    stop: () => within(STOP_TIMEOUT_MS, provider.shutdown()).catch(() => undefined),
   };
 }
 
-/** Of an error its kind only: its message may quote what a client sent, and the log has it. */
+/** Records only the error's name. Its message may quote a client's input, and is in the log anyway. */
 function rethrow(span: Span, error: unknown, { isRefusal }: SpanOptions): never {
   if (isRefusal?.(error) !== true) fail(span, error instanceof Error ? error.name : 'unknown');
   throw error;
@@ -93,8 +93,8 @@ function fail(span: Span, errorType: string): void {
   span.setStatus({ code: SpanStatusCode.ERROR });
 }
 
-/** Says in the log where spans can't be sent: nobody would look for what does not come. */
-function tellOfTroubles(logger: FastifyBaseLogger): void {
+/** Logs the SDK's warnings and errors. A failed export would otherwise go unnoticed. */
+function logDiagnostics(logger: FastifyBaseLogger): void {
   const warn = (message: string): void => logger.warn(`OpenTelemetry: ${message}`);
   const drop = (): void => undefined;
   diag.setLogger(

@@ -4,14 +4,14 @@ import { PROBES } from '../http/connections.js';
 import { currentTracing } from './tracing.js';
 import type { RequestSpan } from './tracing.js';
 
-/** Gives each request a span, from its head to the end of its answer, where this process is traced. Not probes. */
+/** If tracing is on, gives each request except probes a span, from its headers to the end of its response. */
 export function traceRequests(app: HttpApp): void {
   const tracing = currentTracing();
   if (tracing === undefined) return;
   const spans = new WeakMap<FastifyRequest, RequestSpan>();
 
   app.addHook('onRequest', (request, { raw }, done) => {
-    // The route, not the address: that is the client's text.
+    // Use the route pattern, because the URL contains a client's text.
     const route = request.routeOptions.url ?? 'none';
     if (PROBES.has(route)) {
       done();
@@ -24,7 +24,7 @@ export function traceRequests(app: HttpApp): void {
     raw.once('close', () => span.end(raw.writableFinished ? raw.statusCode : undefined));
     span.run(done);
   });
-  // Once more: what follows the body of a request begins at an event of its socket, outside of the span.
+  // Enter the span again. After the body is read, the request continues from a socket event outside the span.
   app.addHook('preValidation', (request, _reply, done) => {
     const span = spans.get(request);
     if (span === undefined) done();

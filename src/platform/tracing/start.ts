@@ -2,22 +2,22 @@ import type { FastifyBaseLogger } from 'fastify';
 import { currentTracing, setTracing } from './tracing.js';
 
 /**
- * Has this process send traces, where the configuration says so. Awaited before anything is built that is traced.
+ * Starts tracing if it is configured. Await it before creating anything that is traced.
  *
- * What it needs is loaded here, so that a process without traces pays nothing for them.
+ * OpenTelemetry is imported here, so that a process without tracing does not load it.
  */
 export async function startTracing(
-  role: string,
+  processName: string,
   { tracing }: { readonly tracing: boolean },
   logger: FastifyBaseLogger,
 ): Promise<void> {
   if (!tracing) return;
   const { createTracing } = await import('./open-telemetry.js');
-  setTracing(createTracing(role, logger));
-  logger.info('traces are sent');
+  setTracing(createTracing(processName, logger));
+  logger.info('tracing is on');
 }
 
-/** Sends what is left. The last thing that a process does. */
+/** Exports the remaining spans. Call it last before the process exits. */
 export async function stopTracing(): Promise<void> {
   await currentTracing()?.stop();
 }

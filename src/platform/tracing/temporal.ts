@@ -16,10 +16,9 @@ import type { WorkflowInfo } from '@temporalio/workflow';
 import type { Tracing } from './tracing.js';
 
 /**
- * Makes what carries a trace through Temporal: from a start or a signal through the workflow and its activities.
+ * Creates the interceptors and sinks that carry a trace from a start or signal through the workflow and its activities.
  *
- * Only what was called with a trace has spans, so that the rounds of the reconciler and the questions of those who
- * watch an order don't fill the collector.
+ * Only calls that already have a trace get spans, so that reconciler runs and status polls do not flood the collector.
  */
 export function traceTemporal(processor: SpanProcessor, resource: Resource): Tracing['temporal'] {
   return {
@@ -31,7 +30,7 @@ export function traceTemporal(processor: SpanProcessor, resource: Resource): Tra
   };
 }
 
-/** For what changes a workflow; what looks at it goes untraced. */
+/** Traces the calls that change a workflow. Reads are not traced. */
 function clientInterceptor(): WorkflowClientInterceptor {
   const traced = new OpenTelemetryWorkflowClientInterceptor();
   return {
@@ -52,7 +51,7 @@ const activityInterceptors: ActivityInterceptorsFactory = (ctx) => {
   };
 };
 
-/** Takes the spans of workflows out of their sandbox. Not called while a workflow is replayed. */
+/** Exports a workflow's spans from its sandbox. The SDK does not call it during a replay. */
 function workflowSinks(
   processor: SpanProcessor,
   resource: Resource,
@@ -69,8 +68,8 @@ function workflowSinks(
 }
 
 /**
- * A span in the form of the SDK that sends it: the interceptors have an older one inside the sandbox. Of the workflow
- * it says which it is; the package's own exporter would add all, its memo and so the tenant among them.
+ * Converts a span from the older OpenTelemetry version in the sandbox to the exporter's version. It adds only the
+ * workflow's ids and type. The package's own exporter would add all workflow info, including the memo with the tenant.
  */
 function outOfSandbox(
   { spanContext, parentSpanId, instrumentationLibrary, attributes, ...rest }: SerializableSpan,

@@ -1,37 +1,37 @@
 import type { WorkflowClientInterceptor } from '@temporalio/client';
 import type { WorkerOptions } from '@temporalio/worker';
 
-/** What a span says: ids, names, numbers. No text of a client, no key, no token. */
+/** Span attributes: ids, names and numbers. They must not contain a client's text, a key or a token. */
 export type Facts = Readonly<Record<string, string | number | boolean>>;
 
-/** The one fact by which people look for a trace. */
+/** The attribute by which users search for a trace. */
 export const ORDER_ID_FACT = 'order_saga.order_id';
 
 export interface SpanOptions {
-  /** Whether the span is a call to another process; otherwise it is work of this one. */
+  /** Whether the span is a call to another process. */
   readonly isCall?: boolean;
   readonly facts?: Facts;
-  /** Tells a definite no, by which nothing went wrong, from an error. */
+  /** Identifies a business rejection, which does not mark the span as failed. */
   readonly isRefusal?: (error: unknown) => boolean;
 }
 
-/** A request under way. */
+/** The span of an in-flight request. */
 export interface RequestSpan {
-  /** Runs what belongs to the request: the spans that begin in it become children of the request's. */
+  /** Runs a function in the request's context. Spans that it starts become children of the request's span. */
   readonly run: (act: () => void) => void;
-  /** @param status undefined where the connection was cut before the answer. */
+  /** @param status undefined if the connection closed before the response was sent. */
   readonly end: (status: number | undefined) => void;
 }
 
-/** How the ids of the active span stand in a log line; named as the Temporal SDK names them. */
+/** The ids of the active span in a log entry, with the same field names as in the Temporal SDK. */
 export interface TraceIds {
   readonly trace_id?: string;
   readonly span_id?: string;
 }
 
-/** The spans of this process. Made by `open-telemetry.ts`, the only module that knows who takes them. */
+/** The process's tracer. `open-telemetry.ts` implements it. */
 export interface Tracing {
-  /** @param traceparent as the caller sent it; a malformed one begins a new trace. */
+  /** @param traceparent the caller's header. A malformed one starts a new trace. */
   readonly startRequest: (name: string, facts: Facts, traceparent: unknown) => RequestSpan;
   readonly inSpan: <T>(name: string, options: SpanOptions, act: () => Promise<T>) => Promise<T>;
   readonly addFacts: (facts: Facts) => void;
@@ -41,31 +41,31 @@ export interface Tracing {
     readonly client: WorkflowClientInterceptor;
     readonly worker: Required<Pick<WorkerOptions, 'interceptors' | 'sinks'>>;
   };
-  /** Sends what is left, as far as that can be done in a moment. */
+  /** Exports the remaining spans, with a short timeout. */
   readonly stop: () => Promise<void>;
 }
 
 let tracing: Tracing | undefined;
 
-/** What traces this process; undefined, and then nothing of OpenTelemetry is loaded, unless it is told where to. */
+/** The process's tracer, or undefined if tracing is off. OpenTelemetry's SDK is then not loaded. */
 export const currentTracing = (): Tracing | undefined => tracing;
 
 export function setTracing(newTracing: Tracing | undefined): void {
   tracing = newTracing;
 }
 
-/** Does something in a span of its own. */
+/** Runs a function in a new span. */
 export function inSpan<T>(name: string, options: SpanOptions, act: () => Promise<T>): Promise<T> {
   return tracing === undefined ? act() : tracing.inSpan(name, options, act);
 }
 
-/** Adds to what the active span says. */
+/** Adds attributes to the active span. */
 export function addFacts(facts: Facts): void {
   tracing?.addFacts(facts);
 }
 
-/** The headers by which a service that is called goes on with the trace (W3C Trace Context). */
+/** The W3C Trace Context headers that propagate the trace to a service. */
 export const traceHeaders = (): Readonly<Record<string, string>> => tracing?.headers() ?? {};
 
-/** What a log line says of the active span. A new object each time, as the logger writes into it. */
+/** The active span's ids for a log entry. It returns a new object each time, because the logger modifies it. */
 export const traceIds = (): TraceIds => tracing?.ids() ?? {};

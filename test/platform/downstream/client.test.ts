@@ -58,7 +58,7 @@ describe('the downstream client', () => {
       new AbortController().signal,
     );
 
-  it('says who it is and what it accepts', async () => {
+  it('sends User-Agent and Accept headers', async () => {
     await charge();
 
     assert.match(seen[0]?.headers['user-agent'] ?? '', /^order-saga\/\d+\.\d+\.\d+/);
@@ -98,7 +98,7 @@ describe('the downstream client', () => {
     ['corrupt gzip', gzipSync(TEXT).subarray(0, -4), { 'content-encoding': 'gzip' }],
     ['too much inside gzip', gzipSync(TEXT + ' '.repeat(5e6)), { 'content-encoding': 'gzip' }],
   ] as const) {
-    it(`reads nothing into a body with ${what}`, async () => {
+    it(`treats as unreadable a body with ${what}`, async () => {
       respondWith(201, body, headers);
 
       assert.equal((await charge()).body, undefined);
@@ -174,7 +174,7 @@ describe('the downstream client', () => {
     }
   });
 
-  it('takes the secrets out of an error page that repeats them', async () => {
+  it('removes the secrets from an error page that repeats them', async () => {
     respond = ({ headers, url }, response) =>
       response.writeHead(403).end(`denied: ${headers.authorization} (hunter/2) at ${url}`);
 
@@ -235,7 +235,7 @@ describe('the downstream client', () => {
       };
     });
 
-    it('doctor and explain get in as the worker does, and print no password', async () => {
+    it('doctor and explain authenticate as the worker does, and print no password', async () => {
       const { payment } = parseConfig({ PAYMENT_URL: withLogin(service.url) });
 
       assert.equal((await doctor(withLogin(service.url))).state, 'ok');

@@ -22,13 +22,13 @@ import { until } from '../../support/until.js';
 
 const MIGRATE = fileURLToPath(new URL('../../../dist/postgres/run-migrations.js', import.meta.url));
 
-/** A namespace that nobody has made search attributes in. */
+/** A namespace without search attributes. */
 const BARE = 'bare';
 
-/** What makes them there. */
+/** The command that registers them. */
 const BY_HAND = /tcld namespace search-attributes add --namespace bare --search-attribute \w+=/;
 
-describe('a server that lists its search attributes for nobody, as Temporal Cloud does', () => {
+describe('a server that denies access to its list of search attributes, as Temporal Cloud does', () => {
   let cloud: Awaited<ReturnType<typeof cloudBefore>>;
   let temporal: Temporal;
   let api: ApiStack;
@@ -49,7 +49,7 @@ describe('a server that lists its search attributes for nobody, as Temporal Clou
     await until(async () => (await api.get('/readyz')).status === 200);
   });
 
-  it('has a namespace without them found out: by worker, doctor and migration, which say how to make them', async () => {
+  it('makes the worker, doctor and migrate report missing attributes, with the command to add them', async () => {
     const { address } = await sharedTemporal();
     const { path } = await temporalCli();
     await promisify(execFile)(path, [
@@ -58,7 +58,7 @@ describe('a server that lists its search attributes for nobody, as Temporal Clou
     const { client } = temporal;
     const looksFor = (namespace: string) =>
       missingSearchAttributes(client.connection, namespace).catch(() => undefined);
-    // A new one is known to all parts of the server some seconds later.
+    // A new namespace takes some seconds to reach all of the server's services.
     await until(async () => (await looksFor(BARE))?.length === SEARCH_ATTRIBUTES.length);
     const said: string[] = [];
     const say = (...args: readonly unknown[]): void => void said.push(args.join(' '));
@@ -77,7 +77,7 @@ describe('a server that lists its search attributes for nobody, as Temporal Clou
     assert.match(migrated.output, BY_HAND);
   });
 
-  it('is no failure to a migration where they are there', async () => {
+  it('lets migrate succeed if the attributes exist', async () => {
     assert.equal((await migrate('default')).code, 0);
   });
 

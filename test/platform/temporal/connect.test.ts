@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { temporalConfig } from '../../../src/platform/temporal/connect.js';
 import { writeTemporalProfile } from '../../../src/launcher/data-folder.js';
 
-describe('the way to Temporal', () => {
-  it('is that of the other variables where some are set to nothing', async () => {
+describe('the Temporal connection settings', () => {
+  it('treat an empty variable as unset', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'order-saga-profile-'));
     const set = {
       TEMPORAL_ADDRESS: '127.0.0.1:7233',

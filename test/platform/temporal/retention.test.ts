@@ -8,17 +8,17 @@ import { until } from '../../support/until.js';
 const DAY_SECONDS = 86_400;
 
 describe('the retention of the namespace', () => {
-  it('is followed while the worker runs, and warned of once where it is made too short', async () => {
-    const answers = [3 * DAY_SECONDS, undefined, 3_600];
-    let looks = 0;
+  it('is checked while the worker runs, with one warning if it becomes too short', async () => {
+    const responses = [3 * DAY_SECONDS, undefined, 3_600];
+    let checks = 0;
     const client = {
       connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },
       workflowService: {
         describeNamespace: () => {
-          const seconds = answers[Math.min(looks, answers.length - 1)];
-          looks += 1;
+          const seconds = responses[Math.min(checks, responses.length - 1)];
+          checks += 1;
           return seconds === undefined
-            ? Promise.reject(new Error('Temporal is away'))
+            ? Promise.reject(new Error('Temporal is down'))
             : Promise.resolve({ config: { workflowExecutionRetentionTtl: { seconds } } });
         },
       },
@@ -30,7 +30,7 @@ describe('the retention of the namespace', () => {
     const stopping = new AbortController();
 
     const watching = watchRetention(client, 'ours', DAY_SECONDS, logger, stopping.signal, 1);
-    await until(() => looks > answers.length + 1);
+    await until(() => checks > responses.length + 1);
     stopping.abort();
     await watching;
 

@@ -6,7 +6,7 @@ import { built } from '../../support/build.js';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** Says at its process's end which packages of OpenTelemetry it has loaded. */
+/** Prints the loaded OpenTelemetry packages when the process exits. */
 const REPORT = `
   import { createRequire } from 'node:module';
   const { cache } = createRequire('${ROOT}');
@@ -15,26 +15,26 @@ const REPORT = `
     process.stdout.write('LOADED ' + JSON.stringify([...new Set(names)].filter(Boolean)) + '\\n');
   });`;
 
-/** The interface alone, which the library of the metrics brings along. */
+/** Only the API package, which prom-client imports. */
 const NOTHING = ['@opentelemetry/api'];
 
-/** API and worker are `app`; the two services load the same. */
-const ROLES = ['app', 'services/payment/server'];
+/** `app` covers the API and the worker. Both services load the same packages. */
+const PROGRAMS = ['app', 'services/payment/server'];
 
-describe('what a process loads to be traced', () => {
+describe('the OpenTelemetry packages that a process loads', () => {
   before(async function () {
     this.timeout(120_000);
     await built();
   });
 
-  for (const role of ROLES) {
-    it(`${role}: nothing, where nobody takes its traces`, async () => {
-      assert.deepEqual(await loadedBy(role, {}), NOTHING);
+  for (const program of PROGRAMS) {
+    it(`${program}: none without a collector`, async () => {
+      assert.deepEqual(await loadedBy(program, {}), NOTHING);
     });
 
-    it(`${role}: what it needs, where somebody does`, async () => {
+    it(`${program}: the SDK, exporter and interceptors with a collector`, async () => {
       const collector = `http://127.0.0.1:${await freePort()}`;
-      const loaded = await loadedBy(role, { OTEL_EXPORTER_OTLP_ENDPOINT: collector });
+      const loaded = await loadedBy(program, { OTEL_EXPORTER_OTLP_ENDPOINT: collector });
 
       for (const name of [
         '@opentelemetry/sdk-trace-node',
@@ -45,23 +45,23 @@ describe('what a process loads to be traced', () => {
     });
   }
 
-  it('nothing, where tracing is switched off', async () => {
+  it('none if tracing is switched off', async () => {
     const env = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://x', OTEL_SDK_DISABLED: 'true' };
 
     assert.deepEqual(await loadedBy('app', env), NOTHING);
   });
 });
 
-/** Starts a role without a database, which it says and ends, after it has loaded what it needs. */
-function loadedBy(role: string, env: Record<string, string>): Promise<readonly string[]> {
+/** Starts a process without a database URL, so that it loads its modules and then exits with an error. */
+function loadedBy(program: string, env: Record<string, string>): Promise<readonly string[]> {
   const report = `data:text/javascript,${encodeURIComponent(REPORT)}`;
-  const script = fileURLToPath(new URL(`../../../dist/${role}.js`, import.meta.url));
+  const script = fileURLToPath(new URL(`../../../dist/${program}.js`, import.meta.url));
   return new Promise((resolve, reject) => {
     execFile(process.execPath, ['--import', report, script], { env }, (error, stdout, stderr) => {
       const line = /^LOADED (.*)$/m.exec(stdout)?.[1];
       if (error?.code === 1 && /DATABASE_URL must be set/.test(stderr) && line !== undefined)
         resolve(JSON.parse(line) as string[]);
-      else reject(new Error(`${role} did not end as expected:\n${stdout}${stderr}`));
+      else reject(new Error(`${program} did not end as expected:\n${stdout}${stderr}`));
     });
   });
 }
