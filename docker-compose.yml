@@ -21,7 +21,7 @@ x-keeps-running: &keeps-running
     driver: local
     options: { max-size: 10m, max-file: '3' }
 
-x-role: &role
+x-process: &process
   <<: *keeps-running
   # Only `migrate` builds it, and the others wait for that. Parallel builds would race for the name.
   image: order-saga:0.1.0
@@ -188,7 +188,7 @@ services:
       test: [CMD, wget, -q, -O, /dev/null, 'http://127.0.0.1:8080/healthz']
 
   migrate:
-    <<: *role
+    <<: *process
     build: .
     # Builds at each `up`. Otherwise Compose reuses an image that is older than the sources.
     pull_policy: build
@@ -202,7 +202,7 @@ services:
       databases: { condition: service_completed_successfully }
 
   api:
-    <<: *role
+    <<: *process
     command: [node, dist/api/server.js]
     environment:
       <<: *order-env
@@ -237,7 +237,7 @@ services:
     stop_grace_period: 20s
 
   worker:
-    <<: *role
+    <<: *process
     command: [node, dist/worker.js]
     environment:
       <<: *order-env
@@ -260,7 +260,7 @@ services:
     stop_grace_period: ${WORKER_STOP_GRACE:-40s}
 
   payment:
-    <<: *role
+    <<: *process
     command: [node, dist/services/payment/server.js]
     environment:
       <<: [*service-env, *proxy-env]
@@ -280,7 +280,7 @@ services:
     stop_grace_period: 20s
 
   inventory:
-    <<: *role
+    <<: *process
     command: [node, dist/services/inventory/server.js]
     environment:
       <<: *service-env
@@ -294,7 +294,7 @@ services:
 
   # Stocks the demo SKUs. It does not change a SKU that exists.
   stock:
-    <<: *role
+    <<: *process
     restart: 'no'
     command: [node, deploy/app/seed-stock.js, DEFAULT=1000000, LOW=1, SOLD-OUT=0]
     environment:

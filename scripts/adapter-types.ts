@@ -7,7 +7,7 @@ const MODULES = [
   'domain/payment',
 ];
 
-/** Writes their declarations. The rest of the app is no library, and has none. */
+/** Writes their declaration files. The rest of the app is not a library, and has none. */
 export async function writeAdapterTypes(): Promise<void> {
   for (const name of MODULES) {
     const source = new URL(`../src/${name}.ts`, import.meta.url);

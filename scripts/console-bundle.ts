@@ -15,7 +15,7 @@ const { outputFiles } = await build({
   format: 'esm',
   target: 'es2022',
   minify: true,
-  // Relative paths of the sources would make the bytes depend on where they lie.
+  // Relative paths of the sources would make the bytes depend on the checkout's location.
   legalComments: 'none',
   logLevel: 'warning',
 });

@@ -4,9 +4,9 @@ import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
 
 /**
- * A step of `npm run build`: bundles the workflows once, so that a worker neither waits seconds for
- * a bundler nor keeps one in its memory. Twice, in fact: what traces them is in a bundle of its own, so that
- * a worker that sends no traces has none of it. Does nothing where neither workflows nor packages have changed.
+ * A step of `npm run build`: bundles the workflows, so that a worker neither waits for a bundler nor keeps one in
+ * memory. A second bundle has the tracing interceptors, which a worker without tracing does not load. A bundle is
+ * rebuilt only if the workflows or the packages have changed.
  */
 const dist = fileURLToPath(new URL('../dist', import.meta.url));
 
@@ -42,11 +42,12 @@ for (const { name, interceptors } of BUNDLES) {
   const { code } = await bundleWorkflowCode({
     workflowsPath: join(dist, 'workflows/index.js'),
     workflowInterceptorModules: interceptors,
-    // Once, not for each order. Not our own modules: what somebody keeps in one must stay that order's own.
+    // Loads the SDK once instead of per workflow. The app's modules are not preloaded, because orders must not share
+    // their state.
     preloadModules: ['@temporalio/workflow'],
     logger: new DefaultLogger('WARN'),
   });
-  // Under another name first: half a bundle would pass for a new one.
+  // Write atomically, because a partial bundle would look up to date.
   const unfinished = `${bundlePath}.${process.pid}`;
   await writeFile(unfinished, code);
   await rename(unfinished, bundlePath);

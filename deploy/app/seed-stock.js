@@ -13,14 +13,14 @@ for (const argument of process.argv.slice(2)) {
   const url = `${INVENTORY_URL}/stock/${encodeURIComponent(sku)}`;
   const found = await fetch(url, { headers });
   if (found.ok) continue;
-  if (found.status !== 404) await refuse(url, found);
+  if (found.status !== 404) await fail(url, found);
   const body = JSON.stringify({ onHand: Number(count) });
   const put = await fetch(url, { method: 'PUT', headers, body });
-  if (!put.ok) await refuse(url, put);
+  if (!put.ok) await fail(url, put);
   process.stdout.write(`${sku}: ${count}\n`);
 }
 
-async function refuse(url, response) {
-  process.stderr.write(`${url} answered ${response.status}: ${await response.text()}\n`);
+async function fail(url, response) {
+  process.stderr.write(`${url} returned ${response.status}: ${await response.text()}\n`);
   process.exit(1);
 }

@@ -27,7 +27,7 @@ try {
   );
   // Temporal lists the pollers of the last five minutes. The SDK's default identity is pid@host.
   if (!pollers.some(({ identity }) => identity.endsWith(`@${hostname()}`))) {
-    throw new Error(`no worker of ${hostname()} has polled ${taskQueue} of late`);
+    throw new Error(`no worker of ${hostname()} has polled ${taskQueue} recently`);
   }
 } catch (error) {
   process.stderr.write(`${String(error)}\n`);

@@ -131,7 +131,7 @@ describe('the Dockerfile and docker-compose.yml', () => {
     assert.throws(() => configOf('api', live), /API_KEYS has a demo token/);
   });
 
-  it('let the image’s user read what a clone has kept to its owner', async () => {
+  it('let the image’s user read files that only their owner can read in the clone', async () => {
     const copies = (await read('Dockerfile')).match(/^COPY (?!--from).*$/gm) ?? [];
 
     assert.ok(copies.length > 3);
@@ -147,18 +147,18 @@ describe('the Dockerfile and docker-compose.yml', () => {
     assert.match(lastStage, /apt-get install .*ca-certificates/);
   });
 
-  it('make the databases at every start, before anybody asks for them', () => {
+  it('create the databases at every start, before the services that need them', () => {
     const services = Object.entries(compose.services);
     const waitFor = (name: string): string[] =>
       services.filter(([, { depends_on: on = {} }]) => name in on).map(([service]) => service);
 
-    // The image runs what is mounted there once: a start that was cut short would never be made up for.
+    // The image runs the scripts in that folder only once, so it would never finish an interrupted setup.
     assert.ok(!text.includes(':/docker-entrypoint-initdb.d'));
     assert.deepEqual(waitFor('postgres'), ['databases']);
     assert.deepEqual(waitFor('databases'), ['temporal-schema', 'migrate']);
   });
 
-  it('build the image at each start: the one that is there may be older than the sources', () => {
+  it('build the image at each start, because an existing one may be older than the sources', () => {
     const built = Object.values(compose.services).filter(({ build }) => build !== undefined);
 
     assert.deepEqual(
@@ -167,7 +167,7 @@ describe('the Dockerfile and docker-compose.yml', () => {
     );
   });
 
-  it('show the order desk the same services as the worker, and whether they can be broken', () => {
+  it('give the console the same services as the worker, and the services’ FAULTS', () => {
     const { api, worker, payment } = compose.services;
 
     for (const name of ['PAYMENT_URL', 'INVENTORY_URL']) {

@@ -7,18 +7,18 @@ import { ALL_PROBLEMS } from '../../src/api/problems.js';
 import { namedTests } from '../support/named-tests.js';
 import packageJson from '../../package.json' with { type: 'json' };
 
-/** Written apart, as this file is searched too. */
-const LEFT_UNDONE = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'X' + 'XX'].join('|')})\\b`);
+/** The words are split, because this file is searched too. */
+const UNFINISHED = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'X' + 'XX'].join('|')})\\b`);
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const files = listFiles();
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 const readme = read('README.md');
 
-describe('the house is tidy:', () => {
-  it('nothing is marked as left undone', () => {
+describe('the repository is tidy:', () => {
+  it('no comment marks unfinished work', () => {
     assert.deepEqual(
-      linesWith(LEFT_UNDONE, within('src/', 'scripts/', 'test/', 'bench/', 'hammer/')),
+      linesWith(UNFINISHED, within('src/', 'scripts/', 'test/', 'bench/', 'hammer/')),
       [],
     );
   });
@@ -32,7 +32,7 @@ describe('the house is tidy:', () => {
     assert.deepEqual(linesWith(/process\.env\b/, others), []);
   });
 
-  // ESLint's rule against cycles passes over imports of types.
+  // ESLint's rule against cycles ignores type imports.
   it('no source file imports itself through others, not even for a type', () => {
     const finished = new Set<string>();
     const visit = (file: string, path: readonly string[]): void => {
@@ -92,7 +92,7 @@ describe('the manual agrees with the repository:', () => {
     );
   });
 
-  it('every script that it names is there', () => {
+  it('every script that it names exists', () => {
     const pages = files.filter((file) => /^docs\/.*\.md$/.test(file));
     const scripts = namesIn(
       readme + pages.map(read).join(),
@@ -118,11 +118,11 @@ describe('the manual agrees with the repository:', () => {
   });
 });
 
-/** The files under version control; all, where there is no git, as in an unpacked archive. */
+/** The files under version control. Without git, as in an unpacked archive, all files. */
 function listFiles(): readonly string[] {
   try {
     const listed = execFileSync('git', ['ls-files', '-z'], { cwd: root, encoding: 'utf8' });
-    // Listed and deleted is possible in a work tree.
+    // Git also lists a file that was deleted from the work tree.
     return listed.split('\0').filter((file) => file !== '' && existsSync(join(root, file)));
   } catch {
     return ['src', 'scripts', 'test', 'bench', 'hammer', 'docs', 'migrations']
@@ -151,7 +151,7 @@ function linesWith(pattern: RegExp, among: readonly string[]): readonly string[]
   );
 }
 
-/** What a pattern's first group catches, each once, sorted. */
+/** The distinct matches of a pattern's first group, sorted. */
 function namesIn(text: string, pattern: RegExp): string[] {
   return [...new Set([...text.matchAll(pattern)].map(([, name = '']) => name))].sort();
 }
