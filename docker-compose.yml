@@ -21,7 +21,7 @@ x-keeps-running: &keeps-running
     driver: local
     options: { max-size: 10m, max-file: '3' }
 
-x-role: &role
+x-process: &process
   <<: *keeps-running
   # Only `migrate` builds it, and the others wait for that. Parallel builds would race for the name.
   image: order-saga:0.1.0
@@ -32,13 +32,20 @@ x-role: &role
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
 
-x-service-env: &service-env
+x-telemetry-env: &telemetry-env
   LOG_LEVEL: ${LOG_LEVEL:-info}
   METRICS_TOKEN: ${METRICS_TOKEN:-}
-  # The collector's address. If it is empty, tracing is off.
+  # The collector's address. If both are empty, tracing is off.
   OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
+  OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: ${OTEL_EXPORTER_OTLP_TRACES_ENDPOINT:-}
+  OTEL_EXPORTER_OTLP_HEADERS: ${OTEL_EXPORTER_OTLP_HEADERS:-}
+  OTEL_RESOURCE_ATTRIBUTES: ${OTEL_RESOURCE_ATTRIBUTES:-}
   OTEL_TRACES_SAMPLER: ${OTEL_TRACES_SAMPLER:-}
   OTEL_TRACES_SAMPLER_ARG: ${OTEL_TRACES_SAMPLER_ARG:-}
+  OTEL_SDK_DISABLED: ${OTEL_SDK_DISABLED:-}
+
+x-service-env: &service-env
+  <<: *telemetry-env
   # `on` lets anybody who can reach the two services break them on purpose.
   FAULTS: ${FAULTS:-off}
   PAYMENT_TOKEN: ${PAYMENT_TOKEN:-}
@@ -52,15 +59,11 @@ x-proxy-env: &proxy-env
   NO_PROXY: payment,inventory,${NO_PROXY:-}
 
 x-order-env: &order-env
-  <<: *proxy-env
-  LOG_LEVEL: ${LOG_LEVEL:-info}
-  METRICS_TOKEN: ${METRICS_TOKEN:-}
-  OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
-  OTEL_TRACES_SAMPLER: ${OTEL_TRACES_SAMPLER:-}
-  OTEL_TRACES_SAMPLER_ARG: ${OTEL_TRACES_SAMPLER_ARG:-}
+  <<: [*telemetry-env, *proxy-env]
   DATABASE_URL: postgres://orders:${ORDERS_DB_PASSWORD:-orders-local-only}@postgres:5432/orders
   TEMPORAL_ADDRESS: temporal:7233
   TEMPORAL_NAMESPACE: ${TEMPORAL_NAMESPACE:-default}
+  TEMPORAL_UI_URL: ${TEMPORAL_UI_URL:-http://127.0.0.1:${TEMPORAL_UI_PORT:-8233}}
   TASK_QUEUE: ${TASK_QUEUE:-orders}
   PAYLOAD_ENCRYPTION_KEYS: ${PAYLOAD_ENCRYPTION_KEYS:-}
   DATABASE_POOL_SIZE: ${DATABASE_POOL_SIZE:-}
@@ -185,7 +188,7 @@ services:
       test: [CMD, wget, -q, -O, /dev/null, 'http://127.0.0.1:8080/healthz']
 
   migrate:
-    <<: *role
+    <<: *process
     build: .
     # Builds at each `up`. Otherwise Compose reuses an image that is older than the sources.
     pull_policy: build
@@ -199,7 +202,7 @@ services:
       databases: { condition: service_completed_successfully }
 
   api:
-    <<: *role
+    <<: *process
     command: [node, dist/api/server.js]
     environment:
       <<: *order-env
@@ -211,7 +214,6 @@ services:
       PUBLIC_URL: ${PUBLIC_URL:-}
       MAX_AMOUNT: ${MAX_AMOUNT:-}
       WAIT_SECONDS: ${WAIT_SECONDS:-10}
-      TEMPORAL_UI_URL: ${TEMPORAL_UI_URL:-http://127.0.0.1:${TEMPORAL_UI_PORT:-8233}}
       ORDER_DEFAULTS: ${ORDER_DEFAULTS:-}
       # The API never calls Stripe. It reads the key so that a live one stops a start with the demo tokens.
       STRIPE_SECRET_KEY: ${STRIPE_SECRET_KEY:-}
@@ -235,7 +237,7 @@ services:
     stop_grace_period: 20s
 
   worker:
-    <<: *role
+    <<: *process
     command: [node, dist/worker.js]
     environment:
       <<: *order-env
@@ -258,7 +260,7 @@ services:
     stop_grace_period: ${WORKER_STOP_GRACE:-40s}
 
   payment:
-    <<: *role
+    <<: *process
     command: [node, dist/services/payment/server.js]
     environment:
       <<: [*service-env, *proxy-env]
@@ -278,7 +280,7 @@ services:
     stop_grace_period: 20s
 
   inventory:
-    <<: *role
+    <<: *process
     command: [node, dist/services/inventory/server.js]
     environment:
       <<: *service-env
@@ -292,7 +294,7 @@ services:
 
   # Stocks the demo SKUs. It does not change a SKU that exists.
   stock:
-    <<: *role
+    <<: *process
     restart: 'no'
     command: [node, deploy/app/seed-stock.js, DEFAULT=1000000, LOW=1, SOLD-OUT=0]
     environment:

@@ -3,16 +3,19 @@ import { parseConfig, required } from '../platform/config.js';
 import type { Config, Environment } from '../platform/config.js';
 import { isLoopback } from '../platform/http/local-host.js';
 import { isLiveKey, PAYMENT_CAPABILITIES } from '../platform/payment-config.js';
+import { SETTINGS } from '../platform/settings/index.js';
+import { PROXY_ADDRESSES } from '../platform/settings/services.js';
+import { ALL_SERVERS } from '../platform/settings/setting.js';
 import { switchOf } from '../platform/variables.js';
 import { mintToken } from '../platform/tokens.js';
 
-/** What the embedded stack sets where the user doesn't: it is for one machine, and for trying things out. */
+/** Defaults of the embedded stack, which is for trials on one machine. */
 const DEFAULTS = {
-  // Lets thousands of parallel posts through: whoever tries out a race must not be told to slow down.
+  // A user who tries out a race with thousands of parallel requests must not be rate limited.
   RATE_LIMIT_PER_MINUTE: '1000000',
 };
 
-/** Tokens that all the world knows, and a way to break things: only for a stack that the world can't reach. */
+/** Public tokens and fault injection are safe only if no other machine can reach the stack. */
 const LOOPBACK_DEFAULTS = {
   API_KEYS: 'demo:demo-token',
   OPERATOR_KEYS: 'ops:ops-token',
@@ -21,10 +24,10 @@ const LOOPBACK_DEFAULTS = {
 };
 
 /**
- * Tokens for the two services where others can reach them: without one they refund and release at anybody's word. None
- * where others may break them as well, and the worker must not send one to a service of the user's own.
+ * Generates tokens for the bundled services if other machines can reach them, because anybody could otherwise refund
+ * and release. A stack with FAULTS on is open on purpose and gets none. Neither does a user's own service.
  */
-const sharedDefaults = (set: Environment): Environment =>
+const networkDefaults = (set: Environment): Environment =>
   switchOf(set['FAULTS'])
     ? {}
     : {
@@ -32,44 +35,22 @@ const sharedDefaults = (set: Environment): Environment =>
         ...(set['INVENTORY_URL'] === undefined && { INVENTORY_TOKEN: mintToken() }),
       };
 
-/** Handed to the roles as they are set. Those that say where the servers are come from the launcher. */
-const PASSED_ON = [
-  'PAYMENT_TOKEN',
-  'INVENTORY_TOKEN',
-  'DATABASE_POOL_SIZE',
-  'PAYLOAD_ENCRYPTION_KEYS',
-  'IDEMPOTENCY_TTL_SECONDS',
-  'STEP_TIMEOUT_MS',
-  'STEP_DEADLINE_MS',
-  'STEP_EXECUTION',
-  'MAX_ACTIVITIES_PER_SECOND',
-  'WAIT_SECONDS',
-  'RECONCILE_INTERVAL_SECONDS',
-  'ATTENTION_AFTER_SECONDS',
-  'PURGE_INTERVAL_SECONDS',
-  'API_KEYS',
-  'OPERATOR_KEYS',
-  'RATE_LIMIT_PER_MINUTE',
-  'TRUST_PROXY',
-  'PUBLIC_URL',
-  'MAX_AMOUNT',
-  'OUTBOUND_PROXY',
-  ...['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => [name, name.toLowerCase()]),
-  'PAYMENT_PROVIDER',
-  'PAYMENT_CAPABILITIES',
-  'PAYMENT_CAPTURE',
-  'PAYMENT_ACTION_TIMEOUT_SECONDS',
-  'ORDER_DEFAULTS',
-  'WEBHOOK_ALLOW_PRIVATE',
-  'FAULTS',
-  'METRICS_TOKEN',
+/**
+ * The variables that stack.json records as they are set. `temporalEnvironment` decides on Temporal's, and
+ * `joiningEnvironment` overrides those that say where the servers are.
+ */
+const PASSED_ON: readonly string[] = [
+  ...SETTINGS.filter(({ usedBy }) => ALL_SERVERS.some((server) => usedBy.includes(server)))
+    .filter(({ name, inStackFile }) => inStackFile !== false && !name.startsWith('TEMPORAL_'))
+    .map(({ name }) => name),
+  ...Object.values(PROXY_ADDRESSES).map(({ name }) => name.toLowerCase()),
 ];
 
 export interface StackSettings {
   readonly config: Config;
   /** Absolute. */
   readonly dataDir: string;
-  /** The host by which the roles are reached, ready for a URL. */
+  /** The host at which the processes are reached, in the form that a URL needs. */
   readonly host: string;
   readonly env: Environment;
 }
@@ -84,9 +65,9 @@ export interface ServerAddresses {
   readonly temporalConfigFile: string;
 }
 
-/** Reads the environment with the embedded stack's defaults. @throws ConfigError that names what is wrong. */
+/** Reads the environment with the embedded stack's defaults. @throws ConfigError */
 export function stackSettings(userEnv: Environment): StackSettings {
-  // A variable set to nothing counts as unset, as everywhere.
+  // An empty variable counts as unset.
   const set = Object.fromEntries(
     Object.entries(userEnv).filter(([, value]) => value !== undefined && value.trim() !== ''),
   );
@@ -96,7 +77,7 @@ export function stackSettings(userEnv: Environment): StackSettings {
   const isBundled = set['PAYMENT_URL'] === undefined;
   const env = {
     ...DEFAULTS,
-    ...(isTrial ? LOOPBACK_DEFAULTS : sharedDefaults(set)),
+    ...(isTrial ? LOOPBACK_DEFAULTS : networkDefaults(set)),
     ...(isBundled && { PAYMENT_CAPABILITIES: PAYMENT_CAPABILITIES.join() }),
     ...(isStripe && isBundled && { PAYMENT_TOKEN: mintToken() }),
     ...set,
@@ -109,10 +90,11 @@ export function stackSettings(userEnv: Environment): StackSettings {
 }
 
 /**
- * What a further role needs to join the stack; also what the stack's own roles get.
+ * The variables that a process needs to join the stack. The stack's own processes get them too, and stack.json records
+ * them.
  *
- * The Temporal variables outdo whatever the shell or a profile in the home folder says: an embedded stack must
- * not join a namespace that they happen to name.
+ * The Temporal variables override the shell and any profile in the home folder, so that an embedded stack never joins a
+ * namespace that those name.
  */
 export function joiningEnvironment(
   { config, dataDir, host, env }: StackSettings,
@@ -146,7 +128,7 @@ export function joiningEnvironment(
   };
 }
 
-/** The whole environment of a role: the user's, without what it says of Temporal, and with what joins the stack. */
+/** The whole environment of a process: the user's variables except Temporal's, plus those that join the stack. */
 export function roleEnvironment(
   env: Environment,
   joining: Readonly<Record<string, string>>,
@@ -158,7 +140,7 @@ export function roleEnvironment(
   return { ...Object.fromEntries(kept), ...joining };
 }
 
-/** TLS and API key are for somebody else's server; the embedded one has neither. */
+/** TLS and the API key apply only to an external server. The embedded one has neither. */
 function temporalEnvironment(config: Config, env: Environment): Record<string, string> {
   if (config.temporalAddress === undefined) return { TEMPORAL_TLS: 'false' };
   return Object.fromEntries(

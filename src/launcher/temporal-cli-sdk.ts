@@ -1,32 +1,32 @@
-import { spawn } from 'node:child_process';
 import { mkdir, rm, stat } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { exists } from './exists.js';
-import { ended, isExecutable } from './program.js';
+import { isExecutable, run } from './program.js';
+import { scriptUrl } from './programs.js';
 import { withProgress } from './progress.js';
 import type { TemporalCliOptions } from './temporal-cli-options.js';
 import { CLI_VERSION } from './temporal-cli-pypi.js';
 
 /**
- * Ten seconds until the SDK's download has begun. Where it is blocked it mostly fails at once, but a
- * firewall that swallows packets would hold `npm start` up for minutes. Once it has begun it may take its time.
+ * How long the SDK's download may take to begin. A blocked download usually fails at once, but a firewall that drops
+ * packets would delay `npm start` for minutes. A download that has begun has no timeout.
  */
 const SDK_DOWNLOAD_BEGINS_MS = 10_000;
 
 /**
- * The SDK keeps its downloads in the system's temp folder, under names that anybody could take first:
- * one found there is used only when it is ours or root's. What we have it download goes to our own folder.
+ * Finds an earlier download. The SDK's default folder is the system's temp folder, where any user could plant a file,
+ * so a file counts only if it belongs to this user or root. The launcher's own downloads go to its cache folder.
  */
-export async function keptSdkDownload({ cacheDir }: TemporalCliOptions): Promise<string> {
+export async function cachedSdkDownload({ cacheDir }: TemporalCliOptions): Promise<string> {
   const kept = [
     join(cacheDir, `temporal-v${CLI_VERSION}`),
     join(tmpdir(), `temporal-v${CLI_VERSION}`),
     join(tmpdir(), `temporal-sdk-typescript-${sdkVersion()}`),
   ];
-  for (const path of kept) if ((await isExecutable(path)) && (await isOurs(path))) return path;
+  for (const path of kept) if ((await isExecutable(path)) && (await isTrusted(path))) return path;
   throw new Error('none');
 }
 
@@ -39,24 +39,22 @@ export async function cliFromSdk(options: TemporalCliOptions): Promise<string> {
   );
 }
 
-/** Downloads in a process of its own: it can be given up, and the SDK's native runtime stays out of ours. */
+/** Downloads in a child process, which can be killed, and which keeps the SDK's native runtime out of the launcher. */
 async function downloadBySdk(folder: string, signal?: AbortSignal): Promise<string> {
-  const script = fileURLToPath(new URL(`./sdk-download${extension()}`, import.meta.url));
+  const script = fileURLToPath(scriptUrl('launcher/sdk-download'));
   const path = join(folder, `temporal-v${CLI_VERSION}`);
-  const child = spawn(process.execPath, [...process.execArgv, script, folder, `v${CLI_VERSION}`], {
-    ...(signal !== undefined && { signal }),
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
+  const command = [process.execPath, ...process.execArgv, script, folder, `v${CLI_VERSION}`];
+  const download = run(command, 'not reachable', { signal });
   const giveUp = setTimeout(() => {
     void exists(`${path}.downloading`).then((begun) => {
-      if (!begun) child.kill('SIGKILL');
+      if (!begun) download.child.kill('SIGKILL');
     });
   }, SDK_DOWNLOAD_BEGINS_MS);
   try {
-    await ended(child, 'not reachable');
+    await download;
   } catch (error) {
-    // The SDK would wait a minute for who began it.
-    if (child.killed) await rm(`${path}.downloading`, { force: true });
+    // The SDK would wait a minute for the killed download to finish.
+    if (download.child.killed) await rm(`${path}.downloading`, { force: true });
     throw error;
   } finally {
     clearTimeout(giveUp);
@@ -69,12 +67,7 @@ function sdkVersion(): string {
   return (manifest as { version: string }).version;
 }
 
-async function isOurs(path: string): Promise<boolean> {
+async function isTrusted(path: string): Promise<boolean> {
   const { uid, mode } = await stat(path);
   return (uid === 0 || uid === userInfo().uid) && (mode & 0o022) === 0;
-}
-
-/** `.js` when built, `.ts` under tsx. */
-function extension(): string {
-  return import.meta.url.endsWith('.ts') ? '.ts' : '.js';
 }

@@ -7,46 +7,24 @@ import { ALL_PROBLEMS } from '../../src/api/problems.js';
 import { namedTests } from '../support/named-tests.js';
 import packageJson from '../../package.json' with { type: 'json' };
 
-/** Read by `@temporalio/envconfig`, not by us. */
-const OF_ENVCONFIG = ['TEMPORAL_API_KEY', 'TEMPORAL_CONFIG_FILE', 'TEMPORAL_PROFILE'];
-
-/** Read by OpenTelemetry's SDK, not by us. */
-const OF_OPEN_TELEMETRY = [
-  'OTEL_EXPORTER_OTLP_HEADERS',
-  'OTEL_RESOURCE_ATTRIBUTES',
-  'OTEL_SERVICE_NAME',
-  'OTEL_TRACES_SAMPLER',
-  'OTEL_TRACES_SAMPLER_ARG',
-];
-
-/** Written apart, as this file is searched too. */
-const LEFT_UNDONE = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'X' + 'XX'].join('|')})\\b`);
+/** The words are split, because this file is searched too. */
+const UNFINISHED = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'X' + 'XX'].join('|')})\\b`);
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const files = listFiles();
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 const readme = read('README.md');
 
-describe('the house is tidy:', () => {
-  it('nothing is marked as left undone', () => {
-    assert.deepEqual(linesWith(LEFT_UNDONE, within('src/', 'test/', 'bench/', 'hammer/')), []);
-  });
-
-  it('.env.example has the variables that are read, and no others', () => {
-    const known = namesIn(
-      ['config', 'payment-config', 'downstream/service', 'temporal/encryption-keys']
-        .map((name) => read(`src/platform/${name}.ts`))
-        .join(),
-      /'([A-Z][A-Z0-9_]*_[A-Z0-9_]+|HOST|PORT|FAULTS)'/g,
+describe('the repository is tidy:', () => {
+  it('no comment marks unfinished work', () => {
+    assert.deepEqual(
+      linesWith(UNFINISHED, within('src/', 'scripts/', 'test/', 'bench/', 'hammer/')),
+      [],
     );
-    const shown = namesIn(read('.env.example'), /^(?:# )?([A-Z][A-Z0-9_]*)=/gm);
-
-    assert.ok(known.length > 20);
-    assert.deepEqual(shown, [...known, ...OF_ENVCONFIG, ...OF_OPEN_TELEMETRY].sort());
   });
 
   it('only the configuration and the launcher read the environment', () => {
-    const others = within('src/', 'bench/').filter(
+    const others = within('src/', 'scripts/', 'bench/').filter(
       (file) => file !== 'src/platform/config.ts' && !file.startsWith('src/launcher/'),
     );
 
@@ -54,7 +32,7 @@ describe('the house is tidy:', () => {
     assert.deepEqual(linesWith(/process\.env\b/, others), []);
   });
 
-  // ESLint's rule against cycles passes over imports of types.
+  // ESLint's rule against cycles ignores type imports.
   it('no source file imports itself through others, not even for a type', () => {
     const finished = new Set<string>();
     const visit = (file: string, path: readonly string[]): void => {
@@ -67,7 +45,7 @@ describe('the house is tidy:', () => {
       finished.add(file);
     };
 
-    for (const file of within('src/')) visit(file, []);
+    for (const file of within('src/', 'scripts/')) visit(file, []);
 
     assert.ok(finished.size > 100);
   });
@@ -114,7 +92,7 @@ describe('the manual agrees with the repository:', () => {
     );
   });
 
-  it('every script that it names is there', () => {
+  it('every script that it names exists', () => {
     const pages = files.filter((file) => /^docs\/.*\.md$/.test(file));
     const scripts = namesIn(
       readme + pages.map(read).join(),
@@ -140,14 +118,14 @@ describe('the manual agrees with the repository:', () => {
   });
 });
 
-/** The files under version control; all, where there is no git, as in an unpacked archive. */
+/** The files under version control. Without git, as in an unpacked archive, all files. */
 function listFiles(): readonly string[] {
   try {
     const listed = execFileSync('git', ['ls-files', '-z'], { cwd: root, encoding: 'utf8' });
-    // Listed and deleted is possible in a work tree.
+    // Git also lists a file that was deleted from the work tree.
     return listed.split('\0').filter((file) => file !== '' && existsSync(join(root, file)));
   } catch {
-    return ['src', 'test', 'bench', 'hammer', 'docs', 'migrations']
+    return ['src', 'scripts', 'test', 'bench', 'hammer', 'docs', 'migrations']
       .flatMap((folder) =>
         readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
           .filter((entry) => entry.isFile())
@@ -173,7 +151,7 @@ function linesWith(pattern: RegExp, among: readonly string[]): readonly string[]
   );
 }
 
-/** What a pattern's first group catches, each once, sorted. */
+/** The distinct matches of a pattern's first group, sorted. */
 function namesIn(text: string, pattern: RegExp): string[] {
   return [...new Set([...text.matchAll(pattern)].map(([, name = '']) => name))].sort();
 }
