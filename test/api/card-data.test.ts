@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { createRandom } from '../../hammer/random.js';
-import { findCardNumber, isCardNumber } from '../../src/api/card-data.js';
-import type { JsonPath } from '../../src/api/card-data.js';
+import { findCardNumber, isCardNumber } from '../../src/api/hooks/card-data.js';
+import type { JsonPath } from '../../src/api/hooks/card-data.js';
 import { SEED } from '../support/seed.js';
 
 /** Numbers that the networks publish for tests. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Writable } from 'node:stream';
 import { mock } from 'node:test';
-import { createEventStream } from '../../src/api/event-stream.js';
+import { createEventStream } from '../../src/api/orders/event-stream.js';
 import { createEventStreams } from '../../src/api/routes/order-events.js';
 import { until } from '../support/until.js';
 

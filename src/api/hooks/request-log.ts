@@ -5,7 +5,7 @@ import { PROBES } from '../../platform/http/connections.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
 import { digestOf } from '../../saga/client/index.js';
 import type { Authentication } from './auth.js';
-import { isCardNumber } from '../card-data.js';
+import { isCardNumber } from './card-data.js';
 
 /**
  * Logs a line a request: who, what, under which key, and what came of it. Of what the client sent it has

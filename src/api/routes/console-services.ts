@@ -7,8 +7,8 @@ import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import type { Authentication } from '../hooks/auth.js';
-import type { ReadOrder } from '../read-order.js';
-import { NoQuery } from '../schemas.js';
+import type { ReadOrder } from '../orders/read-order.js';
+import { NoQuery } from '../schemas/common.js';
 
 /** 5 s: a page that waits longer for a ledger looks broken itself. */
 const CALL_TIMEOUT_MS = 5_000;

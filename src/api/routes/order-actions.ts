@@ -11,9 +11,9 @@ import type { SagaRow } from '../../saga/postgres/index.js';
 import type { OrderNotes } from '../../orders/store/order-notes.js';
 import type { Authentication } from '../hooks/auth.js';
 import { API_PROBLEMS } from '../problems.js';
-import type { ReadOrder } from '../read-order.js';
-import { refuseCardData } from '../refuse-card-data.js';
-import { CancelBody, NoQuery, OrderParams, UndoBody } from '../schemas.js';
+import type { ReadOrder } from '../orders/read-order.js';
+import { refuseCardData } from '../hooks/reject-card-data.js';
+import { CancelBody, NoQuery, OrderParams, UndoBody } from '../schemas/common.js';
 
 const WHOSE_KEY =
   'The key of this order was used before, and may still belong to the earlier order. Repeat the request that placed the order, with the same key, after the time in Retry-After: its response names the right order.';

@@ -2,11 +2,11 @@ import type { Socket } from 'node:net';
 import { unavailable } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import type { Authentication } from '../hooks/auth.js';
-import { createEventStream } from '../event-stream.js';
-import type { EventStream } from '../event-stream.js';
-import type { OrderWatch } from '../order-watch.js';
-import type { ReadOrder } from '../read-order.js';
-import { EventsQuery, OrderParams } from '../schemas.js';
+import { createEventStream } from '../orders/event-stream.js';
+import type { EventStream } from '../orders/event-stream.js';
+import type { OrderWatch } from '../orders/order-watch.js';
+import type { ReadOrder } from '../orders/read-order.js';
+import { EventsQuery, OrderParams } from '../schemas/common.js';
 
 /** 15 s between signs of life: proxies cut what is silent for half a minute or more. */
 const HEARTBEAT_MS = 15_000;

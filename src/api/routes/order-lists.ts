@@ -8,8 +8,8 @@ import { workflowIdFor } from '../../saga/client/index.js';
 import { keyIn } from '../../saga/common/index.js';
 import type { OrderLists, Search } from '../../orders/store/order-lists.js';
 import type { Authentication } from '../hooks/auth.js';
-import { readCursor, writeCursor } from '../list-cursor.js';
-import { DEFAULT_PAGE_SIZE, ListQuery, periodOf } from '../list-query.js';
+import { readCursor, writeCursor } from '../orders/list-cursor.js';
+import { DEFAULT_PAGE_SIZE, ListQuery, periodOf } from '../schemas/list-query.js';
 
 export interface OrderListDependencies {
   readonly authentication: Authentication;

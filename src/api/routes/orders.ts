@@ -10,11 +10,11 @@ import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { isWaiting } from '../../saga/common/index.js';
 import type { Authentication } from '../hooks/auth.js';
-import type { JsonPath } from '../card-data.js';
-import { exceededLimit, FIELDS_WITH_DEFAULTS } from '../order-limits.js';
-import type { OrderRules } from '../order-limits.js';
-import type { ReadOrder } from '../read-order.js';
-import { refuseCardData } from '../refuse-card-data.js';
+import type { JsonPath } from '../hooks/card-data.js';
+import { exceededLimit, FIELDS_WITH_DEFAULTS } from '../orders/order-limits.js';
+import type { OrderRules } from '../orders/order-limits.js';
+import type { ReadOrder } from '../orders/read-order.js';
+import { refuseCardData } from '../hooks/reject-card-data.js';
 import {
   DEFAULT_CURRENCY,
   DEFAULT_ITEMS,
@@ -23,7 +23,7 @@ import {
   OrderParams,
   PlaceOrderBody,
   placeOrderBody,
-} from '../schemas.js';
+} from '../schemas/common.js';
 
 /** A shop makes its own SKUs and order numbers, and some look like card numbers. */
 const IS_SHOPS_ID = (path: JsonPath): boolean => /^(?:items,\d+,sku|reference)$/.test(path.join());

@@ -20,10 +20,10 @@ import { refundSaga } from '../../workflows/refund-saga.js';
 import type { Authentication } from '../hooks/auth.js';
 import { requireKey } from './orders.js';
 import { API_PROBLEMS } from '../problems.js';
-import type { ReadOrder } from '../read-order.js';
+import type { ReadOrder } from '../orders/read-order.js';
 import { remainderOf, whyNotRefundable } from '../refund-rules.js';
-import { refuseCardData } from '../refuse-card-data.js';
-import { closed, NoQuery, OperatorBody, optional, OrderParams, text, Who } from '../schemas.js';
+import { refuseCardData } from '../hooks/reject-card-data.js';
+import { closed, NoQuery, OperatorBody, optional, OrderParams, text, Who } from '../schemas/common.js';
 
 const RefundBody = Type.Object(
   {

@@ -8,16 +8,16 @@ import { createDeliveries } from '../../webhooks/deliveries.js';
 import { createEndpoints, EVENT_TYPES, MAX_ENDPOINTS } from '../../webhooks/endpoints.js';
 import { targetError } from '../../webhooks/targets.js';
 import type { Authentication } from '../hooks/auth.js';
-import type { ReadOrder } from '../read-order.js';
-import { DEFAULT_PAGE_SIZE } from '../list-query.js';
-import { NoQuery, OrderParams } from '../schemas.js';
+import type { ReadOrder } from '../orders/read-order.js';
+import { DEFAULT_PAGE_SIZE } from '../schemas/list-query.js';
+import { NoQuery, OrderParams } from '../schemas/common.js';
 import {
   DeliveriesQuery,
   DeliveryParams,
   EndpointBody,
   EndpointParams,
   NoBody,
-} from '../webhook-schemas.js';
+} from '../schemas/webhooks.js';
 
 export interface WebhookDependencies {
   readonly authentication: Authentication;

@@ -1,9 +1,9 @@
 import { Type } from 'typebox';
 import type { Static, TSchema, TStringOptions } from 'typebox';
-import { CURRENCIES } from '../domain/currencies.js';
-import { LARGEST_AMOUNT, ORDER_LIMITS } from '../domain/limits.js';
-import { STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
-import type { StepName } from '../workflows/order-saga.js';
+import { CURRENCIES } from '../../domain/currencies.js';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
+import { STEPS_WITH_COMPENSATION } from '../../workflows/order-saga.js';
+import type { StepName } from '../../workflows/order-saga.js';
 
 /** An unknown member is refused, never dropped: it may be the one that matters to its sender. */
 export const closed = { additionalProperties: false };

@@ -1,9 +1,9 @@
 /** The rules for a new order that depend on the deployment, and so are not in the schema. */
-import { VERSION_1_LIMITS } from '../domain/limits.js';
-import type { Orders } from '../orders/bind-orders.js';
-import type { Config } from '../platform/config.js';
-import { UNTIL_UPGRADE } from './problems.js';
-import type { PlaceOrderBody } from './schemas.js';
+import { VERSION_1_LIMITS } from '../../domain/limits.js';
+import type { Orders } from '../../orders/bind-orders.js';
+import type { Config } from '../../platform/config.js';
+import { UNTIL_UPGRADE } from '../problems.js';
+import type { PlaceOrderBody } from '../schemas/common.js';
 
 export type OrderRules = Pick<Config, 'maxAmount' | 'orderDefaults' | 'payments'>;
 

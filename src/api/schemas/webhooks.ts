@@ -1,8 +1,8 @@
 import { Type } from 'typebox';
-import { EVENT_TYPES } from '../webhooks/endpoints.js';
-import type { EventType } from '../webhooks/endpoints.js';
+import { EVENT_TYPES } from '../../webhooks/endpoints.js';
+import type { EventType } from '../../webhooks/endpoints.js';
 import { DEFAULT_PAGE_SIZE } from './list-query.js';
-import { closed } from './schemas.js';
+import { closed } from './common.js';
 
 export const EndpointBody = Type.Object(
   {

@@ -1,4 +1,4 @@
-import type { ListPosition } from '../orders/store/order-lists.js';
+import type { ListPosition } from '../../orders/store/order-lists.js';
 
 /**
  * A cursor holds where the next page begins and nothing else: it is opaque by agreement, not secret, and

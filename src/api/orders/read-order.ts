@@ -1,10 +1,10 @@
 import type { FastifyRequest } from 'fastify';
-import { isOrderId } from '../domain/order-id.js';
-import { Problem } from '../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
-import type { OrderRow } from '../orders/store/order-rows.js';
-import type { OrderReader } from '../orders/store/orders.js';
-import type { Authentication } from './hooks/auth.js';
+import { isOrderId } from '../../domain/order-id.js';
+import { Problem } from '../../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
+import type { OrderRow } from '../../orders/store/order-rows.js';
+import type { OrderReader } from '../../orders/store/orders.js';
+import type { Authentication } from '../hooks/auth.js';
 
 /**
  * Reads the row of an order for whoever asks: a tenant its own, an operator any.
