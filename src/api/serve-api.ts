@@ -1,6 +1,7 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
+import { createClientStore } from '../platform/client-store.js';
 import { ConfigError, processEnvironment, required } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
 import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.js';
@@ -10,7 +11,6 @@ import { connectionName } from '../platform/postgres/upgrade-level.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
 import { keepRegistering } from '../platform/temporal/search-attributes.js';
 import { listenForOutcomes } from '../saga/postgres/index.js';
-import { createClientStore } from '../platform/client-store.js';
 import { buildApp } from './app.js';
 
 /** 20 connections: a request holds one for two short statements, never while it waits for an order. */

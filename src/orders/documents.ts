@@ -1,12 +1,13 @@
 /** Orders and refunds as clients see them: in responses, in event streams and in webhooks. */
 import type { Order } from '../domain/order.js';
-import type { NextAction } from '../domain/payment.js';
 import type { RefundStatus } from '../domain/refund.js';
 import { pendingSteps, withNotes } from '../saga/common/index.js';
 import type { StepRecord } from '../saga/common/index.js';
 import type { OrderRow } from './store/order-rows.js';
 import type { RefundRow } from './store/refund-rows.js';
 import { refundSaga } from '../workflows/refund-saga.js';
+import type { OrderSchema, RefundSchema, StepSchema } from './document-schemas.js';
+import type { DocumentOf } from './schema-parts.js';
 import { stepsOf } from './steps.js';
 
 export interface TemporalUi {
@@ -15,11 +16,11 @@ export interface TemporalUi {
   readonly temporalUiUrl: string | undefined;
 }
 
-export type OrderDocument = ReturnType<typeof documentOfRow>;
-export type RefundDocument = ReturnType<typeof documentOfRefund>;
-export type StepDocument = ReturnType<typeof documentOfStep>;
+export type OrderDocument = DocumentOf<typeof OrderSchema>;
+export type RefundDocument = DocumentOf<typeof RefundSchema>;
+export type StepDocument = DocumentOf<typeof StepSchema>;
 
-export function documentOfRow(ui: TemporalUi, row: OrderRow) {
+export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
   const { input: order, workflowId, status, cancelRequestedAt } = row;
   const steps = withNotes(stepsOf(row), row);
   const { paymentId, declineCode, skus } = detailsOf(steps);
@@ -39,7 +40,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow) {
     currency: order.currency,
     items: order.items,
     paymentId: paymentId ?? null,
-    nextAction: null as NextAction | null,
+    nextAction: null,
     steps: steps.map(documentOfStep),
     reason: status === 'cancelled' ? row.reason : null,
     failure:
@@ -53,7 +54,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow) {
   };
 }
 
-export function documentOfRefund(ui: TemporalUi, row: RefundRow) {
+export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument {
   const { refundId, orderId, amountMinor, currency, restock } = row.input;
   const { reason = null, operator = null, who = null } = row.request;
   const steps = withNotes(row.steps ?? pendingSteps(refundSaga, refundId, row.plan ?? []), row);
@@ -81,7 +82,7 @@ export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundSta
   return status === 'confirmed' ? 'succeeded' : 'pending';
 }
 
-export function documentOfStep(step: StepRecord) {
+export function documentOfStep(step: StepRecord): StepDocument {
   // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the details have fields of their own in the document
   const { details, ...shown } = step;
   const outcome = outcomeOf(step);

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Writable } from 'node:stream';
 import { mock } from 'node:test';
 import { createEventStream } from '../../src/api/orders/event-stream.js';
-import { createEventStreams } from '../../src/api/routes/order-events.js';
+import { createEventStreams } from '../../src/api/orders/event-streams.js';
 import { until } from '../support/until.js';
 
 const eventOf = (n: number, isFinal = false) => ({ id: String(n), text: `id: ${n}\n\n`, isFinal });

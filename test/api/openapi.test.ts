@@ -4,7 +4,6 @@ import { Validator } from '@seriousme/openapi-schema-validator';
 import type { InjectOptions } from 'fastify';
 import type { OpenAPIV3_1 } from 'openapi-types';
 import type { TcpProxy } from '../../hammer/tcp-proxy.js';
-import { OPERATIONS } from '../../src/api/openapi/operations.js';
 import { ALL_PROBLEMS } from '../../src/api/problems.js';
 import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
 import { parseConfig } from '../../src/platform/config.js';
@@ -13,7 +12,15 @@ import { openPool } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
-import { webhookRequests } from '../webhooks/requests.js';
+import {
+  as,
+  BODIES,
+  declaredOperations,
+  operationsOf,
+  schemesOf,
+  validRequest,
+} from './openapi-requests.js';
+import type { Operation } from './openapi-requests.js';
 import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';
 
@@ -25,8 +32,9 @@ const OF_ANY_REQUEST = [
   'internal-error',
 ];
 
-type Operation = OpenAPIV3_1.OperationObject;
 type Provoke = () => Promise<ApiAnswer>;
+
+const OPERATIONS = new Map((await declaredOperations()).map((one) => [one.operationId, one]));
 
 describe('/openapi.json', () => {
   let temporal: TcpProxy;
@@ -75,16 +83,33 @@ describe('/openapi.json', () => {
   });
 
   it('has every route, described', () => {
-    const described = Object.keys(OPERATIONS).map((name) => name.replaceAll(/:(\w+)/g, '{$1}'));
+    const operations = operationsOf(document);
 
+    assert.ok(operations.length >= 25);
     assert.deepEqual(
-      operationsOf(document)
-        .map(([name]) => name)
-        .sort(),
-      described.sort(),
+      operations.map(({ operationId }) => operationId),
+      [...OPERATIONS.keys()],
     );
-    for (const [name, { operationId, summary, responses, security }] of operationsOf(document)) {
-      assert.ok(operationId && summary && responses && security, name);
+    for (const { path, operationId, tags, summary, responses = {}, security } of operations) {
+      assert.ok(operationId && tags && summary && security, path);
+      assert.ok(
+        Object.keys(responses).some((status) => status.startsWith('2')),
+        path,
+      );
+    }
+  });
+
+  // The requests below take their tokens from the document, so they cannot notice a wrong access rule.
+  it('gives each kind of operation its access rule', () => {
+    const expected = ({ operationId, path, tags }: Operation): string[] => {
+      if (tags?.includes('server')) return [];
+      if (/\/(?:retry|resolve)$/.test(path)) return ['operator'];
+      const isForTenants = operationId === 'placeOrder' || path.startsWith('/webhook-endpoints');
+      return isForTenants ? ['bearer'] : ['bearer', 'operator'];
+    };
+
+    for (const operation of operationsOf(document)) {
+      assert.deepEqual(schemesOf(operation), expected(operation), operation.operationId);
     }
   });
 
@@ -104,7 +129,7 @@ describe('/openapi.json', () => {
 
   describe('gives a generated client', () => {
     it('one type for whatever an operation answers with success, and one for all problems', () => {
-      for (const [name, { responses = {} }] of operationsOf(document)) {
+      for (const { path: name, responses = {} } of operationsOf(document)) {
         const types = (media: string): unknown[] =>
           Object.values(responses).flatMap((response) => {
             const { content = {} } = response as OpenAPIV3_1.ResponseObject;
@@ -161,7 +186,7 @@ describe('/openapi.json', () => {
     });
 
     it('no body to send where none is needed, and no stream to read as one event', () => {
-      const byId = new Map(operationsOf(document).map(([, one]) => [one.operationId, one]));
+      const byId = new Map(operationsOf(document).map((one) => [one.operationId, one]));
       const stream = byId.get('watchOrder')?.responses?.['200'] as OpenAPIV3_1.ResponseObject;
 
       assert.equal(byId.get('cancelOrder')?.requestBody, undefined);
@@ -172,50 +197,10 @@ describe('/openapi.json', () => {
   describe('has all problems that can be provoked, and no others, of', () => {
     const json = { 'content-type': 'application/json' };
     const undo = { step: 'payment', why: 'test' };
-    /** A request that is good, for each operation; what is wrong with it is changed. */
-    const good: Readonly<Record<string, (orderPath: string) => InjectOptions>> = {
-      placeOrder: () => ({
-        method: 'POST',
-        url: '/orders',
-        headers: { ...as('token-a'), ...json, 'idempotency-key': randomUUID() },
-        payload: JSON.stringify(A_BODY),
-      }),
-      listOrders: () => ({ url: '/orders', headers: as('token-a') }),
-      readOrder: (url) => ({ url, headers: as('token-a') }),
-      watchOrder: (path) => ({ url: `${path}/events`, headers: as('token-a') }),
-      cancelOrder: (path) => ({
-        method: 'POST',
-        url: `${path}/cancel`,
-        headers: { ...as('token-a'), ...json },
-        payload: '{}',
-      }),
-      retryUndo: (path) => operatorRequest(`${path}/undo/retry`, undo),
-      resolveUndo: (path) => operatorRequest(`${path}/undo/resolve`, undo),
-      refundOrder: (path) => ({
-        method: 'POST',
-        url: `${path}/refunds`,
-        headers: { ...as('token-a'), ...json, 'idempotency-key': randomUUID() },
-        payload: '{"amount":1}',
-      }),
-      listRefunds: (path) => ({ url: `${path}/refunds`, headers: as('token-a') }),
-      readRefund: (path) => ({ url: `${path}/refunds/${refundId}`, headers: as('token-a') }),
-      listStuckRefunds: () => ({ url: '/refunds/needing-attention', headers: as('token-a') }),
-      retryRefund: (path) => operatorRequest(`${path}/refunds/${refundId}/retry`),
-      resolveRefund: (path) => operatorRequest(`${path}/refunds/${refundId}/resolve`),
-      ...webhookRequests,
-      readHealth: () => ({ url: '/healthz' }),
-      readReadiness: () => ({ url: '/readyz' }),
-      readMetrics: () => ({ url: '/metrics', headers: as('token-metrics') }),
-      explainProblem: () => ({ url: '/problems/not-found' }),
-      readDocument: () => ({ url: '/openapi.json' }),
-    };
-    const operatorRequest = (url: string, body: object = { why: 'test' }): InjectOptions => ({
-      method: 'POST',
-      url,
-      headers: { ...as('token-ops'), ...json },
-      payload: JSON.stringify(body),
-    });
-    let refundId: string;
+    let refundId = '';
+    /** Each test changes one thing in a valid request. */
+    const good = (id: string, orderPath = order) =>
+      validRequest(OPERATIONS.get(id)!, { orderId: orderPath.slice('/orders/'.length), refundId });
     before(async () => {
       refundId = String((await send('refundOrder')).json['refundId']);
     });
@@ -225,7 +210,7 @@ describe('/openapi.json', () => {
       id: string,
       { headers = {}, path = order, ...change }: InjectOptions & { path?: string } = {},
     ): Promise<ApiAnswer> => {
-      const request = good[id]!(path);
+      const request = good(id, path);
       return api.inject({ ...request, ...change, headers: { ...request.headers, ...headers } });
     };
     const sendBody = (id: string, body: object, headers = {}): Promise<ApiAnswer> =>
@@ -239,10 +224,14 @@ describe('/openapi.json', () => {
 
     /** What can be done wrong alike with every operation that has the problem. */
     const anyway: Readonly<Record<string, (id: string) => Promise<ApiAnswer>>> = {
-      'validation-failed': (id) => send(id, { url: `${good[id]!(order).url as string}?unknown=1` }),
+      'validation-failed': (id) => send(id, { url: `${good(id).url}?unknown=1` }),
       unauthorized: (id) => send(id, { headers: { authorization: 'Bearer nobody' } }),
       forbidden: (id) =>
-        send(id, { headers: as(/^(retry|resolve)/.test(id) ? 'token-a' : 'token-ops') }),
+        send(id, {
+          headers: as(
+            schemesOf(OPERATIONS.get(id)!).includes('operator') ? 'token-a' : 'token-ops',
+          ),
+        }),
       'not-found': (id) =>
         id === 'explainProblem'
           ? send(id, { url: '/problems/none' })
@@ -251,7 +240,7 @@ describe('/openapi.json', () => {
       'body-too-large': (id) => send(id, { payload: `"${'a'.repeat(600_000)}"` }),
       'unsupported-media-type': (id) => send(id, { headers: { 'content-type': 'text/plain' } }),
       'store-unavailable': withoutPostgres,
-      'rate-limited': (id) => strict.inject(good[id]!(order)),
+      'rate-limited': (id) => strict.inject(good(id)),
     };
 
     const ACTIONS = ['retryUndo', 'resolveUndo', 'retryRefund', 'resolveRefund'];
@@ -324,7 +313,7 @@ describe('/openapi.json', () => {
     const special: Readonly<Record<string, Readonly<Record<string, Provoke>>>> = {
       placeOrder: {
         'idempotency-key-missing': () =>
-          api.inject({ ...good['placeOrder']!(order), headers: { ...as('token-a'), ...json } }),
+          api.inject({ ...good('placeOrder'), headers: { ...as('token-a'), ...json } }),
         'idempotency-key-invalid': () =>
           send('placeOrder', { headers: { 'idempotency-key': '"' } }),
         'card-data-refused': () => outcome({ userId: '4242424242424242' }),
@@ -381,7 +370,7 @@ describe('/openapi.json', () => {
       },
       refundOrder: {
         'idempotency-key-missing': () =>
-          api.inject({ ...good['refundOrder']!(order), headers: { ...as('token-a'), ...json } }),
+          api.inject({ ...good('refundOrder'), headers: { ...as('token-a'), ...json } }),
         'idempotency-key-invalid': () =>
           send('refundOrder', { headers: { 'idempotency-key': '"' } }),
         'idempotency-key-reused': async () => {
@@ -404,7 +393,7 @@ describe('/openapi.json', () => {
         'refund-failed': () => sendBody('refundOrder', { amount: REFUND_AMOUNTS.rejected }),
         'refunds-not-supported': () =>
           withPayments({}, async (other) =>
-            other.inject(good['refundOrder']!((await other.post()).headers['location']!)),
+            other.inject(good('refundOrder', (await other.post()).headers['location']!)),
           ),
       },
       retryRefund: refundProblems('retryRefund'),
@@ -414,9 +403,9 @@ describe('/openapi.json', () => {
       resolveUndo: undoProblems('resolveUndo'),
     };
 
-    for (const id of Object.keys(good)) {
+    for (const id of OPERATIONS.keys()) {
       it(id, async () => {
-        const [, operation] = operationsOf(document).find(([, one]) => one.operationId === id)!;
+        const operation = operationsOf(document).find((one) => one.operationId === id)!;
         // Most need thousands of connections for it: shown in test/platform/http.
         const isTooMuch = (slug: string): boolean => slug === 'overloaded' && id !== 'placeOrder';
         const isRetired = (slug: string): boolean =>
@@ -455,10 +444,8 @@ describe('/openapi.json', () => {
 
     it('nothing else', () => {
       assert.deepEqual(
-        operationsOf(document)
-          .map(([, { operationId }]) => operationId)
-          .sort(),
-        Object.keys(good).sort(),
+        Object.keys({ ...BODIES, ...special }).filter((id) => !OPERATIONS.has(id)),
+        [],
       );
     });
   });
@@ -512,16 +499,6 @@ describe('/openapi.json', () => {
 const LOSE_CLAIMS = `
   create or replace function lose() returns trigger language plpgsql as 'begin return null; end';
   create trigger lose before insert on claims for each row execute function lose()`;
-
-const as = (token: string) => ({ authorization: `Bearer ${token}` });
-
-function operationsOf({ paths = {} }: OpenAPIV3_1.Document): (readonly [string, Operation])[] {
-  return Object.entries(paths).flatMap(([path, item]) =>
-    Object.entries(item as Record<string, Operation>).map(
-      ([method, operation]) => [`${method.toUpperCase()} ${path}`, operation] as const,
-    ),
-  );
-}
 
 /** Everything in a document that has members. */
 function nodesOf(value: unknown): Readonly<Record<string, unknown>>[] {

@@ -111,7 +111,7 @@ describe('behind a proxy that strips a prefix', () => {
     });
   }
 
-  it('a URL keeps a prefix that is a route itself, and /metrics gets no second spelling', () => {
+  it('a URL keeps a prefix that is a route itself, and /metrics gets no second spelling', async () => {
     for (const [prefix, sent, routed] of [
       ['/orders', '/orders', '/orders'],
       ['/orders', '/orders/ORD-1', '/orders/ORD-1'],
@@ -122,7 +122,10 @@ describe('behind a proxy that strips a prefix', () => {
       ['', '//metrics', '//metrics'],
       ['', '/orders//cancel', '/orders//cancel'],
     ] as const) {
-      assert.equal(urlCleaner(prefix)(sent), routed);
+      assert.equal(urlCleaner(prefix, new Set(['orders', 'desk']))(sent), routed);
+    }
+    for (const probe of ['/metrics', '/healthz', '/readyz']) {
+      assert.equal((await configured.app.inject(`/shop${probe}`)).statusCode, 404, probe);
     }
   });
 });

@@ -1,7 +1,5 @@
 import { normalizeIP } from '@fastify/rate-limit';
 import type { FastifyRequest } from 'fastify';
-import type { HttpApp } from '../../platform/http/app.js';
-import { PROBES } from '../../platform/http/connections.js';
 import { Problem } from '../../platform/http/problem.js';
 import { API_PROBLEMS } from '../problems.js';
 
@@ -9,9 +7,6 @@ const MINUTE_MS = 60_000;
 
 /** 20,000 callers are counted at a time; beyond that the one seen longest ago begins anew. */
 const MAX_COUNTED = 20_000;
-
-/** These routes count a request themselves, once they know who sent it. */
-const AUTHENTICATED = /^\/(?:orders|refunds|webhook-endpoints|stripe|payment-notifications)/;
 
 /** Counts requests in this process. Every method throws a Problem `rate-limited` where there were too many. */
 export interface RateLimits {
@@ -23,20 +18,10 @@ export interface RateLimits {
   readonly refuseUnknown: (request: FastifyRequest) => void;
 }
 
-/**
- * Limits what needs no token, addresses that are not there included, but for the probes; and counts for
- * those who know whose request it is.
- *
- * @param perMinute reads of a client and address, other requests of the same, and requests of a stranger's address.
- */
-export function addRateLimits(app: HttpApp, perMinute: number): RateLimits {
+/** @param perMinute applies separately to a client's reads, to its other requests, and to an address without a token. */
+export function createRateLimits(perMinute: number): RateLimits {
   const known = createCounter(perMinute);
   const unknown = createCounter(perMinute);
-  app.addHook('onRequest', (request, _reply, done) => {
-    const { url = '' } = request.routeOptions;
-    if (!PROBES.has(url) && !AUTHENTICATED.test(url)) unknown.count(addressOf(request));
-    done();
-  });
   return {
     countKnown: (request, client) => {
       // Who follows open orders too closely can still place new ones.

@@ -1,9 +1,9 @@
 import type { FastifyRequest } from 'fastify';
 import { bodyField } from '../../platform/http/field-names.js';
 import { Problem } from '../../platform/http/problem.js';
+import { API_PROBLEMS } from '../problems.js';
 import { findCardNumber, isCardNumber } from './card-data.js';
 import type { JsonPath } from './card-data.js';
-import { API_PROBLEMS } from '../problems.js';
 
 /**
  * A hook for `preValidation`: refuses card data wherever a request has it, also where a schema would refuse it for

@@ -1,14 +1,15 @@
 import swagger from '@fastify/swagger';
 import swaggerUi from '@fastify/swagger-ui';
 import type { OpenAPIV3_1 } from 'openapi-types';
+import { Type } from 'typebox';
 import type { HttpApp } from '../../platform/http/app.js';
 import { VERSION } from '../../platform/version.js';
 import type { AddressOf } from '../hooks/public-url.js';
-import { RESPONSE_SCHEMAS } from './components.js';
+import { component, componentSchemas } from './components.js';
 import { LOCATION_PATTERN, REFUND_LOCATION_PATTERN } from './headers.js';
-import type { Operation } from './operation.js';
-import { OPERATIONS } from './operations.js';
+import { completeOperation, swaggerSchemaOf } from './operation.js';
 import { problemExamples } from './problem-documents.js';
+import { jsonResponse } from './responses.js';
 
 const DOCUMENT: Partial<OpenAPIV3_1.Document> = {
   openapi: '3.1.1',
@@ -49,35 +50,74 @@ const DOCUMENT: Partial<OpenAPIV3_1.Document> = {
       },
     },
     examples: problemExamples(),
-    schemas: RESPONSE_SCHEMAS as Record<string, OpenAPIV3_1.SchemaObject>,
   },
 };
 
+const Document = component(
+  'Document',
+  Type.Object(
+    { openapi: Type.String({ pattern: '^3\\.1\\.' }) },
+    { additionalProperties: true, description: 'An OpenAPI 3.1 document.' },
+  ),
+);
+
+const DOCS = '/docs';
+
 /**
- * Adds to routes their document at `/openapi.json` and a page of it at `/docs`, which needs no other server.
- *
- * Parameters and bodies come from the routes' request schemas. The routes have no response schemas, because
- * Fastify would serialize by them, drop unknown fields, and so change the bytes of a replay.
+ * Wraps `addRoutes`, and adds the routes' OpenAPI document at `/openapi.json`. `/docs` shows the document as a page
+ * that loads nothing from other servers.
  */
 export function documented(
   addRoutes: (app: HttpApp) => void,
   addressOf: AddressOf,
 ): (app: HttpApp) => void {
   return (app) => {
+    const responses = new WeakMap<object, unknown>();
     void app.register(swagger, {
-      openapi: DOCUMENT,
+      openapi: { ...DOCUMENT, components: { ...DOCUMENT.components, schemas: componentSchemas() } },
+      transform: ({ schema, url, route }) => ({
+        url,
+        schema: route.schema?.hide ? schema : swaggerSchemaOf(route, responses.get(route)),
+      }),
       transformObject: (document) => {
-        if (!('openapiObject' in document)) throw new TypeError('This is no OpenAPI 3 document.');
-        return completed(document.openapiObject as OpenAPIV3_1.Document);
+        if (!('openapiObject' in document))
+          throw new TypeError('This is not an OpenAPI 3 document.');
+        const paths = (document.openapiObject.paths ?? {}) as Record<
+          string,
+          Record<string, OpenAPIV3_1.OperationObject>
+        >;
+        for (const path of Object.values(paths)) Object.values(path).forEach(completeOperation);
+        return document.openapiObject;
       },
     });
-    // Only when that is loaded: it sees no route that was there before it.
+    app.addHook('onRoute', (route) => {
+      // The routes of the page come from a plugin, so they are declared here.
+      if (route.url.startsWith(DOCS)) route.config = { access: 'public', ...route.config };
+      if (route.schema?.response === undefined) return;
+      // Fastify must not see response schemas. Its serializer would reorder fields and drop unknown ones.
+      const { response, ...schema } = route.schema;
+      responses.set(route, response);
+      route.schema = schema;
+    });
+    // The plugin sees only the routes that are added after it has loaded.
     void app.after(() => {
       addRoutes(app);
-      app.get('/openapi.json', (request) => servedAt(app.swagger(), addressOf(request).base));
-      // Last, for it has the hooks that are there when it is registered.
+      app.get(
+        '/openapi.json',
+        {
+          config: { access: 'public' },
+          schema: {
+            operationId: 'readDocument',
+            tags: ['server'],
+            summary: 'Read this OpenAPI document',
+            response: { 200: jsonResponse('The OpenAPI 3.1 document.', Document) },
+          },
+        },
+        (request) => servedAt(app.swagger(), addressOf(request).base) as OpenAPIV3_1.Document,
+      );
+      // Last, because a plugin gets only the hooks that exist when it is registered.
       void app.register(swaggerUi, {
-        routePrefix: '/docs',
+        routePrefix: DOCS,
         // Without the bar on top, which is for documents from elsewhere.
         uiConfig: { layout: 'BaseLayout' },
         // The page may call only the origin that it came from.
@@ -99,34 +139,4 @@ function servedAt(document: object, base: string): object {
       : value,
   );
   return JSON.parse(text) as object;
-}
-
-/** Adds to the operations what their routes do not say. One that nobody has described stays as it is. */
-function completed(document: OpenAPIV3_1.Document): OpenAPIV3_1.Document {
-  for (const [route, operation] of Object.entries(OPERATIONS)) {
-    const [method = '', url = ''] = route.split(' ');
-    const path = document.paths?.[url.replaceAll(/:(\w+)/g, '{$1}')];
-    const operations = path as Partial<Record<string, OpenAPIV3_1.OperationObject>> | undefined;
-    const generated = operations?.[method.toLowerCase()];
-    if (generated === undefined) continue;
-    if (operation.hidesBody) delete generated.requestBody;
-    Object.assign(generated, documentOf(operation, generated));
-  }
-  return document;
-}
-
-function documentOf(
-  operation: Operation,
-  { parameters = [] }: OpenAPIV3_1.OperationObject,
-): OpenAPIV3_1.OperationObject {
-  const { operationId, tag, summary, description, security = [], headers = [] } = operation;
-  return {
-    operationId,
-    tags: [tag],
-    summary,
-    ...(description !== undefined && { description }),
-    security: security.map((scheme) => ({ [scheme]: [] })),
-    parameters: [...parameters, ...headers],
-    responses: operation.responses,
-  };
 }

@@ -38,6 +38,12 @@ export const HEADERS = {
   Allow: header('The methods that the path accepts.', { type: 'string' }),
 } as const;
 
+/** Takes the place of `Location` on a route that creates a refund. */
+export const REFUND_LOCATION = header('The URL of the refund.', {
+  type: 'string',
+  pattern: REFUND_LOCATION_PATTERN,
+});
+
 export type HeaderName = keyof typeof HEADERS;
 
 const KEY_CHARACTERS = '[\\x21\\x23-\\x7e]{1,255}';

@@ -1,33 +1,123 @@
+/** Derives from a route's declaration the parts of its operation that @fastify/swagger cannot. */
+import type { FastifySchema, RouteOptions } from 'fastify';
 import type { OpenAPIV3_1 } from 'openapi-types';
-import type { Responses } from './responses.js';
+import { PROBES } from '../../platform/http/connections.js';
+import { policyOf } from '../hooks/route-policy.js';
+import type { Access, RoutePolicy } from '../hooks/route-policy.js';
+import { HEADERS, REQUEST_HEADERS } from './headers.js';
+import type { Header, HeaderName } from './headers.js';
+import { problemResponses } from './responses.js';
+import type { DeclaredResponse } from './responses.js';
 
-/** What the document says about a route, in addition to the route's own request schemas. */
-export interface Operation {
-  readonly operationId: string;
-  readonly tag: 'orders' | 'operators' | 'webhooks' | 'server';
-  readonly summary: string;
-  readonly description?: string;
-  /** The tokens that the route accepts. Without this field it needs none. */
-  readonly security?: readonly ('bearer' | 'operator')[];
-  readonly headers?: readonly OpenAPIV3_1.ParameterObject[];
-  /** Hides an optional body, because many generated clients require any body that the document shows. */
-  readonly hidesBody?: true;
-  readonly responses: Responses;
+declare module 'fastify' {
+  interface FastifySchema {
+    /** The slugs of the route's own problems. Those that follow from its method and policy are added. */
+    problems?: readonly string[];
+    headerParameters?: readonly OpenAPIV3_1.ParameterObject[];
+    /**
+     * What the document shows in place of `body`. Use null for an optional body, because many generated clients
+     * require any body that the document shows.
+     */
+    documentedBody?: object | null;
+    /** What the `Location` header names, if that is not an order. */
+    location?: OpenAPIV3_1.HeaderObject;
+  }
 }
 
-/** The problems of every route. */
-export const ANY = ['malformed-request', 'request-timeout', 'header-too-large', 'internal-error'];
-/** The problems of every route except the probes, which are exempt from rate limits and load shedding. */
-export const COUNTED = [...ANY, 'rate-limited', 'overloaded'];
-/** The problems of every route that takes a token and reads Postgres. */
-export const WITH_TOKEN = [...COUNTED, 'validation-failed', 'unauthorized', 'store-unavailable'];
-/** The problems of every route that takes a body. */
-export const WITH_BODY = ['malformed-json', 'body-too-large', 'unsupported-media-type'];
+/** The security schemes that each access rule accepts. */
+const SCHEMES: Readonly<Record<Access, readonly string[]>> = {
+  public: [],
+  custom: [],
+  tenant: ['bearer'],
+  operator: ['operator'],
+  anyone: ['bearer', 'operator'],
+};
 
-/** What the routes that retry or resolve have in common. */
-export const ACTION_STORED =
-  'The action is stored, also while Temporal is down, and takes effect when a worker runs it.';
-export const AFTER_RESOLVE =
-  'No new call is made. Wait until the step is no longer `stuck`. If it is `done`, the service has paid. If it is `resolved`, pay by other means, but check the provider first if it has `outcomeUnknown`. Any further retry or resolve of the step returns 409.';
+/** The schema that @fastify/swagger reads. It copies `x-declared` into the operation, for `completeOperation`. */
+export function swaggerSchemaOf(
+  route: RouteOptions,
+  declared: FastifySchema['response'],
+): FastifySchema {
+  const schema = route.schema ?? {};
+  const policy = policyOf(route);
+  const all = {
+    ...(declared as Record<string, DeclaredResponse>),
+    ...problemResponses(problemsOf(route, policy)),
+  };
+  const keyHeaders = policy.requiresKey
+    ? [REQUEST_HEADERS.IdempotencyKey, REQUEST_HEADERS.Prefer]
+    : [];
+  const extension: Extension = {
+    'x-declared': {
+      parameters: [...keyHeaders, ...(schema.headerParameters ?? [])],
+      responses: Object.fromEntries(
+        Object.entries(all).map(([status, response]) => [
+          status,
+          responseObject(response, policy, schema),
+        ]),
+      ),
+    },
+  };
+  return {
+    ...schema,
+    ...extension,
+    ...(schema.documentedBody !== undefined && { body: schema.documentedBody }),
+    security: SCHEMES[policy.access].map((scheme) => ({ [scheme]: [] })),
+  };
+}
 
-export const NO_STORE = 'Cache-Control' as const;
+/** @fastify/swagger's own conversion cannot mark a response header as required, or keep media without a schema. */
+interface Extension {
+  'x-declared'?: Required<Pick<OpenAPIV3_1.OperationObject, 'parameters' | 'responses'>>;
+}
+
+/** Moves the header parameters and the responses from `x-declared` to their places. */
+export function completeOperation(operation: OpenAPIV3_1.OperationObject & Extension): void {
+  const { parameters = [], responses = {} } = operation['x-declared'] ?? {};
+  delete operation['x-declared'];
+  Object.assign(operation, {
+    parameters: [...(operation.parameters ?? []), ...parameters],
+    responses,
+  });
+}
+
+function problemsOf({ method, url, schema }: RouteOptions, policy: RoutePolicy): string[] {
+  const when = (condition: boolean, ...slugs: string[]): string[] => (condition ? slugs : []);
+  const { access, limitBy, requiresKey } = policy;
+  return [
+    ...['malformed-request', 'request-timeout', 'header-too-large', 'internal-error'],
+    ...when(limitBy !== 'none', 'rate-limited'),
+    ...when(!PROBES.has(url), 'overloaded'),
+    ...when(schema?.querystring !== undefined || schema?.body !== undefined, 'validation-failed'),
+    // Tokens may be stored in Postgres.
+    ...when(SCHEMES[access].length > 0, 'unauthorized', 'store-unavailable'),
+    ...when(SCHEMES[access].length === 1, 'forbidden'),
+    ...when(method !== 'GET', 'malformed-json', 'body-too-large', 'unsupported-media-type'),
+    ...when(
+      requiresKey,
+      'idempotency-key-missing',
+      'idempotency-key-invalid',
+      'idempotency-key-reused',
+    ),
+    ...(schema?.problems ?? []),
+  ];
+}
+
+function responseObject(
+  { headers = [], ...response }: DeclaredResponse,
+  { noStore }: RoutePolicy,
+  { location }: FastifySchema,
+): OpenAPIV3_1.ResponseObject {
+  const names: Header[] = [
+    'X-Request-Id',
+    ...(noStore ? ['Cache-Control' as const] : []),
+    ...headers,
+  ];
+  const known = { ...HEADERS, ...(location && { Location: location }) };
+  const entries = names.map((header) => {
+    const name = header.replace(/\?$/, '') as HeaderName;
+    return [name, { ...known[name], required: name === header }] as const;
+  });
+  const { description, ...rest } = response;
+  return { description, headers: Object.fromEntries(entries), ...rest };
+}

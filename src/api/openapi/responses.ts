@@ -1,72 +1,73 @@
+/** Builds the entries of a route's `schema.response`. */
 import type { OpenAPIV3_1 } from 'openapi-types';
+import type { TSchema } from 'typebox';
 import { ALL_PROBLEMS } from '../problems.js';
-import { EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID } from './components.js';
-import type { SchemaName } from './components.js';
-import { HEADERS, REFUND_LOCATION_PATTERN } from './headers.js';
-import type { Header, HeaderName } from './headers.js';
-import { headersOfProblem, isOutcome } from './problem-documents.js';
+import { ProblemResponse } from '../schemas/documents.js';
+import type { Header } from './headers.js';
+import {
+  EXAMPLE_ORDER_ID,
+  EXAMPLE_SAGA_ID,
+  headersOfProblem,
+  isOutcome,
+} from './problem-documents.js';
 
-type Response = OpenAPIV3_1.ResponseObject;
-export type Responses = Readonly<Record<string, Response>>;
+type Links = Record<string, OpenAPIV3_1.LinkObject>;
 
-/** Links to the operations on the order that a response names. */
-const linksTo = (
-  operationIds: readonly string[],
-  orderId: string,
-): Record<string, OpenAPIV3_1.LinkObject> =>
+export interface DeclaredResponse {
+  readonly description: string;
+  /** `X-Request-Id` and `Cache-Control` are added for you. */
+  readonly headers?: readonly Header[];
+  readonly content?: Readonly<Record<string, object>>;
+  readonly links?: Links;
+}
+
+/** Fastify's types check what a handler sends against `schema`. */
+interface JsonResponse<Schema> extends DeclaredResponse {
+  readonly content: {
+    readonly 'application/json': { readonly schema: Schema; readonly example?: object };
+  };
+}
+
+/** Links to operations on an order. @param pointer the JSON pointer of the order's ID in the response body. */
+export const linksTo = (operationIds: readonly string[], pointer = '/orderId'): Links =>
   Object.fromEntries(
-    operationIds.map((operationId) => [operationId, { operationId, parameters: { orderId } }]),
+    operationIds.map((operationId) => [
+      operationId,
+      { operationId, parameters: { orderId: `$response.body#${pointer}` } },
+    ]),
   );
 
-const ORDER_LINKS = linksTo(['readOrder', 'watchOrder', 'cancelOrder'], '$response.body#/orderId');
+/** The operations that can follow a read of an order. */
+export const AFTER_READ = ['watchOrder', 'cancelOrder', 'retryUndo', 'resolveUndo'];
 
-const NEXT = ['watchOrder', 'cancelOrder', 'retryUndo', 'resolveUndo'];
-export const LINKS_OF_ORDER = linksTo(NEXT, '$response.body#/orderId');
-export const LINKS_OF_LIST = linksTo(['readOrder', ...NEXT], '$response.body#/orders/0/orderId');
+const ORDER_LINKS = linksTo(['readOrder', 'watchOrder', 'cancelOrder']);
 
-/** A JSON response. */
-export function jsonResponse(
+export function jsonResponse<Schema extends TSchema>(
   description: string,
-  schema: SchemaName,
-  headers: readonly Header[] = [],
-  links?: Record<string, OpenAPIV3_1.LinkObject>,
-): Response {
-  const media = { schema: { $ref: `#/components/schemas/${schema}` } };
-  const described = response(description, headers, { 'application/json': media });
-  return links === undefined ? described : { ...described, links };
+  schema: Schema,
+  options: Pick<DeclaredResponse, 'headers' | 'links'> = {},
+): JsonResponse<Schema> {
+  return { description, content: { 'application/json': { schema } }, ...options };
 }
-
-/** Server-sent events. With a schema, generated clients would parse the whole stream as one event. */
-export function eventResponse(description: string, headers: readonly Header[] = []): Response {
-  return response(description, headers, { 'text/event-stream': {} });
-}
-
-/** A plain-text response. */
-export function textResponse(description: string, headers: readonly Header[] = []): Response {
-  return response(description, headers, { 'text/plain': { schema: { type: 'string' } } });
-}
-
-/** A response without a body. */
-export const emptyResponse = (description: string, headers: readonly Header[] = []): Response =>
-  response(description, headers);
 
 /** A response that names an order, with links to read, watch and cancel it. */
-export function orderResponse(
+export function orderResponse<Schema extends TSchema>(
   description: string,
-  schema: SchemaName,
+  schema: Schema,
   status: string,
-  headers: readonly Header[],
-): Response {
-  const media = {
-    schema: { $ref: `#/components/schemas/${schema}` },
-    example: { orderId: EXAMPLE_ORDER_ID, sagaId: EXAMPLE_SAGA_ID, status },
+  headers: readonly Header[] = [],
+): JsonResponse<Schema> {
+  const example = { orderId: EXAMPLE_ORDER_ID, sagaId: EXAMPLE_SAGA_ID, status };
+  return {
+    description,
+    headers,
+    content: { 'application/json': { schema, example } },
+    links: ORDER_LINKS,
   };
-  const described = response(description, headers, { 'application/json': media });
-  return { ...described, links: ORDER_LINKS };
 }
 
 /** One response per status, with each of its problems as an example. */
-export function problems(slugs: readonly string[]): Responses {
+export function problemResponses(slugs: readonly string[]): Record<string, DeclaredResponse> {
   const byStatus = new Map<number, string[]>();
   for (const slug of slugs) {
     const status = ALL_PROBLEMS.get(slug)?.status;
@@ -78,38 +79,18 @@ export function problems(slugs: readonly string[]): Responses {
   );
 }
 
-/** The same responses, with a `Location` that names a refund. */
-export function atRefund(responses: Responses): Responses {
-  const located = {
-    description: 'The URL of the refund.',
-    schema: { type: 'string', pattern: REFUND_LOCATION_PATTERN },
-  };
-  return Object.fromEntries(
-    Object.entries(responses).map(([status, one]) => {
-      const location = one.headers?.['Location'];
-      const headers = {
-        ...one.headers,
-        ...(location && { Location: { ...location, ...located } }),
-      };
-      return [status, { ...one, headers } as Response];
-    }),
+function problemResponse(slugs: readonly string[]): DeclaredResponse {
+  const examples = Object.fromEntries(
+    slugs.map((slug) => [slug, { $ref: `#/components/examples/${slug}` }]),
   );
-}
-
-function problemResponse(slugs: readonly string[]): Response {
-  const media: OpenAPIV3_1.MediaTypeObject = {
-    schema: { $ref: '#/components/schemas/Problem' },
-    examples: Object.fromEntries(
-      slugs.map((slug) => [slug, { $ref: `#/components/examples/${slug}` }]),
-    ),
+  return {
+    description: slugs
+      .map((slug) => `- \`${slug}\`: ${ALL_PROBLEMS.get(slug)?.title ?? ''}.`)
+      .join('\n'),
+    headers: headersOfAll(slugs),
+    content: { 'application/problem+json': { schema: ProblemResponse, examples } },
+    ...(slugs.every(isOutcome) && { links: ORDER_LINKS }),
   };
-  const description = slugs
-    .map((slug) => `- \`${slug}\`: ${ALL_PROBLEMS.get(slug)?.title ?? ''}.`)
-    .join('\n');
-  const described = response(description, headersOfAll(slugs), {
-    'application/problem+json': media,
-  });
-  return slugs.every(isOutcome) ? { ...described, links: ORDER_LINKS } : described;
 }
 
 /** A header that only some problems of a status have may be missing from a response of that status. */
@@ -120,22 +101,4 @@ function headersOfAll(slugs: readonly string[]): readonly Header[] {
       ? name
       : (`${name}?` as Header),
   );
-}
-
-function response(
-  description: string,
-  headers: readonly Header[],
-  content?: Response['content'],
-): Response {
-  return {
-    description,
-    headers: Object.fromEntries(
-      ['X-Request-Id' as const, ...headers].map((header) => {
-        const required = !header.endsWith('?');
-        const name = header.replace(/\?$/, '') as HeaderName;
-        return [name, { ...HEADERS[name], required }];
-      }),
-    ),
-    ...(content && { content }),
-  };
 }

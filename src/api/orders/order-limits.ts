@@ -3,7 +3,7 @@ import { VERSION_1_LIMITS } from '../../domain/limits.js';
 import type { Orders } from '../../orders/bind-orders.js';
 import type { Config } from '../../platform/config.js';
 import { UNTIL_UPGRADE } from '../problems.js';
-import type { PlaceOrderBody } from '../schemas/common.js';
+import type { PlaceOrderBody } from '../schemas/place-order.js';
 
 export type OrderRules = Pick<Config, 'maxAmount' | 'orderDefaults' | 'payments'>;
 

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { FastifyBaseLogger } from 'fastify';
-import { isFinal } from '../../saga/common/index.js';
-import type { OutcomeFeed } from '../../saga/postgres/index.js';
-import type { OrderChanges } from '../../orders/store/order-changes.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
 import { documentOfRow } from '../../orders/documents.js';
 import type { TemporalUi } from '../../orders/documents.js';
+import type { OrderChanges } from '../../orders/store/order-changes.js';
+import type { OrderRow } from '../../orders/store/order-rows.js';
+import { isFinal } from '../../saga/common/index.js';
+import type { OutcomeFeed } from '../../saga/postgres/index.js';
 
 /** 500 ms between two looks at all watched rows: what a person takes for "at once", for one statement. */
 const ROUND_MS = 500;

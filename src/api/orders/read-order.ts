@@ -1,9 +1,9 @@
 import type { FastifyRequest } from 'fastify';
 import { isOrderId } from '../../domain/order-id.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import type { OrderReader } from '../../orders/store/orders.js';
+import { Problem } from '../../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import type { Authentication } from '../hooks/auth.js';
 
 /**

@@ -1,4 +1,4 @@
-import type { Payload, PayloadCodec } from '@temporalio/common';
+import type { Payload } from '@temporalio/common';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import Type from 'typebox';
 import type { Static } from 'typebox';
@@ -6,8 +6,9 @@ import type { HttpApp } from '../../platform/http/app.js';
 import { isLoopback } from '../../platform/http/local-host.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
+import { encryptionCodec } from '../../platform/temporal/encryption.js';
 import { reasonOf } from '../../saga/common/index.js';
-import type { Authentication } from '../hooks/auth.js';
+import type { RouteContext } from './context.js';
 
 /** Temporal's own limit for a message. */
 const MAX_BODY_BYTES = 4 * 1_024 * 1_024;
@@ -20,25 +21,27 @@ const JsonPayload = Type.Object({
 });
 const Payloads = Type.Object({ payloads: Type.Array(JsonPayload) });
 
-export interface CodecDependencies {
-  readonly authentication: Authentication;
-  readonly codec: PayloadCodec;
-  /** The only other origin whose pages may call these routes. */
-  readonly temporalUiUrl: string | undefined;
-}
+const POLICY = {
+  access: 'operator',
+  limitBy: 'address',
+  noStore: true,
+  acceptsPrefix: false,
+} as const;
 
-/** `POST /codec/decode` and `/codec/encode` for operators, as the Temporal Web UI and CLI call them. */
-export function addCodecRoutes(
-  app: HttpApp,
-  { authentication, codec, temporalUiUrl }: CodecDependencies,
-): void {
-  const origins = originsOf(temporalUiUrl);
+/**
+ * `POST /codec/decode` and `/codec/encode` for operators, as the Temporal Web UI and CLI call them. They exist only if
+ * payloads are encrypted. The Web UI is the only other origin whose pages may call them.
+ */
+export function addCodecRoutes(app: HttpApp, { config }: RouteContext): void {
+  if (config.encryptionKeys.byId.size === 0) return;
+  const codec = encryptionCodec(config.encryptionKeys);
+  const origins = originsOf(config.temporalUiUrl);
   const allowWebUi = (
     { headers: { origin } }: FastifyRequest,
     reply: FastifyReply,
     done: () => void,
   ): void => {
-    void reply.headers({ 'cache-control': 'no-store', vary: 'origin' });
+    void reply.header('vary', 'origin');
     if (origin !== undefined && origins.includes(origin)) {
       void reply.headers({
         'access-control-allow-origin': origin,
@@ -49,17 +52,24 @@ export function addCodecRoutes(
     }
     done();
   };
-  const onRequest = [allowWebUi, takeBasicPassword, authentication.requireOperator];
+  const onRequest = [allowWebUi, takeBasicPassword];
   const hidden = { hide: true };
 
   for (const action of ['decode', 'encode'] as const) {
     const url = `/codec/${action}`;
-    app.options(url, { schema: hidden, onRequest: allowWebUi }, (_request, reply) =>
-      reply.code(204).send(),
+    app.options(
+      url,
+      { config: { ...POLICY, access: 'public' }, schema: hidden, onRequest: allowWebUi },
+      (_request, reply) => reply.code(204).send(),
     );
     app.post(
       url,
-      { schema: { ...hidden, body: Payloads }, onRequest, bodyLimit: MAX_BODY_BYTES },
+      {
+        config: POLICY,
+        schema: { ...hidden, body: Payloads },
+        onRequest,
+        bodyLimit: MAX_BODY_BYTES,
+      },
       async ({ body }) => {
         const payloads = await codec[action](body.payloads.map(fromJson)).catch(
           (cause: unknown) => {
@@ -75,6 +85,7 @@ export function addCodecRoutes(
   app.get(
     '/codec/login',
     {
+      config: POLICY,
       schema: hidden,
       onRequest,
       onSend: (_request, reply, _payload, done) => {

@@ -1,20 +1,21 @@
 import { Type } from 'typebox';
-import type { Config, Service } from '../../platform/config.js';
+import type { Service } from '../../platform/config.js';
 import { callService } from '../../platform/downstream/client.js';
 import type { ServiceCall } from '../../platform/downstream/client.js';
 import { unavailable } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import type { Authentication } from '../hooks/auth.js';
-import type { ReadOrder } from '../orders/read-order.js';
 import { NoQuery } from '../schemas/common.js';
+import type { RouteContext } from './context.js';
 
 /** 5 s: a page that waits longer for a ledger looks broken itself. */
 const CALL_TIMEOUT_MS = 5_000;
 
 const LedgerQuery = Type.Object({ orderId: Type.String() }, { additionalProperties: false });
 const Faults = Type.Array(Type.Object({}), { maxItems: 1_000 });
+
+const POLICY = { access: 'operator', limitBy: 'address', noStore: false } as const;
 
 interface Fault {
   readonly operation: string;
@@ -25,29 +26,22 @@ interface FaultyService extends Service {
   readonly operations: readonly string[];
 }
 
-export interface DeskServiceDependencies {
-  readonly authentication: Authentication;
-  readonly readOrder: ReadOrder;
-  readonly config: Pick<Config, 'payment' | 'inventory'>;
-}
-
 /**
- * Lets the console's playground read the services' ledgers and inject faults. Add these routes only with `FAULTS=on`.
+ * Lets the console's playground read the services' ledgers and inject faults. These routes exist only with `FAULTS=on`.
  * No order depends on them.
  */
-export function addDeskServiceRoutes(app: HttpApp, dependencies: DeskServiceDependencies): void {
-  const { authentication, readOrder, config } = dependencies;
+export function addConsoleServiceRoutes(app: HttpApp, { readOrder, config }: RouteContext): void {
+  if (!config.faults) return;
   const both: readonly FaultyService[] = [
     { ...config.payment, operations: ['charge', 'capture', 'refund'] },
     { ...config.inventory, operations: ['reserve', 'release'] },
   ];
-  const forOperators = { onRequest: authentication.requireOperator };
 
   app.get(
     '/desk/ledgers',
     {
+      config: { ...POLICY, access: 'anyone' },
       schema: { querystring: LedgerQuery, hide: true },
-      onRequest: authentication.requireAnyone,
     },
     async (request) => {
       const { input: order } = await readOrder(request, request.query.orderId);
@@ -59,7 +53,7 @@ export function addDeskServiceRoutes(app: HttpApp, dependencies: DeskServiceDepe
 
   app.get(
     '/desk/faults',
-    { ...forOperators, schema: { querystring: NoQuery, hide: true } },
+    { config: POLICY, schema: { querystring: NoQuery, hide: true } },
     // Both are sent the same list, and each knows what is left of its own.
     async () => {
       const lists = await Promise.all(
@@ -74,7 +68,7 @@ export function addDeskServiceRoutes(app: HttpApp, dependencies: DeskServiceDepe
 
   app.put(
     '/desk/faults',
-    { ...forOperators, schema: { querystring: NoQuery, body: Faults, hide: true } },
+    { config: POLICY, schema: { querystring: NoQuery, body: Faults, hide: true } },
     async ({ body }) => {
       await Promise.all(both.map((service) => call(service, 'PUT', '/faults', body)));
       return body;
@@ -83,7 +77,7 @@ export function addDeskServiceRoutes(app: HttpApp, dependencies: DeskServiceDepe
 
   app.post(
     '/desk/faults/release',
-    { ...forOperators, schema: { querystring: NoQuery, hide: true } },
+    { config: POLICY, schema: { querystring: NoQuery, hide: true } },
     async () => {
       await Promise.all(both.map((service) => call(service, 'POST', '/faults/release')));
       return {};

@@ -4,7 +4,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import type { AddressOf } from '../hooks/public-url.js';
+import type { RouteContext } from './context.js';
 
 /** Where `npm run build` puts the page, seen from the sources as well as from what is built of them. */
 const FOLDER = new URL('../../../dist/desk/', import.meta.url);
@@ -23,29 +23,33 @@ interface Asset {
 }
 
 /** The support console, a page at `/`. It holds no data and no token: it calls the API as any client does. */
-export function addDeskRoutes(app: HttpApp, addressOf: AddressOf): void {
+export function addConsoleRoutes(app: HttpApp, { config, addressOf }: RouteContext): void {
   // The playground needs the fault routes, which exist only with FAULTS=on.
-  app.get('/desk/settings', { schema: { hide: true } }, (_request, reply) =>
-    reply
-      .header('cache-control', 'no-store')
-      .send({ playground: app.hasRoute({ method: 'GET', url: '/desk/faults' }) }),
+  app.get(
+    '/desk/settings',
+    { config: { access: 'public', noStore: true }, schema: { hide: true } },
+    () => ({ playground: config.faults }),
   );
 
   for (const [url, { file, type }] of Object.entries(FILES)) {
     let reading: Promise<Asset> | undefined;
-    app.get(url, { schema: { hide: true } }, async (request, reply) => {
-      reading ??= readAsset(file);
-      const asset = await reading.catch((cause: unknown) => {
-        reading = undefined;
-        throw new Problem(PROTOCOL_PROBLEMS['not-found'], {
-          detail: 'The support console is not built: run npm run build.',
-          cause,
+    app.get(
+      url,
+      { config: { access: 'public' }, schema: { hide: true } },
+      async (request, reply) => {
+        reading ??= readAsset(file);
+        const asset = await reading.catch((cause: unknown) => {
+          reading = undefined;
+          throw new Problem(PROTOCOL_PROBLEMS['not-found'], {
+            detail: 'The support console is not built: run npm run build.',
+            cause,
+          });
         });
-      });
-      // The page's links depend on the prefix.
-      const etag = `"${asset.digest}${addressOf(request).prefix}"`;
-      return sendAsset(request, reply, { body: asset.body, etag, type });
-    });
+        // The page's links depend on the prefix.
+        const etag = `"${asset.digest}${addressOf(request).prefix}"`;
+        return sendAsset(request, reply, { body: asset.body, etag, type });
+      },
+    );
   }
 }
 

@@ -1,5 +1,7 @@
 import type { Client } from '@temporalio/client';
-import type pg from 'pg';
+import { Type } from 'typebox';
+import type { Static } from 'typebox';
+import { oneOf } from '../../orders/schema-parts.js';
 import { unavailable } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { sendProblem } from '../../platform/http/problem.js';
@@ -8,53 +10,83 @@ import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../platform/temporal
 import { missingSearchAttributes } from '../../platform/temporal/search-attributes.js';
 import { withinTimeLimit } from '../../saga/client/index.js';
 import { within } from '../../saga/common/index.js';
+import { component } from '../openapi/components.js';
+import { jsonResponse } from '../openapi/responses.js';
+import { Check } from '../schemas/documents.js';
+import type { RouteContext } from './context.js';
 
 /** 2 s a check, all at once: an orchestrator's probe gives up after a few seconds itself. */
 const CHECK_TIMEOUT_MS = 2_000;
 
-export interface HealthDependencies {
-  readonly pool: pg.Pool;
-  readonly client: Client;
-  readonly namespace: string;
-  readonly taskQueue: string;
-}
+type CheckResult = Static<typeof Check>;
 
-interface Check {
-  readonly name: string;
-  readonly ok: boolean;
-  /** What is there, or what is missing. */
-  readonly detail: string;
-}
+const Health = component(
+  'Health',
+  Type.Object({ status: oneOf(['alive'], 'The process is running.') }),
+);
+
+const Readiness = component(
+  'Readiness',
+  Type.Object({
+    status: oneOf(['ready'], 'All checks passed.'),
+    checks: Type.Array(Check),
+  }),
+);
 
 /** `GET /healthz`: the process answers. `GET /readyz`: so does all that an order needs. */
-export function addHealthRoutes(app: HttpApp, dependencies: HealthDependencies): void {
+export function addHealthRoutes(app: HttpApp, context: RouteContext): void {
   const isRecent = createRecency(POLLER_AGE_MS);
-  app.get('/healthz', (_request, reply) => reply.send({ status: 'alive' }));
+  app.get(
+    '/healthz',
+    {
+      config: { access: 'public', limitBy: 'none' },
+      schema: {
+        operationId: 'readHealth',
+        tags: ['server'],
+        summary: 'Check that the process is running',
+        response: { 200: jsonResponse('The process is running.', Health) },
+      },
+    },
+    () => ({ status: 'alive' as const }),
+  );
 
-  const checkAll = (): Promise<readonly Check[]> =>
+  const checkAll = (): Promise<readonly CheckResult[]> =>
     Promise.all([
-      check('postgres', () => checkPostgres(dependencies)),
-      check('temporal', () => checkTemporal(dependencies)),
-      check('search-attributes', () => checkSearchAttributes(dependencies)),
-      check('worker', () => checkWorker(dependencies, isRecent)),
+      check('postgres', () => checkPostgres(context)),
+      check('temporal', () => checkTemporal(context)),
+      check('search-attributes', () => checkSearchAttributes(context)),
+      check('worker', () => checkWorker(context, isRecent)),
     ]);
   /** One round for all who ask meanwhile: nothing limits how often that is. */
-  let underWay: Promise<readonly Check[]> | undefined;
+  let underWay: Promise<readonly CheckResult[]> | undefined;
 
-  app.get('/readyz', async (_request, reply) => {
-    underWay ??= checkAll().finally(() => (underWay = undefined));
-    const checks = await underWay;
-    if (checks.every(({ ok }) => ok)) {
-      return reply.header('cache-control', 'no-store').send({ status: 'ready', checks });
-    }
-    return sendProblem(reply, unavailable('not-ready', undefined, { checks }));
-  });
+  app.get(
+    '/readyz',
+    {
+      config: { access: 'public', limitBy: 'none', noStore: true },
+      schema: {
+        operationId: 'readReadiness',
+        tags: ['server'],
+        summary: 'Check that the API can process orders',
+        response: { 200: jsonResponse('All checks passed.', Readiness) },
+        problems: ['not-ready'],
+      },
+    },
+    async (_request, reply) => {
+      underWay ??= checkAll().finally(() => (underWay = undefined));
+      const checks = await underWay;
+      if (checks.every(({ ok }) => ok)) {
+        return reply.send({ status: 'ready', checks });
+      }
+      return sendProblem(reply, unavailable('not-ready', undefined, { checks }));
+    },
+  );
 }
 
 /** The message of a check that is not met; it is made by us, hence fit to be shown. */
 class NotMet extends Error {}
 
-async function check(name: string, look: () => Promise<string>): Promise<Check> {
+async function check(name: string, look: () => Promise<string>): Promise<CheckResult> {
   const late = (): Error => new NotMet(`no response within ${CHECK_TIMEOUT_MS} ms`);
   try {
     return { name, ok: true, detail: await within(CHECK_TIMEOUT_MS, look(), late) };
@@ -64,7 +96,7 @@ async function check(name: string, look: () => Promise<string>): Promise<Check> 
   }
 }
 
-async function checkPostgres({ pool }: HealthDependencies): Promise<string> {
+async function checkPostgres({ pool }: RouteContext): Promise<string> {
   try {
     // Tables of the first migration and of the newest that made one: a database that is not migrated serves nobody.
     // Nor does one where nothing can be written; "for update" asks for that, and a session that can't is given up.
@@ -75,19 +107,19 @@ async function checkPostgres({ pool }: HealthDependencies): Promise<string> {
   return 'reachable and migrated';
 }
 
-async function checkTemporal({ client, namespace }: HealthDependencies): Promise<string> {
+async function checkTemporal({ client, namespace }: RouteContext): Promise<string> {
   await ask(client, () => client.workflowService.describeNamespace({ namespace }));
   return `namespace ${namespace} is reachable`;
 }
 
-async function checkSearchAttributes({ client, namespace }: HealthDependencies): Promise<string> {
+async function checkSearchAttributes({ client, namespace }: RouteContext): Promise<string> {
   const missing = await ask(client, () => missingSearchAttributes(client.connection, namespace));
   if (missing.length > 0) throw new NotMet(`not registered: ${missing.join(', ')}`);
   return 'registered';
 }
 
 async function checkWorker(
-  { client, namespace, taskQueue }: HealthDependencies,
+  { client, namespace, config: { taskQueue } }: RouteContext,
   isRecent: (stampMs: number) => boolean,
 ): Promise<string> {
   const pollers = await ask(client, () => pollersOf(client, namespace, taskQueue));

@@ -1,6 +1,10 @@
 import type { FastifyReply } from 'fastify';
+import { Type } from 'typebox';
+import type { Static } from 'typebox';
 import type { Orders } from '../../orders/bind-orders.js';
 import { pendingResponse } from '../../orders/responses.js';
+import { oneOf, orderId, sagaId } from '../../orders/schema-parts.js';
+import { createOrderNotes } from '../../orders/store/order-notes.js';
 import { RETRY_AFTER_SECONDS } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { forgetTypeOfNoBody } from '../../platform/http/no-body.js';
@@ -8,32 +12,104 @@ import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { isEngineUnavailable } from '../../saga/client/index.js';
 import type { SagaRow } from '../../saga/postgres/index.js';
-import type { OrderNotes } from '../../orders/store/order-notes.js';
-import type { Authentication } from '../hooks/auth.js';
-import { API_PROBLEMS } from '../problems.js';
-import type { ReadOrder } from '../orders/read-order.js';
+import { STEPS_WITH_COMPENSATION } from '../../workflows/order-saga.js';
+import type { StepName } from '../../workflows/order-saga.js';
 import { refuseCardData } from '../hooks/reject-card-data.js';
-import { CancelBody, NoQuery, OrderParams, UndoBody } from '../schemas/common.js';
+import { component } from '../openapi/components.js';
+import { REQUEST_HEADERS } from '../openapi/headers.js';
+import { orderResponse } from '../openapi/responses.js';
+import { API_PROBLEMS } from '../problems.js';
+import { closed, NoQuery, OrderParams, Who } from '../schemas/common.js';
+import {
+  ACTION_PROBLEMS,
+  ACTION_STORED,
+  AFTER_RESOLVE,
+  OperatorBody,
+} from '../schemas/operator-actions.js';
+import type { RouteContext } from './context.js';
 
 const WHOSE_KEY =
   'The key of this order was used before, and may still belong to the earlier order. Repeat the request that placed the order, with the same key, after the time in Retry-After: its response names the right order.';
 
-export interface OrderActionDependencies {
-  readonly authentication: Authentication;
-  readonly orders: Orders;
-  readonly readOrder: ReadOrder;
-  readonly notes: OrderNotes;
-}
+/** The body of a cancel, which may be left out. */
+const CancelBody = Type.Unsafe<null | undefined | { readonly who?: string }>({
+  type: ['object', 'null'],
+  properties: { who: Who },
+  additionalProperties: false,
+});
+
+const CompensationBody = Type.Object(
+  {
+    step: Type.Unsafe<StepName>({ type: 'string', enum: STEPS_WITH_COMPENSATION }),
+    ...OperatorBody.properties,
+  },
+  closed,
+);
+
+const AcceptedRequest = component(
+  'AcceptedRequest',
+  Type.Object({
+    orderId,
+    sagaId,
+    status: oneOf(
+      ['processing', 'cancelled'],
+      '`cancelled` means that the order has already ended.',
+    ),
+  }),
+);
+
+const ACTIONS = {
+  retry: {
+    operationId: 'retryUndo',
+    summary: 'Retry a stuck compensation now',
+    description:
+      'The step’s `compensationState` must be `stuck`. The order records who asked and why.',
+  },
+  resolve: {
+    operationId: 'resolveUndo',
+    summary: 'Stop a stuck compensation, to settle it by other means',
+    description: `${AFTER_RESOLVE} The order records who asked and why.`,
+  },
+};
 
 /** `POST /orders/{orderId}/cancel`, and for operators `…/undo/retry` and `…/undo/resolve`. */
-export function addOrderActionRoutes(app: HttpApp, dependencies: OrderActionDependencies): void {
-  const { authentication, orders, readOrder, notes } = dependencies;
+export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void {
+  const { authentication, orders, readOrder, pool } = context;
+  const notes = createOrderNotes(pool);
 
   app.post(
     '/orders/:orderId/cancel',
     {
-      schema: { params: OrderParams, querystring: NoQuery, body: CancelBody },
-      onRequest: [authentication.requireAnyone, forgetTypeOfNoBody],
+      config: { access: 'anyone' },
+      schema: {
+        operationId: 'cancelOrder',
+        tags: ['orders'],
+        summary: 'Cancel an order',
+        description:
+          'The order is compensated and ends `cancelled`, unless it is confirmed first. The request is safe to repeat. The body `{"who": …}` is optional.',
+        params: OrderParams,
+        querystring: NoQuery,
+        headerParameters: [REQUEST_HEADERS.IgnoredIdempotencyKey],
+        body: CancelBody,
+        documentedBody: null,
+        response: {
+          202: orderResponse(
+            'The cancel is accepted. Read the order for its outcome.',
+            AcceptedRequest,
+            'processing',
+            ['Location', 'Retry-After'],
+          ),
+        },
+        problems: [
+          'card-data-refused',
+          // Every token may cancel now. Generated clients have a type for this response, so it stays.
+          'forbidden',
+          'not-found',
+          'order-not-cancellable',
+          'engine-unavailable',
+        ],
+      },
+      onRequest: forgetTypeOfNoBody,
       preValidation: refuseCardData(),
     },
     async (request, reply) => {
@@ -49,8 +125,16 @@ export function addOrderActionRoutes(app: HttpApp, dependencies: OrderActionDepe
     app.post(
       `/orders/:orderId/undo/${action}`,
       {
-        schema: { params: OrderParams, querystring: NoQuery, body: UndoBody },
-        onRequest: authentication.requireOperator,
+        config: { access: 'operator' },
+        schema: {
+          ...ACTIONS[action],
+          tags: ['operators'],
+          params: OrderParams,
+          querystring: NoQuery,
+          body: CompensationBody,
+          response: { 202: orderResponse(ACTION_STORED, AcceptedRequest, 'processing') },
+          problems: [...ACTION_PROBLEMS, 'undo-not-stuck'],
+        },
         preValidation: refuseCardData(),
       },
       async (request, reply) => {
@@ -102,7 +186,7 @@ const unknownOrder = (orderId: string, cause: unknown): Problem =>
   });
 
 /** Like every 202, it says only `processing`, unless the order has ended. */
-function stateOf({ id, workflowId, status }: SagaRow) {
+function stateOf({ id, workflowId, status }: SagaRow): Static<typeof AcceptedRequest> {
   return {
     orderId: id,
     sagaId: workflowId,

@@ -1,52 +1,72 @@
-import type { Socket } from 'node:net';
+import { Type } from 'typebox';
+import { createOrderChanges } from '../../orders/store/order-changes.js';
+import { limitsOf } from '../../platform/config.js';
 import { unavailable } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
-import type { Authentication } from '../hooks/auth.js';
-import { createEventStream } from '../orders/event-stream.js';
-import type { EventStream } from '../orders/event-stream.js';
-import type { OrderWatch } from '../orders/order-watch.js';
-import type { ReadOrder } from '../orders/read-order.js';
-import { EventsQuery, OrderParams } from '../schemas/common.js';
+import { component } from '../openapi/components.js';
+import { REQUEST_HEADERS } from '../openapi/headers.js';
+import { createEventStreams, whenHalfOpen } from '../orders/event-streams.js';
+import { createOrderWatch } from '../orders/order-watch.js';
+import { closed, OrderParams } from '../schemas/common.js';
+import type { RouteContext } from './context.js';
 
-/** 15 s between signs of life: proxies cut what is silent for half a minute or more. */
-const HEARTBEAT_MS = 15_000;
+/** For pages: what replaces `EventSource` there, as that sends no token, names the last event in the address. */
+const EventsQuery = Type.Object(
+  {
+    lastEventId: Type.Optional(
+      Type.String({
+        description: 'An alternative to the `Last-Event-ID` header. The header takes precedence.',
+      }),
+    ),
+  },
+  closed,
+);
 
-/** 20 of them, 5 minutes, then a stream ends: its reader comes back, and shows its token again. */
-const MAX_HEARTBEATS = 20;
-
-/**
- * 1 s between signs of life to a reader that will send no more. It may still read, as connections may be half open, or
- * be gone: that shows when it is written to.
- */
-const HALF_OPEN_HEARTBEAT_MS = 1_000;
-
-/** 5,000 streams a process: each holds a socket, and an API that is out of those takes no order. */
-const MAX_STREAMS = 5_000;
-
-/** 1 s in a drain for a reader to take what it was sent; a slow one is cut, and comes back to another process. */
-const DRAIN_MS = 1_000;
-
-/** 1,000 of them for one client: the others must have some left. */
-const MAX_STREAMS_A_CLIENT = 1_000;
-
-export interface OrderEventDependencies {
-  readonly authentication: Authentication;
-  readonly readOrder: ReadOrder;
-  readonly watch: OrderWatch;
-  /** Comes when the process is to stop: every stream then ends. */
-  readonly draining: AbortSignal;
-}
+// The response does not refer to this schema, because generated clients would parse the whole stream as one event.
+component(
+  'OrderEvent',
+  Type.Object({
+    id: Type.Optional(
+      Type.String({ description: 'Send this as Last-Event-ID when you reconnect.' }),
+    ),
+    retry: Type.Optional(
+      Type.Integer({ description: 'How many milliseconds to wait before reconnecting.' }),
+    ),
+    data: Type.String({ contentMediaType: 'application/json', description: 'An Order.' }),
+  }),
+);
 
 /** `GET /orders/{orderId}/events`: the order's document, again with each change, until it is final. */
-export function addOrderEventRoutes(app: HttpApp, dependencies: OrderEventDependencies): void {
-  const { authentication, readOrder, watch, draining } = dependencies;
+export function addOrderEventRoutes(app: HttpApp, context: RouteContext): void {
+  const { authentication, readOrder, config, pool, draining } = context;
+  const watch = createOrderWatch({
+    ...context,
+    changes: createOrderChanges(pool, limitsOf(config)),
+  });
   const streams = createEventStreams(draining);
 
   app.get(
     '/orders/:orderId/events',
     {
-      schema: { params: OrderParams, querystring: EventsQuery },
-      onRequest: authentication.requireAnyone,
+      config: { access: 'anyone' },
+      schema: {
+        operationId: 'watchOrder',
+        tags: ['orders'],
+        summary: 'Follow an order until it is final',
+        description:
+          'Streams server-sent events. Each is an `OrderEvent` whose `data` is the whole order. The stream closes when the order ends, or after five minutes. Reconnect with `Last-Event-ID`.',
+        params: OrderParams,
+        querystring: EventsQuery,
+        headerParameters: [REQUEST_HEADERS.LastEventId],
+        response: {
+          200: {
+            description: 'An event with the current order, and another when it changes.',
+            content: { 'text/event-stream': {} },
+          },
+          204: { description: 'You have already received the final state. Do not reconnect.' },
+        },
+        problems: ['not-found'],
+      },
       // A HEAD would have to wait for the end to tell a length that nobody needs.
       exposeHeadRoute: false,
     },
@@ -80,60 +100,4 @@ export function addOrderEventRoutes(app: HttpApp, dependencies: OrderEventDepend
         .send(stream.readable);
     },
   );
-}
-
-function whenHalfOpen(socket: Socket, stream: EventStream): void {
-  const act = (): void => beatUntilClosed(stream);
-  if (socket.readableEnded) {
-    act();
-    return;
-  }
-  socket.once('end', act);
-  // The connection of a proxy outlives many streams.
-  stream.readable.once('close', () => socket.off('end', act));
-}
-
-function beatUntilClosed({ readable, beat }: EventStream): void {
-  if (readable.destroyed) return;
-  const heartbeat = setInterval(beat, HALF_OPEN_HEARTBEAT_MS);
-  readable.once('close', () => clearInterval(heartbeat));
-  beat();
-}
-
-/** The streams of a process, with one heartbeat and one drain for all. */
-export function createEventStreams(draining: AbortSignal) {
-  const streams = new Map<EventStream, { readonly client: string; heartbeats: number }>();
-  let heartbeat: NodeJS.Timeout | undefined;
-
-  draining.addEventListener('abort', () => {
-    for (const { end } of streams.keys()) end();
-    setTimeout(() => {
-      for (const { readable } of streams.keys()) readable.destroy();
-    }, DRAIN_MS).unref();
-  });
-
-  return {
-    /** @returns undefined where there are too many, in all or of this client. */
-    open: (client: string): EventStream | undefined => {
-      const own = [...streams.values()].filter((other) => other.client === client).length;
-      if (streams.size >= MAX_STREAMS || own >= MAX_STREAMS_A_CLIENT) return undefined;
-      const stream = createEventStream();
-      streams.set(stream, { client, heartbeats: 0 });
-      heartbeat ??= setInterval(() => {
-        for (const [{ beat, end }, life] of streams) {
-          life.heartbeats += 1;
-          if (life.heartbeats < MAX_HEARTBEATS) beat();
-          else end();
-        }
-      }, HEARTBEAT_MS);
-      stream.readable.once('close', () => {
-        streams.delete(stream);
-        if (streams.size > 0) return;
-        clearInterval(heartbeat);
-        heartbeat = undefined;
-      });
-      if (draining.aborted) stream.end();
-      return stream;
-    },
-  };
 }

@@ -1,29 +1,51 @@
 import type { FastifyRequest } from 'fastify';
+import { Type } from 'typebox';
 import { documentOfRow } from '../../orders/documents.js';
-import type { TemporalUi } from '../../orders/documents.js';
+import { createOrderLists } from '../../orders/store/order-lists.js';
+import type { Search } from '../../orders/store/order-lists.js';
+import { limitsOf } from '../../platform/config.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { workflowIdFor } from '../../saga/client/index.js';
 import { keyIn } from '../../saga/common/index.js';
-import type { OrderLists, Search } from '../../orders/store/order-lists.js';
 import type { Authentication } from '../hooks/auth.js';
+import { component } from '../openapi/components.js';
+import { AFTER_READ, jsonResponse, linksTo } from '../openapi/responses.js';
 import { readCursor, writeCursor } from '../orders/list-cursor.js';
+import { nextCursor, OrderResponse } from '../schemas/documents.js';
 import { DEFAULT_PAGE_SIZE, ListQuery, periodOf } from '../schemas/list-query.js';
+import type { RouteContext } from './context.js';
 
-export interface OrderListDependencies {
-  readonly authentication: Authentication;
-  readonly lists: OrderLists;
-  readonly documents: TemporalUi;
-}
+const OrderList = component(
+  'OrderList',
+  Type.Object({ orders: Type.Array(OrderResponse), nextCursor }),
+);
 
 /** `GET /orders`: lists and searches a tenant's own orders, or those of all tenants for an operator. */
-export function addOrderListRoutes(app: HttpApp, dependencies: OrderListDependencies): void {
-  const { authentication, lists, documents } = dependencies;
+export function addOrderListRoutes(app: HttpApp, context: RouteContext): void {
+  const { authentication, config, pool, documents } = context;
+  const lists = createOrderLists(pool, limitsOf(config));
 
   app.get(
     '/orders',
-    { schema: { querystring: ListQuery }, onRequest: authentication.requireAnyone },
+    {
+      config: { access: 'anyone' },
+      schema: {
+        operationId: 'listOrders',
+        tags: ['orders'],
+        summary: 'List orders, newest first',
+        description:
+          'A tenant sees its own orders, and an operator sees those of all tenants. The steps of an open order may lag behind its workflow.',
+        querystring: ListQuery,
+        response: {
+          200: jsonResponse('A page of orders.', OrderList, {
+            links: linksTo(['readOrder', ...AFTER_READ], '/orders/0/orderId'),
+          }),
+        },
+        problems: ['forbidden'],
+      },
+    },
     async (request) => {
       const { q, status, attention, userId, reference, tenant, cursor, limit } = request.query;
       const filter = {

@@ -1,57 +1,89 @@
-import type { FastifyRequest } from 'fastify';
+import { Type } from 'typebox';
 import type { Order } from '../../domain/order.js';
-import type { Orders } from '../../orders/bind-orders.js';
+import { NextActionSchema } from '../../orders/document-schemas.js';
 import { documentOfRow } from '../../orders/documents.js';
-import type { TemporalUi } from '../../orders/documents.js';
-import type { PaymentUpdates } from '../../orders/payment-updates.js';
+import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
+import { oneOf, orderId, orNull, sagaId } from '../../orders/schema-parts.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { isWaiting } from '../../saga/common/index.js';
-import type { Authentication } from '../hooks/auth.js';
 import type { JsonPath } from '../hooks/card-data.js';
+import { refuseCardData } from '../hooks/reject-card-data.js';
+import { component } from '../openapi/components.js';
+import { AFTER_READ, jsonResponse, linksTo, orderResponse } from '../openapi/responses.js';
 import { exceededLimit, FIELDS_WITH_DEFAULTS } from '../orders/order-limits.js';
 import type { OrderRules } from '../orders/order-limits.js';
-import type { ReadOrder } from '../orders/read-order.js';
-import { refuseCardData } from '../hooks/reject-card-data.js';
+import { NoQuery, OrderParams } from '../schemas/common.js';
+import { OrderResponse } from '../schemas/documents.js';
 import {
   DEFAULT_CURRENCY,
   DEFAULT_ITEMS,
   DEFAULT_PAYMENT_METHOD,
-  NoQuery,
-  OrderParams,
   PlaceOrderBody,
   placeOrderBody,
-} from '../schemas/common.js';
+} from '../schemas/place-order.js';
+import type { RouteContext } from './context.js';
 
 /** A shop makes its own SKUs and order numbers, and some look like card numbers. */
 const IS_SHOPS_ID = (path: JsonPath): boolean => /^(?:items,\d+,sku|reference)$/.test(path.join());
 
-export interface OrderRouteDependencies {
-  readonly authentication: Authentication;
-  readonly orders: Orders;
-  readonly readOrder: ReadOrder;
-  readonly documents: TemporalUi;
-  readonly payments: PaymentUpdates;
-  readonly rules: OrderRules;
-}
+// 201 and 202 share a schema, because many generated clients read every success into one type.
+const PlacedOrder = component(
+  'PlacedOrder',
+  Type.Object({
+    orderId,
+    sagaId,
+    status: oneOf(
+      ['confirmed', 'processing'],
+      '`processing` comes with 202. Read the order to see its progress.',
+    ),
+    nextAction: Type.Optional(orNull(NextActionSchema)),
+  }),
+);
+
+/** The problems that an order can end with. */
+const OUTCOME_SLUGS = [...new Set(Object.values(OUTCOME_PROBLEMS).map(({ slug }) => slug))];
 
 /** `POST /orders` and `GET /orders/{orderId}`. */
-export function addOrderRoutes(app: HttpApp, dependencies: OrderRouteDependencies): void {
-  const { authentication, orders, readOrder, documents, payments, rules } = dependencies;
+export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
+  const { authentication, orders, readOrder, documents, payments, config: rules } = context;
 
   app.post(
     '/orders',
     {
-      schema: { body: PlaceOrderBody, querystring: NoQuery },
-      config: {
-        swaggerTransform: ({ schema, url }) => ({
-          url,
-          schema: { ...schema, body: documentedBody(rules) },
-        }),
+      config: { access: 'tenant', requiresKey: true },
+      schema: {
+        operationId: 'placeOrder',
+        tags: ['orders'],
+        summary: 'Place an order',
+        description:
+          'A retry with the same key and body returns the stored response, byte for byte, with the header `Idempotent-Replayed`. Each SKU may appear once. A value that is a card number is rejected, except in `sku` and `reference`. An optional field that is null counts as absent.',
+        querystring: NoQuery,
+        body: PlaceOrderBody,
+        documentedBody: documentedBody(rules),
+        response: {
+          201: orderResponse('The order is confirmed.', PlacedOrder, 'confirmed', [
+            'Location',
+            'Idempotent-Replayed?',
+            'Preference-Applied?',
+          ]),
+          202: orderResponse(
+            'The order is still open. Read it at `Location`. If the payment is pending, `nextAction` says what the customer must do.',
+            PlacedOrder,
+            'processing',
+            ['Location', 'Retry-After', 'Preference-Applied?'],
+          ),
+        },
+        problems: [
+          'card-data-refused',
+          'idempotency-key-taken',
+          'request-in-progress',
+          'engine-unavailable',
+          ...OUTCOME_SLUGS,
+        ],
       },
-      onRequest: [authentication.requireTenant, requireKey],
       preValidation: refuseCardData(({ raw }) => readIdempotencyKey(raw), IS_SHOPS_ID),
     },
     async (request, reply) => {
@@ -72,8 +104,22 @@ export function addOrderRoutes(app: HttpApp, dependencies: OrderRouteDependencie
   app.get(
     '/orders/:orderId',
     {
-      schema: { params: OrderParams, querystring: NoQuery },
-      onRequest: authentication.requireAnyone,
+      config: { access: 'anyone' },
+      schema: {
+        operationId: 'readOrder',
+        tags: ['orders'],
+        summary: 'Read an order',
+        description:
+          'A tenant can read its own orders, and an operator can read any order. `orderId` is `ORD-` and 32 hex digits. Any other value returns 404.',
+        params: OrderParams,
+        querystring: NoQuery,
+        response: {
+          200: jsonResponse('The order, with its steps and compensations.', OrderResponse, {
+            links: linksTo(AFTER_READ),
+          }),
+        },
+        problems: ['not-found'],
+      },
     },
     async (request) => {
       const row = await readOrder(request, request.params.orderId);
@@ -88,12 +134,6 @@ export function addOrderRoutes(app: HttpApp, dependencies: OrderRouteDependencie
 function documentedBody({ maxAmount, orderDefaults }: OrderRules): object {
   const body = placeOrderBody(maxAmount);
   return orderDefaults ? body : { ...body, required: [...body.required, ...FIELDS_WITH_DEFAULTS] };
-}
-
-/** Runs before the body is read. */
-// eslint-disable-next-line @typescript-eslint/require-await -- async, so that a throw reaches the error handler
-export async function requireKey(request: FastifyRequest): Promise<void> {
-  readIdempotencyKey(request.raw);
 }
 
 function requireDistinctSkus({ items = [] }: PlaceOrderBody): void {

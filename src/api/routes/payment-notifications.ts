@@ -3,32 +3,22 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type Stripe from 'stripe';
 import { Type } from 'typebox';
 import { isOrderId } from '../../domain/order-id.js';
-import type { PaymentUpdates } from '../../orders/payment-updates.js';
-import type { Config } from '../../platform/config.js';
 import { RETRY_AFTER_SECONDS } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { createTokenCheck, unauthorized } from '../../platform/http/bearer-token.js';
 import { Problem } from '../../platform/http/problem.js';
-import type { OrderReader } from '../../orders/store/orders.js';
-import { API_PROBLEMS } from '../problems.js';
 import type { RateLimits } from '../hooks/rate-limits.js';
+import { API_PROBLEMS } from '../problems.js';
+import type { RouteContext } from './context.js';
 
-export interface NotificationDependencies {
-  readonly config: Config;
-  readonly reader: OrderReader;
-  readonly payments: PaymentUpdates;
-  /** Only requests without a valid token or signature are limited. A provider sends from few addresses. */
-  readonly limits: RateLimits;
-}
+/** Only requests without a valid token or signature are limited, because a provider sends from few addresses. */
+const POLICY = { access: 'custom', limitBy: 'custom' } as const;
 
 type Refresh = (orderId: unknown, isAboutRefund: boolean) => Promise<void>;
 
 /** `POST /payment-notifications` for a payment service, and `POST /stripe/webhook` if its secret is set. */
-export function addPaymentNotificationRoutes(
-  app: HttpApp,
-  dependencies: NotificationDependencies,
-): void {
-  const { config, reader, payments, limits } = dependencies;
+export function addPaymentNotificationRoutes(app: HttpApp, context: RouteContext): void {
+  const { config, reader, payments, limits } = context;
   const hasToken =
     config.paymentToken === undefined ? undefined : createTokenCheck(config.paymentToken);
 
@@ -45,6 +35,7 @@ export function addPaymentNotificationRoutes(
   app.post(
     '/payment-notifications',
     {
+      config: POLICY,
       schema: { hide: true, body: Type.Object({ orderId: Type.String() }) },
       onRequest: (request, _reply, done) => {
         const isAllowed = hasToken?.(request);
@@ -74,7 +65,7 @@ async function addStripeWebhook(
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
 
-  app.post('/stripe/webhook', { schema: { hide: true } }, async (request) => {
+  app.post('/stripe/webhook', { config: POLICY, schema: { hide: true } }, async (request) => {
     const { type, data } = verify(request) as Partial<Stripe.Event>;
     const { metadata } = Object(data?.object) as { readonly metadata?: Stripe.Metadata | null };
     await refresh(metadata?.['order_id'], type?.includes('refund') === true);

@@ -1,48 +1,47 @@
-import type { FastifyReply, FastifyRequest } from 'fastify';
-import type pg from 'pg';
 import type { HttpApp } from '../../platform/http/app.js';
 import { forgetTypeOfNoBody } from '../../platform/http/no-body.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { createDeliveries } from '../../webhooks/deliveries.js';
 import { createEndpoints, EVENT_TYPES, MAX_ENDPOINTS } from '../../webhooks/endpoints.js';
 import { targetError } from '../../webhooks/targets.js';
-import type { Authentication } from '../hooks/auth.js';
-import type { ReadOrder } from '../orders/read-order.js';
-import { DEFAULT_PAGE_SIZE } from '../schemas/list-query.js';
-import { NoQuery, OrderParams } from '../schemas/common.js';
+import { jsonResponse } from '../openapi/responses.js';
+import { NoQuery } from '../schemas/common.js';
 import {
-  DeliveriesQuery,
-  DeliveryParams,
   EndpointBody,
   EndpointParams,
   NoBody,
+  WebhookEndpointList,
+  WebhookEndpointWithSecret,
 } from '../schemas/webhooks.js';
+import type { RouteContext } from './context.js';
 
-export interface WebhookDependencies {
-  readonly authentication: Authentication;
-  readonly readOrder: ReadOrder;
-  readonly pool: pg.Pool;
-  readonly allowPrivate: boolean;
-}
+export const ENDPOINT = '/webhook-endpoints/:endpointId';
 
-const ENDPOINT = '/webhook-endpoints/:endpointId';
-
-/** `/webhook-endpoints` for tenants, and `GET /orders/{orderId}/deliveries` for tenants and operators. */
-export function addWebhookRoutes(app: HttpApp, dependencies: WebhookDependencies): void {
-  const { authentication, readOrder, pool, allowPrivate } = dependencies;
+/** Lets a tenant manage its webhook endpoints. */
+export function addWebhookRoutes(
+  app: HttpApp,
+  { authentication, config, pool }: RouteContext,
+): void {
   const { tenantOf } = authentication;
   const endpoints = createEndpoints(pool);
-  const deliveries = createDeliveries(pool);
-  const onRequest = [noStore, authentication.requireTenant];
-  const withoutBody = [...onRequest, forgetTypeOfNoBody];
 
   app.post(
     '/webhook-endpoints',
-    { schema: { querystring: NoQuery, body: EndpointBody }, onRequest },
+    {
+      config: { access: 'tenant' },
+      schema: {
+        operationId: 'createWebhookEndpoint',
+        tags: ['webhooks'],
+        summary: 'Register a webhook endpoint',
+        description: `The endpoint receives the tenant’s events from now on, signed as Standard Webhooks specifies. A tenant can have ${MAX_ENDPOINTS} endpoints. Private, loopback and link-local addresses are rejected unless the server allows them.`,
+        querystring: NoQuery,
+        body: EndpointBody,
+        response: { 201: jsonResponse('The endpoint and its secret.', WebhookEndpointWithSecret) },
+      },
+    },
     async (request, reply) => {
       const { url, events = EVENT_TYPES } = request.body;
-      const error = await targetError(url, { allowPrivate });
+      const error = await targetError(url, { allowPrivate: config.webhookAllowPrivate });
       if (error !== undefined) throw invalid(`body/url ${error}.`);
       const endpoint = await endpoints.create(tenantOf(request), url, [...new Set(events)]);
       if (endpoint === undefined) {
@@ -56,7 +55,18 @@ export function addWebhookRoutes(app: HttpApp, dependencies: WebhookDependencies
 
   app.get(
     '/webhook-endpoints',
-    { schema: { querystring: NoQuery }, onRequest },
+    {
+      config: { access: 'tenant' },
+      schema: {
+        operationId: 'listWebhookEndpoints',
+        tags: ['webhooks'],
+        summary: 'List webhook endpoints, oldest first',
+        querystring: NoQuery,
+        response: {
+          200: jsonResponse('The endpoints, without their secrets.', WebhookEndpointList),
+        },
+      },
+    },
     async (request) => ({
       endpoints: await endpoints.list(tenantOf(request)),
     }),
@@ -64,7 +74,20 @@ export function addWebhookRoutes(app: HttpApp, dependencies: WebhookDependencies
 
   app.delete(
     ENDPOINT,
-    { schema: { params: EndpointParams, querystring: NoQuery }, onRequest: withoutBody },
+    {
+      config: { access: 'tenant' },
+      schema: {
+        operationId: 'deleteWebhookEndpoint',
+        tags: ['webhooks'],
+        summary: 'Delete a webhook endpoint',
+        description: 'Its pending deliveries fail. It takes no body.',
+        params: EndpointParams,
+        querystring: NoQuery,
+        response: { 204: { description: 'The endpoint is deleted.' } },
+        problems: ['not-found'],
+      },
+      onRequest: forgetTypeOfNoBody,
+    },
     async (request, reply) => {
       found(await endpoints.delete(tenantOf(request), asId(request.params.endpointId)));
       return reply.code(204).send();
@@ -74,64 +97,35 @@ export function addWebhookRoutes(app: HttpApp, dependencies: WebhookDependencies
   app.post(
     `${ENDPOINT}/rotate-secret`,
     {
-      schema: { params: EndpointParams, querystring: NoQuery, body: NoBody },
-      onRequest: withoutBody,
+      config: { access: 'tenant' },
+      schema: {
+        operationId: 'rotateWebhookSecret',
+        tags: ['webhooks'],
+        summary: 'Replace an endpoint’s secret',
+        description: 'For 24 hours, each request is signed with both the old and the new secret.',
+        params: EndpointParams,
+        querystring: NoQuery,
+        body: NoBody,
+        documentedBody: null,
+        response: {
+          200: jsonResponse('The endpoint and its new secret.', WebhookEndpointWithSecret),
+        },
+        problems: ['not-found'],
+      },
+      onRequest: forgetTypeOfNoBody,
     },
     async (request) =>
       found(await endpoints.rotateSecret(tenantOf(request), asId(request.params.endpointId))),
   );
-
-  app.get(
-    `${ENDPOINT}/deliveries`,
-    { schema: { params: EndpointParams, querystring: DeliveriesQuery }, onRequest },
-    async (request) => {
-      const tenant = tenantOf(request);
-      const { cursor, limit = DEFAULT_PAGE_SIZE } = request.query;
-      const { id } = found(await endpoints.read(tenant, asId(request.params.endpointId)));
-      return deliveries.ofEndpoint(tenant, id, cursor, Number(limit));
-    },
-  );
-
-  app.post(
-    `${ENDPOINT}/deliveries/:deliveryId/resend`,
-    {
-      schema: { params: DeliveryParams, querystring: NoQuery, body: NoBody },
-      onRequest: withoutBody,
-    },
-    async (request, reply) => {
-      const { endpointId, deliveryId } = request.params;
-      const delivery = found(
-        await deliveries.resend(tenantOf(request), asId(endpointId), asId(deliveryId)),
-      );
-      return reply.code(202).send(delivery);
-    },
-  );
-
-  app.get(
-    '/orders/:orderId/deliveries',
-    {
-      schema: { params: OrderParams, querystring: NoQuery },
-      onRequest: authentication.requireAnyone,
-    },
-    async (request) => {
-      const { tenant, id } = await readOrder(request, request.params.orderId);
-      return { deliveries: await deliveries.ofOrder(tenant, id) };
-    },
-  );
-}
-
-// eslint-disable-next-line @typescript-eslint/require-await -- asynchronous like the hooks beside it
-async function noStore(_request: FastifyRequest, reply: FastifyReply): Promise<void> {
-  void reply.header('cache-control', 'no-store');
 }
 
 const invalid = (detail: string): Problem =>
   new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
 
-function found<T>(value: T | undefined): T {
+export function found<T>(value: T | undefined): T {
   if (value === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
   return value;
 }
 
 /** Postgres would fail on some text, such as U+0000. */
-const asId = (text: string): string => found(/^[a-z]+_[0-9a-f]{32}$/.exec(text)?.[0]);
+export const asId = (text: string): string => found(/^[a-z]+_[0-9a-f]{32}$/.exec(text)?.[0]);

@@ -2,7 +2,13 @@ import { randomUUID } from 'node:crypto';
 import { METHODS } from 'node:http';
 import type { TypeBoxTypeProvider } from '@fastify/type-provider-typebox';
 import fastify, { LogController } from 'fastify';
-import type { FastifyBaseLogger, FastifyError, FastifyInstance, FastifyRequest } from 'fastify';
+import type {
+  FastifyBaseLogger,
+  FastifyError,
+  FastifyInstance,
+  FastifyRequest,
+  RouteOptions,
+} from 'fastify';
 import { MAX_BODY_BYTES, ORDER_LIMITS } from '../../domain/limits.js';
 import type { HttpApp } from './app-type.js';
 import { measureRequests } from '../metrics/http.js';
@@ -131,24 +137,36 @@ export function createHttpApp(
     return sendProblem(reply, toProblem(error, request));
   });
 
-  const urls = new Set<string>();
-  app.addHook('onRoute', ({ url }) => void urls.add(url));
+  const routes = new Map<string, RouteOptions>();
+  app.addHook('onRoute', (route) => {
+    if (!routes.has(route.url)) routes.set(route.url, route);
+  });
   addRoutes(app);
   // Registered last, hence loaded when every route is known.
   void app.register((scope, _options, done) => {
-    for (const url of [...urls]) refuseOtherMethods(scope, url);
+    for (const [url, { config }] of [...routes]) refuseOtherMethods(scope, url, config);
     done();
   });
   return app;
 }
 
-/** Asks the router what an address takes: not every route of a plugin is told to `onRoute`. */
-function refuseOtherMethods(app: FastifyInstance, url: string): void {
+/**
+ * Adds the 405 responses of a path. It asks the router for the allowed methods, because `onRoute` misses some routes
+ * of plugins.
+ *
+ * @param config of the path's first route, so that hooks which read it, such as a rate limit, treat a 405 alike.
+ */
+function refuseOtherMethods(
+  app: FastifyInstance,
+  url: string,
+  config: RouteOptions['config'] = {},
+): void {
   const allowed = app.supportedMethods.filter((method) => app.hasRoute({ url, method }));
   const others = app.supportedMethods.filter((method) => !allowed.includes(method));
   app.route({
     url,
     method: others,
+    config,
     exposeHeadRoute: false,
     schema: { hide: true },
     // Thrown before a body is read: whatever it holds, the method is wrong.

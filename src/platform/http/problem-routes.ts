@@ -1,3 +1,4 @@
+import type { RouteShorthandOptions } from 'fastify';
 import { Type } from 'typebox';
 import type { HttpApp } from './app.js';
 import { Problem } from './problem.js';
@@ -5,10 +6,14 @@ import type { ProblemType } from './problem.js';
 import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
 
 /** `GET /problems/<slug>`: what the `type` of a problem points to. */
-export function addProblemRoutes(app: HttpApp, types: ReadonlyMap<string, ProblemType>): void {
+export function addProblemRoutes(
+  app: HttpApp,
+  types: ReadonlyMap<string, ProblemType>,
+  { config = {}, schema }: RouteShorthandOptions = {},
+): void {
   // Any text: what is no slug of ours is an address with nothing at it.
   const params = Type.Object({ slug: Type.String({ examples: [...types.keys()] }) });
-  app.get('/problems/:slug', { schema: { params } }, (request, reply) => {
+  app.get('/problems/:slug', { config, schema: { ...schema, params } }, (request, reply) => {
     const type = types.get(request.params.slug);
     if (type === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
     const { slug, status, title, detail } = type;

@@ -1,4 +1,4 @@
-import type { FastifyBaseLogger } from 'fastify';
+import type { FastifyBaseLogger, RouteShorthandOptions } from 'fastify';
 import { within } from '../../saga/common/index.js';
 import type { HttpApp } from '../http/app.js';
 import { createTokenCheck, unauthorized } from '../http/bearer-token.js';
@@ -20,10 +20,14 @@ export interface MetricsRouteOptions {
  * `GET /metrics`: the metrics of this process in Prometheus' text format. A source that can't be had is left out and
  * logged: the others are needed most when something is away.
  */
-export function addMetricsRoute(app: HttpApp, { token, sources = [] }: MetricsRouteOptions): void {
+export function addMetricsRoute(
+  app: HttpApp,
+  { token, sources = [] }: MetricsRouteOptions,
+  declaration: RouteShorthandOptions = {},
+): void {
   let reading: Promise<string> | undefined;
   const isAllowed = token === undefined ? () => true : createTokenCheck(token);
-  app.get('/metrics', async (request, reply) => {
+  app.get('/metrics', declaration, async (request, reply) => {
     if (!isAllowed(request)) throw unauthorized();
     // One text for all who ask at once: it is long, and its readers may be slow.
     reading ??= readAll([metricsText, ...sources], request.log).finally(

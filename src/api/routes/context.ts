@@ -1,0 +1,61 @@
+import type { Client } from '@temporalio/client';
+import type { FastifyBaseLogger } from 'fastify';
+import type pg from 'pg';
+import { bindOrders } from '../../orders/bind-orders.js';
+import { bindRefunds } from '../../orders/bind-refunds.js';
+import { createPaymentUpdates } from '../../orders/payment-updates.js';
+import { createOrderReader } from '../../orders/store/orders.js';
+import { createRefundStore } from '../../orders/store/refunds.js';
+import { createClientStore } from '../../platform/client-store.js';
+import { limitsOf } from '../../platform/config.js';
+import type { Config } from '../../platform/config.js';
+import type { MetricsSource } from '../../platform/metrics/route.js';
+import type { OutcomeFeed } from '../../saga/postgres/index.js';
+import { createAuthentication } from '../hooks/auth.js';
+import { publicAddresses } from '../hooks/public-url.js';
+import { createRateLimits } from '../hooks/rate-limits.js';
+import { createStoredTokens } from '../hooks/stored-tokens.js';
+import { createReadOrder } from '../orders/read-order.js';
+
+export interface ApiDependencies {
+  readonly config: Config;
+  readonly logger: FastifyBaseLogger;
+  readonly pool: pg.Pool;
+  readonly outcomes: OutcomeFeed;
+  readonly client: Client;
+  readonly eagerClient?: (() => Client | undefined) | undefined;
+  /** What a worker in this process adds to the metrics. */
+  readonly metrics?: MetricsSource | undefined;
+  readonly namespace: string;
+  /** Comes when the process is to stop. */
+  readonly draining: AbortSignal;
+}
+
+/** What every route file receives. */
+export type RouteContext = Readonly<ReturnType<typeof createRouteContext>>;
+
+/** Builds what several route files share. A route file builds for itself what only it uses. */
+export function createRouteContext(dependencies: ApiDependencies) {
+  const { config, logger, pool, client, eagerClient, namespace } = dependencies;
+  const { apiKeys, operatorKeys, payment, temporalUiUrl } = config;
+  const limits = createRateLimits(config.rateLimitPerMinute);
+  const storedTokens = createStoredTokens(createClientStore(pool));
+  const authentication = createAuthentication({ apiKeys, operatorKeys, storedTokens, limits });
+  const orders = bindOrders(config, logger, pool, client, eagerClient);
+  const reader = createOrderReader(pool, limitsOf(config));
+  const refunds = bindRefunds(config, logger, pool, client);
+  const refundStore = createRefundStore(pool);
+  return {
+    ...dependencies,
+    limits,
+    authentication,
+    orders,
+    reader,
+    readOrder: createReadOrder(authentication, reader),
+    refunds,
+    refundStore,
+    payments: createPaymentUpdates({ payment, orders, refunds, refundStore, logger }),
+    documents: { namespace, temporalUiUrl },
+    addressOf: publicAddresses(config),
+  };
+}

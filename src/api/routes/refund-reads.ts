@@ -1,0 +1,94 @@
+import type { FastifyRequest } from 'fastify';
+import { Type } from 'typebox';
+import type { Static } from 'typebox';
+import { documentOfRefund } from '../../orders/documents.js';
+import type { RefundRow } from '../../orders/store/refund-rows.js';
+import type { HttpApp } from '../../platform/http/app.js';
+import { Problem } from '../../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
+import { component } from '../openapi/components.js';
+import { jsonResponse } from '../openapi/responses.js';
+import { NoQuery, OrderParams } from '../schemas/common.js';
+import { RefundResponse } from '../schemas/documents.js';
+import type { RouteContext } from './context.js';
+
+export const RefundParams = Type.Object({ orderId: Type.String(), refundId: Type.String() });
+
+const RefundList = component('RefundList', Type.Object({ refunds: Type.Array(RefundResponse) }));
+
+/** Reads and lists refunds, for their tenant and for operators. */
+export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
+  const { authentication, readOrder, refundStore, documents } = context;
+  const { operatorOf, tenantOf } = authentication;
+  const listOf = (rows: readonly RefundRow[]): Static<typeof RefundList> => ({
+    refunds: rows.map((row) => documentOfRefund(documents, row)),
+  });
+
+  app.get(
+    '/orders/:orderId/refunds',
+    {
+      config: { access: 'anyone' },
+      schema: {
+        operationId: 'listRefunds',
+        tags: ['orders'],
+        summary: 'List an order’s refunds, oldest first',
+        params: OrderParams,
+        querystring: NoQuery,
+        response: { 200: jsonResponse('All refunds of the order.', RefundList) },
+        problems: ['not-found'],
+      },
+    },
+    async (request) => {
+      const { tenant, id } = await readOrder(request, request.params.orderId);
+      return listOf(await refundStore.ofOrder(tenant, id));
+    },
+  );
+
+  app.get(
+    '/orders/:orderId/refunds/:refundId',
+    {
+      config: { access: 'anyone' },
+      schema: {
+        operationId: 'readRefund',
+        tags: ['orders'],
+        summary: 'Read a refund',
+        params: RefundParams,
+        querystring: NoQuery,
+        response: { 200: jsonResponse('The refund.', RefundResponse) },
+        problems: ['not-found'],
+      },
+    },
+    async (request) => documentOfRefund(documents, await readRefund(context, request)),
+  );
+
+  app.get(
+    '/refunds/needing-attention',
+    {
+      config: { access: 'anyone' },
+      schema: {
+        operationId: 'listStuckRefunds',
+        tags: ['operators'],
+        summary: 'List the refunds that need an operator',
+        description: 'A tenant sees its own refunds, and an operator sees those of all tenants.',
+        querystring: NoQuery,
+        response: { 200: jsonResponse('The oldest 100 such refunds.', RefundList) },
+      },
+    },
+    async (request) =>
+      listOf(
+        await refundStore.needingAttention(operatorOf(request) ? undefined : tenantOf(request)),
+      ),
+  );
+}
+
+/** @throws Problem `not-found` */
+export async function readRefund(
+  { readOrder, refundStore }: RouteContext,
+  request: FastifyRequest<{ Params: Static<typeof RefundParams> }>,
+): Promise<RefundRow> {
+  const { orderId, refundId } = request.params;
+  const order = await readOrder(request, orderId);
+  const row = (await refundStore.ofOrder(order.tenant, order.id)).find(({ id }) => id === refundId);
+  if (row === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
+  return row;
+}

@@ -1,0 +1,47 @@
+import type { HttpApp } from '../../platform/http/app.js';
+import { addProblemRoutes } from '../../platform/http/problem-routes.js';
+import { addMetricsRoute } from '../../platform/metrics/route.js';
+import { createOpenOrderMetrics } from '../open-order-metrics.js';
+import { jsonResponse } from '../openapi/responses.js';
+import { ALL_PROBLEMS } from '../problems.js';
+import { ProblemTypeResponse } from '../schemas/documents.js';
+import type { RouteContext } from './context.js';
+
+/** `GET /metrics` and `GET /problems/{slug}`. Their handlers are in `platform`, because other servers use them too. */
+export function addServerRoutes(app: HttpApp, { config, reader, metrics }: RouteContext): void {
+  addMetricsRoute(
+    app,
+    {
+      token: config.metricsToken,
+      sources: [createOpenOrderMetrics(reader), ...(metrics ? [metrics] : [])],
+    },
+    {
+      config: { access: 'custom', limitBy: 'none', noStore: true },
+      schema: {
+        operationId: 'readMetrics',
+        tags: ['server'],
+        summary: 'Read the metrics of this process',
+        description:
+          'The metrics are in the Prometheus text format. If `METRICS_TOKEN` is set, send it as a bearer token.',
+        response: {
+          200: {
+            description: 'The metrics.',
+            content: { 'text/plain': { schema: { type: 'string' } } },
+          },
+        },
+        problems: ['unauthorized'],
+      },
+    },
+  );
+
+  addProblemRoutes(app, ALL_PROBLEMS, {
+    config: { access: 'public' },
+    schema: {
+      operationId: 'explainProblem',
+      tags: ['server'],
+      summary: 'Explain a problem type',
+      response: { 200: jsonResponse('The problem.', ProblemTypeResponse) },
+      problems: ['not-found'],
+    },
+  });
+}

@@ -1,0 +1,59 @@
+/** The response schemas that several route files share. */
+import { Type } from 'typebox';
+import { OrderSchema, RefundSchema } from '../../orders/document-schemas.js';
+import { orderId, orNull, refundId, sagaId } from '../../orders/schema-parts.js';
+import { component } from '../openapi/components.js';
+
+export const OrderResponse = component('Order', OrderSchema);
+export const RefundResponse = component('Refund', RefundSchema);
+
+export const nextCursor = orNull(
+  Type.String({ description: 'The cursor of the next page, or null on the last page.' }),
+);
+
+export const Check = component(
+  'Check',
+  Type.Object({
+    name: Type.String(),
+    ok: Type.Boolean(),
+    detail: Type.String({ description: 'What the check found, or why it failed.' }),
+  }),
+);
+
+const problemType = {
+  type: Type.String({
+    pattern: '^/problems/[a-z-]+$',
+    description: 'Identifies the problem. Branch on this field. Later releases may add types.',
+  }),
+  title: Type.String({ description: 'A summary for people. Its wording may change.' }),
+  status: Type.Integer({ minimum: 400, maximum: 599 }),
+  detail: Type.String({ description: 'What to do next.' }),
+};
+
+export const ProblemTypeResponse = component('ProblemType', Type.Object(problemType));
+
+// All problems share a schema, because generated Go clients cannot tell several schemas of one status apart.
+export const ProblemResponse = component(
+  'Problem',
+  Type.Object({
+    ...problemType,
+    requestId: Type.Optional(
+      Type.String({
+        format: 'uuid',
+        description: 'Identifies the request in the log. Stored responses do not have it.',
+      }),
+    ),
+    orderId: Type.Optional(orderId),
+    sagaId: Type.Optional(sagaId),
+    refundId: Type.Optional(refundId),
+    refundable: Type.Optional(
+      Type.Integer({ format: 'int64', description: 'What can still be refunded, in minor units.' }),
+    ),
+    final: Type.Optional(
+      Type.Boolean({
+        description: 'True on a 502 that ended the order. A retry with the same key replays it.',
+      }),
+    ),
+    checks: Type.Optional(Type.Array(Check)),
+  }),
+);

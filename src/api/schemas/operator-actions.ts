@@ -1,0 +1,26 @@
+/** What the routes that retry or resolve a stuck call have in common. */
+import { Type } from 'typebox';
+import { ORDER_LIMITS } from '../../domain/limits.js';
+import { closed, text, Who } from './common.js';
+
+export const OperatorBody = Type.Object(
+  {
+    who: Who,
+    why: text(ORDER_LIMITS.whyLength, 'The reason for the action. It is stored for audits.', {
+      examples: ['the payment service is fixed'],
+    }),
+  },
+  closed,
+);
+
+export const ACTION_STORED =
+  'The action is stored, also while Temporal is down, and takes effect when a worker runs it.';
+export const AFTER_RESOLVE =
+  'No new call is made. Wait until the step is no longer `stuck`. If it is `done`, the service has paid. If it is `resolved`, pay by other means, but check the provider first if it has `outcomeUnknown`. Any further retry or resolve of the step returns 409.';
+
+export const ACTION_PROBLEMS = [
+  'card-data-refused',
+  'not-found',
+  // An API of dd6131c returns it, during a rolling upgrade.
+  'engine-unavailable',
+];

@@ -1,0 +1,105 @@
+import { Type } from 'typebox';
+import type { Static } from 'typebox';
+import { CURRENCIES } from '../../domain/currencies.js';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
+import { closed, NO_NUL, optional, text } from './common.js';
+
+export const DEFAULT_CURRENCY = 'JPY';
+export const DEFAULT_ITEMS = [{ sku: 'DEFAULT', quantity: 1 }];
+export const DEFAULT_PAYMENT_METHOD = 'pm_ok';
+
+/** The body of `POST /orders`. Its defaults are filled in where an order is made of it, not by Fastify. */
+export const placeOrderBody = (maxAmount: number) =>
+  Type.Object(
+    {
+      userId: text(
+        ORDER_LIMITS.userIdLength,
+        'Your ID of the customer. It is never sent to Temporal.',
+        {
+          examples: ['user-1'],
+        },
+      ),
+      amount: Type.Integer({
+        minimum: 1,
+        // Without it, generated clients use 32 bits.
+        format: 'int64',
+        maximum: maxAmount,
+        description: 'Minor units, without a decimal point: 1999 is 19.99 EUR, 1000 is 1000 JPY.',
+        examples: [1_000],
+      }),
+      currency: optional(
+        Type.Unsafe<string>({
+          type: 'string',
+          enum: CURRENCIES,
+          default: DEFAULT_CURRENCY,
+          description: 'The ISO 4217 code of a currency in use, such as USD, in any case.',
+        }),
+      ),
+      items: optional(
+        Type.Array(
+          Type.Object(
+            {
+              sku: text(ORDER_LIMITS.skuLength, 'The product. Each SKU may appear once.'),
+              quantity: Type.Integer({ minimum: 1, maximum: ORDER_LIMITS.quantity }),
+            },
+            closed,
+          ),
+          { minItems: 1, maxItems: ORDER_LIMITS.items, uniqueItems: true, default: DEFAULT_ITEMS },
+        ),
+      ),
+      paymentMethod: optional(
+        text(
+          ORDER_LIMITS.paymentMethodLength,
+          'The provider’s token for the payment method, such as a Stripe PaymentMethod ID.',
+          {
+            default: DEFAULT_PAYMENT_METHOD,
+          },
+        ),
+      ),
+      paymentCustomer: optional(
+        text(
+          ORDER_LIMITS.paymentCustomerLength,
+          'The provider’s id of the customer who owns a saved payment method.',
+        ),
+      ),
+      returnUrl: optional(
+        text(
+          ORDER_LIMITS.returnUrlLength,
+          'Where the customer goes after approving a pending payment.',
+          {
+            pattern: '^[A-Za-z][A-Za-z0-9+.-]*://[^\\x00-\\x20]+$',
+            examples: ['https://shop.example.com/checkout/done'],
+          },
+        ),
+      ),
+      reference: optional(
+        text(
+          ORDER_LIMITS.referenceLength,
+          'Your own order number. It is searchable, and need not be unique.',
+        ),
+      ),
+      metadata: optional(
+        Type.Unsafe<Readonly<Record<string, string>>>({
+          type: 'object',
+          maxProperties: ORDER_LIMITS.metadataKeys,
+          propertyNames: {
+            minLength: 1,
+            maxLength: ORDER_LIMITS.metadataKeyLength,
+            pattern: NO_NUL,
+          },
+          additionalProperties: {
+            type: 'string',
+            maxLength: ORDER_LIMITS.metadataValueLength,
+            pattern: NO_NUL,
+          },
+          description:
+            'Your own data. It is returned with the order and its events, and never sent to Temporal.',
+        }),
+      ),
+    },
+    closed,
+  );
+
+/** The route checks `MAX_AMOUNT` itself, because it does not apply to the repeat of an accepted order. */
+export const PlaceOrderBody = placeOrderBody(LARGEST_AMOUNT);
+export type PlaceOrderBody = Static<typeof PlaceOrderBody>;

@@ -1,0 +1,183 @@
+/**
+ * The fields of the order and refund documents. OpenAPI publishes these schemas, and the types in `documents.ts`
+ * derive from them.
+ */
+import { Type } from 'typebox';
+import { ATTENTION_VALUES } from '../domain/attention.js';
+import type { Attention } from '../domain/attention.js';
+import type { NextAction } from '../domain/payment.js';
+import { REFUND_STATUSES } from '../domain/refund.js';
+import {
+  COMPENSATION_STATES,
+  FORWARD_STEP_STATES,
+  SAGA_STATUSES,
+  STEP_STATES,
+} from '../saga/common/index.js';
+import type { StepState } from '../saga/common/index.js';
+import { STEP_NAMES } from '../workflows/order-saga.js';
+import { OUTCOME_PROBLEMS } from './responses.js';
+import { oneOf, orderId, orNull, refundId, sagaId, time } from './schema-parts.js';
+
+const intervention = Type.Object({
+  action: oneOf(['retry', 'resolve'], 'The operator action.'),
+  who: Type.String({ description: 'The name that the caller gave. Nothing verifies it.' }),
+  operator: Type.Optional(
+    Type.String({
+      description: 'The name of the token. Absent for a signal sent to Temporal directly.',
+    }),
+  ),
+  why: Type.String(),
+  at: time('When the action was received.'),
+});
+
+export const StepSchema = Type.Object({
+  // Not an enum, so that a new step does not break generated clients.
+  name: Type.String({
+    description: 'Steps are listed in the order in which they run. Later releases may add steps.',
+    examples: STEP_NAMES,
+  }),
+  key: Type.String({ description: 'The idempotency key of the step’s call to its service.' }),
+  state: oneOf<StepState>(STEP_STATES, '`unknown` means that the call got no definite response.'),
+  compensationKey: Type.String({ description: 'The idempotency key of the compensation.' }),
+  compensationState: oneOf(
+    COMPENSATION_STATES,
+    '`stuck` means that the compensation needs an operator.',
+  ),
+  attempts: Type.Optional(
+    Type.Integer({ minimum: 0, description: 'The number of calls so far, if known.' }),
+  ),
+  interventions: Type.Optional(Type.Array(intervention)),
+  startedAt: Type.Optional(time('When the step began.')),
+  waitingSince: Type.Optional(
+    time('When the step became pending. It is still pending if it has no `endedAt`.'),
+  ),
+  endedAt: Type.Optional(time('When the step ended.')),
+  lastError: Type.Optional(
+    Type.String({ description: 'The error of the last failed call, even if a retry succeeded.' }),
+  ),
+  compensationStartedAt: Type.Optional(time('When the compensation began.')),
+  compensationEndedAt: Type.Optional(time('When the compensation ended.')),
+  compensationLastError: Type.Optional(Type.String()),
+  outcomeUnknown: Type.Optional(
+    Type.Unsafe<true>({
+      type: 'boolean',
+      description:
+        'True on a resolved call that may have taken effect all the same. Check the provider before you pay by other means.',
+    }),
+  ),
+  compensationOutcome: Type.Optional(
+    Type.String({
+      description:
+        '`voided` means that the step had not taken effect, or that a hold was released.',
+      examples: ['refunded', 'released', 'voided'],
+    }),
+  ),
+});
+
+export const NextActionSchema = Type.Unsafe<NextAction>(
+  Type.Object(
+    {
+      type: oneOf(['redirect', 'client_secret'], 'Which of the other two fields is set.'),
+      url: Type.Optional(Type.String({ description: 'The page to send the customer to.' })),
+      clientSecret: Type.Optional(
+        Type.String({
+          description: 'Pass this to the provider’s browser library, such as Stripe.js.',
+        }),
+      ),
+    },
+    {
+      description:
+        'What the customer must do for a pending payment. Only the owning tenant gets it.',
+    },
+  ),
+);
+
+export const OrderSchema = Type.Object({
+  orderId,
+  sagaId,
+  tenant: Type.String(),
+  status: oneOf(SAGA_STATUSES, '`confirmed` and `cancelled` are final.'),
+  // Not an enum, so that a new value does not break generated clients.
+  attention: Type.Array(
+    Type.Unsafe<Attention>({ type: 'string', examples: [...ATTENTION_VALUES] }),
+    {
+      description:
+        'Why the order needs an operator. It is empty for a healthy order. `overdue` means that the order or one of its refunds is open past all its deadlines. Later releases may add values.',
+    },
+  ),
+  userId: orNull(Type.String({ description: 'Null if the order was rebuilt from Temporal.' })),
+  reference: orNull(Type.String()),
+  metadata: Type.Unsafe<Record<string, string>>({
+    type: 'object',
+    additionalProperties: { type: 'string' },
+  }),
+  amount: Type.Integer({ minimum: 1, format: 'int64', description: 'Minor units.' }),
+  amountRefunded: Type.Integer({
+    minimum: 0,
+    format: 'int64',
+    description:
+      'The sum of the refunds whose step `refund` is `done` or `resolved` and has not failed since, or the amount that the compensation refunded.',
+  }),
+  currency: Type.String({ description: 'ISO 4217.' }),
+  paymentId: orNull(Type.String({ description: 'The provider’s id of the payment.' })),
+  nextAction: orNull(NextActionSchema),
+  failure: orNull(
+    Type.Object({
+      declineCode: Type.Optional(Type.String()),
+      skus: Type.Optional(
+        Type.Array(Type.String(), { description: 'The unavailable SKUs, at most 100.' }),
+      ),
+    }),
+  ),
+  cancelRequest: orNull(
+    Type.Object({
+      at: time('When a cancel was first requested.'),
+      operator: Type.Optional(Type.String()),
+      who: Type.Optional(Type.String()),
+    }),
+  ),
+  items: Type.Array(Type.Object({ sku: Type.String(), quantity: Type.Integer({ minimum: 1 }) })),
+  steps: Type.Array(StepSchema),
+  reason: orNull(
+    Type.String({
+      description:
+        'Why the order was cancelled, or null if it was not. Later releases may add reasons.',
+      examples: Object.keys(OUTCOME_PROBLEMS),
+    }),
+  ),
+  createdAt: time('When the order was received.'),
+  updatedAt: time('When the order last changed.'),
+  temporalUi: orNull(Type.String({ description: 'The workflow in the Temporal Web UI.' })),
+});
+
+export const PlacedRefundSchema = Type.Object({
+  refundId,
+  orderId,
+  amount: Type.Integer({ minimum: 1, format: 'int64', description: 'Minor units.' }),
+  currency: Type.String({ description: 'ISO 4217.' }),
+  status: oneOf(REFUND_STATUSES, 'A provider may turn `succeeded` into `failed` later.'),
+});
+
+export const RefundSchema = Type.Object({
+  ...PlacedRefundSchema.properties,
+  needsAttention: Type.Boolean({ description: 'Whether a step is stuck and needs an operator.' }),
+  failureCode: orNull(Type.String({ description: 'The provider’s code for the failure.' })),
+  reason: orNull(Type.String()),
+  restock: Type.Boolean(),
+  operator: orNull(Type.String({ description: 'The name of the token, if an operator asked.' })),
+  who: orNull(Type.String()),
+  steps: Type.Array(
+    Type.Object({
+      ...StepSchema.properties,
+      name: Type.String({ examples: ['refund', 'restock'] }),
+      state: oneOf(FORWARD_STEP_STATES, '`resolved` means that an operator settled the step.'),
+    }),
+    {
+      description:
+        'The steps as they were when the refund last ended, became pending or got stuck.',
+    },
+  ),
+  createdAt: time('When the refund was requested.'),
+  updatedAt: time('When the refund last changed.'),
+  temporalUi: orNull(Type.String({ description: 'The workflow in the Temporal Web UI.' })),
+});

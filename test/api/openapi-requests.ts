@@ -1,0 +1,96 @@
+/** Builds a valid request for each operation from the OpenAPI document. */
+import { randomUUID } from 'node:crypto';
+import type { Client } from '@temporalio/client';
+import type { InjectOptions } from 'fastify';
+import type { OpenAPIV3_1 } from 'openapi-types';
+import type pg from 'pg';
+import { pino } from 'pino';
+import { buildApp } from '../../src/api/app.js';
+import { parseConfig } from '../../src/platform/config.js';
+import type { OutcomeFeed } from '../../src/saga/postgres/index.js';
+import { A_BODY } from './stack.js';
+
+export type Operation = OpenAPIV3_1.OperationObject & {
+  readonly operationId: string;
+  readonly method: NonNullable<InjectOptions['method']>;
+  readonly path: string;
+};
+
+/** The bodies of the operations that reject `{}`. */
+export const BODIES: Readonly<Record<string, object>> = {
+  placeOrder: A_BODY,
+  retryUndo: { step: 'payment', why: 'test' },
+  resolveUndo: { step: 'payment', why: 'test' },
+  refundOrder: { amount: 1 },
+  retryRefund: { why: 'test' },
+  resolveRefund: { why: 'test' },
+  createWebhookEndpoint: { url: 'http://127.0.0.1/' },
+};
+
+/** The values of path parameters. No webhook endpoint or delivery has these IDs. */
+const PARAMETERS: Readonly<Record<string, string>> = {
+  slug: 'not-found',
+  endpointId: `we_${'0'.repeat(32)}`,
+  deliveryId: `del_${'0'.repeat(32)}`,
+};
+
+export const as = (token: string) => ({ authorization: `Bearer ${token}` });
+
+export const schemesOf = ({ security = [] }: Operation): string[] => security.flatMap(Object.keys);
+
+/** @param ids more path parameters, such as `orderId`. */
+export function validRequest(
+  operation: Operation,
+  ids: Readonly<Record<string, string>>,
+): InjectOptions & { url: string } {
+  const { operationId, method, path, parameters = [] } = operation;
+  const [scheme] = schemesOf(operation);
+  const token =
+    operationId === 'readMetrics'
+      ? 'token-metrics'
+      : scheme && (scheme === 'operator' ? 'token-ops' : 'token-a');
+  const needsKey = parameters.some(
+    (one) => 'name' in one && one.name === 'Idempotency-Key' && one.required,
+  );
+  const hasBody = method !== 'GET';
+  return {
+    method,
+    url: path.replaceAll(
+      /\{(\w+)\}/g,
+      (_match, name: string) => ids[name] ?? PARAMETERS[name] ?? 'unknown',
+    ),
+    headers: {
+      ...(token && as(token)),
+      ...(needsKey && { 'idempotency-key': randomUUID() }),
+      ...(hasBody && { 'content-type': 'application/json' }),
+    },
+    ...(hasBody && { payload: JSON.stringify(BODIES[operationId] ?? {}) }),
+  };
+}
+
+export function operationsOf({ paths = {} }: OpenAPIV3_1.Document): Operation[] {
+  return Object.entries(paths).flatMap(([path, item]) =>
+    Object.entries(item as Record<string, Operation>).map(([method, operation]) => ({
+      ...operation,
+      method: method.toUpperCase() as Operation['method'],
+      path,
+    })),
+  );
+}
+
+/** Mocha needs the operations before any stack has started. This API gets no request, so stubs are enough. */
+export async function declaredOperations(): Promise<Operation[]> {
+  const app = buildApp({
+    config: parseConfig({}),
+    logger: pino({ level: 'silent' }),
+    pool: {} as pg.Pool,
+    outcomes: {} as OutcomeFeed,
+    client: {} as Client,
+    namespace: 'default',
+    draining: new AbortController().signal,
+  });
+  await app.ready();
+  const operations = operationsOf(app.swagger() as OpenAPIV3_1.Document);
+  await app.close();
+  return operations;
+}
