@@ -2,16 +2,16 @@ import { Gauge, Registry } from 'prom-client';
 import { ATTENTION_VALUES } from '../domain/attention.js';
 import type { OpenOrderCount, OrderReader } from '../orders/store/orders.js';
 
-/** 5 s: scrapers come each 15 s or so; however many come, Postgres is asked once in this time. */
+/** Postgres is queried at most once in this time, however many scrapers there are. */
 const MAX_AGE_MS = 5_000;
 
 const OPEN_STATUSES = ['processing', 'compensating', 'needs_attention'];
 
 /**
- * Makes what tells of the open orders at a scrape: how many, since when, and how much money waits for a person. Read
- * from the rows, so that it is right after a restart, and the same from whichever process it is asked.
+ * Reports the number and age of open orders, and the money that waits for an operator. The values come from Postgres,
+ * so they survive a restart and are the same in every process.
  *
- * @returns the metrics as text. @throws what Postgres threw.
+ * @returns a function that returns the metrics as text, or throws the error of Postgres.
  */
 export function createOpenOrderMetrics({
   countByStatus,
@@ -78,7 +78,7 @@ export function createOpenOrderMetrics({
     if (last === undefined || now - last.at > MAX_AGE_MS) {
       const reading = { at: now, text: read() };
       last = reading;
-      // What failed is asked for again, not remembered.
+      // Do not cache a failure.
       reading.text.catch(() => {
         if (last === reading) last = undefined;
       });

@@ -9,7 +9,7 @@ import type { StartProblem } from '../saga/fastify/index.js';
 export const UNTIL_UPGRADE =
   'until an operator has switched to workflow version 2 with "order-saga upgrade".';
 
-/** The problems of this API that are neither the protocol's nor the end of an order. */
+/** The API's own problems. Protocol errors and order outcomes have their own tables. */
 export const API_PROBLEMS = problemTypes({
   'card-data-refused': {
     status: 400,
@@ -95,7 +95,7 @@ const OUTCOMES: Readonly<Record<string, ProblemType>> = Object.fromEntries(
   ]),
 );
 
-/** Every problem that this API may answer, by slug. */
+/** Every problem that the API may return, by slug. */
 export const ALL_PROBLEMS: ReadonlyMap<string, ProblemType> = new Map(
   Object.entries({
     ...PROTOCOL_PROBLEMS,

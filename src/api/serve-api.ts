@@ -13,7 +13,7 @@ import { keepRegistering } from '../platform/temporal/search-attributes.js';
 import { listenForOutcomes } from '../saga/postgres/index.js';
 import { buildApp } from './app.js';
 
-/** 20 connections: a request holds one for two short statements, never while it waits for an order. */
+/** A request holds a connection for two short statements, and never while it waits for an order. */
 const POOL_SIZE = 20;
 
 /** A worker in this process. */
@@ -25,10 +25,10 @@ export interface CompanionWorker {
 }
 
 /**
- * Serves the API until a signal comes.
+ * Serves the API until the process gets a signal.
  *
- * @param worker stopped after the last request.
- * @throws ConfigError, or Error with one line that says what to set.
+ * @param worker is stopped after the last request.
+ * @throws ConfigError, or an Error with one line that says what to set.
  */
 export async function serveApi(
   config: Config,
@@ -43,11 +43,11 @@ export async function serveApi(
     applicationName,
     onIdleError: (err) => logger.warn({ err }, 'lost an idle connection to Postgres'),
   });
-  if (config.apiKeys.length === 0) await demandStoredTenants(pool, logger);
+  if (config.apiKeys.length === 0) await requireStoredTenants(pool, logger);
   const { client, namespace, close } = connectTemporal(temporalConfig(processEnvironment()));
   const outcomes = listenForOutcomes(
     connectionString,
-    (err) => logger.warn({ err }, 'lost the feed of outcomes: looking at the rows meanwhile'),
+    (err) => logger.warn({ err }, 'lost the outcome feed; polling the rows until it is back'),
     applicationName,
   );
   const stopping = new AbortController();
@@ -78,18 +78,21 @@ export async function serveApi(
 }
 
 /**
- * An API that knows no tenant lets nobody in: that must be found out at its start.
+ * Fails at startup if there is no tenant, because the API would reject every order.
  *
- * Where Postgres is away it starts all the same: requests are answered 503 until it can be asked.
+ * If Postgres is down, the API still starts. Requests then get 503 until it is back.
  *
  * @throws ConfigError
  */
-async function demandStoredTenants(pool: pg.Pool, logger: FastifyBaseLogger): Promise<void> {
+async function requireStoredTenants(pool: pg.Pool, logger: FastifyBaseLogger): Promise<void> {
   try {
     if (await createClientStore(pool).hasTenants()) return;
   } catch (err) {
     if (isDatabaseUnavailable(err)) {
-      logger.warn({ err }, 'API_KEYS is not set, and Postgres can not be asked for clients now');
+      logger.warn(
+        { err },
+        'API_KEYS is not set, and the stored clients cannot be read because Postgres is down',
+      );
       return;
     }
     if (!isNotMigrated(err)) throw err;

@@ -6,8 +6,8 @@ import type { StoredTokens } from '../../src/api/hooks/stored-tokens.js';
 import { ConfigError } from '../../src/platform/config.js';
 import { createHttpApp } from '../../src/platform/http/app.js';
 
-describe('whose request it is', () => {
-  it('is not open to doubt: one token of two tenants is refused at the start', () => {
+describe('authentication', () => {
+  it('fails at startup if two tenants have the same token', () => {
     const apiKeys = ['acme', 'other'].map((name) => ({ name, token: 'one-token' }));
     const others = { operatorKeys: [], storedTokens: {} as StoredTokens, limits: {} as RateLimits };
 
@@ -15,9 +15,9 @@ describe('whose request it is', () => {
   });
 });
 
-describe('a token that all the world knows', () => {
+describe('a public demo token', () => {
   const PROXY = '10.0.0.1';
-  let strangers = 0;
+  let unknownCount = 0;
   const app = createHttpApp(
     pino({ level: 'silent' }),
     (routes) => {
@@ -27,8 +27,8 @@ describe('a token that all the world knows', () => {
         storedTokens: {} as StoredTokens,
         limits: {
           countKnown: () => undefined,
-          countUnknown: () => (strangers += 1),
-          refuseUnknown: () => undefined,
+          countUnknown: () => (unknownCount += 1),
+          checkUnknown: () => undefined,
         },
       });
       routes.get('/', { onRequest: requireAnyone }, () => 'taken');
@@ -44,8 +44,8 @@ describe('a token that all the world knows', () => {
       remoteAddress,
     });
   const statusesAt = async (hosts: readonly string[], token: string) => {
-    const answers = await Promise.all(hosts.map((host) => ask({ host }, token)));
-    return Object.fromEntries(hosts.map((host, index) => [host, answers[index]?.statusCode]));
+    const responses = await Promise.all(hosts.map((host) => ask({ host }, token)));
+    return Object.fromEntries(hosts.map((host, index) => [host, responses[index]?.statusCode]));
   };
   const all = (hosts: readonly string[], status: number) =>
     Object.fromEntries(hosts.map((host) => [host, status]));
@@ -59,20 +59,20 @@ describe('a token that all the world knows', () => {
     'my-local.dev 1.evil evil.internal.example:80 evil.localhosts'
   ).split(' ');
 
-  it('is taken at hosts that no stranger can register', async () => {
+  it('is accepted at private hosts', async () => {
     for (const token of ['demo-token', 'ops-token'])
       assert.deepEqual(await statusesAt(PRIVATE, token), all(PRIVATE, 200));
   });
 
-  it('is refused at all others, where one of your own is good', async () => {
-    strangers = 0;
+  it('is rejected at public hosts, while other tokens work there', async () => {
+    unknownCount = 0;
     for (const token of ['demo-token', 'ops-token'])
       assert.deepEqual(await statusesAt(PUBLIC, token), all(PUBLIC, 401));
-    assert.equal(strangers, 2 * PUBLIC.length);
+    assert.equal(unknownCount, 2 * PUBLIC.length);
     assert.deepEqual(await statusesAt(PUBLIC, 'own-token'), all(PUBLIC, 200));
   });
 
-  it('is refused with a word on what to do, and none of the client’s', async () => {
+  it('is rejected with advice that repeats nothing from the request', async () => {
     const { headers, body } = await ask({ host: 'evil.example' });
 
     assert.equal(headers['www-authenticate'], 'Bearer');
@@ -80,7 +80,7 @@ describe('a token that all the world knows', () => {
     assert.doesNotMatch(body, /evil|demo-token/);
   });
 
-  it('is refused from behind a trusted proxy, whose clients write any host', async () => {
+  it('is rejected behind a trusted proxy, whose clients can send any host', async () => {
     const passedOn = { host: 'localhost', 'x-forwarded-for': '192.0.2.7' };
 
     assert.equal((await ask(passedOn, 'demo-token', PROXY)).statusCode, 401);
@@ -88,14 +88,14 @@ describe('a token that all the world knows', () => {
     assert.equal((await ask({ host: 'localhost' }, 'demo-token', PROXY)).statusCode, 200);
   });
 
-  it('is refused where a trusted proxy was called by such a name, whatever it calls us', async () => {
+  it('is rejected if a trusted proxy forwards a public host', async () => {
     const host = '127.0.0.1:3000';
     const forwarded = { 'x-forwarded-host': 'evil.example' };
     const local = { 'x-forwarded-host': 'localhost' };
 
     assert.equal((await ask({ host, ...forwarded }, 'demo-token', PROXY)).statusCode, 401);
     assert.equal((await ask({ host, ...local }, 'demo-token', PROXY)).statusCode, 200);
-    // A page that has its name point here can send this header, too.
+    // A page that uses DNS rebinding can send this header too.
     const page = { host: 'evil.example', ...local };
     assert.equal((await ask(page, 'demo-token', PROXY)).statusCode, 401);
   });

@@ -11,7 +11,7 @@ import type { ApiAnswer, ApiStack } from './stack.js';
 const PER_MINUTE = 5;
 const NOWHERE = '/orders/ORD-0123456789abcdef0123456789abcdef';
 
-// One API a test: what was counted in one would be missing in the next.
+// Each test has its own API, because the counters would carry over.
 describe('rate limits', () => {
   let api: ApiStack;
 
@@ -22,16 +22,16 @@ describe('rate limits', () => {
   });
   afterEach(() => api.stop());
 
-  /** A request with a token, from an address where the proxy names one. */
+  /** Sends a request with a token, and with X-Forwarded-For if an address is given. */
   const get = async (url: string, token: string, address?: string) => {
-    const answer = await api.app.inject({
+    const response = await api.app.inject({
       url,
       headers: {
         authorization: `Bearer ${token}`,
         ...(address === undefined ? {} : { 'x-forwarded-for': address }),
       },
     });
-    return answer.statusCode;
+    return response.statusCode;
   };
   const repeat = async <T>(times: number, act: () => Promise<T>): Promise<T[]> => {
     const results: T[] = [];
@@ -39,13 +39,13 @@ describe('rate limits', () => {
     return results;
   };
 
-  it('answer 429 with Retry-After after so many requests, and keep nothing of them', async () => {
+  it('return 429 with Retry-After above the limit, and store nothing', async () => {
     const key = randomUUID();
     const taken = await api.post({ key });
     await repeat(PER_MINUTE - 1, () => api.post({ url: `${NOWHERE}/cancel`, body: '{}' }));
     const before = await api.rows();
 
-    const refused = [
+    const rejected = [
       await api.post({ key }),
       await api.post(),
       await api.post({ body: '{"not JSON' }),
@@ -53,13 +53,13 @@ describe('rate limits', () => {
     ];
 
     assert.equal(taken.status, 202);
-    for (const answer of refused) assertLimited(answer);
+    for (const response of rejected) assertLimited(response);
     assert.deepEqual(await api.rows(), before);
     await until(async () => (await api.workflows()) > 0);
     assert.equal(await api.workflows(), 1);
   });
 
-  it('leave a client that follows its orders too closely free to place new ones', async () => {
+  it('let a client that polls too often still place orders', async () => {
     const { headers } = await api.post();
     const reads = await repeat(PER_MINUTE + 1, () => get(headers['location'] ?? '', 'token-a'));
 
@@ -67,7 +67,7 @@ describe('rate limits', () => {
     assert.equal((await api.post()).status, 202);
   });
 
-  it('are told apart by tenant, by operator and by address', async () => {
+  it('are separate per tenant, operator and address', async () => {
     await repeat(PER_MINUTE, () => get(NOWHERE, 'token-a', '192.0.2.1'));
 
     assert.deepEqual(
@@ -83,14 +83,14 @@ describe('rate limits', () => {
     );
   });
 
-  it('take the addresses of one IPv6 subnet for one: a host has as many as it likes', async () => {
+  it('count an IPv6 subnet as one address, because a host can use many', async () => {
     await repeat(PER_MINUTE, () => get(NOWHERE, 'token-a', '2001:db8::1'));
 
     assert.equal(await get(NOWHERE, 'token-a', '2001:db8::ffff:2'), 429);
     assert.equal(await get(NOWHERE, 'token-a', '2001:db8:1::1'), 404);
   });
 
-  it('hold for guesses of a token too, by address, and leave those alone who have one', async () => {
+  it('apply to token guesses by address, without blocking valid tokens', async () => {
     const guess = (): Promise<number> => get(NOWHERE, mintToken(), '192.0.2.1');
     const token = mintToken();
     const tenant = { kind: 'tenant', name: 'stored' } as const;
@@ -106,7 +106,7 @@ describe('rate limits', () => {
     assert.equal(await get(NOWHERE, mintToken(), '192.0.2.2'), 401);
   });
 
-  it('hold for addresses that need no token, and for those that are not there', async () => {
+  it('apply to public routes and unknown paths', async () => {
     const before = await repeat(PER_MINUTE, () => get('/problems/forbidden', ''));
 
     assert.deepEqual(new Set(before), new Set([200]));
@@ -115,7 +115,7 @@ describe('rate limits', () => {
     }
   });
 
-  it('hold for a minute at most, also where the clock is set back meanwhile', async () => {
+  it('last at most a minute, even if the clock is set back', async () => {
     const { now } = Date;
     Date.now = () => now() + 600_000;
     try {
@@ -128,19 +128,19 @@ describe('rate limits', () => {
     assertLimited(await api.get(NOWHERE));
   });
 
-  it('do not hold for probes', async () => {
+  it('do not apply to probes', async () => {
     for (const probe of ['/healthz', '/readyz', '/metrics']) {
-      const answers = await repeat(PER_MINUTE + 1, () => get(probe, ''));
+      const responses = await repeat(PER_MINUTE + 1, () => get(probe, ''));
 
-      assert.ok(!answers.includes(429), probe);
+      assert.ok(!responses.includes(429), probe);
     }
   });
 });
 
 describe('the requests of a caller', () => {
-  it('are counted by the minute, which begins with the first of them', () => {
+  it('are counted in a one-minute window that starts with the first', () => {
     let nowMs = 0;
-    const { count, refuse } = createCounter(2, () => nowMs);
+    const { count, check } = createCounter(2, () => nowMs);
     const isLimited = (act: (caller: string) => void, caller: string): string | undefined => {
       try {
         act(caller);
@@ -151,18 +151,18 @@ describe('the requests of a caller', () => {
       }
     };
 
-    const first = [isLimited(count, 'a'), isLimited(count, 'a'), isLimited(refuse, 'a')];
+    const first = [isLimited(count, 'a'), isLimited(count, 'a'), isLimited(check, 'a')];
     nowMs = 20_000;
-    const soon = [isLimited(count, 'a'), isLimited(refuse, 'a'), isLimited(count, 'b')];
+    const soon = [isLimited(count, 'a'), isLimited(check, 'a'), isLimited(count, 'b')];
     nowMs = 60_000;
-    const later = [isLimited(refuse, 'a'), isLimited(count, 'a')];
+    const later = [isLimited(check, 'a'), isLimited(count, 'a')];
 
     assert.deepEqual(first, [undefined, undefined, undefined]);
     assert.deepEqual(soon, ['40', '40', undefined]);
     assert.deepEqual(later, [undefined, undefined]);
   });
 
-  it('are forgotten where 20,000 others came after them', () => {
+  it('are forgotten after 20,000 other callers', () => {
     const { count } = createCounter(1);
     count('a');
     count('b');
@@ -173,7 +173,7 @@ describe('the requests of a caller', () => {
   });
 });
 
-describe('an address behind no proxy that is trusted', () => {
+describe('a client’s address without a trusted proxy', () => {
   let api: ApiStack;
 
   before(async () => {
@@ -181,7 +181,7 @@ describe('an address behind no proxy that is trusted', () => {
   });
   after(() => api.stop());
 
-  it('is not what X-Forwarded-For says', async () => {
+  it('does not come from X-Forwarded-For', async () => {
     const post = (address: string) =>
       api.post({ body: { ...A_BODY, amount: 0 }, headers: { 'x-forwarded-for': address } });
 
@@ -190,10 +190,10 @@ describe('an address behind no proxy that is trusted', () => {
   });
 });
 
-function assertLimited(answer: ApiAnswer): void {
-  assert.equal(answer.status, 429);
-  assert.equal(answer.json['type'], '/problems/rate-limited');
-  assert.equal(answer.headers['content-type'], 'application/problem+json; charset=utf-8');
-  assert.match(answer.headers['retry-after'] ?? '', /^([1-9]|[1-5][0-9]|60)$/);
-  assert.equal(answer.headers['idempotent-replayed'], undefined);
+function assertLimited(response: ApiAnswer): void {
+  assert.equal(response.status, 429);
+  assert.equal(response.json['type'], '/problems/rate-limited');
+  assert.equal(response.headers['content-type'], 'application/problem+json; charset=utf-8');
+  assert.match(response.headers['retry-after'] ?? '', /^([1-9]|[1-5][0-9]|60)$/);
+  assert.equal(response.headers['idempotent-replayed'], undefined);
 }

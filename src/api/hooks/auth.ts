@@ -11,28 +11,28 @@ import { DEMO_TOKENS } from '../../platform/payment-config.js';
 import type { RateLimits } from './rate-limits.js';
 import type { StoredTokens } from './stored-tokens.js';
 
-const USE_YOUR_OWN =
-  'All the world knows this token, so it is taken at local addresses only. Set tokens of your own in API_KEYS and ' +
-  'OPERATOR_KEYS, or make them with "npx order-saga clients".';
+const DEMO_TOKEN_DETAIL =
+  'This demo token is public, so it works only at local addresses. Set your own tokens in API_KEYS and ' +
+  'OPERATOR_KEYS, or create them with "npx order-saga clients".';
 
-/** Whose token it is: one token of the environment may be a tenant's and an operator's. */
+/** The owner of a token. A token from the environment may belong to both a tenant and an operator. */
 interface Bearer {
   readonly tenant?: string | undefined;
   readonly operator?: string | undefined;
 }
 
 export interface Authentication {
-  /** A hook for `onRequest`, hence before a body is read. @throws Problem `unauthorized` or `forbidden`. */
+  /** An `onRequest` hook, so it runs before the body is read. @throws Problem `unauthorized` or `forbidden`. */
   readonly requireTenant: (request: FastifyRequest, reply: FastifyReply) => Promise<void>;
-  /** A hook as well: only for operators, who see the orders of all tenants. */
+  /** The same for operators, who see the orders of all tenants. */
   readonly requireOperator: (request: FastifyRequest, reply: FastifyReply) => Promise<void>;
-  /** A hook as well: for tenants and operators. */
+  /** The same for tenants and operators. */
   readonly requireAnyone: (request: FastifyRequest, reply: FastifyReply) => Promise<void>;
-  /** The operator whose token the request bore; undefined where it was a tenant's. */
+  /** The operator who sent the request, or undefined if a tenant did. */
   readonly operatorOf: (request: FastifyRequest) => string | undefined;
-  /** Whose token the request bore, let in or not; undefined where it was nobody's. */
+  /** The owner of the request's token, even after a 403. Undefined if the token is missing or unknown. */
   readonly bearerOf: (request: FastifyRequest) => Bearer | undefined;
-  /** Whose token the request bore; the tenant is never read from anything else. */
+  /** The tenant who sent the request. Only the token determines it. */
   readonly tenantOf: (request: FastifyRequest) => string;
 }
 
@@ -44,10 +44,10 @@ export interface AuthenticationDependencies {
 }
 
 /**
- * Knows tenants and operators by their bearer tokens: those of the environment first, then those that are
- * kept in Postgres. Counts every request for the rate limits, refused ones by address.
+ * Identifies tenants and operators by their bearer tokens. It checks the environment's tokens first, then those in
+ * Postgres. Each request counts against a rate limit: by client if the token is valid, and otherwise by address.
  *
- * @throws ConfigError where one token stands for two names: whose order would it be?
+ * @throws ConfigError if two tenants or two operators have the same token.
  */
 export function createAuthentication(dependencies: AuthenticationDependencies): Authentication {
   const { storedTokens, limits } = dependencies;
@@ -66,15 +66,15 @@ export function createAuthentication(dependencies: AuthenticationDependencies): 
     if (tenant !== undefined || operator !== undefined) {
       if (!DEMO_TOKENS.has(token) || !isFromOutside(request)) return { tenant, operator };
       limits.countUnknown(request);
-      throw unauthorized(USE_YOUR_OWN);
+      throw unauthorized(DEMO_TOKEN_DETAIL);
     }
     const stored = await storedTokens.find(digest.toString('hex'), () =>
-      limits.refuseUnknown(request),
+      limits.checkUnknown(request),
     );
     return stored === undefined ? {} : { [stored.kind]: stored.name };
   };
 
-  const require = (mayBe: 'tenant' | 'operator' | 'anyone') => {
+  const require = (access: 'tenant' | 'operator' | 'anyone') => {
     return async (request: FastifyRequest): Promise<void> => {
       const bearer = await findBearer(request);
       const { tenant, operator } = bearer;
@@ -84,8 +84,8 @@ export function createAuthentication(dependencies: AuthenticationDependencies): 
       }
       bearers.set(request, bearer);
       limits.countKnown(request, `${tenant ?? ''}:${operator ?? ''}`);
-      if (tenant !== undefined && mayBe !== 'operator') tenantOfRequest.set(request, tenant);
-      else if (operator !== undefined && mayBe !== 'tenant')
+      if (tenant !== undefined && access !== 'operator') tenantOfRequest.set(request, tenant);
+      else if (operator !== undefined && access !== 'tenant')
         operatorOfRequest.set(request, operator);
       else throw forbidden();
     };
@@ -123,11 +123,11 @@ function digested(credentials: readonly Credential[], variable: string): Digeste
 
 function tokenOf({ raw, headers }: FastifyRequest): string | undefined {
   const token = /^Bearer +([\x21-\x7e]+)$/i.exec(headers.authorization ?? '')?.[1];
-  // Node reads the first of two, a proxy before us perhaps the last: nobody's word counts then.
+  // With two headers, Node reads the first and a proxy may read the last, so neither counts.
   return rawValues(raw, 'authorization').length > 1 ? undefined : token;
 }
 
-/** Looks at all of them, and at whole digests: the time taken tells nothing of how close a guess was. */
+/** Compares whole digests and never stops early, so the timing does not reveal how close a guess was. */
 function nameOf(known: readonly DigestedCredential[], digest: Buffer): string | undefined {
   let found: string | undefined;
   for (const credential of known) {

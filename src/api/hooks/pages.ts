@@ -1,11 +1,7 @@
 import helmet from 'helmet';
 import type { HttpApp } from '../../platform/http/app.js';
 
-/**
- * What a browser may do with our pages: run scripts and styles from files of this address, talk to it, and
- * nothing else; nothing inline, nothing from elsewhere, no frame round it. Of data, which is no page, it may
- * not even guess that it is one.
- */
+/** Pages may load files from this origin and call it. Inline code, other origins and framing are blocked. */
 const CONTENT_SECURITY_POLICY = {
   'default-src': ["'none'"],
   'script-src': ["'self'"],
@@ -19,13 +15,13 @@ const CONTENT_SECURITY_POLICY = {
   'frame-ancestors': ["'none'"],
 };
 
-/** Adds the headers that keep browsers from being turned against our pages to every answer. */
+/** Adds the browser security headers to every response. */
 export function protectPages(app: HttpApp): void {
   // Not @fastify/helmet, which parses these options again for each request.
   const protect = helmet({
-    // Not "upgrade-insecure-requests", which is among its defaults: `npm start` serves plain HTTP.
+    // Helmet's defaults include "upgrade-insecure-requests", and `npm start` serves plain HTTP.
     contentSecurityPolicy: { useDefaults: false, directives: CONTENT_SECURITY_POLICY },
-    // A matter of who ends TLS, which is not us; said here it would also hold for their other services.
+    // HSTS belongs to the proxy that terminates TLS. Set here, it would also apply to the host's other services.
     strictTransportSecurity: false,
     frameguard: { action: 'deny' },
   });

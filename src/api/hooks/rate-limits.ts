@@ -5,17 +5,17 @@ import { API_PROBLEMS } from '../problems.js';
 
 const MINUTE_MS = 60_000;
 
-/** 20,000 callers are counted at a time; beyond that the one seen longest ago begins anew. */
+/** With more callers than this, the one that was seen longest ago loses its count. */
 const MAX_COUNTED = 20_000;
 
-/** Counts requests in this process. Every method throws a Problem `rate-limited` where there were too many. */
+/** Counts requests in this process. Every method throws a Problem `rate-limited` if the limit is exceeded. */
 export interface RateLimits {
-  /** Counts a request of a client that is known, by client and address; reads apart from the rest. */
+  /** Counts an authenticated request by client and address. Reads have their own counter. */
   readonly countKnown: (request: FastifyRequest, client: string) => void;
-  /** Counts a request of nobody that is known, by address. */
+  /** Counts a request by address. */
   readonly countUnknown: (request: FastifyRequest) => void;
-  /** Refuses where there were too many of those, and counts nothing. */
-  readonly refuseUnknown: (request: FastifyRequest) => void;
+  /** Checks the address's limit without counting the request. */
+  readonly checkUnknown: (request: FastifyRequest) => void;
 }
 
 /** @param perMinute applies separately to a client's reads, to its other requests, and to an address without a token. */
@@ -24,36 +24,36 @@ export function createRateLimits(perMinute: number): RateLimits {
   const unknown = createCounter(perMinute);
   return {
     countKnown: (request, client) => {
-      // Who follows open orders too closely can still place new ones.
+      // A client that polls too often can still place orders.
       const kind = ['GET', 'HEAD'].includes(request.method) ? 'reads' : 'others';
       known.count(`${kind} ${client} ${addressOf(request)}`);
     },
     countUnknown: (request) => unknown.count(addressOf(request)),
-    refuseUnknown: (request) => unknown.refuse(addressOf(request)),
+    checkUnknown: (request) => unknown.check(addressOf(request)),
   };
 }
 
 /**
- * Counts the requests of each caller, by the minute that begins with its first one. Both methods throw a Problem
- * `rate-limited` where there were too many.
+ * Counts each caller's requests in a one-minute window that starts with its first request. Both methods throw a Problem
+ * `rate-limited` if the limit is exceeded.
  *
- * @param now a steady clock: by one that is set back, callers would be refused for as long as it was set.
+ * @param now a monotonic clock. If the clock could be set back, callers would stay blocked for that much longer.
  */
 export function createCounter(perMinute: number, now = (): number => performance.now()) {
-  /** By caller, the one seen longest ago first. */
+  /** By caller, least recently seen first. */
   const minutes = new Map<string, { count: number; readonly endsAt: number }>();
 
   const minuteOf = (caller: string) => {
     const minute = minutes.get(caller);
     return minute !== undefined && now() < minute.endsAt ? minute : undefined;
   };
-  const refuse = (caller: string): void => {
+  const check = (caller: string): void => {
     const minute = minuteOf(caller);
     if (minute === undefined || minute.count <= perMinute) return;
     throw rateLimited(Math.ceil((minute.endsAt - now()) / 1_000));
   };
   return {
-    refuse,
+    check,
     count(caller: string): void {
       const minute = minuteOf(caller) ?? { count: 0, endsAt: now() + MINUTE_MS };
       minute.count += 1;
@@ -61,12 +61,12 @@ export function createCounter(perMinute: number, now = (): number => performance
       minutes.set(caller, minute);
       const [oldest = caller] = minutes.keys();
       if (minutes.size > MAX_COUNTED) minutes.delete(oldest);
-      refuse(caller);
+      check(caller);
     },
   };
 }
 
-/** Some proxies name the port too, another for each connection; and a client that has left has no address. */
+/** Drops the port, which some proxies add and which differs per connection. A disconnected client has no address. */
 const addressOf = ({ ip }: { readonly ip?: string }): string =>
   normalizeIP((ip ?? '').replace(/^(?:\[(.+)\]|([\d.]+)):\d+$/, '$1$2'));
 

@@ -6,18 +6,18 @@ import { findCardNumber, isCardNumber } from './card-data.js';
 import type { JsonPath } from './card-data.js';
 
 /**
- * A hook for `preValidation`: refuses card data wherever a request has it, also where a schema would refuse it for
- * another reason. Who sends it must hear that, before they put it where it is taken.
+ * Makes a `preValidation` hook that rejects card data in the body or the key. It runs before the schema check, so the
+ * sender learns about the card data first, and does not move it to a field that the schema accepts.
  *
- * @param keyOf reads what is kept of the headers.
+ * @param keyOf returns the request's idempotency key.
  * @param isExempt tells whether the string at a path in the body may look like a card number.
  * @throws Problem `card-data-refused`
  */
-export function refuseCardData(
+export function rejectCardData(
   keyOf: (request: FastifyRequest) => string = () => '',
   isExempt: (path: JsonPath) => boolean = () => false,
 ) {
-  // eslint-disable-next-line @typescript-eslint/require-await -- so a refusal goes the way of errors
+  // eslint-disable-next-line @typescript-eslint/require-await -- a hook without `done` must be async
   return async (request: FastifyRequest): Promise<void> => {
     const type = API_PROBLEMS['card-data-refused'];
     if (isCardNumber(keyOf(request)))

@@ -8,13 +8,13 @@ import type { Authentication } from './auth.js';
 import { isCardNumber } from './card-data.js';
 
 /**
- * Logs a line a request: who, what, under which key, and what came of it. Of what the client sent it has
- * order ids and the digest of the key, as the claims have it; never the key, a token, a query or a body.
+ * Logs one entry per request, with its caller, route and status. Of the client's input it logs only the order ID and
+ * the key's digest, which the idempotency record has too. It never logs the key, a token, a query or a body.
  */
 export function logRequests(app: HttpApp, authentication: Authentication): void {
-  const factsOf = (request: FastifyRequest) => ({
+  const fieldsOf = (request: FastifyRequest) => ({
     method: request.method,
-    // The route, not the address: that is the client's text.
+    // The route's pattern, because the URL may hold any text.
     route: request.routeOptions.url,
     ...authentication.bearerOf(request),
     ...keyOf(request),
@@ -22,16 +22,19 @@ export function logRequests(app: HttpApp, authentication: Authentication): void 
   });
   app.addHook('onResponse', (request, reply, done) => {
     const durationMs = Math.round(reply.elapsedTime);
-    const line = { ...factsOf(request), status: reply.statusCode, durationMs };
+    const line = { ...fieldsOf(request), status: reply.statusCode, durationMs };
     if (PROBES.has(request.routeOptions.url ?? '')) request.log.debug(line, 'request');
     else request.log.info(line, 'request');
     done();
   });
-  // Not by Fastify's onRequestAbort, which does not come where the body was read (5.12).
+  // Fastify 5.12 does not run onRequestAbort once the body has been read.
   app.addHook('onRequest', (request, { raw }, done) => {
     raw.once('close', () => {
       if (!raw.writableFinished)
-        request.log.info(factsOf(request), 'the client went away before the end of its answer');
+        request.log.info(
+          fieldsOf(request),
+          'the client disconnected before the response was complete',
+        );
     });
     done();
   });
@@ -40,10 +43,10 @@ export function logRequests(app: HttpApp, authentication: Authentication): void 
 function keyOf({ raw }: FastifyRequest) {
   try {
     const key = readIdempotencyKey(raw);
-    // There are so few card numbers that one is found from its digest, by trying them all.
+    // A card number could be recovered from its digest by brute force.
     return isCardNumber(key) ? {} : { keyDigest: digestOf(key) };
   } catch {
-    // None, or not acceptable: the status says so.
+    // The key is missing or invalid.
     return {};
   }
 }

@@ -1,12 +1,12 @@
 import type { Client, ClientStore } from '../../platform/client-store.js';
 
-/** 2 s: how long a revoked token may still be good, against a look at the database with each request. */
-const KEPT_MS = 2_000;
+/** A revoked token may work for this long. Without the cache, every request would query Postgres. */
+const CACHE_MS = 2_000;
 
-/** 10,000 tokens in memory, some 3 MB; beyond that the oldest is forgotten, and looked up again. */
-const MAX_KEPT = 10_000;
+/** About 3 MB. Beyond this, the oldest entry is evicted. */
+const MAX_CACHED = 10_000;
 
-interface Kept {
+interface CacheEntry {
   readonly client: Client;
   readonly readAtMs: number;
 }
@@ -14,55 +14,53 @@ interface Kept {
 export type StoredTokens = ReturnType<typeof createStoredTokens>;
 
 /**
- * The tokens that are kept in Postgres, each remembered for two seconds. Only good ones are: a token is
- * known as soon as it was made, and guesses fill no memory.
+ * Looks up tokens in Postgres and caches them for two seconds. Only valid tokens are cached, so a new token works at
+ * once and guesses use no memory.
  *
- * Found by its digest, so the time that a look takes tells at most about a digest, from which no token
- * follows.
+ * The lookup is by digest, so its timing reveals nothing about a token.
  *
- * @param nowMs the clock, for tests; one that nobody sets, as a revoked token would come to life with it.
+ * @param nowMs a monotonic clock. Setting the clock back must not revive a revoked token.
  */
 export function createStoredTokens(
   store: Pick<ClientStore, 'find'>,
   nowMs = () => performance.now(),
 ) {
-  const kept = new Map<string, Kept>();
-  const underWay = new Map<string, Promise<Client | undefined>>();
+  const cache = new Map<string, CacheEntry>();
+  const inFlight = new Map<string, Promise<Client | undefined>>();
   return { find };
 
   /**
-   * Whose token has this digest; undefined where it is nobody's.
+   * Returns the owner of the token with this digest, or undefined.
    *
-   * @param beforeUnknown called before Postgres is asked for a token that was not known before.
-   * @throws what the store threw, where it had to be asked: nobody is let in on a memory that is too old.
+   * @param beforeUnknown is called before Postgres is queried for a token that is not in the cache.
+   * @throws the store's error. An expired cache entry is never used instead.
    */
   async function find(digest: string, beforeUnknown: () => void): Promise<Client | undefined> {
-    const found = kept.get(digest);
-    if (found !== undefined && nowMs() - found.readAtMs < KEPT_MS) return found.client;
+    const found = cache.get(digest);
+    if (found !== undefined && nowMs() - found.readAtMs < CACHE_MS) return found.client;
     if (found === undefined) beforeUnknown();
-    // Of a thousand requests with one token, one asks.
-    const asked = underWay.get(digest) ?? ask(digest);
-    return asked;
+    // Concurrent requests with the same token share one query.
+    return inFlight.get(digest) ?? lookUp(digest);
   }
 
-  function ask(digest: string): Promise<Client | undefined> {
-    // Before the question, not after the answer: what is revoked meanwhile must not count as read later.
+  function lookUp(digest: string): Promise<Client | undefined> {
+    // Take the time before the query, so that a slow response does not extend the life of a revoked token.
     const readAtMs = nowMs();
-    const asking = store.find(digest).then((client) => {
-      kept.delete(digest);
-      if (client !== undefined) keep(digest, { client, readAtMs });
+    const lookup = store.find(digest).then((client) => {
+      cache.delete(digest);
+      if (client !== undefined) remember(digest, { client, readAtMs });
       return client;
     });
-    underWay.set(digest, asking);
-    const forget = (): void => void underWay.delete(digest);
-    asking.then(forget, forget);
-    return asking;
+    inFlight.set(digest, lookup);
+    const forget = (): void => void inFlight.delete(digest);
+    lookup.then(forget, forget);
+    return lookup;
   }
 
-  function keep(digest: string, one: Kept): void {
-    kept.set(digest, one);
+  function remember(digest: string, one: CacheEntry): void {
+    cache.set(digest, one);
     // A Map keeps the order of insertion: its first key is the one that was read longest ago.
-    const [oldest] = kept.keys();
-    if (kept.size > MAX_KEPT && oldest !== undefined) kept.delete(oldest);
+    const [oldest] = cache.keys();
+    if (cache.size > MAX_CACHED && oldest !== undefined) cache.delete(oldest);
   }
 }

@@ -118,7 +118,7 @@ export function documented(
       // Last, because a plugin gets only the hooks that exist when it is registered.
       void app.register(swaggerUi, {
         routePrefix: DOCS,
-        // Without the bar on top, which is for documents from elsewhere.
+        // Hides the top bar, which is for loading other documents.
         uiConfig: { layout: 'BaseLayout' },
         // The page may call only the origin that it came from.
         transformSpecification: (document, request) =>

@@ -84,5 +84,5 @@ export const REQUEST_HEADERS = {
   },
 } as const satisfies Record<string, OpenAPIV3_1.ParameterObject>;
 
-/** A header that is always there, or, with a question mark, one that may be. */
+/** The name of a response header. A question mark makes it optional. */
 export type Header = HeaderName | `${HeaderName}?`;

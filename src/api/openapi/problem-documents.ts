@@ -13,7 +13,7 @@ export const EXAMPLE_SAGA_ID = 'order-5f0c1a7e9b2d4836a1c0e7f2d3b4a596';
 const EXAMPLE_CHECK = { name: 'postgres', ok: false, detail: 'not reachable' };
 const EXAMPLE_REQUEST_ID = '0b8f6d1e-3c57-4f0a-9d24-7e5a1c2b3d4f';
 
-/** Refusals of a request that name its order. */
+/** The problems that have the field `orderId`. */
 const WITH_ORDER = [
   'engine-unavailable',
   'order-not-cancellable',
@@ -23,7 +23,7 @@ const WITH_ORDER = [
   'refunds-not-supported',
 ];
 
-/** Headers of problems beyond those that all have; those of an outcome come with each final answer. */
+/** The headers of a stored final response. */
 const OUTCOME_HEADERS = ['Location', 'Idempotent-Replayed?', 'Preference-Applied?'] as const;
 const PROBLEM_HEADERS: Readonly<Record<string, readonly Header[]>> = {
   unauthorized: ['WWW-Authenticate'],
@@ -43,7 +43,7 @@ export function headersOfProblem(slug: string): readonly Header[] {
   return ['Cache-Control', ...own];
 }
 
-/** Each problem as it is answered, with all its members, by slug. */
+/** An example of each problem with all its fields, by slug. */
 export const problemExamples = (): Record<string, OpenAPIV3_1.ExampleObject> =>
   Object.fromEntries(
     [...ALL_PROBLEMS.values()].map((type) => [

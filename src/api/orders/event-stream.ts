@@ -1,33 +1,33 @@
 import { Readable } from 'node:stream';
 import type { OrderEvent } from './order-watch.js';
 
-/** 1 s before a client comes back whose stream was cut: as long as a rolling deployment's gap. */
+/** How long a client waits before it reconnects. This covers the gap in a rolling deployment. */
 const RETRY_MS = 1_000;
 
 export interface EventStream {
   readonly readable: Readable;
   readonly show: (event: OrderEvent) => void;
   readonly end: () => void;
-  /** Shows that the stream lives, to a reader that has taken all it was sent. */
+  /** Sends a heartbeat, unless the reader has unread data. */
   readonly beat: () => void;
 }
 
 /**
- * One reader's stream. It holds one event at most: what a slow reader has not taken yet is replaced by what is
- * newer, so that it gets the latest state and not a queue of old ones.
+ * One reader's stream. It buffers at most one event. A newer event replaces an unread one, so a slow reader gets the
+ * latest state.
  */
 export function createEventStream(): EventStream {
-  // A field of whatever comes first, be it an event or nothing.
-  let greeting = `retry: ${RETRY_MS}\n`;
+  // Sent with the first chunk, whether or not that has an event.
+  let retryField = `retry: ${RETRY_MS}\n`;
   let next: string | undefined = '\n';
   let isLast = false;
   let isWanted = false;
-  const pass = (): void => {
+  const flush = (): void => {
     if (!isWanted) return;
     if (next !== undefined) {
       isWanted = false;
-      const text = greeting + next;
-      greeting = '';
+      const text = retryField + next;
+      retryField = '';
       next = undefined;
       readable.push(text);
     } else if (isLast) {
@@ -36,11 +36,11 @@ export function createEventStream(): EventStream {
     }
   };
   const readable = new Readable({
-    // Nothing is read ahead: an event is taken when its reader is ready for it.
+    // No read-ahead: an event is pushed only when the reader is ready.
     highWaterMark: 0,
     read: () => {
       isWanted = true;
-      pass();
+      flush();
     },
   });
   return {
@@ -49,16 +49,16 @@ export function createEventStream(): EventStream {
       if (isLast) return;
       next = text;
       isLast = isFinal;
-      pass();
+      flush();
     },
     end: () => {
       isLast = true;
-      pass();
+      flush();
     },
     beat: () => {
       if (isWanted) {
         next ??= ':\n\n';
-        pass();
+        flush();
       }
     },
   };

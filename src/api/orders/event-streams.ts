@@ -2,26 +2,23 @@ import type { Socket } from 'node:net';
 import { createEventStream } from './event-stream.js';
 import type { EventStream } from './event-stream.js';
 
-/** 15 s between signs of life: proxies cut what is silent for half a minute or more. */
+/** Proxies close a connection that is silent for 30 s or more. */
 const HEARTBEAT_MS = 15_000;
 
-/** 20 of them, 5 minutes, then a stream ends: its reader comes back, and shows its token again. */
+/** A stream ends after five minutes, so that its reader must reconnect and authenticate again. */
 const MAX_HEARTBEATS = 20;
 
-/**
- * 1 s between signs of life to a reader that will send no more. It may still read, as connections may be half open, or
- * be gone: that shows when it is written to.
- */
+/** A client that has closed its side may still be reading, or may be gone. Only a write shows which. */
 const HALF_OPEN_HEARTBEAT_MS = 1_000;
 
-/** 5,000 streams a process: each holds a socket, and an API that is out of those takes no order. */
+/** Per process. Each stream holds a socket, and an API that is out of sockets cannot take orders. */
 const MAX_STREAMS = 5_000;
 
-/** 1 s in a drain for a reader to take what it was sent; a slow one is cut, and comes back to another process. */
+/** During shutdown, a reader has this long to finish. A slower one is cut off, and reconnects to another process. */
 const DRAIN_MS = 1_000;
 
-/** 1,000 of them for one client: the others must have some left. */
-const MAX_STREAMS_A_CLIENT = 1_000;
+/** One client must not use up all streams. */
+const MAX_STREAMS_PER_CLIENT = 1_000;
 
 export function whenHalfOpen(socket: Socket, stream: EventStream): void {
   const act = (): void => beatUntilClosed(stream);
@@ -30,7 +27,7 @@ export function whenHalfOpen(socket: Socket, stream: EventStream): void {
     return;
   }
   socket.once('end', act);
-  // The connection of a proxy outlives many streams.
+  // A proxy's connection outlives many streams.
   stream.readable.once('close', () => socket.off('end', act));
 }
 
@@ -41,7 +38,7 @@ function beatUntilClosed({ readable, beat }: EventStream): void {
   beat();
 }
 
-/** The streams of a process, with one heartbeat and one drain for all. */
+/** Tracks the streams of a process. They share one heartbeat timer, and all end at shutdown. */
 export function createEventStreams(draining: AbortSignal) {
   const streams = new Map<EventStream, { readonly client: string; heartbeats: number }>();
   let heartbeat: NodeJS.Timeout | undefined;
@@ -54,10 +51,10 @@ export function createEventStreams(draining: AbortSignal) {
   });
 
   return {
-    /** @returns undefined where there are too many, in all or of this client. */
+    /** @returns undefined if the process or the client has too many streams. */
     open: (client: string): EventStream | undefined => {
       const own = [...streams.values()].filter((other) => other.client === client).length;
-      if (streams.size >= MAX_STREAMS || own >= MAX_STREAMS_A_CLIENT) return undefined;
+      if (streams.size >= MAX_STREAMS || own >= MAX_STREAMS_PER_CLIENT) return undefined;
       const stream = createEventStream();
       streams.set(stream, { client, heartbeats: 0 });
       heartbeat ??= setInterval(() => {

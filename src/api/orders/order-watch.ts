@@ -7,26 +7,26 @@ import type { OrderRow } from '../../orders/store/order-rows.js';
 import { isFinal } from '../../saga/common/index.js';
 import type { OutcomeFeed } from '../../saga/postgres/index.js';
 
-/** 500 ms between two looks at all watched rows: what a person takes for "at once", for one statement. */
-const ROUND_MS = 500;
+/** The polling interval. It feels immediate to a person, and costs one query for all watched orders. */
+const POLL_MS = 500;
 
 /** One state of an order's document, as it is sent. */
 export interface OrderEvent {
-  /** Names the content: the same state has the same id in each API process. */
+  /** A hash of the document, so the same state has the same ID in every API process. */
   readonly id: string;
   readonly text: string;
   readonly isFinal: boolean;
 }
 
 interface Viewer {
-  /** A newer state; nothing follows a final one. */
+  /** Receives each new state. Nothing follows a final one. */
   readonly show: (event: OrderEvent) => void;
-  /** The order does not exist any more: its row was never used. */
+  /** Called if the order's row was deleted because it was never used. */
   readonly end: () => void;
 }
 
 export interface OrderWatch {
-  /** The state of an order now, and every later one shown to the viewer until it ends its interest. */
+  /** Returns the order's current state, and sends each later state to the viewer until `close` is called. */
   readonly open: (row: OrderRow, viewer: Viewer) => Watching;
 }
 
@@ -50,17 +50,17 @@ interface Watched {
 }
 
 /**
- * Watches open orders for any number of viewers: one look at a time for all of them, none while there are none.
+ * Watches open orders for any number of viewers.
  *
- * An order's end is heard of; what happens before it is found by reading the rows of all watched orders in
- * one statement.
+ * One query polls the rows of all watched orders, and none runs while there are no viewers. The outcome feed triggers a
+ * poll as soon as an order ends.
  */
 export function createOrderWatch(dependencies: OrderWatchDependencies): OrderWatch {
   const { changes, outcomes, documents, logger } = dependencies;
   const watched = new Map<string, Watched>();
   let timer: NodeJS.Timeout | undefined;
-  let isLooking = false;
-  let nextRoundInMs = ROUND_MS;
+  let isPolling = false;
+  let nextPollInMs = POLL_MS;
 
   return { open: (row, viewer) => join(watched.get(row.id) ?? begin(row), viewer) };
 
@@ -70,7 +70,7 @@ export function createOrderWatch(dependencies: OrderWatchDependencies): OrderWat
       row,
       event: eventOf(documents, row),
       viewers: new Set(),
-      forget: isOpen ? outcomes.onSaved(row.workflowId, hurry) : () => undefined,
+      forget: isOpen ? outcomes.onSaved(row.workflowId, pollNow) : () => undefined,
     };
     if (isOpen) watched.set(row.id, order);
     return order;
@@ -78,7 +78,7 @@ export function createOrderWatch(dependencies: OrderWatchDependencies): OrderWat
 
   function join(order: Watched, viewer: Viewer): Watching {
     order.viewers.add(viewer);
-    plan();
+    schedule();
     return {
       event: order.event,
       close: () => {
@@ -97,35 +97,35 @@ export function createOrderWatch(dependencies: OrderWatchDependencies): OrderWat
     timer = undefined;
   }
 
-  function hurry(): void {
-    nextRoundInMs = 0;
+  function pollNow(): void {
+    nextPollInMs = 0;
     clearTimeout(timer);
     timer = undefined;
-    plan();
+    schedule();
   }
 
-  /** Plans the next round, where none is planned or under way. */
-  function plan(): void {
-    if (isLooking || timer !== undefined || watched.size === 0) return;
-    timer = setTimeout(() => void look(), nextRoundInMs);
+  /** Schedules the next poll, unless one is scheduled or running. */
+  function schedule(): void {
+    if (isPolling || timer !== undefined || watched.size === 0) return;
+    timer = setTimeout(() => void poll(), nextPollInMs);
   }
 
-  /** One round. One that fails, as Postgres is away, is followed by the next like any other. */
-  async function look(): Promise<void> {
+  /** If a poll fails because Postgres is down, the next one is scheduled as usual. */
+  async function poll(): Promise<void> {
     timer = undefined;
-    isLooking = true;
-    nextRoundInMs = ROUND_MS;
+    isPolling = true;
+    nextPollInMs = POLL_MS;
     try {
-      await lookAtRows();
+      await readChanges();
     } catch (err) {
-      logger.warn({ err }, 'could not look at the orders that are watched');
+      logger.warn({ err }, 'could not poll the watched orders');
     } finally {
-      isLooking = false;
-      plan();
+      isPolling = false;
+      schedule();
     }
   }
 
-  async function lookAtRows(): Promise<void> {
+  async function readChanges(): Promise<void> {
     const changed = await changes.since([...watched.values()].map(({ row }) => row));
     for (const [orderId, row] of changed) {
       const order = watched.get(orderId);

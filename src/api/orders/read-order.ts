@@ -7,9 +7,9 @@ import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import type { Authentication } from '../hooks/auth.js';
 
 /**
- * Reads the row of an order for whoever asks: a tenant its own, an operator any.
+ * Reads an order's row. A tenant can read its own orders, and an operator can read any order.
  *
- * @throws Problem `not-found`, the same for an unknown order and for that of another tenant.
+ * @throws Problem `not-found`, both for an unknown order and for another tenant's.
  */
 export type ReadOrder = (request: FastifyRequest, orderId: string) => Promise<OrderRow>;
 

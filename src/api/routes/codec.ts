@@ -81,7 +81,7 @@ export function addCodecRoutes(app: HttpApp, { config }: RouteContext): void {
     );
   }
 
-  // The Web UI cannot send a token of ours. A browser that has logged in here sends it with each call to /codec/.
+  // The Web UI cannot send an operator's token. After a login here, the browser sends it with each call to /codec/.
   app.get(
     '/codec/login',
     {

@@ -9,7 +9,7 @@ import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { NoQuery } from '../schemas/common.js';
 import type { RouteContext } from './context.js';
 
-/** 5 s: a page that waits longer for a ledger looks broken itself. */
+/** A page that waits longer for a ledger looks broken. */
 const CALL_TIMEOUT_MS = 5_000;
 
 const LedgerQuery = Type.Object({ orderId: Type.String() }, { additionalProperties: false });
@@ -22,7 +22,7 @@ interface Fault {
 }
 
 interface FaultyService extends Service {
-  /** What it does, and what a fault of its own befalls. */
+  /** The operations that the service's faults apply to. */
   readonly operations: readonly string[];
 }
 
@@ -54,7 +54,7 @@ export function addConsoleServiceRoutes(app: HttpApp, { readOrder, config }: Rou
   app.get(
     '/desk/faults',
     { config: POLICY, schema: { querystring: NoQuery, hide: true } },
-    // Both are sent the same list, and each knows what is left of its own.
+    // Both services receive the whole list, but each uses up only the faults of its own operations.
     async () => {
       const lists = await Promise.all(
         both.map(async (service) => {

@@ -6,10 +6,10 @@ import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import type { RouteContext } from './context.js';
 
-/** Where `npm run build` puts the page, seen from the sources as well as from what is built of them. */
+/** Where `npm run build` puts the page. The relative path works from both `src` and `dist`. */
 const FOLDER = new URL('../../../dist/desk/', import.meta.url);
 
-/** All that there is: no path of a request ever becomes a path of a file. */
+/** The only files that are served. A request's path never becomes a file path. */
 const FILES: Readonly<Record<string, { readonly file: string; readonly type: string }>> = {
   '/': { file: 'index.html', type: 'text/html; charset=utf-8' },
   '/desk/desk.js': { file: 'desk.js', type: 'text/javascript; charset=utf-8' },
@@ -63,7 +63,7 @@ function sendAsset(
   reply: FastifyReply,
   { body, etag, type }: { readonly body: Buffer; readonly etag: string; readonly type: string },
 ): FastifyReply {
-  // Asked each time, and answered 304 where nothing changed: a page and its script are of one release.
+  // The browser revalidates each time, so that the page and its script come from the same release.
   void reply.headers({ 'cache-control': 'no-cache', etag });
   const isKnown = request.headers['if-none-match']?.includes(etag) === true;
   return isKnown ? reply.code(304).send() : reply.type(type).send(body);

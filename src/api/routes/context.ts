@@ -24,10 +24,10 @@ export interface ApiDependencies {
   readonly outcomes: OutcomeFeed;
   readonly client: Client;
   readonly eagerClient?: (() => Client | undefined) | undefined;
-  /** What a worker in this process adds to the metrics. */
+  /** The metrics of a worker in this process. */
   readonly metrics?: MetricsSource | undefined;
   readonly namespace: string;
-  /** Comes when the process is to stop. */
+  /** Aborts when the process begins to shut down. */
   readonly draining: AbortSignal;
 }
 

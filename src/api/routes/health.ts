@@ -15,7 +15,7 @@ import { jsonResponse } from '../openapi/responses.js';
 import { Check } from '../schemas/documents.js';
 import type { RouteContext } from './context.js';
 
-/** 2 s a check, all at once: an orchestrator's probe gives up after a few seconds itself. */
+/** The checks run in parallel, because an orchestrator's probe times out after a few seconds. */
 const CHECK_TIMEOUT_MS = 2_000;
 
 type CheckResult = Static<typeof Check>;
@@ -33,7 +33,7 @@ const Readiness = component(
   }),
 );
 
-/** `GET /healthz`: the process answers. `GET /readyz`: so does all that an order needs. */
+/** `GET /healthz` shows that the process runs. `GET /readyz` checks everything that an order needs. */
 export function addHealthRoutes(app: HttpApp, context: RouteContext): void {
   const isRecent = createRecency(POLLER_AGE_MS);
   app.get(
@@ -57,8 +57,8 @@ export function addHealthRoutes(app: HttpApp, context: RouteContext): void {
       check('search-attributes', () => checkSearchAttributes(context)),
       check('worker', () => checkWorker(context, isRecent)),
     ]);
-  /** One round for all who ask meanwhile: nothing limits how often that is. */
-  let underWay: Promise<readonly CheckResult[]> | undefined;
+  /** Concurrent requests share one round of checks, because probes have no rate limit. */
+  let inFlight: Promise<readonly CheckResult[]> | undefined;
 
   app.get(
     '/readyz',
@@ -73,8 +73,8 @@ export function addHealthRoutes(app: HttpApp, context: RouteContext): void {
       },
     },
     async (_request, reply) => {
-      underWay ??= checkAll().finally(() => (underWay = undefined));
-      const checks = await underWay;
+      inFlight ??= checkAll().finally(() => (inFlight = undefined));
+      const checks = await inFlight;
       if (checks.every(({ ok }) => ok)) {
         return reply.send({ status: 'ready', checks });
       }
@@ -83,38 +83,44 @@ export function addHealthRoutes(app: HttpApp, context: RouteContext): void {
   );
 }
 
-/** The message of a check that is not met; it is made by us, hence fit to be shown. */
-class NotMet extends Error {}
+/** A failed check whose message is safe to show. */
+class CheckFailed extends Error {}
 
-async function check(name: string, look: () => Promise<string>): Promise<CheckResult> {
-  const late = (): Error => new NotMet(`no response within ${CHECK_TIMEOUT_MS} ms`);
+async function check(name: string, run: () => Promise<string>): Promise<CheckResult> {
+  const timedOut = (): Error => new CheckFailed(`no response within ${CHECK_TIMEOUT_MS} ms`);
   try {
-    return { name, ok: true, detail: await within(CHECK_TIMEOUT_MS, look(), late) };
+    return { name, ok: true, detail: await within(CHECK_TIMEOUT_MS, run(), timedOut) };
   } catch (error) {
-    // Texts of drivers name hosts and users: they are not for everyone who can reach this address.
-    return { name, ok: false, detail: error instanceof NotMet ? error.message : 'not reachable' };
+    // A driver's message may name hosts and users, and this route needs no token.
+    return {
+      name,
+      ok: false,
+      detail: error instanceof CheckFailed ? error.message : 'not reachable',
+    };
   }
 }
 
 async function checkPostgres({ pool }: RouteContext): Promise<string> {
   try {
-    // Tables of the first migration and of the newest that made one: a database that is not migrated serves nobody.
-    // Nor does one where nothing can be written; "for update" asks for that, and a session that can't is given up.
+    // These tables come from the first migration and a later one, so the query fails on a database that is not
+    // migrated. "for update" makes it fail on a read-only database too, and the pool then drops the connection.
     await pool.query('select from claims, settings limit 0 for update');
   } catch (error) {
-    throw isReadOnly(error) ? new NotMet('takes no writes') : error;
+    throw isReadOnly(error) ? new CheckFailed('takes no writes') : error;
   }
   return 'reachable and migrated';
 }
 
 async function checkTemporal({ client, namespace }: RouteContext): Promise<string> {
-  await ask(client, () => client.workflowService.describeNamespace({ namespace }));
+  await callTemporal(client, () => client.workflowService.describeNamespace({ namespace }));
   return `namespace ${namespace} is reachable`;
 }
 
 async function checkSearchAttributes({ client, namespace }: RouteContext): Promise<string> {
-  const missing = await ask(client, () => missingSearchAttributes(client.connection, namespace));
-  if (missing.length > 0) throw new NotMet(`not registered: ${missing.join(', ')}`);
+  const missing = await callTemporal(client, () =>
+    missingSearchAttributes(client.connection, namespace),
+  );
+  if (missing.length > 0) throw new CheckFailed(`not registered: ${missing.join(', ')}`);
   return 'registered';
 }
 
@@ -122,11 +128,11 @@ async function checkWorker(
   { client, namespace, config: { taskQueue } }: RouteContext,
   isRecent: (stampMs: number) => boolean,
 ): Promise<string> {
-  const pollers = await ask(client, () => pollersOf(client, namespace, taskQueue));
+  const pollers = await callTemporal(client, () => pollersOf(client, namespace, taskQueue));
   const given = pollers.filter(({ isGivenOrders }) => isGivenOrders);
   if (!isRecent(Math.max(...given.map(({ polledAtMs }) => polledAtMs)))) {
     const isNone = given.length === 0 && pollers.length > 0;
-    throw new NotMet(
+    throw new CheckFailed(
       isNone
         ? noneIsCurrent(taskQueue)
         : `no worker has polled ${taskQueue} within ${POLLER_AGE_MS / 1_000} s`,
@@ -136,26 +142,26 @@ async function checkWorker(
 }
 
 /**
- * Makes what tells whether the newest stamp of another machine's clock is recent.
+ * Makes a function that tells whether another machine's newest timestamp is recent.
  *
- * The age of a stamp is measured by when we saw it change: clocks of two machines may be hours apart, and
- * one that is set must not take a service out of its balancer. Only where we did not look for a while, as at
- * the start, the two clocks are compared.
+ * The age counts from when this process saw the timestamp change. Two clocks may be hours apart, and a clock change
+ * must not take the API out of its load balancer. The clocks are compared only if there is no recent observation, as at
+ * startup.
  */
 function createRecency(maxAgeMs: number): (stampMs: number) => boolean {
-  let seen: { stampMs: number; since: number; lookedAt: number } | undefined;
+  let seen: { stampMs: number; since: number; checkedAt: number } | undefined;
   return (stampMs) => {
     const now = performance.now();
-    if (seen === undefined || seen.stampMs === -Infinity || now - seen.lookedAt > maxAgeMs) {
-      seen = { stampMs, since: now - (Date.now() - stampMs), lookedAt: now };
+    if (seen === undefined || seen.stampMs === -Infinity || now - seen.checkedAt > maxAgeMs) {
+      seen = { stampMs, since: now - (Date.now() - stampMs), checkedAt: now };
     }
-    seen.lookedAt = now;
+    seen.checkedAt = now;
     if (stampMs > seen.stampMs) seen.since = now;
-    // A lower one is no sign of life: that clock was set back, or whoever had the newest is forgotten.
+    // A lower timestamp is not a new poll: the clock was set back, or Temporal dropped the newest poller.
     seen.stampMs = stampMs;
     return now - seen.since <= maxAgeMs;
   };
 }
 
-const ask = <T>(client: Client, call: () => Promise<T>): Promise<T> =>
+const callTemporal = <T>(client: Client, call: () => Promise<T>): Promise<T> =>
   withinTimeLimit(client.connection, CHECK_TIMEOUT_MS, call);

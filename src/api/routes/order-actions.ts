@@ -7,14 +7,14 @@ import { oneOf, orderId, sagaId } from '../../orders/schema-parts.js';
 import { createOrderNotes } from '../../orders/store/order-notes.js';
 import { RETRY_AFTER_SECONDS } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
-import { forgetTypeOfNoBody } from '../../platform/http/no-body.js';
+import { allowEmptyBody } from '../../platform/http/no-body.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { isEngineUnavailable } from '../../saga/client/index.js';
 import type { SagaRow } from '../../saga/postgres/index.js';
 import { STEPS_WITH_COMPENSATION } from '../../workflows/order-saga.js';
 import type { StepName } from '../../workflows/order-saga.js';
-import { refuseCardData } from '../hooks/reject-card-data.js';
+import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';
 import { REQUEST_HEADERS } from '../openapi/headers.js';
 import { orderResponse } from '../openapi/responses.js';
@@ -28,7 +28,7 @@ import {
 } from '../schemas/operator-actions.js';
 import type { RouteContext } from './context.js';
 
-const WHOSE_KEY =
+const SHARED_KEY_DETAIL =
   'The key of this order was used before, and may still belong to the earlier order. Repeat the request that placed the order, with the same key, after the time in Retry-After: its response names the right order.';
 
 /** The body of a cancel, which may be left out. */
@@ -109,8 +109,8 @@ export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void 
           'engine-unavailable',
         ],
       },
-      onRequest: forgetTypeOfNoBody,
-      preValidation: refuseCardData(),
+      onRequest: allowEmptyBody,
+      preValidation: rejectCardData(),
     },
     async (request, reply) => {
       const row = await readOrder(request, request.params.orderId);
@@ -135,7 +135,7 @@ export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void 
           response: { 202: orderResponse(ACTION_STORED, AcceptedRequest, 'processing') },
           problems: [...ACTION_PROBLEMS, 'undo-not-stuck'],
         },
-        preValidation: refuseCardData(),
+        preValidation: rejectCardData(),
       },
       async (request, reply) => {
         const { orderId } = request.params;
@@ -179,7 +179,7 @@ async function cancel(
 
 const unknownOrder = (orderId: string, cause: unknown): Problem =>
   new Problem(API_PROBLEMS['engine-unavailable'], {
-    detail: WHOSE_KEY,
+    detail: SHARED_KEY_DETAIL,
     members: { orderId },
     headers: { location: `/orders/${orderId}`, 'retry-after': String(RETRY_AFTER_SECONDS) },
     cause,

@@ -10,7 +10,7 @@ import { createOrderWatch } from '../orders/order-watch.js';
 import { closed, OrderParams } from '../schemas/common.js';
 import type { RouteContext } from './context.js';
 
-/** For pages: what replaces `EventSource` there, as that sends no token, names the last event in the address. */
+/** `EventSource` cannot send a token. The libraries that replace it may send the last event's ID in the query. */
 const EventsQuery = Type.Object(
   {
     lastEventId: Type.Optional(
@@ -36,7 +36,7 @@ component(
   }),
 );
 
-/** `GET /orders/{orderId}/events`: the order's document, again with each change, until it is final. */
+/** `GET /orders/{orderId}/events` sends the order's document after each change, until the order is final. */
 export function addOrderEventRoutes(app: HttpApp, context: RouteContext): void {
   const { authentication, readOrder, config, pool, draining } = context;
   const watch = createOrderWatch({
@@ -67,7 +67,7 @@ export function addOrderEventRoutes(app: HttpApp, context: RouteContext): void {
         },
         problems: ['not-found'],
       },
-      // A HEAD would have to wait for the end to tell a length that nobody needs.
+      // A HEAD response would have to wait for the end of the stream to know its length.
       exposeHeadRoute: false,
     },
     async (request, reply) => {
@@ -78,23 +78,23 @@ export function addOrderEventRoutes(app: HttpApp, context: RouteContext): void {
       whenHalfOpen(request.raw.socket, stream);
       const { event, close } = watch.open(row, stream);
       stream.readable.once('close', close);
-      // A client that left meanwhile, and an answer that waited for its turn: nobody would end the stream.
+      // If the client has disconnected, or a pipelined response was dropped, nothing else would end the stream.
       if (reply.raw.destroyed) stream.readable.destroy();
       if (stream.readable.destroyed) close();
       const lastId = request.headers['last-event-id'] ?? request.query.lastEventId;
       const isSeen = lastId === event.id;
       if (isSeen && event.isFinal) {
         stream.readable.destroy();
-        // What an EventSource takes for the end: it does not come back.
+        // 204 tells an EventSource not to reconnect.
         return reply.code(204).send();
       }
       if (!isSeen) stream.show(event);
       return reply
         .headers({
           'content-type': 'text/event-stream; charset=utf-8',
-          // nginx collects an answer before it passes it on, unless it is told not to.
+          // Without this header, nginx buffers the response.
           'x-accel-buffering': 'no',
-          // The connection ends with its stream, lest it outlives a drain by its keep-alive time.
+          // Otherwise the idle connection could delay a shutdown by its keep-alive time.
           connection: 'close',
         })
         .send(stream.readable);

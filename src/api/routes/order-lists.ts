@@ -60,7 +60,7 @@ export function addOrderListRoutes(app: HttpApp, context: RouteContext): void {
       const after = cursor === undefined ? undefined : readCursor(cursor);
       const page = await lists.page(filter, after, Number(limit ?? DEFAULT_PAGE_SIZE));
       return {
-        // From the rows alone: a list must not ask a workflow for each of its orders.
+        // Built from the rows, because a list must not query a workflow per order.
         orders: page.orders.map((row) => documentOfRow(documents, row)),
         nextCursor: page.next === undefined ? null : writeCursor(page.next),
       };

@@ -10,7 +10,7 @@ import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { isWaiting } from '../../saga/common/index.js';
 import type { JsonPath } from '../hooks/card-data.js';
-import { refuseCardData } from '../hooks/reject-card-data.js';
+import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';
 import { AFTER_READ, jsonResponse, linksTo, orderResponse } from '../openapi/responses.js';
 import { exceededLimit, FIELDS_WITH_DEFAULTS } from '../orders/order-limits.js';
@@ -27,7 +27,7 @@ import {
 import type { RouteContext } from './context.js';
 
 /** A shop makes its own SKUs and order numbers, and some look like card numbers. */
-const IS_SHOPS_ID = (path: JsonPath): boolean => /^(?:items,\d+,sku|reference)$/.test(path.join());
+const isShopId = (path: JsonPath): boolean => /^(?:items,\d+,sku|reference)$/.test(path.join());
 
 // 201 and 202 share a schema, because many generated clients read every success into one type.
 const PlacedOrder = component(
@@ -84,7 +84,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
           ...OUTCOME_SLUGS,
         ],
       },
-      preValidation: refuseCardData(({ raw }) => readIdempotencyKey(raw), IS_SHOPS_ID),
+      preValidation: rejectCardData(({ raw }) => readIdempotencyKey(raw), isShopId),
     },
     async (request, reply) => {
       const { body } = request;

@@ -3,7 +3,7 @@ import { documentOfRefund } from '../../orders/documents.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
-import { refuseCardData } from '../hooks/reject-card-data.js';
+import { rejectCardData } from '../hooks/reject-card-data.js';
 import { jsonResponse } from '../openapi/responses.js';
 import { API_PROBLEMS } from '../problems.js';
 import { closed, NoQuery, optional } from '../schemas/common.js';
@@ -67,7 +67,7 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
           },
           problems: [...ACTION_PROBLEMS, 'refund-not-stuck'],
         },
-        preValidation: refuseCardData(),
+        preValidation: rejectCardData(),
       },
       async (request, reply) => {
         const row = await readRefund(context, request);

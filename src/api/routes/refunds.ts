@@ -7,9 +7,9 @@ import { refundIdOf, refundScopeOf } from '../../orders/bind-refunds.js';
 import { PlacedRefundSchema } from '../../orders/document-schemas.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
-import { forgetTypeOfNoBody } from '../../platform/http/no-body.js';
+import { allowEmptyBody } from '../../platform/http/no-body.js';
 import { digestOf } from '../../saga/client/index.js';
-import { refuseCardData } from '../hooks/reject-card-data.js';
+import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';
 import { REFUND_LOCATION } from '../openapi/headers.js';
 import { jsonResponse } from '../openapi/responses.js';
@@ -81,8 +81,8 @@ export function addRefundRoutes(app: HttpApp, context: RouteContext): void {
           'refund-failed',
         ],
       },
-      onRequest: forgetTypeOfNoBody,
-      preValidation: [noBodyAsEmpty, refuseCardData(({ raw }) => readIdempotencyKey(raw))],
+      onRequest: allowEmptyBody,
+      preValidation: [noBodyAsEmpty, rejectCardData(({ raw }) => readIdempotencyKey(raw))],
     },
     async (request, reply) => startRefund(context, request, reply),
   );

@@ -1,5 +1,5 @@
 import type { HttpApp } from '../../platform/http/app.js';
-import { forgetTypeOfNoBody } from '../../platform/http/no-body.js';
+import { allowEmptyBody } from '../../platform/http/no-body.js';
 import { createDeliveries } from '../../webhooks/deliveries.js';
 import { createEndpoints } from '../../webhooks/endpoints.js';
 import { jsonResponse } from '../openapi/responses.js';
@@ -63,7 +63,7 @@ export function addWebhookDeliveryRoutes(app: HttpApp, context: RouteContext): v
         response: { 202: jsonResponse('The delivery is pending again.', WebhookDelivery) },
         problems: ['not-found'],
       },
-      onRequest: forgetTypeOfNoBody,
+      onRequest: allowEmptyBody,
     },
     async (request, reply) => {
       const { endpointId, deliveryId } = request.params;

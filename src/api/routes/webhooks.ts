@@ -1,5 +1,5 @@
 import type { HttpApp } from '../../platform/http/app.js';
-import { forgetTypeOfNoBody } from '../../platform/http/no-body.js';
+import { allowEmptyBody } from '../../platform/http/no-body.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { createEndpoints, EVENT_TYPES, MAX_ENDPOINTS } from '../../webhooks/endpoints.js';
@@ -86,7 +86,7 @@ export function addWebhookRoutes(
         response: { 204: { description: 'The endpoint is deleted.' } },
         problems: ['not-found'],
       },
-      onRequest: forgetTypeOfNoBody,
+      onRequest: allowEmptyBody,
     },
     async (request, reply) => {
       found(await endpoints.delete(tenantOf(request), asId(request.params.endpointId)));
@@ -112,7 +112,7 @@ export function addWebhookRoutes(
         },
         problems: ['not-found'],
       },
-      onRequest: forgetTypeOfNoBody,
+      onRequest: allowEmptyBody,
     },
     async (request) =>
       found(await endpoints.rotateSecret(tenantOf(request), asId(request.params.endpointId))),

@@ -3,13 +3,10 @@ import { Type } from 'typebox';
 import type { Static, TSchema, TStringOptions } from 'typebox';
 import { ORDER_LIMITS } from '../../domain/limits.js';
 
-/** An unknown member is refused, never dropped: it may be the one that matters to its sender. */
+/** An unknown field is rejected and never dropped, because it may matter to the sender. */
 export const closed = { additionalProperties: false };
 
-/**
- * U+0000 has been refused with the body; a document that takes it would promise too much. Written as all regular
- * expressions know it: PHP's have no `\u`.
- */
+/** The JSON parser already rejects U+0000. This pattern documents that. It avoids `\u`, which PHP does not support. */
 export const NO_NUL = '^[^\\x00]*$';
 
 export const text = (maxLength: number, description: string, options: TStringOptions = {}) =>
@@ -22,10 +19,10 @@ export function optional<T extends TSchema>(schema: T) {
   return Type.Optional(Type.Unsafe<Static<T>>(nullable));
 }
 
-/** No parameter is known; an unknown one might have been meant to change what happens. */
+/** Rejects every query parameter, because the sender may expect it to have an effect. */
 export const NoQuery = Type.Object({}, closed);
 
-/** Any text: an id of the wrong form is an unknown order, with the same answer. */
+/** Accepts any text, so that a malformed ID gets the same 404 as an unknown one. */
 export const OrderParams = Type.Object({ orderId: Type.String() });
 
 export const Who = optional(

@@ -8,7 +8,7 @@ export const DEFAULT_CURRENCY = 'JPY';
 export const DEFAULT_ITEMS = [{ sku: 'DEFAULT', quantity: 1 }];
 export const DEFAULT_PAYMENT_METHOD = 'pm_ok';
 
-/** The body of `POST /orders`. Its defaults are filled in where an order is made of it, not by Fastify. */
+/** The body of `POST /orders`. The route fills in the defaults, and Fastify does not. */
 export const placeOrderBody = (maxAmount: number) =>
   Type.Object(
     {

@@ -28,7 +28,7 @@ export const EndpointBody = Type.Object(
   closed,
 );
 
-/** Any text: an id of the wrong form is an unknown one. */
+/** Accepts any text, so that a malformed ID gets the same 404 as an unknown one. */
 export const EndpointParams = Type.Object({ endpointId: Type.String() });
 export const DeliveryParams = Type.Object({ endpointId: Type.String(), deliveryId: Type.String() });
 
