@@ -22,32 +22,31 @@ import type { ProblemType } from './problem.js';
 import { createProtocolErrors } from './protocol-errors.js';
 import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
 import { validationDetail } from './validation-detail.js';
-import { refusalOf } from './well-formed.js';
+import { headProblemOf } from './well-formed.js';
 
 /**
- * 10 s for a whole request: our largest body fits a slow line; without it a dribbling client holds a socket
- * for ever.
+ * The largest body arrives in this time on a slow link. Without a timeout, a slow client could hold a socket forever.
  */
 const REQUEST_TIMEOUT_MS = 10_000;
 /**
- * 120 s for an idle connection: longer than a load balancer keeps one, so that it, not we, closes first. Some have one
- * limit for that and for an answer, which may take 75 s.
+ * Longer than a load balancer's idle timeout, so that the balancer closes first. Some balancers use one timeout for
+ * idle connections and for responses, and a response may take 75 s.
  */
 const KEEP_ALIVE_TIMEOUT_MS = 120_000;
 
-/** 90 s without a byte either way: longer than any answer takes to begin, so it is one that nobody reads. */
+/** Every response begins sooner than this, so a connection that stays silent has a client that is not reading. */
 const SILENCE_TIMEOUT_MS = 90_000;
 
 /** The longest path parameter, counted as it is encoded: a SKU whose characters each take four `%XX`. */
 const MAX_PARAM_LENGTH = ORDER_LIMITS.skuLength * 12;
 
-/** What a client does while something of ours is away: come back soon, as the fault may pass in a second. */
+/** The `Retry-After` while a dependency is down. It is short, because many faults pass in a second. */
 export const RETRY_AFTER_SECONDS = 1;
 
 export type { HttpApp };
 
 export interface HttpAppOptions {
-  /** Addresses and subnets of proxies whose `X-Forwarded-For` is believed. */
+  /** The addresses and subnets of the proxies whose `X-Forwarded-For` is trusted. */
   readonly trustProxy?: readonly string[];
   readonly maxConnections?: number;
   readonly maxBodyBytes?: number;
@@ -56,10 +55,10 @@ export interface HttpAppOptions {
 }
 
 /**
- * Builds a Fastify server whose every error, also of the protocol, is a problem document, and whose bodies
- * are read as sent: nothing coerced, nothing dropped, nothing rounded. It does not listen.
+ * Builds a Fastify server that returns every error as a problem document, including protocol errors. It never coerces,
+ * drops or rounds a value in a body. It does not listen.
  *
- * @param addRoutes adds every route, plugin and hook; afterwards each address refuses its other methods.
+ * @param addRoutes adds every route, plugin and hook. Each path then returns 405 for its other methods.
  */
 export function createHttpApp(
   logger: FastifyBaseLogger,
@@ -74,7 +73,7 @@ export function createHttpApp(
     bodyLimit: options.maxBodyBytes ?? MAX_BODY_BYTES,
     rewriteUrl: ({ url = '' }) => cleanUrl?.(url) ?? url,
     requestTimeout: REQUEST_TIMEOUT_MS,
-    // Off where none is named: anybody can send X-Forwarded-For, and be limited under another's address.
+    // Off without a trusted proxy, because a client could forge X-Forwarded-For and use another address's rate limit.
     trustProxy: trustProxy.length > 0 && [...trustProxy],
     keepAliveTimeout: KEEP_ALIVE_TIMEOUT_MS,
     connectionTimeout: SILENCE_TIMEOUT_MS,
@@ -82,32 +81,32 @@ export function createHttpApp(
     http: {
       headersTimeout: REQUEST_TIMEOUT_MS,
       connectionsCheckingInterval: 1_000,
-      // Node's own refusal has no body; ours is in the first hook.
+      // Node's own 400 has no body. The first hook checks the header instead.
       requireHostHeader: false,
     },
-    // A closing server still answers what arrives on open connections: a refusal here would be a lost answer.
+    // A closing server still handles the requests that arrive on open connections.
     return503OnClosing: false,
     forceCloseConnections: 'idle',
     genReqId: () => randomUUID(),
     ajv: {
       customOptions: {
-        // A body stays as it was sent: it is fingerprinted.
+        // The fingerprint needs the body as it was sent.
         coerceTypes: false,
         removeAdditional: false,
         useDefaults: false,
-        // A refusal says what would be right.
+        // `validationDetail` needs the schema to say what would be valid.
         verbose: true,
       },
     },
-    clientErrorHandler: (error, socket) => protocolErrors.answer(error, socket),
+    clientErrorHandler: (error, socket) => protocolErrors.respond(error, socket),
     frameworkErrors: (error, request, reply) => {
       // No hook runs for these, so the header is set here.
       void reply.header('x-request-id', request.id);
-      void sendProblem(reply, refusalOf(request.raw) ?? toProblem(error, request));
+      void sendProblem(reply, headProblemOf(request.raw) ?? toProblem(error, request));
     },
   }).withTypeProvider<TypeBoxTypeProvider>();
   protocolErrors.attach(app.server);
-  // Methods that Node knows and Fastify does not: an address that is there refuses them as it does others.
+  // With these, a path returns 405 also for the methods that only Node knows.
   for (const method of METHODS) {
     if (method !== 'CONNECT' && !app.supportedMethods.includes(method)) app.addHttpMethod(method);
   }
@@ -117,22 +116,22 @@ export function createHttpApp(
 
   app.addHook('onRequest', async (request, reply) => {
     void reply.header('x-request-id', request.id);
-    if (protocolErrors.isBehindTheLast(request.raw)) return reply.hijack();
-    const refusal = refusalOf(request.raw);
-    if (refusal !== undefined) throw refusal;
+    if (protocolErrors.isAfterLastRequest(request.raw)) return reply.hijack();
+    const problem = headProblemOf(request.raw);
+    if (problem !== undefined) throw problem;
   });
   app.addHook('preParsing', (request, _reply, _payload, done) => {
-    // Before a body is read: whatever it holds, there is nothing here. After limits and headers, which hold here too.
+    // The 404 comes before the body is read, but after the rate limit and the common headers.
     done(request.is404 ? new Problem(PROTOCOL_PROBLEMS['not-found']) : null);
   });
-  // For plugins, which may ask for it where a route of theirs finds nothing.
+  // Plugins call this handler if their route finds nothing.
   app.setNotFoundHandler(() => {
     throw new Problem(PROTOCOL_PROBLEMS['not-found']);
   });
   limitConnections(app, maxConnections, () => unavailable('overloaded'));
   endConnectionsWhenClosing(app);
   app.setErrorHandler((error, request, reply) => {
-    // Fastify closes where it read a body in vain; what is left of it is dropped, as after any other refusal.
+    // Fastify closes the connection after a body error. Keep it open and discard the rest, as for other errors.
     void reply.removeHeader('connection');
     return sendProblem(reply, toProblem(error, request));
   });
@@ -142,9 +141,9 @@ export function createHttpApp(
     if (!routes.has(route.url)) routes.set(route.url, route);
   });
   addRoutes(app);
-  // Registered last, hence loaded when every route is known.
+  // Registered last, so it loads after every route is known.
   void app.register((scope, _options, done) => {
-    for (const [url, { config }] of [...routes]) refuseOtherMethods(scope, url, config);
+    for (const [url, { config }] of [...routes]) rejectOtherMethods(scope, url, config);
     done();
   });
   return app;
@@ -156,7 +155,7 @@ export function createHttpApp(
  *
  * @param config of the path's first route, so that hooks which read it, such as a rate limit, treat a 405 alike.
  */
-function refuseOtherMethods(
+function rejectOtherMethods(
   app: FastifyInstance,
   url: string,
   config: RouteOptions['config'] = {},
@@ -169,7 +168,7 @@ function refuseOtherMethods(
     config,
     exposeHeadRoute: false,
     schema: { hide: true },
-    // Thrown before a body is read: whatever it holds, the method is wrong.
+    // The 405 comes before the body is read.
     onRequest: (_request, _reply, done) => {
       done(
         new Problem(PROTOCOL_PROBLEMS['method-not-allowed'], {
@@ -190,21 +189,20 @@ const FASTIFY_PROBLEMS: Readonly<Record<string, ProblemType>> = {
   FST_ERR_MAX_PARAM_LENGTH: PROTOCOL_PROBLEMS['not-found'],
 };
 
-/** Sorts whatever a route threw into the problem it answers; what nobody expected is a bare 500 and logged. */
+/** Maps an error to its problem. An unexpected error is logged, and becomes a 500 without details. */
 function toProblem(error: unknown, request: FastifyRequest): Problem {
   if (error instanceof Problem) {
-    if (error.type.status >= 500)
-      request.log.warn({ err: error }, 'answered with a server problem');
+    if (error.type.status >= 500) request.log.warn({ err: error }, 'returned a server error');
     return error;
   }
   const { code, statusCode, validation, validationContext } = error as FastifyError;
   if (error instanceof Overloaded) {
-    request.log.warn({ err: error }, 'there is too much to do');
+    request.log.warn({ err: error }, 'the server is overloaded');
     return unavailable('overloaded', error);
   }
-  // An error of a request may have its address, and so any text.
+  // The message of a request error may contain the URL, and so could look like a database error.
   if (statusCode === undefined && isDatabaseUnavailable(error)) {
-    request.log.warn({ err: error }, 'the database can not be reached');
+    request.log.warn({ err: error }, 'the database is unreachable');
     return unavailable('store-unavailable', error);
   }
   if (isNotMigrated(error)) {
@@ -212,11 +210,11 @@ function toProblem(error: unknown, request: FastifyRequest): Problem {
     return unavailable('store-unavailable', error);
   }
   if (validation !== undefined) {
-    // Neither a body nor a type, where a body is needed: Fastify has parsed nothing.
+    // The route needs a body, and the request has neither a body nor a media type.
     const isUntyped = request.body === undefined && request.headers['content-type'] === undefined;
     if (validationContext === 'body' && isUntyped)
       return new Problem(PROTOCOL_PROBLEMS['unsupported-media-type']);
-    // One is all that there is: the first ends the check.
+    // Ajv stops at the first error, so there is only one.
     const detail = validation.map((error) => validationDetail(error, validationContext)).join();
     return new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
   }
@@ -227,7 +225,7 @@ function toProblem(error: unknown, request: FastifyRequest): Problem {
   const type = FASTIFY_PROBLEMS[code];
   if (type !== undefined) return new Problem(type, { cause: error });
   if (statusCode !== undefined && statusCode >= 400 && statusCode < 500) {
-    // Without its message, which may repeat the address with all that is in it.
+    // The message is not logged, because it may contain the URL.
     request.log.info({ code }, 'malformed request');
     return new Problem(PROTOCOL_PROBLEMS['malformed-request'], { cause: error });
   }
@@ -235,7 +233,7 @@ function toProblem(error: unknown, request: FastifyRequest): Problem {
   return new Problem(PROTOCOL_PROBLEMS['internal-error'], { cause: error });
 }
 
-/** A 503 that says when to come back. */
+/** A 503 with `Retry-After`. */
 export function unavailable(
   slug: 'store-unavailable' | 'overloaded' | 'not-ready',
   cause?: unknown,

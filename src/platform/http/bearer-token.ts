@@ -3,14 +3,14 @@ import type { FastifyRequest } from 'fastify';
 import { Problem } from './problem.js';
 import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
 
-/** What is answered to who shows no token, or one that is not good here. */
+/** The 401 for a missing or invalid token. */
 export const unauthorized = (detail = PROTOCOL_PROBLEMS.unauthorized.detail): Problem =>
   new Problem(PROTOCOL_PROBLEMS.unauthorized, {
     detail,
     headers: { 'www-authenticate': 'Bearer' },
   });
 
-/** Makes what tells whether a request has this bearer token. */
+/** Makes a function that tells whether a request has this bearer token. */
 export function createTokenCheck(token: string): (request: FastifyRequest) => boolean {
   const expected = digest(token);
   return ({ headers }) => {
@@ -19,5 +19,5 @@ export function createTokenCheck(token: string): (request: FastifyRequest) => bo
   };
 }
 
-/** Of one length, whatever was sent: the comparison's time then tells nothing. */
+/** Digests have a fixed length, so the comparison's timing reveals nothing. */
 const digest = (token: string): Buffer => createHash('sha256').update(token).digest();

@@ -3,26 +3,30 @@ import type { Socket } from 'node:net';
 import type { HttpApp } from './app-type.js';
 import type { Problem } from './problem.js';
 
-/** 10,000 open connections, some 200 MB where all have sent a request. One more than these is told to come back. */
+/** About 200 MB if each has sent a request. Further connections get a 503. */
 export const MAX_CONNECTIONS = 10_000;
 
-/** 1,000 connections that are answered though they are too many; beyond them Node hangs up without a word. */
-const ANSWERED_CONNECTIONS = 1_000;
+/** How many connections above the limit get a 503. Node closes any further ones without a response. */
+const OVERFLOW_CONNECTIONS = 1_000;
 
-/** 2 s for the rest of a request that is on its way when a close begins, and for an idle connection after its last. */
+/** During shutdown, the time for a request to finish arriving, and for an idle connection to close. */
 const UNSENT_MS = 2_000;
 
-/** 10 s for answers whose readers are slow; what the process does behind them must still be closed in time. */
+/** During shutdown, the time for slow clients to read their responses. The rest of the shutdown must still fit. */
 const UNREAD_MS = 10_000;
 
-/** They come at a fixed rate, and must be answered when all else is refused: an orchestrator would end us else. */
+/** Probes come at a fixed rate. They must work under overload too, or an orchestrator would kill the process. */
 export const PROBES: ReadonlySet<string> = new Set(['/healthz', '/readyz', '/metrics']);
 
-/** Lets so many connections be open; one too many is refused and closed, but for probes. Closes those that upgrade. */
-export function limitConnections(app: HttpApp, max: number, refusal: () => Problem): void {
+/**
+ * Limits the open connections. One above the limit serves only probes, and closes after its first response.
+ *
+ * A connection that asks for a protocol upgrade closes after its response too.
+ */
+export function limitConnections(app: HttpApp, max: number, overloaded: () => Problem): void {
   const tooMany = new WeakSet<Socket>();
   let open = 0;
-  app.server.maxConnections = max + ANSWERED_CONNECTIONS;
+  app.server.maxConnections = max + OVERFLOW_CONNECTIONS;
   app.server.on('connection', (socket) => {
     open += 1;
     socket.once('close', () => (open -= 1));
@@ -30,10 +34,10 @@ export function limitConnections(app: HttpApp, max: number, refusal: () => Probl
   });
   app.addHook('onRequest', ({ raw, routeOptions }, _reply, done) => {
     const isProbe = PROBES.has(routeOptions.url ?? '');
-    done(tooMany.has(raw.socket) && !isProbe ? refusal() : undefined);
+    done(tooMany.has(raw.socket) && !isProbe ? overloaded() : undefined);
   });
   app.addHook('onSend', ({ raw }, reply, payload, done) => {
-    // Whoever asks for another protocol may already speak it.
+    // A client that asks for an upgrade may already be sending the other protocol.
     const isLast = tooMany.has(raw.socket) || raw.headers.upgrade !== undefined;
     if (isLast) void reply.header('connection', 'close');
     done(null, payload);
@@ -41,12 +45,13 @@ export function limitConnections(app: HttpApp, max: number, refusal: () => Probl
 }
 
 /**
- * Lets the last answer on each connection be the last. Node and Fastify close connections that are idle
- * when a close begins, but keep one that was busy then for the whole keep-alive time, and wait without end for one
- * that never sends a whole request.
+ * During shutdown, closes each connection after its current response.
+ *
+ * Node and Fastify close only the connections that are idle when the shutdown begins. They keep a busy one for the
+ * whole keep-alive time, and wait forever for one that never completes its request.
  */
 export function endConnectionsWhenClosing(app: HttpApp): void {
-  /** Open connections, with the request that each is at. */
+  /** The open connections, each with its current request. */
   const requests = new Map<Socket, IncomingMessage | undefined>();
   let closing = false;
   app.server.on('connection', (socket) => {
@@ -57,14 +62,14 @@ export function endConnectionsWhenClosing(app: HttpApp): void {
     const { socket } = request;
     requests.set(socket, request);
     response.once('close', () => {
-      // Not where the next one has come on the heels of this.
+      // A pipelined request may already have replaced this one.
       if (requests.get(socket) === request) requests.set(socket, undefined);
     });
   });
   app.addHook('preClose', (done) => {
     closing = true;
     let before = new Map(requests);
-    // Again and again: an answer that began before the close has not told its client that it is the last.
+    // This repeats, because a response that began before the shutdown has no `Connection: close`.
     const cutting = setInterval(() => {
       for (const [socket, request] of requests) {
         const isStuck = request?.complete === false && before.get(socket) === request;

@@ -5,16 +5,16 @@ import type { EventEmitter } from 'node:events';
 import { createServer } from 'node:net';
 
 /**
- * Below the ports that systems give to outgoing connections (Linux from 32768, RFC 6335 from 49152): a port from there
- * is taken now and then between the moment it was found free and the moment its server binds it.
+ * The range is below the ephemeral ports (from 32768 on Linux, and 49152 in RFC 6335). An outgoing connection could
+ * take an ephemeral port before the server binds it.
  */
 const LOWEST_PORT = 15_000;
 const HIGHEST_PORT = 32_000;
 
 /**
- * A port that is free now; who uses it checks that its own server answers there.
+ * Returns a TCP port that is free now. The caller should still check that its own server responds there.
  *
- * No other caller gets it, of whatever process, for as long as this one lives: it holds the port's namesake in UDP.
+ * This process holds the UDP port with the same number until it exits, so no other caller in any process gets it.
  */
 export async function freePort(): Promise<number> {
   for (;;) {

@@ -58,7 +58,7 @@ function whyUnsupported(request: IncomingMessage, body: Buffer): string | undefi
     return 'Content-Type is missing or malformed, or has several values. Send "Content-Type: application/json".';
   }
   const isReadable = [...parameters.matchAll(PARAMETER)].every(
-    // `charset*` is its other spelling, of RFC 8187.
+    // RFC 8187 also allows `charset*`.
     ([, name = '', value = '']) => !/^charset\*?$/i.test(name) || fits(value, body),
   );
   return isReadable ? undefined : 'The charset in Content-Type is not supported. Send UTF-8.';

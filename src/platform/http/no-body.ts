@@ -4,11 +4,11 @@ import type { FastifyRequest } from 'fastify';
 const mayBeEmpty = new WeakSet<IncomingMessage>();
 
 /**
- * Many clients name a media type though they send no body; without one there is nothing to parse. Of a body in chunks
- * only its parser sees whether there is any.
+ * An `onRequest` hook for routes whose body is optional. Many clients send a media type without a body, so the hook
+ * removes it. With chunked encoding, only the parser can see that the body is empty.
  */
-// eslint-disable-next-line @typescript-eslint/require-await -- a promise, as the hooks beside it
-export async function forgetTypeOfNoBody({ headers, raw }: FastifyRequest): Promise<void> {
+// eslint-disable-next-line @typescript-eslint/require-await -- a hook without `done` must be async
+export async function allowEmptyBody({ headers, raw }: FastifyRequest): Promise<void> {
   if ((headers['content-length'] ?? '0') !== '0') return;
   if (headers['transfer-encoding'] === undefined) {
     delete headers['content-type'];
@@ -18,5 +18,5 @@ export async function forgetTypeOfNoBody({ headers, raw }: FastifyRequest): Prom
   }
 }
 
-/** Whether this request was sent to a route that takes no body, without saying how long its body is. */
+/** Whether this is a chunked request to a route whose body is optional. */
 export const isEmptyAllowed = (request: IncomingMessage): boolean => mayBeEmpty.has(request);

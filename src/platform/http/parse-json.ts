@@ -5,7 +5,7 @@ import { Problem } from './problem.js';
 import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
 import { decodeText } from './text.js';
 
-/** 20 levels: the deepest body we take has four; without a limit a parser or a schema may run out of stack. */
+/** The deepest valid body has four levels. Without a limit, a parser or validator could overflow the stack. */
 const MAX_DEPTH = 20;
 
 const RESERVED_NAMES = new Set(['__proto__', 'constructor', 'prototype']);
@@ -41,7 +41,7 @@ function decode(bytes: Uint8Array): string {
   }
 }
 
-/** Walks the text once, for what `JSON.parse` does not tell. A syntax error outranks an invalid value. */
+/** Finds what `JSON.parse` does not report. A syntax error takes precedence over an invalid value. */
 function check(text: string): void {
   const names: Set<string>[] = [];
   let invalid: string | undefined;

@@ -5,13 +5,13 @@ import { Problem } from './problem.js';
 import type { ProblemType } from './problem.js';
 import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
 
-/** `GET /problems/<slug>`: what the `type` of a problem points to. */
+/** `GET /problems/{slug}` explains the `type` of a problem. */
 export function addProblemRoutes(
   app: HttpApp,
   types: ReadonlyMap<string, ProblemType>,
   { config = {}, schema }: RouteShorthandOptions = {},
 ): void {
-  // Any text: what is no slug of ours is an address with nothing at it.
+  // Accepts any text, so that an unknown slug gets a 404.
   const params = Type.Object({ slug: Type.String({ examples: [...types.keys()] }) });
   app.get('/problems/:slug', { config, schema: { ...schema, params } }, (request, reply) => {
     const type = types.get(request.params.slug);

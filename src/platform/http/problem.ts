@@ -1,25 +1,25 @@
 import type { FastifyReply } from 'fastify';
 import { countProblem } from '../metrics/http.js';
 
-/** One kind of error answer (RFC 9457). The slug is its identity; clients branch on it, never on the text. */
+/** A kind of error response (RFC 9457). Clients branch on the slug, and never on the text. */
 export interface ProblemType {
   readonly slug: string;
   readonly status: number;
   readonly title: string;
-  /** What to do next. The default; a problem may say it more exactly. */
+  /** What to do next. A `Problem` may replace it with a more specific text. */
   readonly detail: string;
 }
 
 export interface ProblemOptions {
   readonly detail?: string;
-  /** Further members of the document, such as `orderId`. */
+  /** More fields for the document, such as `orderId`. */
   readonly members?: Readonly<Record<string, unknown>>;
   /** Lower-case names. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly cause?: unknown;
 }
 
-/** Thrown by a route to answer with a problem; the error handler does the rest. */
+/** A route throws this, and the error handler sends it as a problem document. */
 export class Problem extends Error {
   readonly type: ProblemType;
   readonly detail: string;
@@ -58,7 +58,7 @@ export function sendProblem(reply: FastifyReply, problem: Problem): FastifyReply
       .code(problem.type.status)
       .headers(problem.headers)
       .header('content-type', PROBLEM_CONTENT_TYPE)
-      // What went wrong once need not go wrong again, and the request id is of one request.
+      // A retry may succeed, and the request ID belongs to one request.
       .header('cache-control', 'no-store')
       .send(problemBody(problem, reply.request.id))
   );

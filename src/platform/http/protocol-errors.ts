@@ -7,21 +7,21 @@ import { finished } from 'node:stream/promises';
 import type { ConnectionError } from 'fastify';
 import { Problem, PROBLEM_CONTENT_TYPE, problemBody } from './problem.js';
 import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
-import { refusalOf } from './well-formed.js';
+import { headProblemOf } from './well-formed.js';
 
 /**
- * 2 s for a client to read why its connection ends. Closed at once, with bytes of its still unread, it would be
- * reset, and the client might never see the answer.
+ * The time for a client to read the error. Closing at once with unread input would reset the connection, and the client
+ * could lose the response.
  */
 const LINGER_MS = 2_000;
 
-/** 10 s for the answers before a refused tunnel. */
+/** The time for earlier responses to finish before a CONNECT request is rejected. */
 const TUNNEL_MS = 10_000;
 
-/** 100 requests on their way on one connection: browsers send one, and each costs a look at all. */
+/** The most pipelined requests per connection. Browsers do not pipeline, and each new request scans all open ones. */
 const MAX_PIPELINED = 100;
 
-/** Errors of Node's HTTP parser, before there is a request to reply to; all others are malformed requests. */
+/** Errors of Node's HTTP parser that have their own problem type. All others are malformed requests. */
 const PARSER_PROBLEMS: Readonly<Record<string, Problem>> = {
   HPE_HEADER_OVERFLOW: new Problem(PROTOCOL_PROBLEMS['header-too-large']),
   HPE_CHUNK_EXTENSIONS_OVERFLOW: new Problem(PROTOCOL_PROBLEMS['body-too-large']),
@@ -34,53 +34,54 @@ interface Exchange {
 }
 
 /**
- * Answers what Node's parser refuses with a problem document, on the bare socket.
+ * Writes a problem document to the raw socket if Node's parser rejects a request.
  *
- * Each request gets one answer, in the order of the requests: a client takes the first one it reads for that of
- * its first request, and a 400 in the wrong place for an order that goes through.
+ * Each request gets one response, in request order. A client matches responses by position, so a misplaced 400 would
+ * look like the rejection of an order that was accepted.
  */
 export function createProtocolErrors() {
   const exchanges = new WeakMap<Duplex, Exchange[]>();
   const ending = new WeakSet<Duplex>();
-  /** Connections that have had their last request, and the requests behind it. */
+  /** The connections that have received their last request, and the requests that came after it. */
   const ended = new WeakSet<Duplex>();
-  const behind = new WeakSet<IncomingMessage>();
+  const afterLast = new WeakSet<IncomingMessage>();
 
   return {
-    /** Makes every event of the server that Node would answer by itself, or not at all, one of ours. */
+    /** Takes over the server events that Node would handle itself or ignore. */
     attach(server: Server): void {
-      // Node drops what is above its usual 2,000 without a word, and a second key with it; 16 KiB bound them.
+      // By default Node silently drops headers after the first 2,000, which could hide a second idempotency key. The 16
+      // KiB limit still applies.
       server.maxHeadersCount = 0;
-      // A client that has sent all it wants to send may say so, and still read its answer.
+      // A client may close its side after the request, and still read the response.
       Object.assign(server, { httpAllowHalfOpen: true });
       server.prependListener('request', (request: IncomingMessage, response: ServerResponse) => {
         const { socket } = request;
-        if (socket.destroyed) return void behind.add(request);
+        if (socket.destroyed) return void afterLast.add(request);
         const open = (exchanges.get(socket) ?? []).filter((exchange) => !isOver(exchange));
         if (!exchanges.has(socket))
           socket.once('close', () => closeQueued(exchanges.get(socket) ?? []));
         exchanges.set(socket, [...open, { request, response }]);
         const isTooMany = open.length >= MAX_PIPELINED;
         if (isTooMany) socket.destroy();
-        if (ended.has(socket) || isTooMany) behind.add(request);
+        if (ended.has(socket) || isTooMany) afterLast.add(request);
         else if (
           !response.shouldKeepAlive ||
-          // We change to no other protocol, and Node drops what came with such a request.
+          // The server never switches protocols, and Node drops the data that follows such a request.
           request.headers.upgrade !== undefined ||
-          refusalOf(request) !== undefined
+          headProblemOf(request) !== undefined
         ) {
           response.shouldKeepAlive = false;
           ended.add(socket);
         }
       });
-      // Node answers 417 by itself; as a request it is refused like others that are not well-formed.
+      // Node would send its own 417. As an ordinary request, it gets `malformed-request`.
       server.on('checkExpectation', (request, response) => {
         server.emit('request', request, response);
       });
       server.on('connect', (_request, socket) => {
-        // Node has left the socket to us: a client that resets it would end the process.
+        // Node no longer handles this socket's errors, so a reset would crash the process.
         socket.on('error', () => socket.destroy());
-        // Nor does it tell of room for more any longer: an answer that is on its way may never end.
+        // Node no longer forwards its `drain` events either, so a response in flight may never finish.
         setTimeout(() => socket.destroy(), TUNNEL_MS).unref();
         const allow = { headers: { allow: '' } };
         void end(socket, new Problem(PROTOCOL_PROBLEMS['method-not-allowed'], allow));
@@ -88,18 +89,18 @@ export function createProtocolErrors() {
     },
 
     /**
-     * RFC 9112, 9.6: what follows a request that ends its connection is not to be processed. Node reads it, and
-     * its answer would be lost.
+     * A request after the connection's last one must not be processed (RFC 9112, 9.6). Node still reads it, and its
+     * response would be lost.
      */
-    isBehindTheLast: (request: IncomingMessage): boolean => behind.has(request),
+    isAfterLastRequest: (request: IncomingMessage): boolean => afterLast.has(request),
 
-    answer(error: ConnectionError, socket: Socket): void {
+    respond(error: ConnectionError, socket: Socket): void {
       if (error.code === 'ECONNRESET') socket.destroy();
       else void end(socket, PARSER_PROBLEMS[error.code] ?? malformed);
     },
   };
 
-  /** Lets the requests before have their answers; then gives this one, and no more. */
+  /** Waits for the earlier responses, then sends this problem and closes the connection. */
   async function end(socket: Duplex, problem: Problem): Promise<void> {
     if (ending.has(socket)) return;
     ending.add(socket);
@@ -107,14 +108,14 @@ export function createProtocolErrors() {
     const broken = open.find(({ request }) => !request.complete);
     const earlier = open.filter((exchange) => exchange !== broken);
     await Promise.allSettled(earlier.map(({ response }) => finished(response)));
-    // What was refused before it had come in whole has its answer.
-    const isAnswered = broken?.response.headersSent === true;
-    if (socket.writable) socket.end(isAnswered ? '' : document(problem));
+    // A request that was rejected before it fully arrived already has its response.
+    const hasResponse = broken?.response.headersSent === true;
+    if (socket.writable) socket.end(hasResponse ? '' : document(problem));
     setTimeout(() => socket.destroy(), LINGER_MS).unref();
   }
 }
 
-/** Tells answers that waited for their turn that it won't come: Node does not, and what they hold would stay open. */
+/** Closes the pipelined responses that are still queued. Node does not, so their resources would leak. */
 function closeQueued(open: readonly Exchange[]): void {
   for (const { response } of open) {
     if (response.writableFinished || response.socket !== null) continue;

@@ -1,7 +1,7 @@
 import { MAX_BODY_BYTES } from '../../domain/limits.js';
 import type { ProblemType } from './problem.js';
 
-/** Names each problem by its slug, so that a table of them is written once. */
+/** Copies each key of the table into its problem's `slug`. */
 export function problemTypes<Slug extends string>(
   table: Readonly<Record<Slug, Omit<ProblemType, 'slug'>>>,
 ): Readonly<Record<Slug, ProblemType>> {
@@ -11,7 +11,7 @@ export function problemTypes<Slug extends string>(
   >;
 }
 
-/** The problems that any of our HTTP servers may answer, whatever it serves. */
+/** The problems that any of the project's HTTP servers may return. */
 export const PROTOCOL_PROBLEMS = problemTypes({
   'malformed-request': {
     status: 400,

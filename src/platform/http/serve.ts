@@ -5,27 +5,29 @@ import type { HttpApp } from './app.js';
 export interface ServeOptions {
   readonly host: string;
   readonly port: number;
-  /** The environment variable that sets the port, for the message when it is taken. */
+  /** The environment variable that sets the port. The error for a port in use names it. */
   readonly portVariable: string;
   /** Closes what the routes use, after the last request. */
   readonly close: () => Promise<void>;
-  /** Called at the first signal, before the server closes: lets waiting requests end. */
+  /** Called at the first signal, before the server closes, to end the waiting requests. */
   readonly drain?: () => void;
   /** From the first signal to a hard exit. */
   readonly delayMs?: number;
 }
 
-/** 15 s from the first signal to a hard exit: above one step's time limit, below an orchestrator's usual 30 s. */
+/**
+ * The time from the first signal to a hard exit. It is above a step's timeout, and below an orchestrator's usual 30 s.
+ */
 export const SHUTDOWN_DELAY_MS = 15_000;
 
 /**
- * Listens until a signal comes, then finishes the requests it has and closes.
+ * Listens until the process gets a signal, then finishes the open requests and closes.
  *
- * @throws Error with one line that names the variable to set when the port is in use.
+ * @throws Error if the port is in use, with one line that names the variable to set.
  */
 export async function serve(app: HttpApp, options: ServeOptions): Promise<void> {
   const { port, portVariable } = options;
-  // At "localhost" Fastify listens at all its addresses, with servers that know none of our hooks.
+  // For "localhost", Fastify starts a server per address, and the extra servers would lack the connection handlers.
   const host = options.host === 'localhost' ? '127.0.0.1' : options.host;
   try {
     await app.listen({ host, port });
@@ -48,9 +50,8 @@ export async function serve(app: HttpApp, options: ServeOptions): Promise<void> 
 /**
  * Runs `close` once, at the first signal or unexpected error, and ends the process.
  *
- * A second signal changes nothing: a terminal's ctrl-c reaches the whole process group, and npm and the
- * launcher pass it on again, so a drain would be cut short by its own first signal. (`close-with-grace`
- * exits at the second one whatever it is told.)
+ * A second signal is ignored. Ctrl-C reaches the whole process group, and npm and the launcher forward it, so one
+ * keypress arrives several times. `close-with-grace` is not used because it always exits at the second signal.
  *
  * @param delayMs from the first signal to a hard exit.
  */

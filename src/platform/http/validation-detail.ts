@@ -4,7 +4,7 @@ import { shownName } from './field-names.js';
 /** The most values, and the most unknown fields, that one sentence lists. */
 const MAX_VALUES = 12;
 
-/** As Ajv's `verbose` has it. */
+/** An error with the fields that Ajv's `verbose` option adds. */
 type VerboseError = FastifySchemaValidationError & {
   readonly data?: unknown;
   /** Set if the error is about a field's name. */
@@ -12,7 +12,7 @@ type VerboseError = FastifySchemaValidationError & {
   readonly parentSchema?: { readonly properties?: object; readonly description?: string };
 };
 
-/** Names the field that fails its schema, and says what would be right. It never repeats a value. */
+/** Names the field that fails its schema, and says what would be valid. It never repeats a value. */
 export function validationDetail(error: VerboseError, context = 'request'): string {
   const { keyword, instancePath, params, message = 'is wrong', parentSchema, data } = error;
   const where = `${error.propertyName === undefined ? '' : 'A key of '}${context}${instancePath}`;

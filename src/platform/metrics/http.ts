@@ -17,7 +17,7 @@ const problems = new Counter({
   registers: [registry],
 });
 
-// Shown as 0 from the start, as a rate needs a value before the first one: those that an alert waits for.
+// Alerts use these series. They start at 0, because a rate needs a sample before the first increase.
 for (const slug of ['store-unavailable', 'engine-unavailable', 'overloaded']) {
   problems.inc({ slug, status: 503 }, 0);
 }
@@ -29,14 +29,14 @@ export const replays = new Counter({
   registers: [registry],
 });
 
-/** Those that some route takes. */
+/** The methods that some route accepts. */
 const METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'POST', 'PUT', 'DELETE']);
 
-/** Measures every request by its route; what is no route of ours counts as one. */
+/** Measures every request by its route. All unknown paths share one label. */
 export function measureRequests(app: HttpApp): void {
   app.addHook('onResponse', (request, reply, done) => {
     const { routeOptions } = request;
-    // A series is kept for ever, and anybody may send each of Node's 34 methods to each address.
+    // A series is never deleted, and anyone can send each of Node's 34 methods to each path.
     const method = METHODS.has(request.method) ? request.method : 'other';
     const labels = { method, route: routeOptions.url ?? 'none', status: reply.statusCode };
     requestSeconds.observe(labels, reply.elapsedTime / 1_000);

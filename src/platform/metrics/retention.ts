@@ -9,6 +9,6 @@ export const keyTtl = new Gauge({
 
 export const historyRetention = new Gauge({
   name: 'order_saga_history_retention_seconds',
-  help: 'How long Temporal remembers a workflow that has ended, as the worker was told within the last hour; 0 where it never was.',
+  help: 'How long Temporal retains a closed workflow. The worker reads it every hour, and reports 0 until a read succeeds.',
   registers: [registry],
 });

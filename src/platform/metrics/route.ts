@@ -4,21 +4,21 @@ import type { HttpApp } from '../http/app.js';
 import { createTokenCheck, unauthorized } from '../http/bearer-token.js';
 import { metricsText, registry } from './registry.js';
 
-/** 2 s for each source: a scrape is given up after ten, and must not fail for one that hangs. */
-const SOURCE_LIMIT_MS = 2_000;
+/** A scrape times out after 10 s, and must not fail because one source hangs. */
+const SOURCE_TIMEOUT_MS = 2_000;
 
 /** More metrics of this process, as text. */
 export type MetricsSource = () => Promise<string>;
 
 export interface MetricsRouteOptions {
-  /** Demanded as a bearer token; undefined where everybody may look. */
+  /** The required bearer token, or undefined if the route is open. */
   readonly token: string | undefined;
   readonly sources?: readonly MetricsSource[];
 }
 
 /**
- * `GET /metrics`: the metrics of this process in Prometheus' text format. A source that can't be had is left out and
- * logged: the others are needed most when something is away.
+ * `GET /metrics` returns the metrics of this process in the Prometheus text format. A source that fails is logged and
+ * left out, because the other metrics matter most during an outage.
  */
 export function addMetricsRoute(
   app: HttpApp,
@@ -29,7 +29,7 @@ export function addMetricsRoute(
   const isAllowed = token === undefined ? () => true : createTokenCheck(token);
   app.get('/metrics', declaration, async (request, reply) => {
     if (!isAllowed(request)) throw unauthorized();
-    // One text for all who ask at once: it is long, and its readers may be slow.
+    // Concurrent requests share one text, because it is long and its readers may be slow.
     reading ??= readAll([metricsText, ...sources], request.log).finally(
       () => (reading = undefined),
     );
@@ -42,8 +42,8 @@ export function addMetricsRoute(
 async function readAll(sources: readonly MetricsSource[], log: FastifyBaseLogger): Promise<string> {
   const texts = await Promise.all(
     sources.map((source) =>
-      within(SOURCE_LIMIT_MS, source()).catch((err: unknown) => {
-        log.warn({ err }, 'some metrics can not be had now');
+      within(SOURCE_TIMEOUT_MS, source()).catch((err: unknown) => {
+        log.warn({ err }, 'could not read a metrics source');
         return '';
       }),
     ),

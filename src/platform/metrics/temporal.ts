@@ -2,19 +2,19 @@ import type { TelemetryOptions } from '@temporalio/worker';
 import { freePort } from '../http/free-port.js';
 import type { MetricsSource } from './route.js';
 
-/** 5 tries: a free port may be taken by another process between the look and the use. */
+/** Another process may take a free port before the SDK binds it. */
 const MAX_TRIES = 5;
 
-/** 1 s: it is this very process that answers. */
+/** The server is in this same process. */
 const TIMEOUT_MS = 1_000;
 
 /**
- * Has the SDK count what it does, in native code, and returns what reads that.
+ * Turns on the SDK's native metrics, and returns a function that reads them.
  *
- * It serves its metrics on an address of its own only. That one is on the loopback, at any free port, and is read at a
- * scrape, so that one address tells all of a role; the SDK's buffer would bring each count through JavaScript.
+ * The SDK serves them only on its own address. This uses a free loopback port and reads it at each scrape, so one
+ * address has all metrics of the process. The SDK's metric buffer would pass every update through JavaScript.
  *
- * @param install takes the options; called again where the port was taken meanwhile.
+ * @param install receives the options. It is called again if the port was taken in the meantime.
  */
 export async function sdkMetrics(
   install: (telemetryOptions: TelemetryOptions) => void,
