@@ -1,13 +1,7 @@
 /** Builds a valid request for each operation from the OpenAPI document. */
 import { randomUUID } from 'node:crypto';
-import type { Client } from '@temporalio/client';
 import type { InjectOptions } from 'fastify';
 import type { OpenAPIV3_1 } from 'openapi-types';
-import type pg from 'pg';
-import { pino } from 'pino';
-import { buildApp } from '../../src/api/app.js';
-import { parseConfig } from '../../src/platform/config.js';
-import type { OutcomeFeed } from '../../src/saga/postgres/index.js';
 import { A_BODY } from './stack.js';
 
 export type Operation = OpenAPIV3_1.OperationObject & {
@@ -76,21 +70,4 @@ export function operationsOf({ paths = {} }: OpenAPIV3_1.Document): Operation[] 
       path,
     })),
   );
-}
-
-/** Mocha needs the operations before any stack has started. This API gets no request, so stubs are enough. */
-export async function declaredOperations(): Promise<Operation[]> {
-  const app = buildApp({
-    config: parseConfig({}),
-    logger: pino({ level: 'silent' }),
-    pool: {} as pg.Pool,
-    outcomes: {} as OutcomeFeed,
-    client: {} as Client,
-    namespace: 'default',
-    draining: new AbortController().signal,
-  });
-  await app.ready();
-  const operations = operationsOf(app.swagger() as OpenAPIV3_1.Document);
-  await app.close();
-  return operations;
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import type { InjectOptions } from 'fastify';
+import Mocha from 'mocha';
 import type { OpenAPIV3_1 } from 'openapi-types';
 import type { TcpProxy } from '../../hammer/tcp-proxy.js';
 import { ALL_PROBLEMS } from '../../src/api/problems.js';
@@ -12,19 +13,12 @@ import { openPool } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
-import {
-  as,
-  BODIES,
-  declaredOperations,
-  operationsOf,
-  schemesOf,
-  validRequest,
-} from './openapi-requests.js';
+import { as, BODIES, operationsOf, schemesOf, validRequest } from './openapi-requests.js';
 import type { Operation } from './openapi-requests.js';
 import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';
 
-/** What Node's parser or a bug of ours answers, whatever is asked: shown in test/platform/http. */
+/** Any request can get these from Node's parser or from a bug. test/platform/http covers them. */
 const OF_ANY_REQUEST = [
   'malformed-request',
   'request-timeout',
@@ -34,15 +28,14 @@ const OF_ANY_REQUEST = [
 
 type Provoke = () => Promise<ApiAnswer>;
 
-const OPERATIONS = new Map((await declaredOperations()).map((one) => [one.operationId, one]));
-
 describe('/openapi.json', () => {
   let temporal: TcpProxy;
   let postgres: TcpProxy;
   let api: ApiStack;
-  /** Refuses every second request. */
+  /** An API whose rate limit is one request per minute. */
   let strict: ApiStack;
   let document: OpenAPIV3_1.Document;
+  let byId: ReadonlyMap<string, Operation>;
   /** The path of a confirmed order. */
   let order: string;
 
@@ -61,6 +54,7 @@ describe('/openapi.json', () => {
     strict = await startApi({ config: { rateLimitPerMinute: 1 } });
     await api.startWorker();
     document = JSON.parse((await api.get('/openapi.json')).body) as OpenAPIV3_1.Document;
+    byId = new Map(operationsOf(document).map((one) => [one.operationId, one]));
     order = (await api.post()).headers['location']!;
     for (const token of ['token-a', 'token-ops']) {
       await strict.get('/orders/ORD-1', token);
@@ -86,10 +80,7 @@ describe('/openapi.json', () => {
     const operations = operationsOf(document);
 
     assert.ok(operations.length >= 25);
-    assert.deepEqual(
-      operations.map(({ operationId }) => operationId),
-      [...OPERATIONS.keys()],
-    );
+    assert.equal(byId.size, operations.length);
     for (const { path, operationId, tags, summary, responses = {}, security } of operations) {
       assert.ok(operationId && tags && summary && security, path);
       assert.ok(
@@ -128,7 +119,7 @@ describe('/openapi.json', () => {
   });
 
   describe('gives a generated client', () => {
-    it('one type for whatever an operation answers with success, and one for all problems', () => {
+    it('one success type per operation, and one type for all problems', () => {
       for (const { path: name, responses = {} } of operationsOf(document)) {
         const types = (media: string): unknown[] =>
           Object.values(responses).flatMap((response) => {
@@ -143,7 +134,7 @@ describe('/openapi.json', () => {
       }
     });
 
-    it('no closed list of what a later release may add to', () => {
+    it('no enum that a later release may extend', () => {
       const mayGrow = new Set<unknown>([...STEP_NAMES, ...Object.keys(OUTCOME_PROBLEMS)]);
       const lists = nodesOf(document.components?.schemas).flatMap(({ enum: values }) =>
         Array.isArray(values) ? [values as unknown[]] : [],
@@ -156,13 +147,13 @@ describe('/openapi.json', () => {
       );
     });
 
-    it('the names of schemas, which stay, not titles, whose words may change', () => {
+    it('stable schema names, and no titles', () => {
       for (const schema of Object.values(document.components?.schemas ?? {})) {
         assert.ok(!('title' in schema), JSON.stringify(schema));
       }
     });
 
-    it('patterns that more than JavaScript can read', () => {
+    it('patterns that work outside JavaScript', () => {
       const patterns = nodesOf(document).flatMap(({ pattern }) =>
         typeof pattern === 'string' ? pattern : [],
       );
@@ -174,7 +165,7 @@ describe('/openapi.json', () => {
       );
     });
 
-    it('the same order in a list as by itself', () => {
+    it('the same order type in a list as on its own', () => {
       const { properties } = document.components?.schemas?.[
         'OrderList'
       ] as OpenAPIV3_1.SchemaObject;
@@ -185,8 +176,7 @@ describe('/openapi.json', () => {
       });
     });
 
-    it('no body to send where none is needed, and no stream to read as one event', () => {
-      const byId = new Map(operationsOf(document).map((one) => [one.operationId, one]));
+    it('no optional body, and no schema for an event stream', () => {
       const stream = byId.get('watchOrder')?.responses?.['200'] as OpenAPIV3_1.ResponseObject;
 
       assert.equal(byId.get('cancelOrder')?.requestBody, undefined);
@@ -194,43 +184,41 @@ describe('/openapi.json', () => {
     });
   });
 
-  describe('has all problems that can be provoked, and no others, of', () => {
+  describe('documents only problems that can be provoked, for', function () {
     const json = { 'content-type': 'application/json' };
     const undo = { step: 'payment', why: 'test' };
     let refundId = '';
     /** Each test changes one thing in a valid request. */
-    const good = (id: string, orderPath = order) =>
-      validRequest(OPERATIONS.get(id)!, { orderId: orderPath.slice('/orders/'.length), refundId });
+    const valid = (id: string, orderPath = order) =>
+      validRequest(byId.get(id)!, { orderId: orderPath.slice('/orders/'.length), refundId });
     before(async () => {
       refundId = String((await send('refundOrder')).json['refundId']);
     });
 
-    /** Sends a good request of an operation with something changed. */
+    /** Sends an operation's valid request with one change. */
     const send = (
       id: string,
       { headers = {}, path = order, ...change }: InjectOptions & { path?: string } = {},
     ): Promise<ApiAnswer> => {
-      const request = good(id, path);
+      const request = valid(id, path);
       return api.inject({ ...request, ...change, headers: { ...request.headers, ...headers } });
     };
     const sendBody = (id: string, body: object, headers = {}): Promise<ApiAnswer> =>
       send(id, { payload: JSON.stringify(body), headers });
     const withoutPostgres = async (id: string): Promise<ApiAnswer> => {
       await postgres.close();
-      const answer = await send(id);
+      const response = await send(id);
       await postgres.heal();
-      return answer;
+      return response;
     };
 
-    /** What can be done wrong alike with every operation that has the problem. */
-    const anyway: Readonly<Record<string, (id: string) => Promise<ApiAnswer>>> = {
-      'validation-failed': (id) => send(id, { url: `${good(id).url}?unknown=1` }),
+    /** The problems that are provoked in the same way for every operation. */
+    const common: Readonly<Record<string, (id: string) => Promise<ApiAnswer>>> = {
+      'validation-failed': (id) => send(id, { url: `${valid(id).url}?unknown=1` }),
       unauthorized: (id) => send(id, { headers: { authorization: 'Bearer nobody' } }),
       forbidden: (id) =>
         send(id, {
-          headers: as(
-            schemesOf(OPERATIONS.get(id)!).includes('operator') ? 'token-a' : 'token-ops',
-          ),
+          headers: as(schemesOf(byId.get(id)!).includes('operator') ? 'token-a' : 'token-ops'),
         }),
       'not-found': (id) =>
         id === 'explainProblem'
@@ -240,15 +228,17 @@ describe('/openapi.json', () => {
       'body-too-large': (id) => send(id, { payload: `"${'a'.repeat(600_000)}"` }),
       'unsupported-media-type': (id) => send(id, { headers: { 'content-type': 'text/plain' } }),
       'store-unavailable': withoutPostgres,
-      'rate-limited': (id) => strict.inject(good(id)),
+      'rate-limited': (id) => strict.inject(valid(id)),
     };
 
     const ACTIONS = ['retryUndo', 'resolveUndo', 'retryRefund', 'resolveRefund'];
     const keptKey = { 'idempotency-key': randomUUID() };
-    let away: Promise<Record<string, ApiAnswer>> | undefined;
-    /** What those answer that ask Temporal, while it is away. At once, as each waits for it a while. */
-    const engineAway = (): Promise<Record<string, ApiAnswer>> => {
-      away ??= (async () => {
+    let duringOutage: Promise<Record<string, ApiAnswer>> | undefined;
+    /**
+     * The responses of the operations that call Temporal, while it is down. They run in parallel, because each waits.
+     */
+    const withoutTemporal = (): Promise<Record<string, ApiAnswer>> => {
+      duringOutage ??= (async () => {
         const [retried, resolved] = [await stuckOrder(), await stuckOrder()];
         const refunds = [await stuckRefund(), await stuckRefund()] as const;
         const second = await secondOrder();
@@ -281,12 +271,12 @@ describe('/openapi.json', () => {
           resolveRefund,
         };
       })();
-      return away;
+      return duringOutage;
     };
 
     const outcome = (change: object): Promise<ApiAnswer> =>
       sendBody('placeOrder', { ...A_BODY, ...change });
-    const undoProblems = (id: string): Record<string, Provoke> => ({
+    const compensationProblems = (id: string): Record<string, Provoke> => ({
       'card-data-refused': () => sendBody(id, { ...undo, why: '4242 4242 4242 4242' }),
       'undo-not-stuck': () => send(id),
     });
@@ -313,7 +303,7 @@ describe('/openapi.json', () => {
     const special: Readonly<Record<string, Readonly<Record<string, Provoke>>>> = {
       placeOrder: {
         'idempotency-key-missing': () =>
-          api.inject({ ...good('placeOrder'), headers: { ...as('token-a'), ...json } }),
+          api.inject({ ...valid('placeOrder'), headers: { ...as('token-a'), ...json } }),
         'idempotency-key-invalid': () =>
           send('placeOrder', { headers: { 'idempotency-key': '"' } }),
         'card-data-refused': () => outcome({ userId: '4242424242424242' }),
@@ -335,14 +325,14 @@ describe('/openapi.json', () => {
           return sendBody('placeOrder', body, headers);
         },
         overloaded: async () => {
-          await api.database.pool.query(LOSE_CLAIMS);
+          await api.database.pool.query(LOSE_RECORDS);
           try {
             return await send('placeOrder');
           } finally {
             await api.database.pool.query('drop trigger lose on claims');
           }
         },
-        'engine-unavailable': async () => (await engineAway())['placeOrder']!,
+        'engine-unavailable': async () => (await withoutTemporal())['placeOrder']!,
         'payment-expired': () =>
           withPayments({ PAYMENT_ACTION_TIMEOUT_SECONDS: '1' }, async (other) => {
             const post = { key: randomUUID(), body: { ...A_BODY, paymentMethod: 'pm_pending' } };
@@ -357,7 +347,7 @@ describe('/openapi.json', () => {
         'payment-unavailable': () => outcome({ paymentMethod: 'pm_lost' }),
         'inventory-unavailable': () => outcome({ items: [{ sku: 'LOST', quantity: 1 }] }),
         'order-cancelled': async () => {
-          const { placeOrder } = await engineAway();
+          const { placeOrder } = await withoutTemporal();
           await send('cancelOrder', { path: placeOrder!.headers['location']! });
           return send('placeOrder', { headers: { ...keptKey, prefer: 'wait=60' } });
         },
@@ -366,11 +356,11 @@ describe('/openapi.json', () => {
       cancelOrder: {
         'card-data-refused': () => sendBody('cancelOrder', { who: '4242 4242 4242 4242' }),
         'order-not-cancellable': () => send('cancelOrder'),
-        'engine-unavailable': async () => (await engineAway())['cancelOrder']!,
+        'engine-unavailable': async () => (await withoutTemporal())['cancelOrder']!,
       },
       refundOrder: {
         'idempotency-key-missing': () =>
-          api.inject({ ...good('refundOrder'), headers: { ...as('token-a'), ...json } }),
+          api.inject({ ...valid('refundOrder'), headers: { ...as('token-a'), ...json } }),
         'idempotency-key-invalid': () =>
           send('refundOrder', { headers: { 'idempotency-key': '"' } }),
         'idempotency-key-reused': async () => {
@@ -384,7 +374,7 @@ describe('/openapi.json', () => {
           await stuckRefund(key);
           return sendBody('refundOrder', { amount: REFUND_AMOUNTS.stuck }, key);
         },
-        'engine-unavailable': async () => (await engineAway())['refundOrder']!,
+        'engine-unavailable': async () => (await withoutTemporal())['refundOrder']!,
         'order-not-refundable': async () =>
           send('refundOrder', {
             path: (await outcome({ paymentMethod: 'pm_declined' })).headers['location']!,
@@ -393,65 +383,73 @@ describe('/openapi.json', () => {
         'refund-failed': () => sendBody('refundOrder', { amount: REFUND_AMOUNTS.rejected }),
         'refunds-not-supported': () =>
           withPayments({}, async (other) =>
-            other.inject(good('refundOrder', (await other.post()).headers['location']!)),
+            other.inject(valid('refundOrder', (await other.post()).headers['location']!)),
           ),
       },
       retryRefund: refundProblems('retryRefund'),
       resolveRefund: refundProblems('resolveRefund'),
       readReadiness: { 'not-ready': () => withoutPostgres('readReadiness') },
-      retryUndo: undoProblems('retryUndo'),
-      resolveUndo: undoProblems('resolveUndo'),
+      retryUndo: compensationProblems('retryUndo'),
+      resolveUndo: compensationProblems('resolveUndo'),
     };
 
-    for (const id of OPERATIONS.keys()) {
-      it(id, async () => {
-        const operation = operationsOf(document).find((one) => one.operationId === id)!;
-        // Most need thousands of connections for it: shown in test/platform/http.
-        const isTooMuch = (slug: string): boolean => slug === 'overloaded' && id !== 'placeOrder';
-        const isRetired = (slug: string): boolean =>
-          (slug === 'forbidden' && id === 'cancelOrder') ||
-          (slug === 'engine-unavailable' && ACTIONS.includes(id));
-        const provocable = slugsOf(operation).filter(
-          (slug) => !OF_ANY_REQUEST.includes(slug) && !isTooMuch(slug) && !isRetired(slug),
+    // One test per operation. They are added here, because the operations are known only once the API runs.
+    before(() => {
+      for (const [id, operation] of byId) {
+        this.addTest(
+          Object.assign(new Mocha.Test(id, () => provokeAll(id, operation)), { file: this.file }),
         );
-
-        assert.deepEqual(
-          OF_ANY_REQUEST.filter((slug) => !slugsOf(operation).includes(slug)),
-          [],
-        );
-        assert.deepEqual(
-          Object.keys(special[id] ?? {}).filter((slug) => !provocable.includes(slug)),
-          [],
-        );
-        for (const slug of provocable) {
-          const answer = await (special[id]?.[slug] ?? (() => anyway[slug]!(id)))();
-          assert.deepEqual(
-            [answer.json['type'], answer.status],
-            [`/problems/${slug}`, ALL_PROBLEMS.get(slug)?.status],
-          );
-        }
-      });
-    }
-
-    it('but none for an operator’s action while Temporal is down', async () => {
-      const responses = await engineAway();
-
-      assert.deepEqual(
-        ACTIONS.map((id) => responses[id]?.status),
-        [202, 202, 202, 202],
-      );
+      }
     });
 
-    it('nothing else', () => {
+    async function provokeAll(id: string, operation: Operation): Promise<void> {
+      // Most operations need thousands of connections for this. test/platform/http covers it.
+      const needsLoad = (slug: string): boolean => slug === 'overloaded' && id !== 'placeOrder';
+      const isRetired = (slug: string): boolean =>
+        (slug === 'forbidden' && id === 'cancelOrder') ||
+        (slug === 'engine-unavailable' && ACTIONS.includes(id));
+      const provocable = slugsOf(operation).filter(
+        (slug) => !OF_ANY_REQUEST.includes(slug) && !needsLoad(slug) && !isRetired(slug),
+      );
+
       assert.deepEqual(
-        Object.keys({ ...BODIES, ...special }).filter((id) => !OPERATIONS.has(id)),
+        OF_ANY_REQUEST.filter((slug) => !slugsOf(operation).includes(slug)),
         [],
       );
+      assert.deepEqual(
+        Object.keys(special[id] ?? {}).filter((slug) => !provocable.includes(slug)),
+        [],
+      );
+      for (const slug of provocable) {
+        const response = await (special[id]?.[slug] ?? (() => common[slug]!(id)))();
+        assert.deepEqual(
+          [response.json['type'], response.status],
+          [`/problems/${slug}`, ALL_PROBLEMS.get(slug)?.status],
+        );
+      }
+    }
+
+    describe('all operations:', () => {
+      it('an operator’s action gets no problem while Temporal is down', async () => {
+        const responses = await withoutTemporal();
+
+        assert.deepEqual(
+          ACTIONS.map((id) => responses[id]?.status),
+          [202, 202, 202, 202],
+        );
+      });
+
+      it('the test data names only operations that exist', () => {
+        assert.deepEqual(
+          Object.keys({ ...BODIES, ...special }).filter((id) => !byId.has(id)),
+          [],
+        );
+      });
     });
   });
 
   describe('has a page at /docs that', () => {
-    it('is whole without another server', async () => {
+    it('loads nothing from another server', async () => {
       const page = await api.app.inject('/docs');
       const parts = [...page.body.matchAll(/(?:href|src)="([^"]+)"/g)].map(([, url]) => url!);
 
@@ -463,16 +461,16 @@ describe('/openapi.json', () => {
       }
     });
 
-    it('refuses what it does not have as every other address is refused', async () => {
-      const answer = await api.app.inject('/docs/static/nothing?of=mine');
+    it('returns the usual 404 problem for an unknown file', async () => {
+      const response = await api.app.inject('/docs/static/nothing?of=mine');
 
-      assert.equal(answer.statusCode, 404);
-      assert.equal(answer.headers['content-type'], 'application/problem+json; charset=utf-8');
-      assert.equal(answer.json<{ type: string }>().type, '/problems/not-found');
+      assert.equal(response.statusCode, 404);
+      assert.equal(response.headers['content-type'], 'application/problem+json; charset=utf-8');
+      assert.equal(response.json<{ type: string }>().type, '/problems/not-found');
     });
   });
 
-  /** An order whose row says that the undo of its payment is stuck. */
+  /** Creates an order whose payment compensation is stuck. */
   async function stuckOrder(): Promise<string> {
     const { headers, json } = await api.post({ body: { ...A_BODY, paymentMethod: 'pm_declined' } });
     await api.database.pool.query(
@@ -483,7 +481,7 @@ describe('/openapi.json', () => {
     return headers['location']!;
   }
 
-  /** An order that was not started yet, and whose key has had another one. */
+  /** Creates an order that has not started, and whose key had an earlier order. */
   async function secondOrder(): Promise<string> {
     const path = `/orders/ORD-${'1'.repeat(32)}`;
     await api.database.pool.query(
@@ -495,18 +493,18 @@ describe('/openapi.json', () => {
   }
 });
 
-/** The claim of a key gets lost between its insert and the look at it, as if a purge took it each time. */
-const LOSE_CLAIMS = `
+/** Drops each new idempotency record, as if a purge deleted it between the insert and the read. */
+const LOSE_RECORDS = `
   create or replace function lose() returns trigger language plpgsql as 'begin return null; end';
   create trigger lose before insert on claims for each row execute function lose()`;
 
-/** Everything in a document that has members. */
+/** Every object and array in a document. */
 function nodesOf(value: unknown): Readonly<Record<string, unknown>>[] {
   if (typeof value !== 'object' || value === null) return [];
   return [value as Record<string, unknown>, ...Object.values(value).flatMap(nodesOf)];
 }
 
-/** The problems that an operation may answer. */
+/** The slugs of an operation's documented problems. */
 function slugsOf({ responses = {} }: Operation): string[] {
   return Object.values(responses).flatMap((response) => {
     const { content = {} } = response as OpenAPIV3_1.ResponseObject;
