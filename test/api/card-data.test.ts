@@ -39,7 +39,7 @@ const ISSUERS: Readonly<Record<string, readonly [prefixes: string, lengths: read
 const NO_ISSUER =
   '0 1 7 9 2199 2205 2220 2721 28 306 308 31 32 33 351 3527 359 61 640 643 66 68 69 80 83 89';
 
-/** Digits that begin so, of that length, with the right Luhn digit. */
+/** A number with this prefix and length, and a valid Luhn digit. */
 function numberOf(prefix: string, length: number): string {
   const payload = prefix.padEnd(length - 1, '3759201846');
   const sum = payload
@@ -52,7 +52,7 @@ function numberOf(prefix: string, length: number): string {
 
 describe('card data', () => {
   for (const [issuer, [prefixes, lengths]] of Object.entries(ISSUERS)) {
-    it(`knows the numbers of ${issuer}, and none whose Luhn digit is wrong`, () => {
+    it(`detects the numbers of ${issuer}, unless the Luhn digit is wrong`, () => {
       for (const prefix of prefixes.split(' ')) {
         for (const length of lengths) {
           const card = numberOf(prefix, length);
@@ -67,7 +67,7 @@ describe('card data', () => {
     });
   }
 
-  it('lets numbers pass that no issuer begins so, or of another length', () => {
+  it('ignores numbers with an unknown prefix or another length', () => {
     const numbers = NO_ISSUER.split(' ').flatMap((prefix) =>
       [13, 15, 16, 19].map((length) => numberOf(prefix, length)),
     );
@@ -79,7 +79,7 @@ describe('card data', () => {
     assert.deepEqual(numbers.filter(isCardNumber), []);
   });
 
-  it('is found in every string and every name of a body, but in no SKU', () => {
+  it('is found in every string and field name of a body, except in a SKU', () => {
     const card = '4111111111111111';
     const isSku = (at: JsonPath): boolean => at.join() === 'items,0,sku';
     const name = fc.stringMatching(/^[a-z]{1,4}$/);
@@ -103,7 +103,7 @@ describe('card data', () => {
   });
 
   for (const card of CARDS) {
-    it(`knows ${card}`, () => {
+    it(`detects ${card}`, () => {
       assert.ok(isCardNumber(card));
     });
   }
@@ -154,43 +154,43 @@ describe('card data', () => {
     ['retry of A4111111-1111-1111-81A5-0C4D1B7A6E2F', 'a UUID within a text'],
     ['abcd41111111111111110c4d1b7a6e2f', 'a UUID without its dashes'],
   ] as const) {
-    it(`lets ${JSON.stringify(text)} pass: ${why}`, () => {
+    it(`ignores ${JSON.stringify(text)}: ${why}`, () => {
       assert.ok(!isCardNumber(text));
     });
   }
 
-  it('lets every random UUID pass, as a key is made of one', () => {
-    const refused = fc.sample(fc.noBias(fc.uuid({ version: 4 })), 20_000).filter(isCardNumber);
+  it('ignores random UUIDs, which are common as keys', () => {
+    const rejected = fc.sample(fc.noBias(fc.uuid({ version: 4 })), 20_000).filter(isCardNumber);
 
-    assert.deepEqual(refused, []);
+    assert.deepEqual(rejected, []);
   });
 
-  it('takes few of the ids that are made at random for a card number', () => {
+  it('mistakes few random numeric IDs for card numbers', () => {
     const random = createRandom(String(SEED), 'ids');
     const digits = (length: number): string =>
       Array.from({ length }, () => random.between(0, 9)).join('');
     const letters = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
     const ulid = (): string =>
       `01K${Array.from({ length: 23 }, () => letters[random.between(0, 31)]).join('')}`;
-    const refused = (make: () => string): number =>
+    const rejected = (make: () => string): number =>
       Array.from({ length: 5_000 }, make).filter(isCardNumber).length / 5_000;
 
     assert.equal(
-      refused(() => `order-${digits(10)}`),
+      rejected(() => `order-${digits(10)}`),
       0,
     );
     assert.equal(
-      refused(() => `17${digits(11)}`),
+      rejected(() => `17${digits(11)}`),
       0,
     );
     assert.equal(
-      refused(() => `2026-12-01-${digits(6)}`),
+      rejected(() => `2026-12-01-${digits(6)}`),
       0,
     );
     for (const make of [ulid, () => digits(13), () => `order-${digits(16)}`]) {
-      assert.equal(refused(make), 0);
+      assert.equal(rejected(make), 0);
     }
-    // One in ten has a right Luhn digit, and a third begins as some issuer does: such ids are better not numbers.
-    assert.ok(refused(() => digits(16)) < 0.06);
+    // One in ten has a valid Luhn digit, and a third have an issuer's prefix, so IDs should not be plain numbers.
+    assert.ok(rejected(() => digits(16)) < 0.06);
   });
 });

@@ -15,7 +15,7 @@ describe('clients whose tokens are in Postgres', () => {
   let clients: ClientStore;
 
   before(async () => {
-    // Without a key of the environment for tenants: these are all there are.
+    // API_KEYS is empty, so the stored tenants are the only ones.
     api = await startApi({ config: { apiKeys: [] } });
     clients = createClientStore(api.database.pool);
     await api.startWorker();
@@ -31,7 +31,7 @@ describe('clients whose tokens are in Postgres', () => {
   const undo = (token: string): Promise<ApiAnswer> =>
     api.post({ url: `${NOWHERE}/undo/retry`, body: UNDO, token });
 
-  it('place orders the moment they are added, and see their own only', async () => {
+  it('can place orders as soon as they are added, and see only their own', async () => {
     const [ours, theirs] = [await added(aTenant()), await added(aTenant())];
     const key = randomUUID();
 
@@ -46,7 +46,7 @@ describe('clients whose tokens are in Postgres', () => {
     assert.equal((await api.get(our.headers['location']!, theirs)).status, 404);
   });
 
-  it('get the answer of their first request under a rotated token', async () => {
+  it('get their stored response after a token rotation', async () => {
     const client = aTenant();
     const old = await added(client);
     const key = randomUUID();
@@ -62,7 +62,7 @@ describe('clients whose tokens are in Postgres', () => {
     }
   });
 
-  it('are refused within seconds of their token’s end', async () => {
+  it('are rejected within seconds of a revocation', async () => {
     const client = aTenant();
     const token = await added(client);
     assert.equal((await api.get(NOWHERE, token)).status, 404);
@@ -72,11 +72,11 @@ describe('clients whose tokens are in Postgres', () => {
     await until(async () => (await api.get(NOWHERE, token)).status === 401);
   });
 
-  it('may do what their kind may', async () => {
+  it('have the permissions of a tenant or an operator', async () => {
     const tenant = await added(aTenant());
     const operator = await added({ kind: 'operator', name: `o-${randomUUID()}` });
 
-    const answers = {
+    const responses = {
       operatorUndoes: await undo(operator),
       tenantUndoes: await undo(tenant),
       operatorReads: await api.get(NOWHERE, operator),
@@ -86,7 +86,7 @@ describe('clients whose tokens are in Postgres', () => {
     };
 
     assert.deepEqual(
-      Object.entries(answers).map(([what, { status }]) => [what, status]),
+      Object.entries(responses).map(([what, { status }]) => [what, status]),
       [
         ['operatorUndoes', 404],
         ['tenantUndoes', 403],
@@ -96,7 +96,7 @@ describe('clients whose tokens are in Postgres', () => {
         ['environmentUndoes', 404],
       ],
     );
-    assert.equal(answers.tenantUndoes.json['type'], '/problems/forbidden');
+    assert.equal(responses.tenantUndoes.json['type'], '/problems/forbidden');
   });
 
   for (const [what, authorization] of [
@@ -105,14 +105,14 @@ describe('clients whose tokens are in Postgres', () => {
     ['another scheme', 'Basic dG9rZW4tYTo='],
     ['no token', 'Bearer '],
     ['two tokens', 'Bearer a b'],
-    ['a token of nobody', `Bearer ${mintToken()}`],
-    ['what is kept of a token', `Bearer ${digestOfToken('token')}`],
+    ['an unknown token', `Bearer ${mintToken()}`],
+    ['a token’s digest', `Bearer ${digestOfToken('token')}`],
     ['a token outside visible ASCII', 'Bearer tök'],
   ] as const) {
-    it(`are told from those with ${what}: 401, whatever the body holds`, async () => {
+    it(`get 401 for ${what}, whatever the body is`, async () => {
       const before = await api.rows();
       for (const url of ['/orders', `${NOWHERE}/cancel`, `${NOWHERE}/undo/resolve`]) {
-        const answer = await api.app.inject({
+        const response = await api.app.inject({
           method: 'POST',
           url,
           headers: {
@@ -122,16 +122,16 @@ describe('clients whose tokens are in Postgres', () => {
           },
           payload: '{"not JSON',
         });
-        assert.equal(answer.statusCode, 401, url);
-        assert.equal(answer.headers['www-authenticate'], 'Bearer');
-        assert.equal(answer.json<{ type: string }>().type, '/problems/unauthorized');
+        assert.equal(response.statusCode, 401, url);
+        assert.equal(response.headers['www-authenticate'], 'Bearer');
+        assert.equal(response.json<{ type: string }>().type, '/problems/unauthorized');
       }
       assert.deepEqual(await api.rows(), before);
     });
   }
 });
 
-describe('clients of both kinds of list', () => {
+describe('clients from the environment and from Postgres', () => {
   let api: ApiStack;
 
   before(async () => {
@@ -140,7 +140,7 @@ describe('clients of both kinds of list', () => {
   });
   after(() => api.stop());
 
-  it('work side by side, and are one tenant where the name is one', async () => {
+  it('work side by side, and are the same tenant if they have the same name', async () => {
     const token = mintToken();
     const clients = createClientStore(api.database.pool);
     await clients.add({ kind: 'tenant', name: 'tenant-a' }, digestOfToken(token));

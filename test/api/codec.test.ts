@@ -48,7 +48,7 @@ describe('the codec endpoint', () => {
     );
   });
 
-  it('lets in pages of the Temporal Web UI only', async () => {
+  it('allows only the origin of the Temporal Web UI', async () => {
     const allowed = async (origin: string) =>
       (await api.app.inject({ method: 'OPTIONS', url: '/codec/decode', headers: { origin } }))
         .headers['access-control-allow-origin'];

@@ -33,7 +33,7 @@ describe('the support console’s routes', () => {
     inventory.server.close();
   });
 
-  it('serve the page and all it needs, under a policy that lets in nothing else', async () => {
+  it('serve the page and its assets with a strict content security policy', async () => {
     const { statusCode, headers, body } = await without.app.inject('/');
 
     assert.equal(statusCode, 200);
@@ -51,7 +51,7 @@ describe('the support console’s routes', () => {
     }
   });
 
-  it('answer 304 to a browser that has the page, and know no other file or method', async () => {
+  it('return 304 for a cached page, and reject other files and methods', async () => {
     const { headers } = await api.app.inject('/desk/desk.js');
     const again = await api.app.inject({
       url: '/desk/desk.js',
@@ -65,7 +65,7 @@ describe('the support console’s routes', () => {
     assert.equal((await api.app.inject({ method: 'POST', url: '/' })).statusCode, 405);
   });
 
-  it('show a tenant the ledgers of its own orders, and nobody those of others', async () => {
+  it('show a tenant only the ledgers of its own orders', async () => {
     const { json } = await api.post();
     const path = `/desk/ledgers?orderId=${String(json['orderId'])}`;
 
@@ -81,7 +81,7 @@ describe('the support console’s routes', () => {
     assert.equal((await api.get('/desk/ledgers')).status, 400);
   });
 
-  it('let operators alone set faults, for both services at once', async () => {
+  it('let only operators set faults, for both services at once', async () => {
     const put = (token: string) =>
       api.app.inject({
         method: 'PUT',
@@ -98,7 +98,7 @@ describe('the support console’s routes', () => {
     assert.deepEqual(JSON.parse(body), [FAULT], 'each fault once');
   });
 
-  it('are not there where FAULTS is off, but for the page', async () => {
+  it('serve only the page if FAULTS is off', async () => {
     for (const url of ['/desk/faults', '/desk/ledgers?orderId=x']) {
       assert.equal((await without.get(url, 'token-ops')).status, 404, url);
     }
@@ -109,7 +109,7 @@ describe('the support console’s routes', () => {
     assert.deepEqual((await without.app.inject('/desk/settings')).json(), { playground: false });
   });
 
-  it('say 503 where a service is away', async () => {
+  it('return 503 if a service is down', async () => {
     const { json } = await api.post();
     payment.server.close();
     payment.server.closeAllConnections();
@@ -126,7 +126,7 @@ interface FakeService {
   readonly faults: readonly unknown[];
 }
 
-/** Answers with what it was asked, and keeps the faults it was sent. */
+/** A fake service that echoes each request and stores the faults that it receives. */
 async function startService(): Promise<FakeService> {
   let faults: readonly unknown[] = [];
   const server = createServer((request, response) => {
@@ -134,8 +134,8 @@ async function startService(): Promise<FakeService> {
       let text = '';
       for await (const chunk of request) text += String(chunk);
       if (request.method === 'PUT') faults = JSON.parse(text) as unknown[];
-      const answer = request.url === '/faults' ? faults : [{ kind: request.url }];
-      response.setHeader('content-type', 'application/json').end(JSON.stringify(answer));
+      const result = request.url === '/faults' ? faults : [{ kind: request.url }];
+      response.setHeader('content-type', 'application/json').end(JSON.stringify(result));
     })();
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

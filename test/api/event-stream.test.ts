@@ -9,7 +9,7 @@ import { until } from '../support/until.js';
 const eventOf = (n: number, isFinal = false) => ({ id: String(n), text: `id: ${n}\n\n`, isFinal });
 
 describe('event stream', () => {
-  it('holds one event for a reader that is slow, the latest, and ends after the final one', async () => {
+  it('buffers only the latest event for a slow reader, and ends after the final one', async () => {
     const { stream, reader } = readBy();
     stream.show(eventOf(0));
     await until(() => reader.chunks.length === 1);
@@ -21,13 +21,13 @@ describe('event stream', () => {
     await reader.takeAll();
 
     assert.match(reader.chunks.join(''), /^retry: 1000\nid: 0\n/);
-    // What was on its way when the reader stopped, and the last.
+    // The event that was in flight when the reader paused, and the final one.
     const shown = reader.chunks.join('').match(/^id: .+$/gm) ?? [];
     assert.equal(shown.at(-1), 'id: 1000');
     assert.ok(shown.length <= 3, shown.join());
   });
 
-  it('ends after five minutes, so that its reader comes back and shows its token again', async () => {
+  it('ends after five minutes, so that its reader must authenticate again', async () => {
     mock.timers.enable({ apis: ['setInterval'] });
     try {
       const stream = createEventStreams(new AbortController().signal).open('demo');
@@ -45,7 +45,7 @@ describe('event stream', () => {
     }
   });
 
-  it('is refused to a client that has a thousand, and to no other', () => {
+  it('is denied only to a client that already has 1,000', () => {
     const streams = createEventStreams(new AbortController().signal);
     const own = Array.from({ length: 1_000 }, () => streams.open('demo'));
 
@@ -57,7 +57,7 @@ describe('event stream', () => {
     assert.ok(another);
   });
 
-  it('shows that it lives to a reader that is ready, and nothing to one that is not', async () => {
+  it('sends a heartbeat only to a reader that is ready', async () => {
     const { stream, reader } = readBy();
     await until(() => reader.chunks.length === 1);
 
@@ -83,7 +83,7 @@ describe('event stream', () => {
     assert.equal(reader.chunks.join(''), 'retry: 1000\n\n');
   });
 
-  /** A stream with a reader behind it that takes one chunk at a time, when the test says so. */
+  /** A stream whose reader takes one chunk each time the test asks it to. */
   function readBy() {
     const stream = createEventStream();
     const chunks: string[] = [];

@@ -93,7 +93,7 @@ describe('requests as real clients send them', () => {
     });
   });
 
-  describe('an error names the field and the cause, and leaves nothing behind:', () => {
+  describe('an error names the field and the cause, and stores nothing:', () => {
     const withFields = (fields: string): string => `{"userId":"u1",${fields}}`;
     const withItem = (item: string): string => withFields(`"amount":1,"items":[${item}]`);
 
@@ -141,7 +141,7 @@ describe('requests as real clients send them', () => {
       });
     }
 
-    it('other letters than ASCII that are labelled Latin-1', async () => {
+    it('non-ASCII text that is labelled Latin-1', async () => {
       const body = { ...A_BODY, userId: 'é' };
 
       const { status, json } = await api.post({
@@ -154,7 +154,7 @@ describe('requests as real clients send them', () => {
     });
   });
 
-  it("takes a shop's numeric ids for no card numbers", async () => {
+  it('does not mistake a shop’s numeric IDs for card numbers', async () => {
     const body = { ...A_BODY, userId: 'gid://shopify/Customer/6201722765383' };
 
     assert.equal((await api.post({ key: 'order-5512345678907', body })).status, 201);

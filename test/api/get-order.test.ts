@@ -15,7 +15,7 @@ describe('GET /orders/{orderId}', () => {
   before(async () => {
     [api, idle] = await Promise.all([
       startApi(),
-      // Patient, so that a step stays under way for as long as a test looks at it.
+      // A long timeout keeps a step in flight while a test inspects it.
       startApi({ config: { waitSeconds: 0, temporalUiUrl: undefined, stepDeadlineMs: 60_000 } }),
     ]);
     await api.startWorker();
@@ -80,7 +80,7 @@ describe('GET /orders/{orderId}', () => {
     );
   });
 
-  it('works after Temporal forgot the run', async () => {
+  it('works after Temporal has deleted the run', async () => {
     const placed = await api.post();
     const workflowId = String(placed.json['sagaId']);
     await api.client.workflowService.deleteWorkflowExecution({
@@ -91,7 +91,7 @@ describe('GET /orders/{orderId}', () => {
     assert.equal((await api.get(placed.headers['location']!)).json['status'], 'confirmed');
   });
 
-  it('answers from the row without waiting for a worker', async () => {
+  it('responds from the row without waiting for a worker', async () => {
     const placed = await idle.post({ body: A_BODY });
 
     const { json } = await idle.get(placed.headers['location']!);
@@ -125,9 +125,9 @@ describe('GET /orders/{orderId}', () => {
     await idle.client.workflow.getHandle(String(placed.json['sagaId'])).terminate();
   });
 
-  it("answers for another tenant's order as for one that nobody has", async () => {
+  it('returns the same 404 for another tenant’s order as for an unknown one', async () => {
     const placed = await api.post();
-    const answers = [
+    const responses = [
       await api.get(placed.headers['location']!, 'token-b'),
       await api.get('/orders/ORD-0123456789abcdef0123456789abcdef'),
       await api.get('/orders/ORD-1'),
@@ -135,10 +135,10 @@ describe('GET /orders/{orderId}', () => {
       await api.get(`/orders/${'x'.repeat(300)}`),
     ];
 
-    const bodies = answers.map(({ body, json }) => body.replace(String(json['requestId']), ''));
-    assert.deepEqual(new Set(answers.map(({ status }) => status)), new Set([404]));
+    const bodies = responses.map(({ body, json }) => body.replace(String(json['requestId']), ''));
+    assert.deepEqual(new Set(responses.map(({ status }) => status)), new Set([404]));
     assert.equal(new Set(bodies).size, 1, bodies.join('\n'));
-    const headers = answers.map(({ headers }) => Object.keys(headers).join());
+    const headers = responses.map(({ headers }) => Object.keys(headers).join());
     assert.equal(new Set(headers).size, 1);
   });
 
@@ -147,7 +147,7 @@ describe('GET /orders/{orderId}', () => {
     const location = headers['location']!;
 
     assert.equal((await api.get(location, 'no-token')).status, 401);
-    // Operators see the orders of all tenants: they are asked when an undo is stuck.
+    // Operators see the orders of all tenants, because they handle stuck compensations.
     assert.equal((await api.get(location, 'token-ops')).status, 200);
     assert.equal((await api.get(`${location}?x=1`)).json['type'], '/problems/validation-failed');
     const deletion = await api.app.inject({ method: 'DELETE', url: location });
@@ -213,7 +213,7 @@ describe('health and problems', () => {
     await stack.stop();
   });
 
-  it('is not ready once the last worker is gone for long, though Temporal still lists it', async () => {
+  it('is not ready long after the last worker stopped, although Temporal still lists it', async () => {
     const [now, date] = [performance.now.bind(performance), Date.now];
     mock.method(performance, 'now', () => now() + 100_000);
     mock.method(Date, 'now', () => date() + 100_000);
@@ -231,12 +231,12 @@ describe('health and problems', () => {
     }
   });
 
-  it('explains each problem, and knows no other', async () => {
+  it('explains each problem, and returns 404 for an unknown one', async () => {
     for (const slug of ['idempotency-key-reused', 'engine-unavailable', 'out-of-stock']) {
-      const answer = await api.app.inject(`/problems/${slug}`);
-      const { type, title, detail, status } = answer.json<Record<string, unknown>>();
+      const response = await api.app.inject(`/problems/${slug}`);
+      const { type, title, detail, status } = response.json<Record<string, unknown>>();
 
-      assert.equal(answer.statusCode, 200);
+      assert.equal(response.statusCode, 200);
       assert.equal(type, `/problems/${slug}`);
       assert.ok(title !== '' && detail !== '' && typeof status === 'number');
     }

@@ -56,7 +56,7 @@ describe('GET /orders', () => {
     assert.equal((await list({ attention: 'overdue' })).status, 400);
   });
 
-  it('pages through every order once, also those of one microsecond, while others are added', async () => {
+  it('lists each order once across pages, despite equal timestamps and new orders', async () => {
     const userId = randomUUID();
     const moments = ['2026-01-01T00:00:00.000001Z', '2026-01-01T00:00:00.000002Z'];
     const ids: string[] = [];
@@ -80,7 +80,7 @@ describe('GET /orders', () => {
     assert.deepEqual([...seen.slice(0, 12)].sort(), [...newest].sort());
   });
 
-  it('has twenty a page, a hundred at most, and a cursor only where there is more', async () => {
+  it('returns 20 per page by default, 100 at most, and a cursor only if more follow', async () => {
     const userId = randomUUID();
     for (let n = 0; n < 20; n++) await stored('token-a', { userId });
     const exact = (await list({ userId })).json;
@@ -240,7 +240,7 @@ describe('GET /orders', () => {
     assert.ok(!api.logLines.join().includes(secret));
   });
 
-  it('refuses what it does not know: parameters, values, repeats, cursors of its own making', async () => {
+  it('rejects unknown parameters, invalid values, repeats and malformed cursors', async () => {
     const cursor = `1767225600000001.${mintOrderId()}`;
     const queries = [
       'x=1',

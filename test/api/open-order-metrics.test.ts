@@ -13,7 +13,7 @@ describe('the metrics of open orders', () => {
   });
   after(() => database.drop());
 
-  it('tell the age of the oldest that waits for no customer, and the money of those alone that need a person', async () => {
+  it('report the oldest age without waits for customers, and the money that needs an operator', async () => {
     const openOrders = createOrderReader(database.pool, LIMITS);
     for (const [hours, status, amountMinor] of [
       [1, 'processing', 10],

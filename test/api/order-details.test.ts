@@ -188,7 +188,7 @@ describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
       assert.doesNotMatch(api.logLines.join(), /canary/);
     });
 
-    it('however many come, and limits only those that are not signed', async () => {
+    it('without a rate limit, unless it is unsigned', async () => {
       const { payments } = parseConfig({ STRIPE_WEBHOOK_SECRET: SECRET });
       const strict = await startApi({ config: { payments, rateLimitPerMinute: 1 } });
       const event = eventOf('of another system');
@@ -200,7 +200,7 @@ describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
       assert.deepEqual(statuses, [400, 429, 200, 200]);
     });
 
-    it('as a reason to ask again, and never as a payment', async () => {
+    it('as a reason to read the payment again, and never as proof of payment', async () => {
       const order = await api.post({ body: { ...FULL, paymentMethod: 'pm_pending' } });
 
       for (let count = 0; count < 2; count += 1)
@@ -213,7 +213,7 @@ describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
       assert.equal((await read(order)).status, 'processing');
     });
 
-    it('about a refund again later, if the payment service is down', async () => {
+    it('about a refund only on a later retry, if the payment service is down', async () => {
       const { orderId } = (await api.post({ body: FULL })).json;
 
       assert.deepEqual(

@@ -17,7 +17,7 @@ describe('GET /orders/{orderId}/events', () => {
   const open: ReceivedStream[] = [];
 
   before(async () => {
-    // Patient, so that a step stays under way for as long as a test looks at it.
+    // A long timeout keeps a step in flight while a test inspects it.
     const config = { waitSeconds: 0, stepTimeoutMs: 200, stepDeadlineMs: 60_000 };
     api = await startApi({ config, pool: ({ url }) => Promise.resolve(countingPool(url)) });
     await api.startWorker();
@@ -60,7 +60,7 @@ describe('GET /orders/{orderId}/events', () => {
     );
   });
 
-  it('goes on after the event that a reader had last', async () => {
+  it('resumes after the reader’s last event', async () => {
     const location = await place();
     const first = await watch(location);
     await until(() => stateOf(first) === 'running');
@@ -74,9 +74,9 @@ describe('GET /orders/{orderId}/events', () => {
     assert.notEqual(second.events[0]?.id, last);
     assert.equal(second.events.at(-1)?.data['status'], 'cancelled');
     const end = second.events.at(-1)?.id ?? '';
-    // What tells an EventSource not to come back.
+    // 204 tells an EventSource not to reconnect.
     assert.equal((await watch(location, { 'last-event-id': end })).status, 204);
-    // What stands in for EventSource in a page that has to send a token names the event in the address.
+    // The libraries that replace EventSource may send the event's ID in the query.
     assert.equal(
       (await watch(location, {}, `?lastEventId=${encodeURIComponent(end)}`)).status,
       204,
@@ -89,7 +89,7 @@ describe('GET /orders/{orderId}/events', () => {
     );
   });
 
-  it('asks the database as often for five hundred readers as for one, and not at all for none', async () => {
+  it('queries Postgres as often for 500 readers as for one, and not at all for none', async () => {
     const location = await place();
     const one = await watch(location);
     await until(() => stateOf(one) === 'running');
@@ -109,7 +109,7 @@ describe('GET /orders/{orderId}/events', () => {
     await assertQuiet();
   });
 
-  it('forgets readers that went away', async () => {
+  it('forgets readers that have disconnected', async () => {
     const location = await place();
     const streams = await Promise.all([watch(location), watch(location)]);
     await until(() => streams.every(({ events }) => events.length > 0));
@@ -132,7 +132,7 @@ describe('GET /orders/{orderId}/events', () => {
     await api.client.workflow.getHandle(String(stream.events[0]?.data['sagaId'])).terminate();
   });
 
-  it("takes a token, no other parameters, no other method, and is silent about another's order", async () => {
+  it('requires a token, rejects other parameters and methods, and hides another tenant’s order', async () => {
     const location = await place({});
     await finished(location);
     const get = (url: string, token: string) => api.get(url, token);
@@ -141,17 +141,17 @@ describe('GET /orders/{orderId}/events', () => {
     assert.equal((await get(`${location}/events?x=1`, 'token-a')).status, 400);
     assert.equal((await get(`${location}/events`, 'token-ops')).status, 200);
     const theirs = await get(`${location}/events`, 'token-b');
-    const nobodys = await get(`/orders/ORD-${'0'.repeat(32)}/events`, 'token-a');
+    const unknown = await get(`/orders/ORD-${'0'.repeat(32)}/events`, 'token-a');
     const without = ({ body, json }: typeof theirs) => body.replace(String(json['requestId']), '');
-    assert.deepEqual([theirs.status, nobodys.status], [404, 404]);
-    assert.equal(without(theirs), without(nobodys));
+    assert.deepEqual([theirs.status, unknown.status], [404, 404]);
+    assert.equal(without(theirs), without(unknown));
     for (const method of ['HEAD', 'POST', 'DELETE'] as const) {
-      const answer = await api.app.inject({ method, url: `${location}/events` });
-      assert.deepEqual([answer.statusCode, answer.headers['allow']], [405, 'GET']);
+      const response = await api.app.inject({ method, url: `${location}/events` });
+      assert.deepEqual([response.statusCode, response.headers['allow']], [405, 'GET']);
     }
   });
 
-  it('ends every stream in a drain, also that of a reader that takes nothing', async () => {
+  it('ends every stream at shutdown, even if its reader is stalled', async () => {
     const closing = await startApi({ config: { waitSeconds: 0 } });
     const address = await listen(closing);
     const { headers } = await closing.post({ body: A_BODY });
@@ -166,7 +166,7 @@ describe('GET /orders/{orderId}/events', () => {
     assert.equal(streams[0].events.at(-1)?.data['status'], 'processing');
   });
 
-  /** Places an order whose charge waits until it is cancelled. @returns its address. */
+  /** Places an order whose charge waits until it is cancelled. @returns its path. */
   async function place(order: Parameters<ApiStack['post']>[0] = HELD): Promise<string> {
     const { headers } = await api.post(order);
     return headers['location'] ?? '';
@@ -189,7 +189,7 @@ describe('GET /orders/{orderId}/events', () => {
   const post = (url: string) =>
     api.app.inject({ method: 'POST', url, headers: { authorization: 'Bearer token-a' } });
 
-  /** Nothing more is asked: a second passes, which is two rounds, without a statement. */
+  /** Waits for a second without a query, which is two polling intervals. */
   async function assertQuiet(): Promise<void> {
     let quietSince = statements;
     let looks = 0;

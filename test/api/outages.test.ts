@@ -10,10 +10,10 @@ import { until } from '../support/until.js';
 import { A_BODY, startApi } from './stack.js';
 import type { ApiAnswer, ApiStack } from './stack.js';
 
-/** 250: 100 call Temporal at once, 100 more get their turn as those give up, and nobody else in time. */
+/** 100 requests call Temporal at once, 100 more get a slot when those time out, and the rest get none in time. */
 const CROWD = 250;
 
-describe('while Temporal is away', () => {
+describe('while Temporal is down', () => {
   let line: TcpProxy;
   let api: ApiStack;
 
@@ -28,41 +28,41 @@ describe('while Temporal is away', () => {
     await line.close();
   });
 
-  it('keeps the claim, says 503, and takes the same order when it is back', async () => {
+  it('keeps the idempotency record, returns 503, and resumes the same order afterwards', async () => {
     const key = randomUUID();
     await line.close();
 
-    const away = await api.post({ key });
+    const unavailable = await api.post({ key });
 
-    assert.equal(away.status, 503);
-    assert.equal(away.json['type'], '/problems/engine-unavailable');
-    assert.match(away.headers['retry-after'] ?? '', /^[1-9][0-9]*$/);
-    assert.equal(away.headers['location'], `/orders/${String(away.json['orderId'])}`);
-    assert.ok(away.json['requestId']);
-    assert.equal((await api.get(away.headers['location'])).json['status'], 'processing');
+    assert.equal(unavailable.status, 503);
+    assert.equal(unavailable.json['type'], '/problems/engine-unavailable');
+    assert.match(unavailable.headers['retry-after'] ?? '', /^[1-9][0-9]*$/);
+    assert.equal(unavailable.headers['location'], `/orders/${String(unavailable.json['orderId'])}`);
+    assert.ok(unavailable.json['requestId']);
+    assert.equal((await api.get(unavailable.headers['location'])).json['status'], 'processing');
     const other = await api.post({ key, body: { ...A_BODY, amount: 2 } });
     assert.equal(other.json['type'], '/problems/idempotency-key-reused');
 
     await line.heal();
     let back: ApiAnswer = await api.post({ key });
     await until(async () => (back = await api.post({ key })).status === 201);
-    assert.equal(back.json['orderId'], away.json['orderId']);
+    assert.equal(back.json['orderId'], unavailable.json['orderId']);
   });
 
-  it('names the order of each client in a crowd, also of those who get no turn to ask Temporal', async () => {
+  it('names each client’s order under load, even if its request gets no slot to call Temporal', async () => {
     await line.close();
 
-    const answers = await Promise.all(Array.from({ length: CROWD }, () => api.post()));
+    const responses = await Promise.all(Array.from({ length: CROWD }, () => api.post()));
 
-    for (const { status, json, headers } of answers) {
+    for (const { status, json, headers } of responses) {
       assert.deepEqual([status, json['type']], [503, '/problems/engine-unavailable']);
       assert.equal(headers['location'], `/orders/${String(json['orderId'])}`);
     }
-    assert.equal(new Set(answers.map(({ json }) => json['orderId'])).size, CROWD);
+    assert.equal(new Set(responses.map(({ json }) => json['orderId'])).size, CROWD);
   });
 
   for (const expiresIn of ['1 day', '-1 second']) {
-    it(`replays, refuses other bodies and shows orders whose key expires in ${expiresIn}, by Postgres only`, async () => {
+    it(`replays, rejects other bodies and shows orders from Postgres alone, if the key expires in ${expiresIn}`, async () => {
       await line.heal();
       const key = randomUUID();
       let first: ApiAnswer = await api.post({ key });
@@ -85,7 +85,7 @@ describe('while Temporal is away', () => {
     });
   }
 
-  it('names no order and promises no cancel if a purged key may still belong to its earlier order', async () => {
+  it('names no order and accepts no cancel if a purged key may still belong to its earlier order', async () => {
     await line.heal();
     const key = randomUUID();
     let first: ApiAnswer = await api.post({ key });
@@ -93,9 +93,9 @@ describe('while Temporal is away', () => {
     // As the purge does, days before Temporal forgets the order.
     await api.database.pool.query('delete from claims where key_digest = $1', [digestOf(key)]);
     await line.close();
-    const away = await api.post({ key });
+    const unavailable = await api.post({ key });
     assert.deepEqual(
-      [away.status, away.json['orderId'], away.headers['location']],
+      [unavailable.status, unavailable.json['orderId'], unavailable.headers['location']],
       [503, undefined, undefined],
     );
     const sql = 'select resource_id as id from claims where key_digest = $1';
@@ -146,8 +146,8 @@ describe('while Temporal is away', () => {
   });
 });
 
-describe('when Temporal goes away while a request waits', () => {
-  it('answers 202: the order is started', async () => {
+describe('when Temporal goes down while a request waits', () => {
+  it('returns 202, because the order has started', async () => {
     const line = await proxyTo(`tcp://${(await sharedTemporal()).address}`);
     const api = await startApi({
       temporalAddress: `127.0.0.1:${line.port}`,
@@ -163,9 +163,9 @@ describe('when Temporal goes away while a request waits', () => {
 
       await line.close();
 
-      const answer = await waiting;
-      assert.equal(answer.status, 202);
-      assert.equal(answer.json['status'], 'processing');
+      const response = await waiting;
+      assert.equal(response.status, 202);
+      assert.equal(response.json['status'], 'processing');
     } finally {
       await api.stop();
       await line.close();
@@ -173,8 +173,8 @@ describe('when Temporal goes away while a request waits', () => {
   });
 });
 
-describe('while Postgres takes no writes', () => {
-  it('is not ready, and is again with the first look after that', async () => {
+describe('while Postgres is read-only', () => {
+  it('is not ready, and is ready again at the first check afterwards', async () => {
     const api = await startApi({ pool: ({ url }) => Promise.resolve(openPool(url, { max: 1 })) });
     const postgres = async () => {
       const { json } = await api.get('/readyz');
@@ -195,7 +195,7 @@ describe('while Postgres takes no writes', () => {
   });
 });
 
-describe('while Postgres is away', () => {
+describe('while Postgres is down', () => {
   let line: TcpProxy;
   let api: ApiStack;
 
@@ -217,16 +217,16 @@ describe('while Postgres is away', () => {
     await line.close();
   });
 
-  it('says 503, starts nothing, and takes the order when it is back', async () => {
+  it('returns 503, starts nothing, and accepts the order afterwards', async () => {
     const key = randomUUID();
 
-    const away = await api.post({ key });
+    const unavailable = await api.post({ key });
     const order = await api.get('/orders/ORD-0123456789abcdef0123456789abcdef');
 
-    for (const answer of [away, order]) {
-      assert.equal(answer.status, 503);
-      assert.equal(answer.json['type'], '/problems/store-unavailable');
-      assert.match(answer.headers['retry-after'] ?? '', /^[1-9][0-9]*$/);
+    for (const response of [unavailable, order]) {
+      assert.equal(response.status, 503);
+      assert.equal(response.json['type'], '/problems/store-unavailable');
+      assert.match(response.headers['retry-after'] ?? '', /^[1-9][0-9]*$/);
     }
     const ready = await api.get('/readyz');
     assert.equal(ready.status, 503);
@@ -234,7 +234,7 @@ describe('while Postgres is away', () => {
 
     await line.heal();
     assert.equal((await api.post({ key })).status, 201);
-    // Only that one, in a list that lags behind.
+    // Visibility lags, and must then show only that workflow.
     await until(async () => (await api.workflows()) > 0);
     assert.equal(await api.workflows(), 1);
     await line.close();

@@ -17,7 +17,7 @@ describe('more requests than connections to Postgres', () => {
 
   before(async () => {
     api = await startApi({
-      // All at once on one busy process: none is to be given up because its turn comes late.
+      // All orders run at once in one busy process, and none may time out because it starts late.
       config: { stepDeadlineMs: 60_000 },
       pool: ({ url }) =>
         Promise.resolve(openPool(url, { max: CONNECTIONS, maxWaiting: CONNECTIONS })),
@@ -26,19 +26,19 @@ describe('more requests than connections to Postgres', () => {
   });
   after(() => api.stop());
 
-  it('are answered, or told to come back, and nothing is stuck afterwards', async () => {
+  it('get a response or a 503, and nothing is stuck afterwards', async () => {
     const keys = Array.from({ length: CLIENTS }, () => randomUUID());
 
-    const answers = await Promise.all(keys.map((key) => api.post({ key })));
-    const refused = answers.filter(({ status }) => status === 503);
+    const responses = await Promise.all(keys.map((key) => api.post({ key })));
+    const rejected = responses.filter(({ status }) => status === 503);
 
-    assert.ok(refused.length > 0);
-    for (const answer of answers) {
-      if (answer.status === 503) assertOverloaded(answer);
-      else assert.ok([201, 202].includes(answer.status), answer.body);
+    assert.ok(rejected.length > 0);
+    for (const response of responses) {
+      if (response.status === 503) assertOverloaded(response);
+      else assert.ok([201, 202].includes(response.status), response.body);
     }
-    // Whoever was told to come back, and does, gets the one order of the key.
-    const unfinished = keys.filter((_, index) => answers[index]?.status !== 201);
+    // A client that retries after a 503 gets the key's one order.
+    const unfinished = keys.filter((_, index) => responses[index]?.status !== 201);
     const again: ApiAnswer[] = [];
     while (unfinished.length > 0) {
       const some = unfinished.splice(0, CONNECTIONS);
@@ -54,7 +54,7 @@ describe('requests that wait for their orders', () => {
   const intent = { workflowId: 'w' } as KeyedRequest;
   const response = (): ServerResponse => new ServerResponse(new IncomingMessage(new Socket()));
 
-  /** Records that count the looks at them, each of which lasts until it is told to end. */
+  /** A fake record store that counts reads. Each read lasts until the test ends it. */
   function world(maxWaits: number) {
     const state = { looks: 0, end: (): void => undefined };
     const held = new Promise<void>((resolve) => (state.end = resolve));
@@ -76,7 +76,7 @@ describe('requests that wait for their orders', () => {
     return { state, wakes, waiting: untilStored.bind(null, { feed, records }) };
   }
 
-  it('are answered at once where too many wait already', async () => {
+  it('return at once if too many are already waiting', async () => {
     const { state, wakes, waiting } = world(1);
 
     const first = waiting(intent, 'run', 60, response());
@@ -87,26 +87,26 @@ describe('requests that wait for their orders', () => {
     assert.equal((await first)?.status, 201);
   });
 
-  it('take the word of the run that they have started, and of no other', async () => {
+  it('accept a notification only from the run that they started', async () => {
     const { state, wakes, waiting } = world(2);
-    const wordFrom = (runId: string): Notice => ({
+    const noticeFrom = (runId: string): Notice => ({
       workflowId: 'w',
       said: { runId, answer: { status: 402, headers: {}, body: runId } },
     });
 
     const first = waiting(intent, 'run', 60, response());
     const second = waiting(intent, undefined, 60, response());
-    for (const wake of wakes) wake(wordFrom('another run'));
+    for (const wake of wakes) wake(noticeFrom('another run'));
     await new Promise((resolve) => setImmediate(resolve));
     assert.equal(state.looks, 2);
-    for (const wake of wakes) wake(wordFrom('run'));
+    for (const wake of wakes) wake(noticeFrom('run'));
 
     assert.equal((await first)?.body, 'run');
     state.end();
     assert.equal((await second)?.status, 201);
   });
 
-  it('find their answer also where nobody tells of it', async () => {
+  it('find their response even without a notification', async () => {
     const { state, waiting } = world(1);
 
     const waited = waiting(intent, 'run', 10, response());
@@ -115,7 +115,7 @@ describe('requests that wait for their orders', () => {
     assert.equal((await waited)?.status, 201);
   });
 
-  it('look at their rows in one turn, so that the reads share a statement', async () => {
+  it('read their rows in the same tick, so that the reads share a statement', async () => {
     const { state, wakes, waiting } = world(1_000);
 
     const all = Array.from({ length: 500 }, () => waiting(intent, 'run', 60, response()));
@@ -124,12 +124,12 @@ describe('requests that wait for their orders', () => {
     assert.equal(state.looks, 500);
     state.end();
 
-    const answers = await Promise.all(all);
-    assert.ok(answers.every((answer) => answer?.status === 201));
+    const responses = await Promise.all(all);
+    assert.ok(responses.every((response) => response?.status === 201));
   });
 });
 
-function assertOverloaded(answer: ApiAnswer): void {
-  assert.equal(answer.json['type'], '/problems/overloaded');
-  assert.match(answer.headers['retry-after'] ?? '', /^[1-9][0-9]*$/);
+function assertOverloaded(response: ApiAnswer): void {
+  assert.equal(response.json['type'], '/problems/overloaded');
+  assert.match(response.headers['retry-after'] ?? '', /^[1-9][0-9]*$/);
 }

@@ -6,7 +6,7 @@ import type { ApiAnswer, ApiStack } from './stack.js';
 
 const LOCATION = /^\/orders\/ORD-[0-9a-f]{32}$/;
 
-/** The part of an answer that a replay repeats. */
+/** The part of a response that a replay repeats. */
 const replayed = ({ status, body, headers }: ApiAnswer) => ({
   status,
   body,
@@ -14,14 +14,16 @@ const replayed = ({ status, body, headers }: ApiAnswer) => ({
   contentType: headers['content-type'],
 });
 
-function assertProblem(answer: ApiAnswer, status: number, slug: string): void {
-  assert.equal(answer.json['type'], `/problems/${slug}`, answer.body);
-  assert.equal(answer.status, status);
-  assert.equal(answer.json['status'], status);
-  assert.match(answer.headers['content-type'] ?? '', /^application\/problem\+json/);
-  assert.equal(answer.json['requestId'], answer.headers['x-request-id']);
-  assert.equal(answer.headers['cache-control'], 'no-store');
-  assert.ok(typeof answer.json['title'] === 'string' && typeof answer.json['detail'] === 'string');
+function assertProblem(response: ApiAnswer, status: number, slug: string): void {
+  assert.equal(response.json['type'], `/problems/${slug}`, response.body);
+  assert.equal(response.status, status);
+  assert.equal(response.json['status'], status);
+  assert.match(response.headers['content-type'] ?? '', /^application\/problem\+json/);
+  assert.equal(response.json['requestId'], response.headers['x-request-id']);
+  assert.equal(response.headers['cache-control'], 'no-store');
+  assert.ok(
+    typeof response.json['title'] === 'string' && typeof response.json['detail'] === 'string',
+  );
 }
 
 describe('POST /orders with a worker', () => {
@@ -34,40 +36,40 @@ describe('POST /orders with a worker', () => {
   after(() => api.stop());
 
   it('confirms an order', async () => {
-    const answer = await api.post();
+    const response = await api.post();
 
-    const { orderId, sagaId } = answer.json;
-    assert.equal(answer.status, 201);
-    assert.match(answer.headers['location'] ?? '', LOCATION);
-    assert.equal(answer.headers['location'], `/orders/${String(orderId)}`);
+    const { orderId, sagaId } = response.json;
+    assert.equal(response.status, 201);
+    assert.match(response.headers['location'] ?? '', LOCATION);
+    assert.equal(response.headers['location'], `/orders/${String(orderId)}`);
     assert.match(String(sagaId), /^order-[0-9a-f]{32}$/);
-    assert.equal(answer.body, JSON.stringify({ orderId, sagaId, status: 'confirmed' }));
-    assert.match(answer.headers['content-type'] ?? '', /^application\/json/);
-    assert.equal(answer.headers['cache-control'], 'no-store');
-    assert.ok(answer.headers['x-request-id']);
-    assert.equal(answer.headers['idempotent-replayed'], undefined);
-    assert.equal(answer.headers['preference-applied'], undefined);
+    assert.equal(response.body, JSON.stringify({ orderId, sagaId, status: 'confirmed' }));
+    assert.match(response.headers['content-type'] ?? '', /^application\/json/);
+    assert.equal(response.headers['cache-control'], 'no-store');
+    assert.ok(response.headers['x-request-id']);
+    assert.equal(response.headers['idempotent-replayed'], undefined);
+    assert.equal(response.headers['preference-applied'], undefined);
   });
 
   for (const [what, body, status, slug, further] of [
     ['declined', { paymentMethod: 'pm_declined' }, 402, 'payment-declined', {}],
     ['out of stock', { items: [{ sku: 'SOLD-OUT', quantity: 1 }] }, 422, 'out-of-stock', {}],
     [
-      'without a payment answer',
+      'without a payment response',
       { paymentMethod: 'pm_lost' },
       502,
       'payment-unavailable',
       { final: true },
     ],
     [
-      'without an inventory answer',
+      'without an inventory response',
       { items: [{ sku: 'LOST', quantity: 2 }] },
       502,
       'inventory-unavailable',
       { final: true },
     ],
   ] as const) {
-    it(`answers an order that is ${what} with ${status}, now and again`, async () => {
+    it(`returns and replays ${status} for an order that is ${what}`, async () => {
       const post = { key: randomUUID(), body: { ...A_BODY, ...body } };
 
       const first = await api.post(post);
@@ -89,7 +91,7 @@ describe('POST /orders with a worker', () => {
     });
   }
 
-  it('replays the first answer byte for byte, also to a body that is equal only as a value', async () => {
+  it('replays the first response byte for byte, also for an equal body in another format', async () => {
     const key = randomUUID();
     const first = await api.post({ key, body: '{"userId":"u1","amount":1000,"currency":"JPY"}' });
 
@@ -105,7 +107,7 @@ describe('POST /orders with a worker', () => {
     assert.equal(again.headers['preference-applied'], undefined);
   });
 
-  it('refuses another body under a finished key and leaves its answer alone', async () => {
+  it('rejects another body for a finished key, and keeps the stored response', async () => {
     const key = randomUUID();
     const first = await api.post({ key });
     const before = await api.rows();
@@ -117,7 +119,7 @@ describe('POST /orders with a worker', () => {
     assert.deepEqual(replayed(await api.post({ key })), replayed(first));
   });
 
-  it('takes a default that is written out for another body: requests are compared as sent', async () => {
+  it('treats an explicit default as another body, because requests are compared as sent', async () => {
     const key = randomUUID();
     await api.post({ key });
 
@@ -128,11 +130,11 @@ describe('POST /orders with a worker', () => {
     );
   });
 
-  it('says that it waited as asked', async () => {
-    const answer = await api.post({ headers: { prefer: 'wait=100' } });
+  it('reports the applied wait preference', async () => {
+    const response = await api.post({ headers: { prefer: 'wait=100' } });
 
-    assert.equal(answer.status, 201);
-    assert.equal(answer.headers['preference-applied'], 'wait=60');
+    assert.equal(response.status, 201);
+    assert.equal(response.headers['preference-applied'], 'wait=60');
   });
 });
 
@@ -144,22 +146,22 @@ describe('POST /orders without a worker', () => {
   });
   after(() => api.stop());
 
-  function assertProcessing(answer: ApiAnswer): void {
-    const { orderId, sagaId } = answer.json;
-    assert.equal(answer.status, 202, answer.body);
-    assert.deepEqual(answer.json, { orderId, sagaId, status: 'processing' });
-    assert.equal(answer.headers['location'], `/orders/${String(orderId)}`);
-    assert.match(answer.headers['location'], LOCATION);
-    assert.match(answer.headers['retry-after'] ?? '', /^[1-9][0-9]*$/);
-    assert.equal(answer.headers['cache-control'], 'no-store');
-    assert.equal(answer.headers['idempotent-replayed'], undefined);
+  function assertProcessing(response: ApiAnswer): void {
+    const { orderId, sagaId } = response.json;
+    assert.equal(response.status, 202, response.body);
+    assert.deepEqual(response.json, { orderId, sagaId, status: 'processing' });
+    assert.equal(response.headers['location'], `/orders/${String(orderId)}`);
+    assert.match(response.headers['location'], LOCATION);
+    assert.match(response.headers['retry-after'] ?? '', /^[1-9][0-9]*$/);
+    assert.equal(response.headers['cache-control'], 'no-store');
+    assert.equal(response.headers['idempotent-replayed'], undefined);
   }
 
-  it('answers 202 after the usual wait', async () => {
-    const answer = await api.post();
+  it('returns 202 after the default wait', async () => {
+    const response = await api.post();
 
-    assertProcessing(answer);
-    assert.equal(answer.headers['preference-applied'], undefined);
+    assertProcessing(response);
+    assert.equal(response.headers['preference-applied'], undefined);
   });
 
   for (const [prefer, applied] of [
@@ -168,15 +170,15 @@ describe('POST /orders without a worker', () => {
     ['respond-async, wait=0', 'respond-async, wait=0'],
     ['wait=1', 'wait=1'],
   ] as const) {
-    it(`answers 202 to Prefer: ${prefer}`, async () => {
-      const answer = await api.post({ headers: { prefer } });
+    it(`returns 202 for Prefer: ${prefer}`, async () => {
+      const response = await api.post({ headers: { prefer } });
 
-      assertProcessing(answer);
-      assert.equal(answer.headers['preference-applied'], applied);
+      assertProcessing(response);
+      assert.equal(response.headers['preference-applied'], applied);
     });
   }
 
-  it('answers a duplicate of a running order 409, or 202 to one that would wait', async () => {
+  it('returns 409 for a duplicate of a running order, or 202 if it has a wait preference', async () => {
     const key = randomUUID();
     const first = await api.post({ key, headers: { prefer: 'respond-async' } });
     const before = await api.rows();
@@ -186,10 +188,10 @@ describe('POST /orders without a worker', () => {
     const patient = await api.post({ key, headers: { prefer: 'wait=1' } });
     const other = await api.post({ key, body: { ...A_BODY, amount: 2 } });
 
-    for (const answer of [plain, malformed]) {
-      assertProblem(answer, 409, 'request-in-progress');
-      assert.equal(answer.headers['location'], first.headers['location']);
-      assert.match(answer.headers['retry-after'] ?? '', /^[1-9][0-9]*$/);
+    for (const response of [plain, malformed]) {
+      assertProblem(response, 409, 'request-in-progress');
+      assert.equal(response.headers['location'], first.headers['location']);
+      assert.match(response.headers['retry-after'] ?? '', /^[1-9][0-9]*$/);
     }
     assertProcessing(patient);
     assert.equal(patient.body, first.body);
@@ -197,23 +199,23 @@ describe('POST /orders without a worker', () => {
     assert.deepEqual(await api.rows(), before);
   });
 
-  it('asks to come back in a second, and ever later the older an order gets', async () => {
+  it('sends a Retry-After that starts at one second and grows with the order’s age', async () => {
     const key = randomUUID();
     const prefer = { prefer: 'respond-async' };
     const { headers } = await api.post({ key, headers: prefer });
     const cancel = { url: `${headers['location'] ?? ''}/cancel`, body: '{}' };
     const { now } = Date;
-    /** What three answers ask for, one of each kind. */
+    /** The Retry-After of each of the three kinds of response. */
     const asked = async (ageSeconds: number): Promise<number[]> => {
       Date.now = () => now() + ageSeconds * 1_000;
       try {
-        const answers = [await api.post({ key }), await api.post({ key, headers: prefer })];
-        answers.push(await api.post(cancel));
+        const responses = [await api.post({ key }), await api.post({ key, headers: prefer })];
+        responses.push(await api.post(cancel));
         assert.deepEqual(
-          answers.map(({ status }) => status),
+          responses.map(({ status }) => status),
           [409, 202, 202],
         );
-        return answers.map((answer) => Number(answer.headers['retry-after']));
+        return responses.map((response) => Number(response.headers['retry-after']));
       } finally {
         Date.now = now;
       }
@@ -222,7 +224,7 @@ describe('POST /orders without a worker', () => {
     const afterFiveMinutes = await asked(300);
 
     assert.equal(headers['retry-after'], '1');
-    // 30 s, and some more where the machine stood still.
+    // 30 s, or a little more if the machine has stalled.
     assert.ok(Math.min(...afterFiveMinutes) >= 30, afterFiveMinutes.join());
     assert.ok(Math.max(...afterFiveMinutes) < 60, afterFiveMinutes.join());
     assert.deepEqual(await asked(86_400), [60, 60, 60]);
@@ -231,22 +233,22 @@ describe('POST /orders without a worker', () => {
   it('keeps the key, the user and the token out of the workflow, and shows the order there', async () => {
     const key = `secret-key-${randomUUID()}`;
     const body = { ...A_BODY, userId: 'secret-user', items: [{ sku: 'a`b', quantity: 2 }] };
-    const answer = await api.post({ key, body, headers: { prefer: 'respond-async' } });
+    const response = await api.post({ key, body, headers: { prefer: 'respond-async' } });
 
-    const handle = api.client.workflow.getHandle(String(answer.json['sagaId']));
+    const handle = api.client.workflow.getHandle(String(response.json['sagaId']));
     const description = await handle.describe();
     const history = JSON.stringify(await handle.fetchHistory());
 
     assert.equal(description.type, 'placeOrder');
     assert.equal(
       description.typedSearchAttributes.get({ name: 'OrderId', type: 'KEYWORD' }),
-      answer.json['orderId'],
+      response.json['orderId'],
     );
     assert.equal(
       description.typedSearchAttributes.get({ name: 'OrderStatus', type: 'KEYWORD' }),
       'processing',
     );
-    assert.equal(await description.staticSummary(), `${String(answer.json['orderId'])}: ¥1,000`);
+    assert.equal(await description.staticSummary(), `${String(response.json['orderId'])}: ¥1,000`);
     assert.match((await description.staticDetails()) ?? '', /- 2 × `a b`/);
     const started = description.raw.executionConfig;
     assert.equal(Number(started?.workflowExecutionTimeout?.seconds ?? 0), 0);
@@ -258,7 +260,7 @@ describe('POST /orders without a worker', () => {
     for (const text of written) assert.doesNotMatch(text, /secret-key|secret-user|token-a/);
   });
 
-  it('answers requests that wait at once when it is to stop', async () => {
+  it('ends waiting requests at once at shutdown', async () => {
     // An hour: only the drain can end these requests.
     const stopping = await startApi({ config: { waitSeconds: 3_600 } });
     const waiting = stopping.post();
@@ -266,19 +268,19 @@ describe('POST /orders without a worker', () => {
 
     stopping.draining.abort();
 
-    const answers = await Promise.all([waiting, stopping.post()]).finally(stopping.stop);
-    answers.forEach(assertProcessing);
+    const responses = await Promise.all([waiting, stopping.post()]).finally(stopping.stop);
+    responses.forEach(assertProcessing);
   });
 });
 
-/** Payloads in a history are base64: what they say, as text. */
+/** Decodes the base64 payloads of a history. */
 function decodedData(text: string): string {
   return [...text.matchAll(/"data":"([^"]*)"/g)]
     .map(([, data = '']) => Buffer.from(data, 'base64').toString('utf8'))
     .join('\n');
 }
 
-describe('POST /orders refuses', () => {
+describe('POST /orders rejects', () => {
   let api: ApiStack;
 
   before(async () => {
@@ -287,7 +289,11 @@ describe('POST /orders refuses', () => {
   after(async () => {
     const left = { ...(await api.rows()), workflows: await api.workflows() };
     await api.stop();
-    assert.deepEqual(left, { claims: 0, orders: 0, workflows: 0 }, 'a refusal leaves nothing');
+    assert.deepEqual(
+      left,
+      { claims: 0, orders: 0, workflows: 0 },
+      'a rejected request stores nothing',
+    );
   });
 
   const item = { sku: 's', quantity: 1 };
@@ -305,8 +311,8 @@ describe('POST /orders refuses', () => {
     ['a fraction', '{"userId":"u","amount":1.5}'],
     ['a fraction that is none', '{"userId":"u","amount":1000.0}'],
     ['an exponent', '{"userId":"u","amount":1e3}'],
-    ['an unknown member', { ...A_BODY, discount: 500 }],
-    ['an unknown member of an item', { ...A_BODY, items: [{ ...item, price: 1 }] }],
+    ['an unknown field', { ...A_BODY, discount: 500 }],
+    ['an unknown field of an item', { ...A_BODY, items: [{ ...item, price: 1 }] }],
     ['a currency that is none', { ...A_BODY, currency: 'QQQ' }],
     ['a currency that is no more', { ...A_BODY, currency: 'HRK' }],
     ['no items', { ...A_BODY, items: [] }],
@@ -336,7 +342,7 @@ describe('POST /orders refuses', () => {
     assertProblem(await api.post({ url: '/orders?dryRun=1' }), 400, 'validation-failed');
   });
 
-  it('names what is wrong, and what would be right', async () => {
+  it('with a detail that says what is wrong and what would be valid', async () => {
     const item = { sku: 's', quantity: 1 };
     const details = [
       api.post({ body: { ...A_BODY, discount: 500 } }),
@@ -345,7 +351,7 @@ describe('POST /orders refuses', () => {
       api.post({ body: { ...A_BODY, currency: 'euro' } }),
       api.post({ body: { ...A_BODY, amount: 0 } }),
       api.get('/orders?status=done'),
-    ].map(async (answer) => (await answer).json['detail']);
+    ].map(async (response) => (await response).json['detail']);
 
     assert.deepEqual(await Promise.all(details), [
       'body has the unknown field discount. It may have userId, amount, currency, items, paymentMethod, paymentCustomer, returnUrl, reference, metadata',
@@ -358,7 +364,7 @@ describe('POST /orders refuses', () => {
   });
 
   for (const [what, body] of [
-    ['a duplicate member', '{"userId":"u","amount":1,"amount":1000}'],
+    ['a duplicate field', '{"userId":"u","amount":1,"amount":1000}'],
     ['an empty body', ''],
     ['half a body', '{"userId":'],
     ['__proto__', '{"userId":"u","amount":1,"__proto__":{}}'],
@@ -390,21 +396,24 @@ describe('POST /orders refuses', () => {
     ['in the payment method', { body: { ...A_BODY, paymentMethod: '378282246310005' } }],
   ] as const) {
     it(`a card number ${what}: 400, without repeating it`, async () => {
-      const answer = await api.post(post);
+      const response = await api.post(post);
 
-      assertProblem(answer, 400, 'card-data-refused');
-      assert.match(answer.body, 'key' in post ? /"In the Idempotency-Key\. / : /"In body\/\w+\. /);
+      assertProblem(response, 400, 'card-data-refused');
+      assert.match(
+        response.body,
+        'key' in post ? /"In the Idempotency-Key\. / : /"In body\/\w+\. /,
+      );
       // Random digits and the time may well hold six of these.
       const log = api.logLines.join('').replaceAll(/"(?:time|reqId|keyDigest)":[^,}]+/g, '');
-      assert.doesNotMatch(answer.body + log, /4111.1111|378282/);
+      assert.doesNotMatch(response.body + log, /4111.1111|378282/);
     });
   }
 
   for (const [what, key] of [
     ['empty', ''],
-    ['of blanks', '   '],
+    ['only spaces', '   '],
     ['too long', 'k'.repeat(256)],
-    ['with a blank inside', 'a b'],
+    ['split by a space', 'a b'],
     ['with a lone quote', '"k'],
     ['with an inner quote', 'a"b'],
     ['of nothing in quotes', '""'],
@@ -414,27 +423,27 @@ describe('POST /orders refuses', () => {
     });
   }
 
-  it('no key, before it looks at the body: 400', async () => {
-    const answer = await api.app.inject({
+  it('a missing key, before it reads the body: 400', async () => {
+    const response = await api.app.inject({
       method: 'POST',
       url: '/orders',
       headers: { authorization: 'Bearer token-a', 'content-type': 'text/plain' },
       payload: 'no JSON',
     });
 
-    assert.equal(answer.statusCode, 400);
-    assert.equal(answer.json<{ type: string }>().type, '/problems/idempotency-key-missing');
+    assert.equal(response.statusCode, 400);
+    assert.equal(response.json<{ type: string }>().type, '/problems/idempotency-key-missing');
   });
 
   for (const [what, authorization] of [
     ['no token', undefined],
-    ['a token nobody has', 'Bearer token-c'],
+    ['an unknown token', 'Bearer token-c'],
     ['another scheme', 'Basic token-a'],
     ['a token with more behind it', 'Bearer token-a token-a'],
     ['an empty token', 'Bearer '],
   ] as const) {
-    it(`${what}, before it looks at anything else: 401`, async () => {
-      const answer = await api.app.inject({
+    it(`${what}, before any other check: 401`, async () => {
+      const response = await api.app.inject({
         method: 'POST',
         url: '/orders',
         headers: {
@@ -444,10 +453,10 @@ describe('POST /orders refuses', () => {
         payload: 'no JSON',
       });
 
-      assert.equal(answer.statusCode, 401);
-      assert.equal(answer.json<{ type: string }>().type, '/problems/unauthorized');
-      assert.match(String(answer.headers['www-authenticate']), /^Bearer/);
-      assert.equal(answer.headers['cache-control'], 'no-store');
+      assert.equal(response.statusCode, 401);
+      assert.equal(response.json<{ type: string }>().type, '/problems/unauthorized');
+      assert.match(String(response.headers['www-authenticate']), /^Bearer/);
+      assert.equal(response.headers['cache-control'], 'no-store');
     });
   }
 
@@ -456,21 +465,21 @@ describe('POST /orders refuses', () => {
   });
 
   it('another method: 405', async () => {
-    const answer = await api.app.inject({ method: 'PUT', url: '/orders' });
+    const response = await api.app.inject({ method: 'PUT', url: '/orders' });
 
-    assert.equal(answer.statusCode, 405);
-    assert.equal(answer.headers['allow'], 'GET, HEAD, POST');
-    assert.equal(answer.headers['cache-control'], 'no-store');
+    assert.equal(response.statusCode, 405);
+    assert.equal(response.headers['allow'], 'GET, HEAD, POST');
+    assert.equal(response.headers['cache-control'], 'no-store');
   });
 
-  it('another address: 404', async () => {
+  it('an unknown path: 404', async () => {
     for (const url of ['/order', '/Orders', '/orders/x/y']) {
       assert.equal((await api.post({ url })).json['type'], '/problems/not-found', url);
     }
   });
 });
 
-describe('POST /orders takes', () => {
+describe('POST /orders accepts', () => {
   let api: ApiStack;
 
   before(async () => {
@@ -493,15 +502,15 @@ describe('POST /orders takes', () => {
     assert.equal((await api.post({ body })).status, 202);
   });
 
-  it('a key of 255 characters, with quotes or without, as one', async () => {
+  it('a key of 255 characters, as the same key with or without quotes', async () => {
     const key = 'k'.repeat(255);
 
-    const answers = [await api.post({ key }), await api.post({ key: `"${key}"` })];
+    const responses = [await api.post({ key }), await api.post({ key: `"${key}"` })];
 
     assert.deepEqual(
-      answers.map(({ status }) => status),
+      responses.map(({ status }) => status),
       [202, 409],
     );
-    assert.equal(answers[1]?.json['type'], '/problems/request-in-progress');
+    assert.equal(responses[1]?.json['type'], '/problems/request-in-progress');
   });
 });

@@ -74,7 +74,7 @@ describe('behind a proxy that strips a prefix', () => {
     }
   });
 
-  it('a cached order desk is not reused under another prefix', async () => {
+  it('a cached console page is not reused under another prefix', async () => {
     const { headers } = await trusting.app.inject('/');
 
     const page = await forwarded({ url: '/', headers: { 'if-none-match': headers.etag } }, '/shop');
@@ -111,7 +111,7 @@ describe('behind a proxy that strips a prefix', () => {
     });
   }
 
-  it('a URL keeps a prefix that is a route itself, and /metrics gets no second spelling', async () => {
+  it('a URL keeps a prefix that is itself a route, and probes do not work under the prefix', async () => {
     for (const [prefix, sent, routed] of [
       ['/orders', '/orders', '/orders'],
       ['/orders', '/orders/ORD-1', '/orders/ORD-1'],

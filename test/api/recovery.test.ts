@@ -18,18 +18,18 @@ const ASYNC = { prefer: 'respond-async' };
 const workflowIdOf = (key: string): string =>
   workflowIdFor('order-', { tenant: 'tenant-a', scope: 'POST:/orders', key });
 
-/** What a client sees of a final answer. */
+/** What a client sees of a final response. */
 const seen = ({ status, body, headers }: ApiAnswer) => ({
   status,
   body,
   location: headers['location'],
 });
 
-describe('a claim that lost its way', () => {
+describe('recovery of an idempotency record', () => {
   let api: ApiStack;
   /** Its worker is never started: its orders stay open. */
   let idle: ApiStack;
-  /** What somebody does between the claim of the next request and its start. */
+  /** Runs after the next request writes its record, and before it starts its workflow. */
   let meanwhile: ((workflowId: string) => Promise<unknown>) | undefined;
   const beforeStart = async (workflowId: string): Promise<void> => {
     const act = meanwhile;
@@ -65,8 +65,8 @@ describe('a claim that lost its way', () => {
       [digestOf(key), workflowIdOf(key)],
     );
 
-  /** The API died between the claim and the start: its row is there, its workflow is not. */
-  async function claimOnly(stack: ApiStack, key: string): Promise<string> {
+  /** Simulates an API that crashed after writing the record and before starting the workflow. */
+  async function recordOnly(stack: ApiStack, key: string): Promise<string> {
     const donor = randomUUID();
     const other = await idle.post({ key: donor, headers: ASYNC });
     const { rows } = await idle.database.pool.query<{ request_hash: string }>(
@@ -88,7 +88,7 @@ describe('a claim that lost its way', () => {
     return orderId;
   }
 
-  it('is undone where it was called off, and no worker gets on with its workflow', async () => {
+  it('compensates a cancelled order whose workflow no worker advances', async () => {
     const stack = await startApi({ config: { waitSeconds: 0 } });
     try {
       const { json, headers } = await stack.post({ headers: ASYNC });
@@ -99,10 +99,10 @@ describe('a claim that lost its way', () => {
       const { status: before } = await handle.describe();
       await failTasks(handle, 3);
 
-      const answer = await cancel();
+      const response = await cancel();
       await stack.startWorker();
 
-      assert.equal(answer.status, 202);
+      assert.equal(response.status, 202);
       assert.equal(before.name, 'RUNNING');
       assert.equal((await handle.describe()).status.name, 'TERMINATED');
       const isCancelled = async () =>
@@ -113,18 +113,18 @@ describe('a claim that lost its way', () => {
     }
   });
 
-  it('is started by the next request, which is answered like a first one', async () => {
+  it('lets the next request start the workflow and get a first response', async () => {
     const key = randomUUID();
-    const orderId = await claimOnly(api, key);
+    const orderId = await recordOnly(api, key);
 
-    const answer = await api.post({ key });
+    const response = await api.post({ key });
 
-    assert.equal(answer.status, 201);
-    assert.equal(answer.json['orderId'], orderId);
-    assert.equal(answer.headers['idempotent-replayed'], undefined);
+    assert.equal(response.status, 201);
+    assert.equal(response.json['orderId'], orderId);
+    assert.equal(response.headers['idempotent-replayed'], undefined);
   });
 
-  it('is answered like a first one where the reconciler has started it before its only request', async () => {
+  it('gives the only request a first response if the reconciler started the workflow', async () => {
     meanwhile = (workflowId) => idle.heal(workflowId);
     const running = await idle.post();
     meanwhile = async (workflowId) => {
@@ -137,73 +137,73 @@ describe('a claim that lost its way', () => {
     assert.equal(ended.headers['idempotent-replayed'], undefined);
   });
 
-  it('has one first answer where a repeated request was faster', async () => {
+  it('gives only one first response if a retry overtakes the first request', async () => {
     const key = randomUUID();
     let repeated: ApiAnswer | undefined;
     meanwhile = async () => {
       repeated = await api.post({ key });
     };
 
-    const answer = await api.post({ key });
+    const response = await api.post({ key });
 
-    assert.deepEqual([answer.status, repeated?.status], [201, 201]);
-    const marks = [answer, repeated!].map(({ headers }) => headers['idempotent-replayed']);
+    assert.deepEqual([response.status, repeated?.status], [201, 201]);
+    const marks = [response, repeated!].map(({ headers }) => headers['idempotent-replayed']);
     assert.deepEqual(marks, ['true', undefined]);
   });
 
-  it('is started with the request that was stored, not with that of the retry', async () => {
+  it('starts the workflow with the stored request, not with the retry', async () => {
     const key = randomUUID();
-    await claimOnly(api, key);
+    await recordOnly(api, key);
 
-    const answer = await api.post({ key });
+    const response = await api.post({ key });
 
-    const order = await api.get(answer.headers['location']!);
+    const order = await api.get(response.headers['location']!);
     assert.deepEqual(order.json['items'], [{ sku: 'AS-STORED', quantity: 1 }]);
   });
 
-  it('is started once by ten requests at a time', async () => {
+  it('starts the workflow once for ten concurrent requests', async () => {
     const key = randomUUID();
-    await claimOnly(api, key);
+    await recordOnly(api, key);
 
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 10 }, () => api.post({ key, headers: { prefer: 'wait=60' } })),
     );
 
-    assert.deepEqual(new Set(answers.map(({ status }) => status)), new Set([201]));
-    assert.equal(new Set(answers.map(({ body }) => body)).size, 1);
-    const first = answers.filter(({ headers }) => headers['idempotent-replayed'] === undefined);
+    assert.deepEqual(new Set(responses.map(({ status }) => status)), new Set([201]));
+    assert.equal(new Set(responses.map(({ body }) => body)).size, 1);
+    const first = responses.filter(({ headers }) => headers['idempotent-replayed'] === undefined);
     assert.equal(first.length, 1);
   });
 
-  it('is repaired, and not started, where its order was to be undone before', async () => {
+  it('repairs, and does not start, an order that was already being compensated', async () => {
     const key = randomUUID();
-    const orderId = await claimOnly(api, key);
+    const orderId = await recordOnly(api, key);
     await api.database.pool.query(
       `update orders set status = 'compensating', decision = 'undo', reason = 'out-of-stock' where order_id = $1`,
       [orderId],
     );
 
-    const answer = await api.post({ key, headers: { prefer: 'wait=60' } });
+    const response = await api.post({ key, headers: { prefer: 'wait=60' } });
 
-    assert.equal(answer.status, 422);
+    assert.equal(response.status, 422);
     assert.deepEqual(
-      [answer.json['type'], answer.json['orderId']],
+      [response.json['type'], response.json['orderId']],
       ['/problems/out-of-stock', orderId],
     );
     assert.equal((await lookUp(api.client, workflowIdOf(key))).kind, 'unknown');
   });
 
-  it('still refuses another body before it is started', async () => {
+  it('rejects another body before the workflow has started', async () => {
     const key = randomUUID();
-    await claimOnly(api, key);
+    await recordOnly(api, key);
 
-    const answer = await api.post({ key, body: OTHER_BODY });
+    const response = await api.post({ key, body: OTHER_BODY });
 
-    assert.equal(answer.json['type'], '/problems/idempotency-key-reused');
+    assert.equal(response.json['type'], '/problems/idempotency-key-reused');
     assert.equal((await api.post({ key })).status, 201);
   });
 
-  it('whose rows are lost is found again by its workflow, running', async () => {
+  it('restores lost rows from a running workflow', async () => {
     const key = randomUUID();
     const first = await idle.post({ key });
     await forgetRows(idle, key);
@@ -220,11 +220,11 @@ describe('a claim that lost its way', () => {
     assert.equal((await idle.get(first.headers['location']!)).json['userId'], 'u1');
   });
 
-  it('whose rows are lost is found again by its workflow, closed, with the same bytes', async () => {
+  it('restores lost rows from a closed workflow, with the same response bytes', async () => {
     const key = randomUUID();
     const body = { ...A_BODY, paymentMethod: 'pm_declined' };
     const first = await api.post({ key, body });
-    // Closed, which comes after the answer.
+    // The workflow closes after the response.
     await api.client.workflow.result(workflowIdOf(key));
     await forgetRows(api, key);
 
@@ -243,7 +243,7 @@ describe('a claim that lost its way', () => {
   });
 
   for (const state of ['running', 'closed'] as const) {
-    it(`whose rows are lost lets no other body in while its workflow is ${state}`, async () => {
+    it(`rejects another body if the rows are lost and the workflow is ${state}`, async () => {
       const stack = state === 'running' ? idle : api;
       const key = randomUUID();
       await stack.post({ key });
@@ -253,16 +253,16 @@ describe('a claim that lost its way', () => {
       const other = await stack.post({ key, body: OTHER_BODY });
 
       assert.equal(other.json['type'], '/problems/idempotency-key-reused');
-      assert.deepEqual(await rowsOf(stack, key), [], 'the refusal leaves nothing');
+      assert.deepEqual(await rowsOf(stack, key), [], 'a rejected request stores nothing');
     });
   }
 
-  it('is won back by the request of its workflow from another that took the lost row', async () => {
+  it('returns a lost record to its workflow’s request after another request took it', async () => {
     const key = randomUUID();
     const first = await idle.post({ key });
     const wrongOrder = await (async () => {
       await forgetRows(idle, key);
-      const orderId = await claimOnly(idle, key);
+      const orderId = await recordOnly(idle, key);
       await idle.database.pool.query('update claims set request_hash = $2 where key_digest = $1', [
         digestOf(key),
         '0'.repeat(64),
@@ -278,30 +278,30 @@ describe('a claim that lost its way', () => {
     assert.notEqual(orderId, wrongOrder);
   });
 
-  it('is given up by the reconciler where its workflow has another order', async () => {
+  it('lets the reconciler drop a record whose workflow has another order', async () => {
     const key = randomUUID();
     await api.post({ key });
     await api.client.workflow.result(workflowIdOf(key));
     await forgetRows(api, key);
-    await claimOnly(api, key);
+    await recordOnly(api, key);
 
     assert.equal(await api.heal(workflowIdOf(key)), 'unused');
     assert.deepEqual(await rowsOf(api, key), []);
   });
 
-  it('whose row is lost leaves its order to a person where there is no workflow either', async () => {
+  it('leaves an order to an operator if both its record and its workflow are lost', async () => {
     const key = randomUUID();
-    const orderId = await claimOnly(api, key);
+    const orderId = await recordOnly(api, key);
     await api.database.pool.query('delete from claims where key_digest = $1', [digestOf(key)]);
 
     assert.equal(await api.heal(workflowIdOf(key)), 'orphaned');
     assert.deepEqual(await rowsOf(api, key), [{ claim: null, order: orderId }]);
   });
 
-  it('past its expiry replays as long as Temporal remembers the workflow', async () => {
+  it('replays an expired key as long as Temporal retains the workflow', async () => {
     const key = randomUUID();
     const first = await api.post({ key });
-    // Closed, which comes after the answer: a day has passed by the time that a key expires.
+    // The workflow closes after the response. By the time a key expires, it has long been closed.
     await api.client.workflow.result(workflowIdOf(key));
     await api.database.pool.query(
       `update claims set expires_at = now() - interval '1 second' where key_digest = $1`,
@@ -317,7 +317,7 @@ describe('a claim that lost its way', () => {
     assert.deepEqual(await rowsOf(api, key), [{ claim: orderId, order: orderId }]);
   });
 
-  it('past its expiry gives way to the order of its workflow, where a backup has an earlier one', async () => {
+  it('replays the workflow’s order for an expired key if a backup restored an earlier one', async () => {
     const key = randomUUID();
     const [earlier, first] = [await api.post(), await api.post({ key })];
     await api.client.workflow.result(workflowIdOf(key));
@@ -336,7 +336,7 @@ describe('a claim that lost its way', () => {
     assert.deepEqual(await rowsOf(api, key), [{ claim: orderId, order: orderId }]);
   });
 
-  it('has one order kept where a slow request gives it back to an earlier one, which Temporal has forgotten', async () => {
+  it('keeps one order if a slow request points the record at an earlier order that Temporal has deleted', async () => {
     const stack = await startApi({ config: { waitSeconds: 0 } });
     try {
       const { pool } = stack.database;
@@ -362,7 +362,7 @@ describe('a claim that lost its way', () => {
     }
   });
 
-  it('goes with a purge where it was turned to an order that had ended, and never finished', async () => {
+  it('purges an unfinished record that was pointed at an ended order', async () => {
     const { pool } = api.database;
     const key = randomUUID();
     const { json } = await api.post({ key });
@@ -389,18 +389,18 @@ describe('a claim that lost its way', () => {
     assert.deepEqual(await rowsOf(api, key), [{ claim: null, order: orderId }]);
   });
 
-  for (const ends of ['undone', 'confirmed'] as const) {
-    it(`past its expiry replays an order that was ${ends} when its workflow was terminated`, async () => {
+  for (const ends of ['compensated', 'confirmed'] as const) {
+    it(`replays, for an expired key, an order that was ${ends} when its workflow was terminated`, async () => {
       const key = randomUUID();
-      const body = { ...A_BODY, ...(ends === 'undone' && { paymentMethod: 'pm_hold' }) };
+      const body = { ...A_BODY, ...(ends === 'compensated' && { paymentMethod: 'pm_hold' }) };
       const post = () => api.post({ key, body, headers: { prefer: 'wait=60' } });
       const started = await api.post({ key, body, headers: ASYNC });
       if (ends === 'confirmed') await post();
       const handle = api.client.workflow.getHandle(workflowIdOf(key));
-      if (ends === 'undone') await handle.terminate();
-      // The answer comes before the workflow is closed, and a task that is under way can't be reset to.
+      if (ends === 'compensated') await handle.terminate();
+      // The response comes before the workflow closes, and a reset cannot target a task in flight.
       else await handle.result();
-      // A reset run that is terminated leaves a confirmed order without a workflow that says so.
+      // Terminating the reset run leaves a confirmed order whose workflow has no result.
       if (ends === 'confirmed') await terminateReset(key, String(started.json['orderId']));
       const first = await post();
       await api.database.pool.query(
@@ -410,7 +410,7 @@ describe('a claim that lost its way', () => {
 
       const again = await api.post({ key, body });
 
-      assert.equal(first.status, ends === 'undone' ? 422 : 201);
+      assert.equal(first.status, ends === 'compensated' ? 422 : 201);
       assert.deepEqual(seen(again), seen(first));
       assert.equal(again.headers['idempotent-replayed'], 'true');
       const { orderId } = started.json;
@@ -427,14 +427,14 @@ describe('a claim that lost its way', () => {
     });
   }
 
-  it('past its expiry is a new order where Temporal has forgotten the workflow', async () => {
+  it('places a new order for an expired key if Temporal has deleted the workflow', async () => {
     const key = randomUUID();
     const first = await api.post({ key });
     await api.database.pool.query(
       `update claims set expires_at = now() - interval '1 second' where key_digest = $1`,
       [digestOf(key)],
     );
-    // Closed, which comes after the answer: the deletion of a running one takes as long as it likes.
+    // Wait for the workflow to close, because deleting a running one can take any amount of time.
     await api.client.workflow.result(workflowIdOf(key));
     const workflowExecution = { workflowId: workflowIdOf(key) };
     await api.client.workflowService.deleteWorkflowExecution({
@@ -450,7 +450,7 @@ describe('a claim that lost its way', () => {
     assert.equal(again.headers['idempotent-replayed'], undefined);
   });
 
-  it('whose workflow was terminated is answered as still running', async () => {
+  it('reports an order whose workflow was terminated as still running', async () => {
     const key = randomUUID();
     const first = await idle.post({ key });
     await idle.client.workflow.getHandle(workflowIdOf(key)).terminate();
@@ -463,7 +463,7 @@ describe('a claim that lost its way', () => {
     assert.equal((await lookUp(idle.client, workflowIdOf(key))).kind, 'closed-without-result');
   });
 
-  it('answers 202 after the wait when the workflow was terminated meanwhile', async () => {
+  it('returns 202 if the workflow is terminated during the wait', async () => {
     const key = randomUUID();
     const waiting = idle.post({ key, headers: { prefer: 'wait=2' } });
     await until(async () => (await lookUp(idle.client, workflowIdOf(key))).kind !== 'unknown');

@@ -3,7 +3,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { startApi } from './stack.js';
 import type { ApiStack } from './stack.js';
 
-describe('what is told of a request', () => {
+describe('what the API reveals about a request', () => {
   let api: ApiStack;
 
   before(async () => {
@@ -18,7 +18,7 @@ describe('what is told of a request', () => {
       .map((line) => JSON.parse(line) as Record<string, unknown>)
       .filter(({ msg }) => msg === 'request');
 
-  it('in the log: its id, its tenant, the digest of its key and what came of it', async () => {
+  it('the log has its ID, tenant, key digest and status', async () => {
     const key = randomUUID();
 
     const { headers } = await api.post({ key, body: { userId: 'u1', amount: 1 } });
@@ -34,7 +34,7 @@ describe('what is told of a request', () => {
     assert.equal(typeof durationMs, 'number');
   });
 
-  it('in the log also where it is refused, as far as it is known whose it is', async () => {
+  it('the log has a rejected request too, with its caller if known', async () => {
     await api.post({ token: 'token-ops' });
     await api.post({ token: 'nobody' });
     await api.get('/orders/ORD-0123456789abcdef0123456789abcdef');
@@ -57,11 +57,11 @@ describe('what is told of a request', () => {
     );
   });
 
-  it('nowhere: its key, its token, its body, its query', async () => {
+  it('its key, token, body and query appear nowhere', async () => {
     const secrets = Array.from({ length: 5 }, () => `secret-${randomUUID()}`);
     const [key = '', token = '', user = '', query = '', path = ''] = secrets;
 
-    const answers = [
+    const responses = [
       await api.post({ key, body: { userId: user, amount: 1 } }),
       await api.post({ key, body: { userId: user, amount: 2 } }),
       await api.post({ key, token, body: { userId: user, amount: 1 } }),
@@ -73,30 +73,36 @@ describe('what is told of a request', () => {
       await api.get(`/${path}?b=${query}`, token),
     ];
 
-    const told = api.logLines.join('') + answers.map(({ body }) => body).join('');
+    const told = api.logLines.join('') + responses.map(({ body }) => body).join('');
     for (const secret of secrets) assert.ok(!told.includes(secret), secret);
   });
 
-  it('by an error of ours: nothing of statement, row or stack; in the log its kind, without the row', async () => {
+  it('an internal error shows no statement, row or stack, and the log has its kind without the row', async () => {
     const { pool } = api.database;
     const user = `canary-${randomUUID()}`;
     await pool.query(`alter table orders add constraint no_canary check (user_id <> '${user}')`);
     const key = randomUUID();
 
-    const answer = await api.post({ key, body: { userId: user, amount: 1 } });
+    const response = await api.post({ key, body: { userId: user, amount: 1 } });
 
     await pool.query('alter table orders drop constraint no_canary');
-    assert.equal(answer.status, 500);
-    assert.equal(answer.json['type'], '/problems/internal-error');
-    assert.deepEqual(Object.keys(answer.json), ['type', 'title', 'status', 'detail', 'requestId']);
-    assert.doesNotMatch(answer.body, /orders|constraint|insert|select|\bat /i);
+    assert.equal(response.status, 500);
+    assert.equal(response.json['type'], '/problems/internal-error');
+    assert.deepEqual(Object.keys(response.json), [
+      'type',
+      'title',
+      'status',
+      'detail',
+      'requestId',
+    ]);
+    assert.doesNotMatch(response.body, /orders|constraint|insert|select|\bat /i);
     const log = api.logLines.join('');
     assert.match(log, /violates check constraint/);
     assert.ok(!log.includes(user) && !log.includes(key));
     assert.equal((await api.post({ key, body: { userId: user, amount: 1 } })).status, 201);
   });
 
-  it('to browsers: run nothing but the scripts of this address', async () => {
+  it('browsers may run only scripts from this origin', async () => {
     for (const url of ['/problems/forbidden', '/no-such-page', '/orders']) {
       const { headers } = await api.get(url);
 

@@ -18,7 +18,7 @@ describe('an API process without API_KEYS', () => {
   });
   after(() => database.drop());
 
-  /** Starts it on a database; Temporal is away all the time, which is not what is asked here. */
+  /** Starts the API on a database. Temporal is down throughout, which does not matter here. */
   async function start(databaseUrl: string) {
     const [port, nowhere] = [await freePort(), await freePort()];
     const child = spawn(process.execPath, ['dist/api/server.js'], {
@@ -51,12 +51,12 @@ describe('an API process without API_KEYS', () => {
     );
   const read = async (url: string): Promise<unknown> => {
     const headers = { authorization: 'Bearer some-token' };
-    const answer = await fetch(`${url}/orders/ORD-0123456789abcdef0123456789abcdef`, { headers });
-    const { type } = (await answer.json()) as { type: string };
-    return [answer.status, type];
+    const response = await fetch(`${url}/orders/ORD-0123456789abcdef0123456789abcdef`, { headers });
+    const { type } = (await response.json()) as { type: string };
+    return [response.status, type];
   };
 
-  it('is refused while Postgres has no tenant either, with a line that says what to do', async () => {
+  it('fails with advice if Postgres has no tenant either', async () => {
     const api = await start(database.url);
 
     assert.equal(await api.exited, 1);
@@ -64,12 +64,12 @@ describe('an API process without API_KEYS', () => {
     assert.doesNotMatch(api.output(), /\n +at /);
   });
 
-  it('starts where Postgres has one, or can not be asked; then nobody is let in', async () => {
+  it('starts if Postgres has a tenant or is down, and rejects an unknown token', async () => {
     const tenant = { kind: 'tenant', name: 'acme' } as const;
     await createClientStore(database.pool).add(tenant, 'a'.repeat(64));
-    const away = new URL(database.url);
-    away.port = String(await freePort());
-    const [api, blind] = [await start(database.url), await start(away.href)];
+    const down = new URL(database.url);
+    down.port = String(await freePort());
+    const [api, blind] = [await start(database.url), await start(down.href)];
     try {
       await until(isAlive(api.url));
       await until(isAlive(blind.url));

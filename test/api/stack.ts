@@ -31,7 +31,7 @@ export interface ApiAnswer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | undefined>>;
   readonly body: string;
-  /** Undefined where the body is no JSON. */
+  /** Empty if the body is not a JSON object. */
   readonly json: Readonly<Record<string, unknown>>;
 }
 
@@ -54,18 +54,18 @@ export interface StackOptions {
   readonly temporalAddress?: string;
   /** Postgres as the API sees it. */
   readonly pool?: (database: TestDatabase) => Promise<pg.Pool>;
-  /** Awaited by each request that has a claim and is about to start its workflow. */
+  /** Runs after a request writes its idempotency record, and before it starts its workflow. */
   readonly beforeStart?: (workflowId: string) => Promise<void>;
 }
 
-/** The amounts at which the stand-in for the payment service does not refund. */
+/** The amounts that the fake payment service does not refund. */
 export const REFUND_AMOUNTS = { rejected: 13, stuck: 17 };
 
 export const A_BODY = { userId: 'u1', amount: 1000 };
 
 export type ApiStack = Awaited<ReturnType<typeof startApi>>;
 
-/** The API on a database and a task queue of its own, with no worker until the test starts one. */
+/** Starts the API with its own database and task queue. It has no worker until the test starts one. */
 export async function startApi(options: StackOptions = {}) {
   const { address } = await sharedTemporal();
   const database = await createDatabase('orders');
@@ -76,7 +76,7 @@ export async function startApi(options: StackOptions = {}) {
   });
   const pool = (await options.pool?.(database)) ?? database.pool;
   const draining = new AbortController();
-  // The services are the world's activities; nobody is there.
+  // Fake activities replace the services, so nothing listens here.
   const nowhere = { url: `http://127.0.0.1:${await freePort()}`, token: undefined };
   const config = configFor(`test-${randomUUID()}`, {
     payment: nowhere,
@@ -116,14 +116,14 @@ export async function startApi(options: StackOptions = {}) {
     database,
     draining,
     logLines,
-    /** A client that no test cuts. */
+    /** A client that bypasses any proxy, so outages do not affect it. */
     client: direct.client,
     post: (post: Post = {}) => postOrder(app, post, check),
     get: (url: string, token = 'token-a') =>
       inject(app, { url, headers: { authorization: `Bearer ${token}` } }, check),
     /** Any request. */
     inject: (request: InjectOptions) => inject(app, request, check),
-    /** Does for the order of a workflow what the reconciler does. */
+    /** Recovers a workflow's order, as the reconciler does. */
     heal: async (workflowId: string) => {
       const { rows } = await database.pool.query<{ id: string }>(
         'select order_id as id from orders where workflow_id = $1',
@@ -133,8 +133,8 @@ export async function startApi(options: StackOptions = {}) {
       return orders.recover((await orders.options.store.read('tenant-a', rows[0]!.id))!);
     },
     startWorker: async () => {
-      const surroundings = { pool: database.pool, activities: fakeServices() };
-      ({ stop: stopWorker } = await startWorkflowWorker(config.taskQueue, surroundings));
+      const dependencies = { pool: database.pool, activities: fakeServices() };
+      ({ stop: stopWorker } = await startWorkflowWorker(config.taskQueue, dependencies));
     },
     rows: async (): Promise<Rows> => {
       const { rows } = await database.pool.query<Rows>(
@@ -167,35 +167,35 @@ function configFor(taskQueue: string, change: Partial<Config>): Config {
     waitSeconds: 60,
     temporalUiUrl: 'http://ui.example/',
     stepTimeoutMs: 1_000,
-    // An order gives up where the world says so, not because the machine stood still.
+    // Only a fake service may make a step fail, and not a stalled machine.
     stepDeadlineMs: 60_000,
     ...change,
   };
 }
 
-/** The world as the body asks for it: by the payment method and the SKU; the rows are real. */
+/** Fake activities. The payment method, SKU or refund amount selects the result. */
 function fakeServices(): Activities {
   const lost = (): Error => ApplicationFailure.nonRetryable('no answer', FAILURES.stepUnknown);
-  const refused = (type: string): Error => ApplicationFailure.nonRetryable('no', type);
+  const rejection = (type: string): Error => ApplicationFailure.nonRetryable('no', type);
   const done = { outcome: '' };
   const untilCancelled = (): Promise<never> => Context.current().cancelled;
   /* eslint-disable @typescript-eslint/require-await -- activities are asynchronous by contract */
   return {
     chargePayment: async ({ paymentMethod }) => {
-      if (paymentMethod === 'pm_declined') throw refused(FAILURES.paymentDeclined);
+      if (paymentMethod === 'pm_declined') throw rejection(FAILURES.paymentDeclined);
       if (paymentMethod === 'pm_lost') throw lost();
       if (paymentMethod === 'pm_hold') await untilCancelled();
       return paymentMethod === 'pm_pending' ? pending() : {};
     },
     reserveInventory: async ({ items }) => {
-      if (items.some(({ sku }) => sku === 'SOLD-OUT')) throw refused(FAILURES.outOfStock);
+      if (items.some(({ sku }) => sku === 'SOLD-OUT')) throw rejection(FAILURES.outOfStock);
       if (items.some(({ sku }) => sku === 'LOST')) throw lost();
       return {};
     },
     capturePayment: async () => ({}),
     refundAmount: async ({ amountMinor }) => {
-      if (amountMinor === REFUND_AMOUNTS.rejected) throw refused(FAILURES.refundFailed);
-      if (amountMinor === REFUND_AMOUNTS.stuck) throw refused(FAILURES.stepRejected);
+      if (amountMinor === REFUND_AMOUNTS.rejected) throw rejection(FAILURES.refundFailed);
+      if (amountMinor === REFUND_AMOUNTS.stuck) throw rejection(FAILURES.stepRejected);
       return {};
     },
     refundPayment: async () => done,
@@ -216,7 +216,7 @@ function postOrder(app: HttpApp, post: Post, check: Conformance): Promise<ApiAns
   return inject(app, { method: 'POST', url, headers, payload }, check);
 }
 
-/** Each answer is held against the API's document. */
+/** Checks each response against the OpenAPI document. */
 async function inject(
   app: HttpApp,
   request: InjectOptions,
@@ -236,7 +236,7 @@ async function inject(
   return { status, headers: headers as ApiAnswer['headers'], body, json };
 }
 
-/** Counts by listing, which lags: to be asked until it is what a test expects, or at its end. */
+/** Counts through visibility, which lags. Poll it, or call it at the end of a test. */
 async function countWorkflows(client: Client, taskQueue: string): Promise<number> {
   const { count } = await client.workflow.count(`TaskQueue = '${taskQueue}'`);
   return count;

@@ -7,14 +7,14 @@ const ACME: Client = { kind: 'tenant', name: 'acme' };
 describe('tokens kept in Postgres', () => {
   const nothing = (): void => undefined;
 
-  /** A store with one token, `good`, that counts how often it is asked. */
+  /** A store with one token, `good`, that counts its queries. */
   function world() {
-    const state = { nowMs: 0, asked: 0, good: true, away: false };
+    const state = { nowMs: 0, asked: 0, good: true, down: false };
     const tokens = createStoredTokens(
       {
         find: (digest) => {
           state.asked += 1;
-          if (state.away) return Promise.reject(new Error('away'));
+          if (state.down) return Promise.reject(new Error('down'));
           return Promise.resolve(state.good && digest === 'good' ? ACME : undefined);
         },
       },
@@ -23,7 +23,7 @@ describe('tokens kept in Postgres', () => {
     return { state, tokens };
   }
 
-  it('are asked for once in two seconds, by however many requests', async () => {
+  it('are queried once in two seconds, however many requests come', async () => {
     const { state, tokens } = world();
 
     const found = await Promise.all(
@@ -36,7 +36,7 @@ describe('tokens kept in Postgres', () => {
     assert.equal(state.asked, 1);
   });
 
-  it('are good for two seconds at most after they are revoked', async () => {
+  it('work for at most two seconds after a revocation', async () => {
     const { state, tokens } = world();
     await tokens.find('good', nothing);
     state.good = false;
@@ -48,7 +48,7 @@ describe('tokens kept in Postgres', () => {
     assert.equal(await tokens.find('good', nothing), undefined);
   });
 
-  it('count as read when they were asked for, however late Postgres answers', async () => {
+  it('expire from the start of the query, however late Postgres responds', async () => {
     const state = { nowMs: 0, asked: 0 };
     const tokens = createStoredTokens(
       {
@@ -68,7 +68,7 @@ describe('tokens kept in Postgres', () => {
     assert.equal(state.asked, 2);
   });
 
-  it('are known as soon as they are made: that a token is nobody’s is not remembered', async () => {
+  it('work as soon as they are created, because a miss is not cached', async () => {
     const { state, tokens } = world();
     state.good = false;
     assert.equal(await tokens.find('good', nothing), undefined);
@@ -78,21 +78,21 @@ describe('tokens kept in Postgres', () => {
     assert.deepEqual(await tokens.find('good', nothing), ACME);
   });
 
-  it('let nobody in while Postgres is away, but for those looked up a moment ago', async () => {
+  it('fail while Postgres is down, unless they are cached', async () => {
     const { state, tokens } = world();
     await tokens.find('good', nothing);
-    state.away = true;
+    state.down = true;
 
     assert.deepEqual(await tokens.find('good', nothing), ACME);
-    await assert.rejects(tokens.find('unknown', nothing), /away/);
+    await assert.rejects(tokens.find('unknown', nothing), /down/);
     state.nowMs = 2_000;
-    await assert.rejects(tokens.find('good', nothing), /away/);
+    await assert.rejects(tokens.find('good', nothing), /down/);
 
-    state.away = false;
+    state.down = false;
     assert.deepEqual(await tokens.find('good', nothing), ACME);
   });
 
-  it('are not asked for where strangers have had too many tries; who was known is', async () => {
+  it('are not queried after too many guesses, unless they were valid before', async () => {
     const { state, tokens } = world();
     const tooMany = (): void => {
       throw new Error('too many');
