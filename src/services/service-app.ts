@@ -6,7 +6,7 @@ import type { HttpApp } from '../platform/http/app.js';
 import { createTokenCheck, unauthorized } from '../platform/http/bearer-token.js';
 import { PROBES } from '../platform/http/connections.js';
 import { isFromOutside } from '../platform/http/local-host.js';
-import { forgetTypeOfNoBody } from '../platform/http/no-body.js';
+import { allowEmptyBody } from '../platform/http/no-body.js';
 import { addProblemRoutes } from '../platform/http/problem-routes.js';
 import { Problem } from '../platform/http/problem.js';
 import type { ProblemType } from '../platform/http/problem.js';
@@ -121,7 +121,7 @@ function addFaultRoutes(app: HttpApp, faults: Faults): void {
     faults.replace(request.body);
     return faults.list();
   });
-  const noBody = { onRequest: forgetTypeOfNoBody };
+  const noBody = { onRequest: allowEmptyBody };
   app.delete('/faults', noBody, () => {
     faults.replace([]);
     return faults.list();

@@ -7,7 +7,7 @@ import { Type } from 'typebox';
 import { createHttpApp } from '../../../src/platform/http/app.js';
 import type { HttpApp } from '../../../src/platform/http/app.js';
 import { readIdempotencyKey } from '../../../src/platform/http/idempotency-key.js';
-import { forgetTypeOfNoBody } from '../../../src/platform/http/no-body.js';
+import { allowEmptyBody } from '../../../src/platform/http/no-body.js';
 import { Problem } from '../../../src/platform/http/problem.js';
 import { until } from '../../support/until.js';
 
@@ -26,7 +26,7 @@ describe('HTTP app', () => {
     createHttpApp(pino({ level: 'silent' }), (routes) => {
       routes.post('/things', { schema: { body: Body } }, (request) => request.body);
       routes.get('/things/:id', ({ params }) => params);
-      routes.post('/bodiless', { onRequest: forgetTypeOfNoBody }, ({ body }) => ({ body }));
+      routes.post('/bodiless', { onRequest: allowEmptyBody }, ({ body }) => ({ body }));
       routes.post('/keyed', (request) => ({ key: readIdempotencyKey(request.raw) }));
       routes.get('/slow', () => new Promise((resolve) => gates.push(() => resolve({ ok: true }))));
       routes.get('/broken', () => {
@@ -38,7 +38,7 @@ describe('HTTP app', () => {
           { members: { orderId: 'o' }, headers: { location: '/orders/o' } },
         );
       });
-      routes.get('/database-away', () => {
+      routes.get('/database-down', () => {
         throw Object.assign(new Error('the database system is shutting down'), { code: '57P03' });
       });
       routes.get('/not-migrated', () => {
@@ -60,67 +60,67 @@ describe('HTTP app', () => {
     headers: Record<string, string> = {},
   ) => {
     const sent = payload === undefined ? {} : { payload };
-    const answer = await app.inject({ method, url, headers, ...sent });
-    assert.match(String(answer.headers['x-request-id']), UUID);
-    return answer;
+    const response = await app.inject({ method, url, headers, ...sent });
+    assert.match(String(response.headers['x-request-id']), UUID);
+    return response;
   };
   const isProblem = (
-    answer: Awaited<ReturnType<typeof inject>>,
+    response: Awaited<ReturnType<typeof inject>>,
     status: number,
     slug: string,
   ): void => {
-    const document = answer.json<Record<string, unknown>>();
-    assert.deepEqual([answer.statusCode, document['type']], [status, `/problems/${slug}`]);
-    assert.equal(answer.headers['content-type'], 'application/problem+json; charset=utf-8');
+    const document = response.json<Record<string, unknown>>();
+    assert.deepEqual([response.statusCode, document['type']], [status, `/problems/${slug}`]);
+    assert.equal(response.headers['content-type'], 'application/problem+json; charset=utf-8');
     assert.equal(document['status'], status);
-    assert.equal(document['requestId'], answer.headers['x-request-id']);
+    assert.equal(document['requestId'], response.headers['x-request-id']);
     assert.ok(document['title'] !== '' && document['detail'] !== '');
   };
   const json = { 'content-type': 'application/json' };
 
-  describe('an address', () => {
+  describe('a path', () => {
     it('that is unknown is 404, whatever is sent to it', async () => {
       isProblem(await inject('GET', '/nothing'), 404, 'not-found');
       isProblem(await inject('POST', '/nothing', '{}', json), 404, 'not-found');
     });
 
-    it('names the methods it takes when it gets another, before it reads a body', async () => {
-      const answers = [
+    it('lists its methods in a 405, before the body is read', async () => {
+      const responses = [
         await inject('GET', '/things'),
         await inject('DELETE', '/things'),
         await inject('PUT', '/things', '{"broken', json),
         await inject('OPTIONS', '/things'),
       ];
 
-      for (const answer of answers) {
-        isProblem(answer, 405, 'method-not-allowed');
-        assert.equal(answer.headers['allow'], 'POST');
+      for (const response of responses) {
+        isProblem(response, 405, 'method-not-allowed');
+        assert.equal(response.headers['allow'], 'POST');
       }
       const onItem = await inject('POST', '/things/1', '{}', json);
       isProblem(onItem, 405, 'method-not-allowed');
       assert.deepEqual(String(onItem.headers['allow']).split(', ').sort(), ['GET', 'HEAD']);
     });
 
-    it('that can not be decoded is malformed', async () => {
+    it('that cannot be decoded is malformed', async () => {
       isProblem(await inject('GET', '/things/%zz'), 400, 'malformed-request');
     });
 
     it('may hold a key of 255 characters that all need escaping', async () => {
-      const answer = await inject('GET', `/things/${encodeURIComponent('/'.repeat(255))}`);
+      const response = await inject('GET', `/things/${encodeURIComponent('/'.repeat(255))}`);
 
-      assert.deepEqual([answer.statusCode, answer.json()], [200, { id: '/'.repeat(255) }]);
+      assert.deepEqual([response.statusCode, response.json()], [200, { id: '/'.repeat(255) }]);
     });
   });
 
   describe('a body', () => {
-    it('is read when it is JSON in UTF-8, with or without saying so', async () => {
+    it('is read if it is JSON in UTF-8, with or without a charset', async () => {
       for (const type of [
         'application/json',
         'application/json; charset=utf-8',
         'Application/JSON;charset="UTF-8"',
       ]) {
-        const answer = await inject('POST', '/things', '{"amount":1}', { 'content-type': type });
-        assert.deepEqual([answer.statusCode, answer.json()], [200, { amount: 1 }], type);
+        const response = await inject('POST', '/things', '{"amount":1}', { 'content-type': type });
+        assert.deepEqual([response.statusCode, response.json()], [200, { amount: 1 }], type);
       }
     });
 
@@ -132,18 +132,18 @@ describe('HTTP app', () => {
       'a content encoding': { ...json, 'content-encoding': 'gzip' },
     })) {
       it(`is 415 with ${what}`, async () => {
-        const answer = await inject('POST', '/things', '{"amount":1}', headers);
-        isProblem(answer, 415, 'unsupported-media-type');
+        const response = await inject('POST', '/things', '{"amount":1}', headers);
+        isProblem(response, 415, 'unsupported-media-type');
       });
     }
 
     it('is 415 without a media type', async () => {
-      const answer = await exchange(
+      const response = await exchange(
         'POST /things HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n{}',
       );
 
-      assert.match(answer, /^HTTP\/1\.1 415 /);
-      assert.match(answer, /unsupported-media-type/);
+      assert.match(response, /^HTTP\/1\.1 415 /);
+      assert.match(response, /unsupported-media-type/);
     });
 
     it('is 413 above 512 KiB, and read at 512 KiB', async () => {
@@ -156,7 +156,7 @@ describe('HTTP app', () => {
       isProblem(above, 413, 'body-too-large');
     });
 
-    it('is malformed when it is empty, and not valid when nothing is coerced', async () => {
+    it('is malformed if it is empty, and is never coerced', async () => {
       isProblem(await inject('POST', '/things', '', json), 400, 'malformed-json');
       for (const body of [
         '{"amount":"1"}',
@@ -171,37 +171,37 @@ describe('HTTP app', () => {
   });
 
   describe('an error', () => {
-    it('that nobody expected is a bare 500', async () => {
-      const answer = await inject('GET', '/broken');
+    it('that is unexpected is a 500 without details', async () => {
+      const response = await inject('GET', '/broken');
 
-      isProblem(answer, 500, 'internal-error');
-      assert.ok(!answer.body.includes('secret'));
+      isProblem(response, 500, 'internal-error');
+      assert.ok(!response.body.includes('secret'));
     });
 
-    it('of a route carries its members and headers', async () => {
-      const answer = await inject('GET', '/refused');
+    it('of a route keeps its fields and headers', async () => {
+      const response = await inject('GET', '/refused');
 
-      isProblem(answer, 402, 'refused');
-      assert.equal(answer.json<{ orderId: string }>().orderId, 'o');
-      assert.equal(answer.headers['location'], '/orders/o');
+      isProblem(response, 402, 'refused');
+      assert.equal(response.json<{ orderId: string }>().orderId, 'o');
+      assert.equal(response.headers['location'], '/orders/o');
     });
 
-    for (const path of ['/database-away', '/not-migrated']) {
-      it(`of a database that can not be used is a 503 that says when to come back: ${path}`, async () => {
-        const answer = await inject('GET', path);
+    for (const path of ['/database-down', '/not-migrated']) {
+      it(`of an unusable database is a 503 with Retry-After: ${path}`, async () => {
+        const response = await inject('GET', path);
 
-        isProblem(answer, 503, 'store-unavailable');
-        assert.equal(answer.headers['retry-after'], '1');
+        isProblem(response, 503, 'store-unavailable');
+        assert.equal(response.headers['retry-after'], '1');
       });
     }
 
-    it('that has the address in it is not taken for one of the database', async () => {
+    it('that contains the URL is not mistaken for a database error', async () => {
       const path = `/things/Connection%20terminated${'x'.repeat(4_000)}`;
 
       isProblem(await inject('GET', path), 404, 'not-found');
     });
 
-    it('of the key is a problem, and the key itself is never in it', async () => {
+    it('about the key is a problem that never contains the key', async () => {
       isProblem(await inject('POST', '/keyed'), 400, 'idempotency-key-missing');
       const invalid = await inject('POST', '/keyed', undefined, { 'idempotency-key': 'my key' });
       isProblem(invalid, 400, 'idempotency-key-invalid');
@@ -217,17 +217,17 @@ describe('HTTP app', () => {
   /** Sends the bytes as they are. @returns what came back until the server closed. */
   const exchange = (bytes: string, socket: Socket = open()): Promise<string> =>
     new Promise((resolve) => {
-      let answer = '';
+      let response = '';
       socket.on('data', (text) => {
-        answer += String(text);
-        // Answers on a connection that is kept open end here.
-        if (/^HTTP[^]*\r\n\r\n[^]*}$/.test(answer)) socket.end();
+        response += String(text);
+        // A response on a keep-alive connection ends here.
+        if (/^HTTP[^]*\r\n\r\n[^]*}$/.test(response)) socket.end();
       });
-      socket.on('close', () => resolve(answer));
+      socket.on('close', () => resolve(response));
       socket.write(bytes, 'latin1');
     });
-  const isRawProblem = (answer: string, status: number, slug: string): void => {
-    const [head = '', body = ''] = answer.split('\r\n\r\n');
+  const isRawProblem = (response: string, status: number, slug: string): void => {
+    const [head = '', body = ''] = response.split('\r\n\r\n');
     assert.match(head, new RegExp(`^HTTP/1\\.1 ${status} `));
     assert.match(head, /^content-type: application\/problem\+json/im);
     assert.match(head, new RegExp(`^content-length: ${body.length}$`, 'im'));
@@ -257,7 +257,7 @@ describe('HTTP app', () => {
     for (const type of ['', 'application/json', 'text/plain']) {
       const head = `POST /bodiless HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n${type && `Content-Type: ${type}\r\n`}\r\n`;
 
-      it(`chunks without a byte are no body, with the media type "${type}"`, async () => {
+      it(`an empty chunked body counts as no body, with the media type "${type}"`, async () => {
         assert.match(
           await exchange(`${head}0\r\n\r\n`),
           /^HTTP\/1\.1 200 OK\r\n[^]*{"body":null}$/,
@@ -265,20 +265,20 @@ describe('HTTP app', () => {
       });
     }
 
-    it('chunks without a media type are 415 where there is something in them', async () => {
-      const answer = await exchange(
+    it('a chunked body without a media type is 415 unless it is empty', async () => {
+      const response = await exchange(
         'POST /bodiless HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n',
       );
 
-      isRawProblem(answer, 415, 'unsupported-media-type');
+      isRawProblem(response, 415, 'unsupported-media-type');
     });
 
     it('headers above 16 KiB are 431', async () => {
-      const answer = await exchange(
+      const response = await exchange(
         `GET / HTTP/1.1\r\nHost: x\r\nA: ${'a'.repeat(20_000)}\r\n\r\n`,
       );
 
-      isRawProblem(answer, 431, 'header-too-large');
+      isRawProblem(response, 431, 'header-too-large');
     });
 
     describe('a request that does not arrive in time is 408,', () => {
@@ -297,61 +297,61 @@ describe('HTTP app', () => {
 
       it('or in its body', async () => {
         const head = 'POST /things HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n';
-        const answer = await exchange(`${head}Content-Length: 20\r\n\r\n{"amount"`);
+        const response = await exchange(`${head}Content-Length: 20\r\n\r\n{"amount"`);
 
-        isRawProblem(answer, 408, 'request-timeout');
+        isRawProblem(response, 408, 'request-timeout');
       });
     });
 
-    it('what is malformed behind a request that waits is refused once that has its answer', async () => {
+    it('a malformed pipelined request is rejected after the earlier response', async () => {
       const socket = open();
-      const answer = exchange('GET /slow HTTP/1.1\r\nHost: x\r\n\r\n', socket);
+      const response = exchange('GET /slow HTTP/1.1\r\nHost: x\r\n\r\n', socket);
       await until(() => gates.length > 0);
 
       socket.write('garbage\r\n\r\n');
       gates.pop()?.();
 
-      const [, first = '', second = ''] = (await answer).split('HTTP/1.1 ');
+      const [, first = '', second = ''] = (await response).split('HTTP/1.1 ');
       assert.match(first, /^200 OK\r\n[^]*{"ok":true}$/);
       isRawProblem(`HTTP/1.1 ${second}`, 400, 'malformed-request');
     });
 
-    it('a client that has ended its side is answered', async () => {
+    it('a client that has closed its side still gets its response', async () => {
       const heardOf = new Promise((resolve) => {
         app.server.once('connection', (connection) => connection.once('end', resolve));
       });
       const socket = open();
-      const answer = exchange('GET /slow HTTP/1.1\r\nHost: x\r\n\r\n', socket);
+      const response = exchange('GET /slow HTTP/1.1\r\nHost: x\r\n\r\n', socket);
       socket.end();
       await heardOf;
       gates.pop()?.();
 
-      assert.match(await answer, /^HTTP\/1\.1 200 OK\r\n[^]*{"ok":true}$/);
+      assert.match(await response, /^HTTP\/1\.1 200 OK\r\n[^]*{"ok":true}$/);
     });
 
-    it('two headers of one key are seen as two', async () => {
-      const answer = await exchange(
+    it('two Idempotency-Key headers are seen as two', async () => {
+      const response = await exchange(
         'POST /keyed HTTP/1.1\r\nHost: x\r\nIdempotency-Key: a\r\nIdempotency-Key: a\r\n\r\n',
       );
 
-      isRawProblem(answer, 400, 'idempotency-key-invalid');
+      isRawProblem(response, 400, 'idempotency-key-invalid');
     });
 
-    it('a key with a no-break space is not the key without', async () => {
-      const answer = await exchange(
+    it('a no-break space is not trimmed from a key', async () => {
+      const response = await exchange(
         'POST /keyed HTTP/1.1\r\nHost: x\r\nIdempotency-Key: \xa0k\r\n\r\n',
       );
 
-      isRawProblem(answer, 400, 'idempotency-key-invalid');
+      isRawProblem(response, 400, 'idempotency-key-invalid');
     });
   });
 
-  it('closes as soon as its last request is answered, though the client keeps its connection', async () => {
+  it('closes after its last response, even if the client keeps its connection', async () => {
     const closing = buildApp();
     await closing.listen({ host: '127.0.0.1', port: 0 });
     const agent = new Agent({ keepAlive: true });
     const { port: closingPort } = closing.server.address() as AddressInfo;
-    const answered = new Promise<string | undefined>((resolve) => {
+    const responded = new Promise<string | undefined>((resolve) => {
       const options = { host: '127.0.0.1', port: closingPort, path: '/slow', agent };
       httpRequest(options, (response) => {
         response.resume().on('end', () => resolve(response.headers.connection));
@@ -363,7 +363,7 @@ describe('HTTP app', () => {
     await until(() => !closing.server.listening);
     gates.pop()?.();
 
-    assert.equal(await answered, 'close');
+    assert.equal(await responded, 'close');
     await closed;
     agent.destroy();
   });

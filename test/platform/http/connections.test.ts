@@ -13,7 +13,7 @@ import { until } from '../../support/until.js';
 
 const MAX = 3;
 
-describe('an HTTP server with too much to do', () => {
+describe('an HTTP server’s connections', () => {
   let app: HttpApp;
   let port: number;
   let handled: number;
@@ -44,7 +44,7 @@ describe('an HTTP server with too much to do', () => {
     await Promise.all(sockets.map((socket) => once(socket, 'connect')));
     return sockets;
   };
-  /** A request over a connection of its own, which the client would like to keep. */
+  /** Sends a request on its own keep-alive connection. */
   const send = async (method: string, path: string) => {
     const agent = new Agent({ keepAlive: true });
     const call = request({ host: '127.0.0.1', port, method, path, agent });
@@ -56,14 +56,14 @@ describe('an HTTP server with too much to do', () => {
     return { status: response.statusCode, headers: response.headers, text };
   };
 
-  it('keeps an idle connection for longer than a proxy may: 110 s, as the handbook says', async () => {
+  it('stay open when idle for longer than the 110 s that the manual allows a proxy', async () => {
     const { headers } = await send('GET', '/healthz');
 
     const [, seconds] = /^timeout=(\d+)$/.exec(String(headers['keep-alive'])) ?? [];
     assert.ok(Number(seconds) > 110, `${seconds} s`);
   });
 
-  it('ends an answer that waits for its turn when the client is gone', async () => {
+  it('close a queued response when the client disconnects', async () => {
     const [socket] = (await idle(1)) as [Socket];
     socket.write('GET /held HTTP/1.1\r\nHost: a\r\n\r\nGET /stream HTTP/1.1\r\nHost: a\r\n\r\n');
     await until(() => stream.listenerCount('close') > 0);
@@ -73,18 +73,18 @@ describe('an HTTP server with too much to do', () => {
     await until(() => stream.destroyed);
   });
 
-  it('changes to no other protocol, and takes nothing behind the request for it', async () => {
+  it('never switch protocols, and ignore what follows an upgrade request', async () => {
     const [socket] = (await idle(1)) as [Socket];
     const upgrade = 'Connection: Upgrade\r\nUpgrade: h2c\r\n';
     socket.write(`GET /healthz HTTP/1.1\r\nHost: a\r\n${upgrade}\r\n`);
 
-    const [answer] = (await once(socket, 'data')) as [Buffer];
+    const [response] = (await once(socket, 'data')) as [Buffer];
 
-    assert.match(answer.toString(), /^HTTP\/1\.1 200 OK\r\n[^]*connection: close/i);
+    assert.match(response.toString(), /^HTTP\/1\.1 200 OK\r\n[^]*connection: close/i);
     await once(socket, 'close');
   });
 
-  it('outlives a client that asks for a tunnel and resets the connection', async () => {
+  it('survive a client that sends CONNECT and resets the connection', async () => {
     const [socket] = (await idle(1)) as [Socket];
     socket.write('CONNECT a:1 HTTP/1.1\r\nHost: a:1\r\n\r\n');
     await once(socket, 'data');
@@ -98,7 +98,7 @@ describe('an HTTP server with too much to do', () => {
     assert.equal((await send('GET', '/healthz')).status, 200);
   });
 
-  it('closes without waiting for connections that never send a whole request', async () => {
+  it('close at shutdown if they never complete a request', async () => {
     const sockets = await idle(MAX);
     const ended = Promise.all(
       sockets.map(
@@ -119,24 +119,24 @@ describe('an HTTP server with too much to do', () => {
     await ended;
   });
 
-  it('answers what came on the heels of another request, though it closes meanwhile', async () => {
+  it('serve a pipelined request during shutdown', async () => {
     const [socket, unsent] = (await idle(2)) as [Socket, Socket];
     socket.write('GET /healthz HTTP/1.1\r\nHost: a\r\n\r\nGET /stream HTTP/1.1\r\nHost: a\r\n\r\n');
     unsent.write('GET /healthz HTTP/1.1\r\n');
     await until(() => stream.listenerCount('close') > 0);
 
     const closed = app.close();
-    // By then every connection is cut that is at no whole request.
+    // By then, every connection without a complete request has been closed.
     await once(unsent.resume(), 'close');
-    stream.end('the answer');
+    stream.end('the response');
 
     let text = '';
     for await (const chunk of socket.setEncoding('utf8')) text += chunk as string;
-    assert.match(text, /the answer/);
+    assert.match(text, /the response/);
     await closed;
   });
 
-  it('tells a connection too many to come back, does nothing for it, and closes it', async () => {
+  it('get a 503 above the limit, without running the route, and close', async () => {
     const sockets = await idle(MAX);
 
     const { status, headers, text } = await send('POST', '/work');
@@ -150,7 +150,7 @@ describe('an HTTP server with too much to do', () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  it('answers probes over such a connection all the same', async () => {
+  it('serve probes above the limit too', async () => {
     const sockets = await idle(MAX);
 
     assert.equal((await send('GET', '/healthz')).status, 200);
@@ -158,7 +158,7 @@ describe('an HTTP server with too much to do', () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  it('serves again when connections are closed', async () => {
+  it('are accepted again after others close', async () => {
     const sockets = await idle(MAX);
     for (const socket of sockets) socket.destroy();
 
@@ -167,7 +167,7 @@ describe('an HTTP server with too much to do', () => {
     assert.equal(handled, 1);
   });
 
-  it('says 503 for what had to be turned away further down', async () => {
+  it('get a 503 if a lower layer is overloaded', async () => {
     const { status, headers, text } = await send('GET', '/busy');
 
     assert.equal(status, 503);

@@ -37,7 +37,7 @@ describe('the corpus of hostile requests', () => {
   });
 
   for (const { what, values, reads, refused } of KEY_CASES) {
-    it(`a key that is ${what} is ${reads === undefined ? 'refused' : 'read'} by its rules`, () => {
+    it(`a key that is ${what} is ${reads === undefined ? 'rejected' : 'accepted'}`, () => {
       const key = newKey();
       const rawHeaders = values.flatMap((value) => ['Idempotency-Key', expand(value, { key })]);
 
@@ -52,7 +52,7 @@ describe('the corpus of hostile requests', () => {
 
   for (const body of BODY_CASES.filter(({ by }) => by !== 'server')) {
     const refused = body.by === 'parser' ? body.refused : undefined;
-    it(`a body: ${body.what}, is ${refused ?? 'read'} to the parser`, () => {
+    it(`a body: ${body.what}, is ${refused ?? 'accepted'} in the parser`, () => {
       const bytes = bytesOf(body);
 
       const outcome = outcomeOf(() => parseJson(bytes));

@@ -22,7 +22,7 @@ describe('Idempotency-Key', () => {
     assert.equal(read('idempotency-KEY', 'k'), 'k');
   });
 
-  it('is read in one pass: a hundred keys full of blanks hold nothing up', () => {
+  it('is read in linear time, even if it is full of spaces', () => {
     const key = `a${' '.repeat(100_000)}b`;
 
     for (let n = 0; n < 100; n++) {
@@ -30,7 +30,7 @@ describe('Idempotency-Key', () => {
     }
   });
 
-  it('is missing where another header has its value', () => {
+  it('is missing if only another header has its value', () => {
     assert.equal(slugOf('X-Key', 'Idempotency-Key'), 'idempotency-key-missing');
     assert.equal(slugOf(), 'idempotency-key-missing');
   });
@@ -49,7 +49,7 @@ describe('Idempotency-Key', () => {
     );
   });
 
-  it('has its blanks and tabs round it taken off', () => {
+  it('has surrounding spaces and tabs trimmed', () => {
     assert.equal(read('Idempotency-Key', ' \tk\t '), 'k');
   });
 
@@ -62,8 +62,8 @@ describe('Idempotency-Key', () => {
     'a quote at the end': 'k"',
     'an inner quote': 'a"b',
     'an inner quote in quotes': '"a"b"',
-    'an inner blank': 'a b',
-    'a blank inside of quotes': '" k"',
+    'an inner space': 'a b',
+    'a space inside the quotes': '" k"',
     'an inner tab': 'a\tb',
     DEL: 'a\x7f',
     'a byte above ASCII': 'k\xe9',
@@ -77,7 +77,7 @@ describe('Idempotency-Key', () => {
     });
   }
 
-  it('is invalid when it is sent twice, alike or not', () => {
+  it('is invalid if it is sent twice, even with the same value', () => {
     for (const second of ['k', 'l', '']) {
       assert.equal(
         slugOf('Idempotency-Key', 'k', 'Accept', '*/*', 'idempotency-key', second),

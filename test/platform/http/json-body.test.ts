@@ -5,7 +5,7 @@ import { Problem } from '../../../src/platform/http/problem.js';
 
 const parse = (text: string): unknown => parseJson(Buffer.from(text));
 
-function refuses(bytes: Uint8Array | string, slug: string): void {
+function assertRejected(bytes: Uint8Array | string, slug: string): void {
   assert.throws(
     () => parseJson(Buffer.from(bytes as Uint8Array)),
     (error) => error instanceof Problem && error.type.slug === slug,
@@ -13,7 +13,7 @@ function refuses(bytes: Uint8Array | string, slug: string): void {
 }
 
 describe('JSON bodies', () => {
-  it('are read as JSON.parse reads them where nothing is ambiguous', () => {
+  it('are read like JSON.parse if nothing is ambiguous', () => {
     const member = fc
       .string({ unit: 'grapheme' })
       .filter((name) => !/^(__proto__|constructor|prototype)$/.test(name) && !name.includes('\0'));
@@ -48,11 +48,11 @@ describe('JSON bodies', () => {
     'single quotes': "{'a':1}",
     NaN: '{"a":NaN}',
     'two byte order marks': '\ufeff\ufeff{"a":1}',
-    'a no-break space between members': '{"a":1,\u00a0"b":2}',
+    'a no-break space between fields': '{"a":1,\u00a0"b":2}',
     'a control character in a string': '{"a":"\u0001"}',
-    'a member twice': '{"a":1,"a":1}',
-    'a member twice, once escaped': '{"a":1,"\\u0061":2}',
-    'a member twice, deep inside': '[{"b":[{"a":1,"a":2}]}]',
+    'a field twice': '{"a":1,"a":1}',
+    'a field twice, once escaped': '{"a":1,"\\u0061":2}',
+    'a field twice, deep inside': '[{"b":[{"a":1,"a":2}]}]',
     'a __proto__': '{"__proto__":{"amount":1}}',
     '__proto__, escaped': '{"\\u005f_proto__":{}}',
     constructor: '{"constructor":{"prototype":{}}}',
@@ -60,7 +60,7 @@ describe('JSON bodies', () => {
     '30,000 levels': '['.repeat(30_000),
   })) {
     it(`are malformed with ${what}`, () => {
-      refuses(body, 'malformed-json');
+      assertRejected(body, 'malformed-json');
     });
   }
 
@@ -73,13 +73,13 @@ describe('JSON bodies', () => {
     'UTF-16 without a byte order mark': [0x31, 0x00],
   })) {
     it(`are malformed with ${what}`, () => {
-      refuses(Uint8Array.from(bytes), 'malformed-json');
+      assertRejected(Uint8Array.from(bytes), 'malformed-json');
     });
   }
 
   for (const [what, body] of Object.entries({
     'a fraction': '{"amount":1.5}',
-    'a fraction of nothing': '{"amount":1000.0}',
+    'a zero fraction': '{"amount":1000.0}',
     'an exponent': '{"amount":1e3}',
     '2^53': '{"amount":9007199254740992}',
     '2^53 + 1': '{"amount":9007199254740993}',
@@ -90,7 +90,7 @@ describe('JSON bodies', () => {
     'the other half': '{"a":"x\\udc00"}',
   })) {
     it(`are not valid with ${what}`, () => {
-      refuses(body, 'validation-failed');
+      assertRejected(body, 'validation-failed');
     });
   }
 
@@ -113,11 +113,11 @@ describe('JSON bodies', () => {
   it('may write a whole number with a point or an exponent, unless it is an amount', () => {
     assert.deepEqual(parse('[2.0, 1E+1, 0.5e1, 200e-2]'), [2, 10, 5, 2]);
     for (const rounded of ['1.00000000000000001', '1e-400', '1e400']) {
-      refuses(`{"quantity":${rounded}}`, 'validation-failed');
+      assertRejected(`{"quantity":${rounded}}`, 'validation-failed');
     }
   });
 
-  it('may name a member alike in different objects', () => {
+  it('may use the same field name in different objects', () => {
     assert.deepEqual(parse('[{"a":1},{"a":{"a":2}}]'), [{ a: 1 }, { a: { a: 2 } }]);
   });
 });

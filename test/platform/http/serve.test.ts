@@ -3,7 +3,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 
-/** In a process of its own, as serving takes over its signals. "localhost" has two addresses, as on most machines. */
+/**
+ * Runs in its own process, because `serve` takes over the signals. "localhost" has two addresses, as on most machines.
+ */
 const ROLE = `
   import dns from 'node:dns';
   const lookup = dns.lookup;
@@ -19,8 +21,8 @@ const ROLE = `
   console.log(JSON.stringify(app.addresses()));
 `;
 
-describe('a role at "localhost"', () => {
-  it('listens at one address: further ones would be served without any of its limits', async () => {
+describe('a server at "localhost"', () => {
+  it('listens at only one address, because further ones would have no connection limits', async () => {
     const role = spawn(
       process.execPath,
       ['--import', 'tsx', '--input-type', 'module', '--eval', ROLE],
