@@ -66,7 +66,7 @@ export function operationsOf({ paths = {} }: OpenAPIV3_1.Document): Operation[] 
   return Object.entries(paths).flatMap(([path, item]) =>
     Object.entries(item as Record<string, Operation>).map(([method, operation]) => ({
       ...operation,
-      method: method.toUpperCase() as Operation['method'],
+      method: method.toUpperCase(),
       path,
     })),
   );

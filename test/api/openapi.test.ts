@@ -383,7 +383,7 @@ describe('/openapi.json', () => {
         'refund-failed': () => sendBody('refundOrder', { amount: REFUND_AMOUNTS.rejected }),
         'refunds-not-supported': () =>
           withPayments({}, async (other) =>
-            other.inject(valid('refundOrder', (await other.post()).headers['location']!)),
+            other.inject(valid('refundOrder', (await other.post()).headers['location'])),
           ),
       },
       retryRefund: refundProblems('retryRefund'),
