@@ -1,5 +1,7 @@
 import type { Client } from '@temporalio/client';
-import type pg from 'pg';
+import { Type } from 'typebox';
+import type { Static } from 'typebox';
+import { oneOf } from '../../orders/schema-parts.js';
 import { unavailable } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { sendProblem } from '../../platform/http/problem.js';
@@ -8,93 +10,129 @@ import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../platform/temporal
 import { missingSearchAttributes } from '../../platform/temporal/search-attributes.js';
 import { withinTimeLimit } from '../../saga/client/index.js';
 import { within } from '../../saga/common/index.js';
+import { component } from '../openapi/components.js';
+import { jsonResponse } from '../openapi/responses.js';
+import { Check } from '../schemas/documents.js';
+import type { RouteContext } from './context.js';
 
-/** 2 s a check, all at once: an orchestrator's probe gives up after a few seconds itself. */
+/** The checks run in parallel, because an orchestrator's probe times out after a few seconds. */
 const CHECK_TIMEOUT_MS = 2_000;
 
-export interface HealthDependencies {
-  readonly pool: pg.Pool;
-  readonly client: Client;
-  readonly namespace: string;
-  readonly taskQueue: string;
-}
+type CheckResult = Static<typeof Check>;
 
-interface Check {
-  readonly name: string;
-  readonly ok: boolean;
-  /** What is there, or what is missing. */
-  readonly detail: string;
-}
+const Health = component(
+  'Health',
+  Type.Object({ status: oneOf(['alive'], 'The process is running.') }),
+);
 
-/** `GET /healthz`: the process answers. `GET /readyz`: so does all that an order needs. */
-export function addHealthRoutes(app: HttpApp, dependencies: HealthDependencies): void {
+const Readiness = component(
+  'Readiness',
+  Type.Object({
+    status: oneOf(['ready'], 'All checks passed.'),
+    checks: Type.Array(Check),
+  }),
+);
+
+/** `GET /healthz` shows that the process runs. `GET /readyz` checks everything that an order needs. */
+export function addHealthRoutes(app: HttpApp, context: RouteContext): void {
   const isRecent = createRecency(POLLER_AGE_MS);
-  app.get('/healthz', (_request, reply) => reply.send({ status: 'alive' }));
+  app.get(
+    '/healthz',
+    {
+      config: { access: 'public', limitBy: 'none' },
+      schema: {
+        operationId: 'readHealth',
+        tags: ['server'],
+        summary: 'Check that the process is running',
+        response: { 200: jsonResponse('The process is running.', Health) },
+      },
+    },
+    () => ({ status: 'alive' as const }),
+  );
 
-  const checkAll = (): Promise<readonly Check[]> =>
+  const checkAll = (): Promise<readonly CheckResult[]> =>
     Promise.all([
-      check('postgres', () => checkPostgres(dependencies)),
-      check('temporal', () => checkTemporal(dependencies)),
-      check('search-attributes', () => checkSearchAttributes(dependencies)),
-      check('worker', () => checkWorker(dependencies, isRecent)),
+      check('postgres', () => checkPostgres(context)),
+      check('temporal', () => checkTemporal(context)),
+      check('search-attributes', () => checkSearchAttributes(context)),
+      check('worker', () => checkWorker(context, isRecent)),
     ]);
-  /** One round for all who ask meanwhile: nothing limits how often that is. */
-  let underWay: Promise<readonly Check[]> | undefined;
+  /** Concurrent requests share one round of checks, because probes have no rate limit. */
+  let inFlight: Promise<readonly CheckResult[]> | undefined;
 
-  app.get('/readyz', async (_request, reply) => {
-    underWay ??= checkAll().finally(() => (underWay = undefined));
-    const checks = await underWay;
-    if (checks.every(({ ok }) => ok)) {
-      return reply.header('cache-control', 'no-store').send({ status: 'ready', checks });
-    }
-    return sendProblem(reply, unavailable('not-ready', undefined, { checks }));
-  });
+  app.get(
+    '/readyz',
+    {
+      config: { access: 'public', limitBy: 'none', noStore: true },
+      schema: {
+        operationId: 'readReadiness',
+        tags: ['server'],
+        summary: 'Check that the API can process orders',
+        response: { 200: jsonResponse('All checks passed.', Readiness) },
+        problems: ['not-ready'],
+      },
+    },
+    async (_request, reply) => {
+      inFlight ??= checkAll().finally(() => (inFlight = undefined));
+      const checks = await inFlight;
+      if (checks.every(({ ok }) => ok)) {
+        return reply.send({ status: 'ready', checks });
+      }
+      return sendProblem(reply, unavailable('not-ready', undefined, { checks }));
+    },
+  );
 }
 
-/** The message of a check that is not met; it is made by us, hence fit to be shown. */
-class NotMet extends Error {}
+/** A failed check whose message is safe to show. */
+class CheckFailed extends Error {}
 
-async function check(name: string, look: () => Promise<string>): Promise<Check> {
-  const late = (): Error => new NotMet(`no response within ${CHECK_TIMEOUT_MS} ms`);
+async function check(name: string, run: () => Promise<string>): Promise<CheckResult> {
+  const timedOut = (): Error => new CheckFailed(`no response within ${CHECK_TIMEOUT_MS} ms`);
   try {
-    return { name, ok: true, detail: await within(CHECK_TIMEOUT_MS, look(), late) };
+    return { name, ok: true, detail: await within(CHECK_TIMEOUT_MS, run(), timedOut) };
   } catch (error) {
-    // Texts of drivers name hosts and users: they are not for everyone who can reach this address.
-    return { name, ok: false, detail: error instanceof NotMet ? error.message : 'not reachable' };
+    // A driver's message may name hosts and users, and this route needs no token.
+    return {
+      name,
+      ok: false,
+      detail: error instanceof CheckFailed ? error.message : 'not reachable',
+    };
   }
 }
 
-async function checkPostgres({ pool }: HealthDependencies): Promise<string> {
+async function checkPostgres({ pool }: RouteContext): Promise<string> {
   try {
-    // Tables of the first migration and of the newest that made one: a database that is not migrated serves nobody.
-    // Nor does one where nothing can be written; "for update" asks for that, and a session that can't is given up.
+    // These tables come from the first migration and a later one, so the query fails on a database that is not
+    // migrated. "for update" makes it fail on a read-only database too, and the pool then drops the connection.
     await pool.query('select from claims, settings limit 0 for update');
   } catch (error) {
-    throw isReadOnly(error) ? new NotMet('takes no writes') : error;
+    throw isReadOnly(error) ? new CheckFailed('takes no writes') : error;
   }
   return 'reachable and migrated';
 }
 
-async function checkTemporal({ client, namespace }: HealthDependencies): Promise<string> {
-  await ask(client, () => client.workflowService.describeNamespace({ namespace }));
+async function checkTemporal({ client, namespace }: RouteContext): Promise<string> {
+  await callTemporal(client, () => client.workflowService.describeNamespace({ namespace }));
   return `namespace ${namespace} is reachable`;
 }
 
-async function checkSearchAttributes({ client, namespace }: HealthDependencies): Promise<string> {
-  const missing = await ask(client, () => missingSearchAttributes(client.connection, namespace));
-  if (missing.length > 0) throw new NotMet(`not registered: ${missing.join(', ')}`);
+async function checkSearchAttributes({ client, namespace }: RouteContext): Promise<string> {
+  const missing = await callTemporal(client, () =>
+    missingSearchAttributes(client.connection, namespace),
+  );
+  if (missing.length > 0) throw new CheckFailed(`not registered: ${missing.join(', ')}`);
   return 'registered';
 }
 
 async function checkWorker(
-  { client, namespace, taskQueue }: HealthDependencies,
+  { client, namespace, config: { taskQueue } }: RouteContext,
   isRecent: (stampMs: number) => boolean,
 ): Promise<string> {
-  const pollers = await ask(client, () => pollersOf(client, namespace, taskQueue));
+  const pollers = await callTemporal(client, () => pollersOf(client, namespace, taskQueue));
   const given = pollers.filter(({ isGivenOrders }) => isGivenOrders);
   if (!isRecent(Math.max(...given.map(({ polledAtMs }) => polledAtMs)))) {
     const isNone = given.length === 0 && pollers.length > 0;
-    throw new NotMet(
+    throw new CheckFailed(
       isNone
         ? noneIsCurrent(taskQueue)
         : `no worker has polled ${taskQueue} within ${POLLER_AGE_MS / 1_000} s`,
@@ -104,26 +142,26 @@ async function checkWorker(
 }
 
 /**
- * Makes what tells whether the newest stamp of another machine's clock is recent.
+ * Makes a function that tells whether another machine's newest timestamp is recent.
  *
- * The age of a stamp is measured by when we saw it change: clocks of two machines may be hours apart, and
- * one that is set must not take a service out of its balancer. Only where we did not look for a while, as at
- * the start, the two clocks are compared.
+ * The age counts from when this process saw the timestamp change. Two clocks may be hours apart, and a clock change
+ * must not take the API out of its load balancer. The clocks are compared only if there is no recent observation, as at
+ * startup.
  */
 function createRecency(maxAgeMs: number): (stampMs: number) => boolean {
-  let seen: { stampMs: number; since: number; lookedAt: number } | undefined;
+  let seen: { stampMs: number; since: number; checkedAt: number } | undefined;
   return (stampMs) => {
     const now = performance.now();
-    if (seen === undefined || seen.stampMs === -Infinity || now - seen.lookedAt > maxAgeMs) {
-      seen = { stampMs, since: now - (Date.now() - stampMs), lookedAt: now };
+    if (seen === undefined || seen.stampMs === -Infinity || now - seen.checkedAt > maxAgeMs) {
+      seen = { stampMs, since: now - (Date.now() - stampMs), checkedAt: now };
     }
-    seen.lookedAt = now;
+    seen.checkedAt = now;
     if (stampMs > seen.stampMs) seen.since = now;
-    // A lower one is no sign of life: that clock was set back, or whoever had the newest is forgotten.
+    // A lower timestamp is not a new poll: the clock was set back, or Temporal dropped the newest poller.
     seen.stampMs = stampMs;
     return now - seen.since <= maxAgeMs;
   };
 }
 
-const ask = <T>(client: Client, call: () => Promise<T>): Promise<T> =>
+const callTemporal = <T>(client: Client, call: () => Promise<T>): Promise<T> =>
   withinTimeLimit(client.connection, CHECK_TIMEOUT_MS, call);
