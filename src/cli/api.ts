@@ -2,8 +2,8 @@ import type { Environment } from '../platform/config.js';
 import { call, CallError, slugOf } from '../client/http.js';
 import type { Answer, Call } from '../client/http.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
-import { credentialOf, findSurroundings } from './surroundings.js';
-import type { Caller } from './surroundings.js';
+import { credentialOf, findSurroundings } from './deployment.js';
+import type { Caller } from './deployment.js';
 import type { Terminal } from './terminal.js';
 
 /** What a command needs of the world. */

@@ -7,7 +7,7 @@ import type { Stock } from '../services/inventory/stock.js';
 import type { Context } from './api.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
-import { findLocalStack, isSet } from './surroundings.js';
+import { findLocalStack, isSet } from './deployment.js';
 
 const TIMEOUT_MS = 15_000;
 

@@ -12,7 +12,7 @@ import { reasonOf } from '../saga/common/index.js';
 import type { Context } from './api.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
-import { findSurroundings } from './surroundings.js';
+import { findSurroundings } from './deployment.js';
 
 export interface UpgradeOptions {
   readonly force?: boolean;

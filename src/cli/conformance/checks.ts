@@ -8,7 +8,7 @@ import {
 } from '../../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
 import type { Contract } from './contract.js';
-import { assertAsked } from './ledger-line.js';
+import { assertAsked } from './ledger-entry.js';
 import { checksOn, newOrder, said } from './rounds.js';
 import type { Check } from './rounds.js';
 import type { ServiceUnderCheck } from './service.js';

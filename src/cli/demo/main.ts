@@ -8,10 +8,10 @@ import { createTerminal } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
 import { stopOnSignal } from '../../launcher/stop-on-signal.js';
 import { HELP } from './help.js';
-import { SCENES } from './scenes.js';
-import { openStage } from './stage.js';
-import type { Stage } from './stage.js';
-import { createTeller } from './teller.js';
+import { SCENES } from './scenarios.js';
+import { openStage } from './stack.js';
+import type { Stage } from './stack.js';
+import { createTeller } from './session.js';
 
 const terminal = createTerminal(process, false);
 const started = Date.now();

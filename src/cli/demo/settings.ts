@@ -1,5 +1,5 @@
 import type { Environment } from '../../platform/config.js';
-import { isSet } from '../surroundings.js';
+import { isSet } from '../deployment.js';
 
 /** What the story needs, unless the environment says otherwise: a worker to kill by itself, and short timeouts. */
 const DEFAULTS = {

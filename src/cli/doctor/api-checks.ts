@@ -5,8 +5,8 @@ import { withoutSecrets } from '../../platform/downstream/service.js';
 import type { Service } from '../../platform/downstream/service.js';
 import { reasonOf } from '../../saga/common/index.js';
 import { CommandFailure } from '../exit-codes.js';
-import { credentialOf } from '../surroundings.js';
-import type { Surroundings } from '../surroundings.js';
+import { credentialOf } from '../deployment.js';
+import type { Surroundings } from '../deployment.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Found } from './check.js';
 

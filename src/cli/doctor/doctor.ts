@@ -2,8 +2,8 @@ import { connectTemporal, temporalConfig } from '../../platform/temporal/connect
 import type { Context } from '../api.js';
 import { EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
-import { findSurroundings, unnamedServers } from '../surroundings.js';
-import type { Surroundings } from '../surroundings.js';
+import { findSurroundings, unnamedServers } from '../deployment.js';
+import type { Surroundings } from '../deployment.js';
 import { table } from '../terminal.js';
 import type { Style, Terminal } from '../terminal.js';
 import { httpChecks } from './api-checks.js';

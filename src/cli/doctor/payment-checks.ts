@@ -3,7 +3,7 @@ import { summaryOf } from '../../platform/downstream/meaning.js';
 import type { Body } from '../../platform/downstream/response.js';
 import type { Service } from '../../platform/downstream/service.js';
 import type { PaymentConfig } from '../../platform/payment-config.js';
-import type { Surroundings } from '../surroundings.js';
+import type { Surroundings } from '../deployment.js';
 import { plain } from '../terminal.js';
 import { ANSWER_LIMIT_MS, get } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';

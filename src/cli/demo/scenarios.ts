@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { slugOf } from '../../client/http.js';
-import { until } from './stage.js';
-import type { Teller } from './teller.js';
+import { until } from './stack.js';
+import type { Teller } from './session.js';
 
 const ORDER = { userId: 'ada', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };

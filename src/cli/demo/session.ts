@@ -8,10 +8,10 @@ import type { Counts } from '../explain/counts.js';
 import type { SeenCall } from '../explain/evidence.js';
 import { prove } from '../explain/explain.js';
 import { ledgerLines } from '../explain/show.js';
-import { credentialOf } from '../surroundings.js';
+import { credentialOf } from '../deployment.js';
 import type { Terminal } from '../terminal.js';
-import { until } from './stage.js';
-import type { Stage } from './stage.js';
+import { until } from './stack.js';
+import type { Stage } from './stack.js';
 
 /** What a scene does and says. Every claim that it makes is held against the answers and the ledgers. */
 export interface Teller {
