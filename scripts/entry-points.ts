@@ -1,17 +1,23 @@
 import { writeIfChanged } from './write-if-changed.js';
 
-/** Paths under `dist/` that deployments use, and the module that each forwards to. */
+const runCli = (args: string): string =>
+  `import { runProcess } from '../cli/process.js';\nawait runProcess([${args}]);`;
+
+const runCommand = (name: string): string => runCli(`'${name}', ...process.argv.slice(2)`);
+
+/** Released paths under `dist/` that have no source file, and the code of each. */
 export const ENTRY_POINTS: Readonly<Record<string, string>> = {
-  'worker.js': './worker/main.js',
-  'clients/main.js': '../cli/clients/main.js',
-  'conformance/main.js': '../cli/conformance/main.js',
-  'demo/main.js': '../cli/demo/main.js',
-  'embedded/start.js': '../launcher/start.js',
-  'postgres/run-migrations.js': '../cli/migrate.js',
+  'worker.js': "import './worker/main.js';",
+  'clients/main.js': runCommand('clients'),
+  'conformance/main.js': runCommand('conformance'),
+  'demo/main.js': runCommand('demo'),
+  'embedded/start.js': "import '../launcher/start.js';",
+  // It was released as a script that ignores its arguments.
+  'postgres/run-migrations.js': runCli("'migrate'"),
 };
 
 export async function writeEntryPoints(): Promise<void> {
-  for (const [path, target] of Object.entries(ENTRY_POINTS)) {
-    await writeIfChanged(new URL(`../dist/${path}`, import.meta.url), `import '${target}';\n`);
+  for (const [path, code] of Object.entries(ENTRY_POINTS)) {
+    await writeIfChanged(new URL(`../dist/${path}`, import.meta.url), `${code}\n`);
   }
 }

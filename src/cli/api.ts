@@ -1,25 +1,9 @@
-import type { Environment } from '../platform/config.js';
 import { call, CallError, slugOf } from '../client/http.js';
 import type { Answer, Call } from '../client/http.js';
+import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import { credentialOf, findSurroundings } from './deployment.js';
 import type { Caller } from './deployment.js';
-import type { Terminal } from './terminal.js';
-
-/** What a command needs of the world. */
-export interface Context {
-  readonly env: Environment;
-  readonly terminal: Terminal;
-  /** Comes with ctrl-c. */
-  readonly interrupted: AbortSignal;
-  /** Names the program that takes over the process when the command returns. */
-  readonly handOver: (successor: Successor) => void;
-}
-
-export interface Successor {
-  readonly script: URL;
-  readonly args: readonly string[];
-}
 
 /** The API as one caller has it. */
 export interface Api {
@@ -103,7 +87,7 @@ export async function demandOperator(api: Api): Promise<void> {
   if ((await ask(api, '/orders?limit=1')).status !== 200) return;
   // No tenant has this name, and a tenant may not list another's orders.
   if (![400, 403].includes((await ask(api, '/orders?limit=1&tenant=*')).status)) return;
-  throw new CommandFailure(EXIT.refused, 'This is the token of a tenant, not of an operator.', {
+  throw new CommandFailure(EXIT.rejected, 'This is the token of a tenant, not of an operator.', {
     todo: 'Make one with "npx order-saga clients add NAME --operator", and set ORDER_SAGA_OPERATOR_TOKEN.',
   });
 }
@@ -117,7 +101,7 @@ export function refused(
   const { title, detail, type } = json;
   const slug = slugOf(json);
   if (slug === 'not-found') {
-    return new CommandFailure(EXIT.refused, `There is no such ${subject} (404 not-found).`, {
+    return new CommandFailure(EXIT.rejected, `There is no such ${subject} (404 not-found).`, {
       todo: 'A tenant sees its own orders only. "npx order-saga explain" takes a key as well as an id.',
       problem: json,
     });
@@ -129,7 +113,7 @@ export function refused(
   const words = typeof detail === 'string' ? detail.replace(/\w$/, '$&.') : '';
   const todo = `${words}${hint}${more}`.trim();
   return new CommandFailure(
-    status === 503 ? EXIT.unreachable : EXIT.refused,
+    status === 503 ? EXIT.unreachable : EXIT.rejected,
     `${named} (${status}${slug === '' ? '' : ` ${slug}`}).`,
     { ...(todo !== '' && { todo }), problem: json },
   );

@@ -11,6 +11,11 @@ export function integer(min: number, max: number): (value: string) => number {
   };
 }
 
+export function seconds(value: string): number {
+  if (/^[0-9]+$/.test(value)) return Number(value);
+  throw new InvalidArgumentError('It must be a whole number of seconds.');
+}
+
 /** A SKU that can be a URL path segment, which "." and ".." cannot. */
 export function sku(value: string): string {
   const { skuLength } = ORDER_LIMITS;

@@ -1,14 +1,42 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import type { Context } from './api.js';
+import { ConfigError, parseConfig } from '../platform/config.js';
+import type { Config, Environment } from '../platform/config.js';
 import { idempotencyKey, integer } from './arguments.js';
+import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
+import type { Terminal } from './terminal.js';
 
-/** Runs a command with what `--json` makes of the terminal. */
+export interface Context {
+  readonly env: Environment;
+  readonly terminal: Terminal;
+  /** Aborted by SIGINT or SIGTERM, except for a standalone command. */
+  readonly interrupted: AbortSignal;
+}
+
+/** Runs a command, reports its failure and records its exit code. `options.json` selects JSON output. */
 export type Run = (
   options: object,
   command: (context: Context) => Promise<ExitCode>,
 ) => Promise<void>;
+
+export interface Runners {
+  readonly run: Run;
+  /**
+   * For `start`, `migrate`, `demo`, `clients`, `conformance` and `stripe-check`. They get Node's default handling of
+   * signals and of a closed pipe, or install their own. Their failures go to standard error, even with `--json`.
+   */
+  readonly runStandalone: Run;
+}
+
+/** Parses the environment for a standalone command, which exits with 1 if it is invalid. @throws CommandFailure */
+export function standaloneConfig(env: Environment): Config {
+  try {
+    return parseConfig(env);
+  } catch (error) {
+    throw error instanceof ConfigError ? new CommandFailure(EXIT.failed, error.message) : error;
+  }
+}
 
 export const withJson = (command: Command): Command =>
   command.option('--json', 'print one JSON value; watch prints one per line');

@@ -1,9 +1,8 @@
 import { parseConfig } from '../platform/config.js';
 import type { Config, Credential, Environment } from '../platform/config.js';
-import { temporalConfig } from '../platform/temporal/connect.js';
 import { roleEnvironment } from '../launcher/environment.js';
 import { findStack } from '../launcher/stack-file.js';
-import { CommandFailure, EXIT } from './exit-codes.js';
+import { usageError } from './exit-codes.js';
 
 /** Where the servers are that a command is about. */
 export interface Surroundings {
@@ -31,9 +30,10 @@ export async function findSurroundings(env: Environment): Promise<Surroundings> 
   if (local !== undefined) return local;
   const config = parseConfig(env);
   if (!['ORDER_SAGA_URL', ...SERVERS].some((name) => isSet(env, name))) {
-    throw new CommandFailure(EXIT.usage, `No stack runs on ${config.dataDir}.`, {
-      todo: 'Start one here with "npx order-saga start", or set ORDER_SAGA_URL and ORDER_SAGA_TOKEN.',
-    });
+    throw usageError(
+      `No stack runs on ${config.dataDir}.`,
+      'Start one here with "npx order-saga start", or set ORDER_SAGA_URL and ORDER_SAGA_TOKEN.',
+    );
   }
   const api = config.orderSagaUrl ?? `http://127.0.0.1:${config.port}`;
   return { config, env, api, stackFolder: undefined };
@@ -58,18 +58,6 @@ function canonical(address: string): string {
   return url.href;
 }
 
-/**
- * The servers behind the API that an environment leaves out though it says where others are. They would be looked for
- * on this machine, whose books are those of other orders.
- */
-export function unnamedServers({ env, stackFolder }: Surroundings): readonly string[] {
-  if (stackFolder !== undefined) return [];
-  // A profile may name it, too.
-  const { address } = temporalConfig(env).connectionOptions;
-  const services = ['PAYMENT_URL', 'INVENTORY_URL'].filter((name) => !isSet(env, name));
-  return address === undefined ? ['TEMPORAL_ADDRESS', ...services] : services;
-}
-
 /** Whose token a call shows. */
 export type Caller = 'tenant' | 'operator';
 
@@ -88,11 +76,8 @@ export function credentialOf({ config, stackFolder }: Surroundings, caller: Call
   const [first] = stackFolder === undefined ? [] : keys;
   if (first !== undefined) return first;
   const variable = isTenant ? 'ORDER_SAGA_TOKEN' : 'ORDER_SAGA_OPERATOR_TOKEN';
-  throw new CommandFailure(
-    EXIT.usage,
+  throw usageError(
     `No token of ${isTenant ? 'a tenant' : 'an operator'} is known.`,
-    {
-      todo: `Set ${variable}. An operator of the API makes one with "npx order-saga clients add NAME${isTenant ? '' : ' --operator'}".`,
-    },
+    `Set ${variable}. An operator of the API makes one with "npx order-saga clients add NAME${isTenant ? '' : ' --operator'}".`,
   );
 }

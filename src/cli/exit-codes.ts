@@ -1,14 +1,14 @@
-/** How a command ended. Scripts go by these: they are as fixed as an address of the API. */
+/** Scripts depend on these numbers, so they never change. */
 export const EXIT = {
   done: 0,
-  /** The order or refund has ended and did not go through. */
-  notThrough: 1,
+  /** The order was cancelled, the refund failed, or a standalone command failed. */
+  failed: 1,
   usage: 2,
-  refused: 3,
+  rejected: 3,
   unreachable: 4,
-  /** `explain` has found a contradiction, or `doctor` a failure. */
-  unsound: 5,
-  /** The order or refund goes on. */
+  /** `explain` found a contradiction, or a `doctor` check failed. */
+  checkFailed: 5,
+  /** The order or refund is still running. */
   unfinished: 6,
   interrupted: 130,
 } as const;
@@ -45,3 +45,6 @@ export class CommandFailure extends Error {
     this.problem = more.problem;
   }
 }
+
+export const usageError = (message: string, todo?: string): CommandFailure =>
+  new CommandFailure(EXIT.usage, message, todo === undefined ? {} : { todo });

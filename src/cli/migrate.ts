@@ -1,10 +1,6 @@
-/**
- * Process: `order-saga migrate`. Brings each database that the environment names to the newest schema, and registers
- * the search attributes where it names a Temporal server. Safe to run again, and beside another one.
- */
-import { ConfigError, configOfProcess, processEnvironment } from '../platform/config.js';
-import type { Config } from '../platform/config.js';
-import { migrate } from '../platform/postgres/migrate.js';
+import { ConfigError } from '../platform/config.js';
+import type { Config, Environment } from '../platform/config.js';
+import { migrate as migrateDatabase } from '../platform/postgres/migrate.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
 import {
   registerCommand,
@@ -12,18 +8,28 @@ import {
   SEARCH_ATTRIBUTES,
 } from '../platform/temporal/search-attributes.js';
 import { reasonOf } from '../saga/common/index.js';
+import { standaloneConfig } from './command.js';
+import type { Context } from './command.js';
+import { CommandFailure, EXIT } from './exit-codes.js';
+import type { ExitCode } from './exit-codes.js';
 
-const config = configOfProcess();
-try {
-  await migrateNamed(config);
-  if (config.temporalAddress !== undefined) await registerNamed();
-} catch (error) {
-  // One readable line, not a stack: what is wrong is outside of this program.
-  console.error(reasonOf(error));
-  process.exitCode = 1;
+/**
+ * `migrate`: migrates each configured database, and registers the search attributes if Temporal is configured.
+ * It is safe to repeat, and to run concurrently. It prints with `console`, which ignores a closed pipe, so that a
+ * reader that leaves cannot stop it halfway.
+ */
+export async function migrate({ env }: Context): Promise<ExitCode> {
+  const config = standaloneConfig(env);
+  try {
+    await migrateDatabases(config);
+    if (config.temporalAddress !== undefined) await registerAttributes(env);
+    return EXIT.done;
+  } catch (error) {
+    throw new CommandFailure(EXIT.failed, reasonOf(error));
+  }
 }
 
-async function migrateNamed({
+async function migrateDatabases({
   databaseUrl,
   paymentDatabaseUrl,
   inventoryDatabaseUrl,
@@ -41,7 +47,7 @@ async function migrateNamed({
   }
   for (const [name, url] of databases) {
     if (url === undefined) continue;
-    const versions = await migrate(name, url).catch((cause: unknown) => {
+    const versions = await migrateDatabase(name, url).catch((cause: unknown) => {
       const reason = reasonOf(cause);
       throw new Error(`${name}: ${reason}`, { cause });
     });
@@ -51,8 +57,8 @@ async function migrateNamed({
   }
 }
 
-async function registerNamed(): Promise<void> {
-  const { client, namespace, close } = connectTemporal(temporalConfig(processEnvironment()));
+async function registerAttributes(env: Environment): Promise<void> {
+  const { client, namespace, close } = connectTemporal(temporalConfig(env));
   try {
     await registerSearchAttributes(client.connection, namespace);
     console.log(`temporal: ${SEARCH_ATTRIBUTES.join(', ')} are registered in ${namespace}`);

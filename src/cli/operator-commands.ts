@@ -7,15 +7,11 @@ import type { OperatorsWord } from './api.js';
 import { integer, sku } from './arguments.js';
 import { withJson } from './command.js';
 import type { Run } from './command.js';
-import { doctor } from './doctor/doctor.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
-import { explain } from './explain/explain.js';
 import type { ExplainOptions } from './explain/explain.js';
 import { retry, settle } from './ops.js';
 import type { RetryOptions } from './ops.js';
 import { addStuckRefundCommands } from './refund-commands.js';
-import { stock } from './stock.js';
-import { upgrade } from './upgrade.js';
 import type { UpgradeOptions } from './upgrade.js';
 
 /** What operators run, beside the servers: they see the orders of all tenants. */
@@ -39,7 +35,9 @@ Examples:
 ${EXIT_CODES_HELP}`,
     )
     .action((orderOrKey: string, options: ExplainOptions) =>
-      run(options, (context) => explain(context, orderOrKey, options)),
+      run(options, async (context) =>
+        (await import('./explain/explain.js')).explain(context, orderOrKey, options),
+      ),
     );
 
   withJson(program.command('doctor'))
@@ -56,7 +54,9 @@ PAYMENT_ACTION_TIMEOUT_SECONDS.
 It exits with 5 if a check fails. Warnings do not change the exit code.
 ${EXIT_CODES_HELP}`,
     )
-    .action((options: object) => run(options, doctor));
+    .action((options: object) =>
+      run(options, async (context) => (await import('./doctor/doctor.js')).doctor(context)),
+    );
 
   withJson(program.command('upgrade'))
     .description('Turn on the features that older releases cannot handle. It takes DATABASE_URL.')
@@ -68,7 +68,9 @@ Run it after "npx order-saga migrate", once every API and worker runs this relea
 nothing while an older one is connected to the database. The switch is permanent. Open orders finish on their own
 workflow version. "npx order-saga start" switches by itself.`,
     )
-    .action((options: UpgradeOptions) => run(options, (context) => upgrade(context, options)));
+    .action((options: UpgradeOptions) =>
+      run(options, async (context) => (await import('./upgrade.js')).upgrade(context, options)),
+    );
 
   const stocks = program
     .command('stock')
@@ -85,13 +87,15 @@ Examples:
   withJson(stocks.command('get'))
     .description('Show how many units are on hand, reserved and available.')
     .argument('<sku>', 'as orders name it', sku)
-    .action((name: string, options: object) => run(options, (context) => stock(context, name)));
+    .action((name: string, options: object) =>
+      run(options, async (context) => (await import('./stock.js')).stock(context, name)),
+    );
   withJson(stocks.command('set'))
     .description('Set the units on hand, and create the SKU if it is new.')
     .argument('<sku>', 'as orders name it', sku)
     .argument('<on-hand>', 'includes the units that orders have reserved', integer(0, 1e9))
     .action((name: string, onHand: number, options: object) =>
-      run(options, (context) => stock(context, name, onHand)),
+      run(options, async (context) => (await import('./stock.js')).stock(context, name, onHand)),
     );
 
   const ops = program

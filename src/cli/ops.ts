@@ -4,8 +4,9 @@ import { AFTER_RESOLVE } from '../client/advice.js';
 import { slugOf } from '../client/http.js';
 import type { Answer } from '../client/http.js';
 import { apiFor, ask, demandOperator, orderPath, refused } from './api.js';
-import type { Api, Context, OperatorsWord } from './api.js';
-import { CommandFailure, EXIT } from './exit-codes.js';
+import type { Api, OperatorsWord } from './api.js';
+import type { Context } from './command.js';
+import { EXIT, usageError } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import type { OrderPage } from './orders.js';
 import type { Terminal } from './terminal.js';
@@ -29,9 +30,10 @@ export async function retry(
   if (all === undefined && user === undefined && orderId !== undefined && step !== undefined) {
     return settle(context, 'retry', orderId, step, options);
   }
-  throw new CommandFailure(EXIT.usage, 'Name an order and a step, or --all and a step.', {
-    todo: 'See: order-saga ops retry --help',
-  });
+  throw usageError(
+    'Name an order and a step, or --all and a step.',
+    'See: order-saga ops retry --help',
+  );
 }
 
 /** A person's word on one undo that is stuck. */

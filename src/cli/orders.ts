@@ -5,7 +5,8 @@ import { changes, timeOf } from '../client/order.js';
 import type { OrderDocument } from '../client/order.js';
 import { watchOrder } from '../client/watch-order.js';
 import { apiFor, callerOf, demand, demandOperator, orderPath } from './api.js';
-import type { AsOperator, Context } from './api.js';
+import type { AsOperator } from './api.js';
+import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import {
@@ -57,7 +58,7 @@ export async function watch(
   if (!isFinal(last.status)) await follow();
   if (!isFinal(last.status))
     throw new CommandFailure(EXIT.interrupted, 'Ended by ctrl-c; the order keeps running.');
-  return last.status === 'confirmed' ? EXIT.done : EXIT.notThrough;
+  return last.status === 'confirmed' ? EXIT.done : EXIT.failed;
 
   function show(before: OrderDocument | undefined, after: OrderDocument): void {
     if (terminal.json) {
@@ -96,7 +97,7 @@ export async function watch(
       interrupted,
     ).catch((error: unknown) => {
       if (!(error instanceof CallError)) throw error;
-      throw new CommandFailure(EXIT.refused, error.message);
+      throw new CommandFailure(EXIT.rejected, error.message);
     });
   }
 }

@@ -1,17 +1,17 @@
+import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../domain/limits.js';
 import { VERSION } from '../platform/version.js';
-import { SAGA_STATUSES } from '../saga/common/index.js';
+import { reasonOf, SAGA_STATUSES } from '../saga/common/index.js';
 import { collectMetadata, integer } from './arguments.js';
 import { operatorOption, withJson, withKey } from './command.js';
-import type { Run } from './command.js';
-import { addEnvFileOption } from './env-file.js';
+import type { Runners } from './command.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
 import { addOperatorCommands } from './operator-commands.js';
 import { cancel, list, status, watch } from './orders.js';
 import type { CancelOptions, ListOptions } from './orders.js';
-import { addProcessCommands } from './process-commands.js';
 import { addRefundCommands } from './refund-commands.js';
+import { addStandaloneCommands } from './standalone-commands.js';
 import { submit } from './submit.js';
 import type { Submission } from './submit.js';
 
@@ -21,8 +21,8 @@ ORDER_SAGA_OPERATOR_TOKEN. Commands use the stack that runs on DATA_DIR (default
 unless DATABASE_URL or TEMPORAL_ADDRESS is set, or ORDER_SAGA_URL names another API.
 Results go to standard output, everything else to standard error. NO_COLOR is respected.`;
 
-/** The whole command line, with the words that teach it. */
-export function createProgram(run: Run): Command {
+/** Declares every command. A command with heavy dependencies imports its code in its action, to keep startup fast. */
+export function createProgram({ run, runStandalone }: Runners): Command {
   const program = new Command('order-saga')
     .description('Run Order Saga, and place, refund and inspect orders.')
     .usage('<command> [options]')
@@ -44,7 +44,7 @@ ${SERVERS_HELP}
 ${EXIT_CODES_HELP}`,
     );
   addEnvFileOption(program);
-  addProcessCommands(program, run);
+  addStandaloneCommands(program, runStandalone);
 
   withKey(withJson(program.command('submit')))
     .description('Place an order. Repeat it with the same key to get the same order’s outcome.')
@@ -150,7 +150,29 @@ Examples:
   return program;
 }
 
-/** `SKU` or `SKU=2`, each time one more. */
+/** Adds `--env-file` with Node's rules: the environment wins over every file, and a later file over an earlier one. */
+function addEnvFileOption(program: Command): void {
+  program
+    .option(
+      '--env-file <file>',
+      'read variables from a file; may be repeated',
+      (file: string, earlier?: readonly string[]) => [file, ...(earlier ?? [])],
+    )
+    .hook('preAction', () => {
+      // The last file comes first, because loadEnvFile never overwrites a variable.
+      for (const file of program.opts<{ envFile?: readonly string[] }>().envFile ?? []) {
+        try {
+          // loadEnvFile alone does not report why a file is unreadable.
+          readFileSync(file);
+          process.loadEnvFile(file);
+        } catch (error) {
+          program.error(`error: --env-file ${file} cannot be read: ${reasonOf(error)}`);
+        }
+      }
+    });
+}
+
+/** Adds one `SKU` or `SKU=2` to the earlier items. */
 function collectItems(
   value: string,
   items: Submission['item'] = [],

@@ -4,7 +4,8 @@ import { AFTER_RESOLVE } from '../client/advice.js';
 import { slugOf } from '../client/http.js';
 import { money } from '../client/order.js';
 import { apiFor, ask, callerOf, demand, demandOperator, orderPath, refused } from './api.js';
-import type { Api, AsOperator, Context, OperatorsWord } from './api.js';
+import type { Api, AsOperator, OperatorsWord } from './api.js';
+import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import { keyedJson, postOnce } from './keyed-request.js';
@@ -47,7 +48,7 @@ export async function refund(
   const status = current?.status ?? reported;
   if (terminal.json) terminal.out(JSON.stringify({ ...keyedJson(response), refund: current }));
   else show(terminal, response, status, current);
-  if (status === 'failed') return EXIT.notThrough;
+  if (status === 'failed') return EXIT.failed;
   return status === 'pending' && wait > 0 ? EXIT.unfinished : EXIT.done;
 }
 

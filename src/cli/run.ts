@@ -1,52 +1,46 @@
 import { CommanderError } from 'commander';
 import type { Command } from 'commander';
 import { ConfigError } from '../platform/config.js';
-import type { Context } from './api.js';
-import { CommandFailure, EXIT } from './exit-codes.js';
+import type { Context, Run } from './command.js';
+import { CommandFailure, EXIT, usageError } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import { createProgram } from './program.js';
 import { createTerminal } from './terminal.js';
-import type { Streams } from './terminal.js';
+import type { Streams, Terminal } from './terminal.js';
 
-export type World = Streams & Omit<Context, 'terminal'>;
+/** The parts of a process that a command line uses. */
+export interface Host extends Streams, Omit<Context, 'terminal'> {
+  /** Removes the CLI's handlers for signals and for a closed standard output. */
+  readonly removeHandlers: () => void;
+}
+
+/** These accept `--` before their arguments, because pnpm passes on the one in `run clients -- list --json`. */
+const ACCEPT_SEPARATOR = ['clients', 'conformance', 'demo', 'stripe-check'];
 
 /** Runs one command line. @returns its exit code. */
-export async function runCommandLine(
-  args: readonly string[],
-  { env, interrupted, handOver, ...streams }: World,
-): Promise<ExitCode> {
+export async function runCommandLine(args: readonly string[], host: Host): Promise<ExitCode> {
+  const { env, interrupted } = host;
   let exitCode: ExitCode = EXIT.done;
-  const program = createProgram(async (options, command) => {
-    const json = 'json' in options && options.json === true;
-    const terminal = createTerminal(streams, json);
-    try {
-      exitCode = await command({ env, terminal, interrupted, handOver });
-    } catch (error) {
-      const failure = failureOf(error);
-      const { message, todo, problem } = failure;
-      if (json) {
-        const told = problem ?? { title: message, ...(todo !== undefined && { detail: todo }) };
-        terminal.out(JSON.stringify({ error: told }));
-      } else {
-        terminal.note(message);
-        if (todo !== undefined) terminal.note(todo);
+  const runner =
+    (isStandalone: boolean): Run =>
+    async (options, command) => {
+      if (isStandalone) host.removeHandlers();
+      const terminal = createTerminal(host, 'json' in options && options.json === true);
+      try {
+        exitCode = await command({ env, terminal, interrupted });
+      } catch (error) {
+        const failure =
+          error instanceof ConfigError && !isStandalone ? usageError(error.message) : error;
+        if (!(failure instanceof CommandFailure)) throw error;
+        report(terminal, failure, terminal.json && !isStandalone);
+        exitCode = failure.exitCode;
       }
-      exitCode = failure.exitCode;
-    }
-  });
-  for (const command of [
-    program,
-    ...program.commands,
-    ...program.commands.flatMap((c) => c.commands),
-  ]) {
-    command.exitOverride().configureOutput({
-      writeOut: (text) => void streams.stdout.write(text),
-      writeErr: (text) => void streams.stderr.write(text),
-    });
-    command.showHelpAfterError(`See: ${nameOf(command)} --help`).showSuggestionAfterError();
-  }
+    };
+  const program = createProgram({ run: runner(false), runStandalone: runner(true) });
+  redirectOutput(program, host);
+  const hasSeparator = ACCEPT_SEPARATOR.includes(args[0] ?? '') && args[1] === '--';
   try {
-    await program.parseAsync(args, { from: 'user' });
+    await program.parseAsync(hasSeparator ? args.toSpliced(1, 1) : args, { from: 'user' });
     return exitCode;
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
@@ -54,12 +48,25 @@ export async function runCommandLine(
   }
 }
 
-function failureOf(error: unknown): CommandFailure {
-  if (error instanceof CommandFailure) return error;
-  if (error instanceof ConfigError) return new CommandFailure(EXIT.usage, error.message);
-  throw error;
+function report({ out, note }: Terminal, failure: CommandFailure, asJson: boolean): void {
+  const { message, todo, problem } = failure;
+  if (asJson) out(JSON.stringify({ error: problem ?? { title: message, detail: todo } }));
+  else {
+    note(message);
+    if (todo !== undefined) note(todo);
+  }
 }
 
-function nameOf(command: Command): string {
-  return command.parent === null ? command.name() : `${nameOf(command.parent)} ${command.name()}`;
+/** Makes a command and its subcommands write to the streams, and throw instead of exiting. */
+export function redirectOutput(command: Command, streams: Streams, path = command.name()): void {
+  command
+    .exitOverride()
+    .showHelpAfterError(`See: ${path} --help`)
+    .configureOutput({
+      writeOut: (text) => void streams.stdout.write(text),
+      writeErr: (text) => void streams.stderr.write(text),
+      // The value of a misspelled `--url=` may hold a password.
+      outputError: (text, write) => write(text.replace(/(unknown option '[^=']*=).*'/, "$1…'")),
+    });
+  for (const child of command.commands) redirectOutput(child, streams, `${path} ${child.name()}`);
 }

@@ -4,8 +4,8 @@ import { callService } from '../platform/downstream/client.js';
 import type { Body, ServiceResponse } from '../platform/downstream/response.js';
 import { reasonOf } from '../saga/common/index.js';
 import type { Stock } from '../services/inventory/stock.js';
-import type { Context } from './api.js';
-import { CommandFailure, EXIT } from './exit-codes.js';
+import type { Context } from './command.js';
+import { CommandFailure, EXIT, usageError } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import { findLocalStack, isSet } from './deployment.js';
 
@@ -24,13 +24,13 @@ export async function stock(context: Context, sku: string, onHand?: number): Pro
   }
   const problem = 'type' in json ? { problem: json } : {};
   if (status === 404 && onHand === undefined) {
-    throw new CommandFailure(EXIT.refused, `${inventory.url} has no stock record for "${sku}".`, {
+    throw new CommandFailure(EXIT.rejected, `${inventory.url} has no stock record for "${sku}".`, {
       todo: 'Create one with "npx order-saga stock set".',
       ...problem,
     });
   }
   throw new CommandFailure(
-    status === 503 ? EXIT.unreachable : EXIT.refused,
+    status === 503 ? EXIT.unreachable : EXIT.rejected,
     `The inventory service at ${inventory.url} returned ${status} and no stock record.`,
     { todo: status === 401 ? 'Check INVENTORY_TOKEN.' : adviceIn(json), ...problem },
   );
@@ -45,9 +45,10 @@ async function inventoryOf(env: Environment): Promise<Service> {
     ? parseConfig(env)
     : (await findLocalStack(env))?.config;
   if (config !== undefined) return config.inventory;
-  throw new CommandFailure(EXIT.usage, 'No inventory service is known.', {
-    todo: 'Set INVENTORY_URL and INVENTORY_TOKEN, or run this in the folder of "npx order-saga start".',
-  });
+  throw usageError(
+    'No inventory service is known.',
+    'Set INVENTORY_URL and INVENTORY_TOKEN, or run this in the folder of "npx order-saga start".',
+  );
 }
 
 async function send(

@@ -2,7 +2,7 @@ import type { NextAction } from '../domain/payment.js';
 import { OUTCOME_PROBLEMS } from '../orders/responses.js';
 import { slugOf } from '../client/http.js';
 import { apiFor, refused } from './api.js';
-import type { Context } from './api.js';
+import type { Context } from './command.js';
 import { EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import { keyedJson, postOnce } from './keyed-request.js';
@@ -38,7 +38,7 @@ export async function submit(context: Context, submission: Submission): Promise<
   if (response.status >= 400 && !isOutcome) throw refused(api, response);
   if (terminal.json) terminal.out(JSON.stringify(keyedJson(response)));
   else show(terminal, response);
-  if (isOutcome) return EXIT.notThrough;
+  if (isOutcome) return EXIT.failed;
   return response.status === 202 && submission.wait > 0 ? EXIT.unfinished : EXIT.done;
 }
 

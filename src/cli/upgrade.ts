@@ -9,7 +9,7 @@ import {
   workflowVersionAt,
 } from '../platform/postgres/upgrade-level.js';
 import { reasonOf } from '../saga/common/index.js';
-import type { Context } from './api.js';
+import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import { findSurroundings } from './deployment.js';
@@ -59,7 +59,7 @@ async function requireNoOlderProcess(pool: pg.Pool, level: number): Promise<void
   );
   if (found.length === 0) return;
   throw new CommandFailure(
-    EXIT.refused,
+    EXIT.rejected,
     `The level stays at ${level}, because an older API or worker is connected to the database: ${found.join(', ')}.`,
     {
       todo: 'Replace every API and worker with this release, and try again. If none is left, pass --force.',

@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import type { Environment } from '../../src/platform/config.js';
 import { runCommandLine } from '../../src/cli/run.js';
 
@@ -38,7 +37,7 @@ export async function command(
     },
     stderr: { ...tty, write: (text) => (err += text) },
     interrupted: interrupted ?? new AbortController().signal,
-    handOver: ({ script }) => assert.fail(`${script.href} needs a process of its own.`),
+    removeHandlers: () => undefined,
   });
   return { exitCode, out, err };
 }

@@ -33,7 +33,7 @@ describe('order-saga, as a process,', () => {
     ['list --env-file', 2, /'--env-file <file>' argument missing/],
     ['start everything', 2, /Allowed choices are app, api, worker, payment, inventory/],
     ['migrate', 1, /One of DATABASE_URL, .* must be set/],
-    ['demo --kep', 2, /^Usage: order-saga demo/],
+    ['demo --kep', 2, /unknown option '--kep'\n\(Did you mean --keep\?\)/],
     ['conformance payment --url ftp://x', 2, /^--url must be a URL that begins with http/],
   ] as const) {
     it(`ends "${line}" with ${exitCode}`, async () => {

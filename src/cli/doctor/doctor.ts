@@ -1,11 +1,12 @@
 import { connectTemporal, temporalConfig } from '../../platform/temporal/connect.js';
-import type { Context } from '../api.js';
+import type { Context } from '../command.js';
 import { EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
-import { findSurroundings, unnamedServers } from '../deployment.js';
+import { findSurroundings } from '../deployment.js';
 import type { Surroundings } from '../deployment.js';
 import { table } from '../terminal.js';
 import type { Style, Terminal } from '../terminal.js';
+import { unnamedServers } from '../unnamed-servers.js';
 import { httpChecks } from './api-checks.js';
 import { attentionChecks } from './attention-checks.js';
 import { warn } from './check.js';
@@ -74,5 +75,5 @@ function report(terminal: Terminal, checks: readonly Check[]): ExitCode {
     out('');
     out(`${count('ok')} ok, ${count('warn')} to look at, ${count('fail')} failed`);
   }
-  return isSound ? EXIT.done : EXIT.unsound;
+  return isSound ? EXIT.done : EXIT.checkFailed;
 }

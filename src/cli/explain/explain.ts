@@ -11,12 +11,13 @@ import type { OrderRow } from '../../orders/store/order-rows.js';
 import { createOrderReader } from '../../orders/store/orders.js';
 import { createRefundStore } from '../../orders/store/refunds.js';
 import { digestOfToken } from '../../platform/tokens.js';
-import type { Context } from '../api.js';
-import { CommandFailure, EXIT } from '../exit-codes.js';
+import type { Context } from '../command.js';
+import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
-import { credentialOf, findSurroundings, unnamedServers } from '../deployment.js';
+import { credentialOf, findSurroundings } from '../deployment.js';
 import type { Surroundings } from '../deployment.js';
 import { plain } from '../terminal.js';
+import { unnamedServers } from '../unnamed-servers.js';
 import { readChargeEvidence } from './charge.js';
 import { contradictionsIn } from './contradictions.js';
 import { countsInWords, countsOf } from './counts.js';
@@ -72,7 +73,7 @@ export async function explain(
         : paint('red', `${counts}: ${contradictions.length} contradictions`),
     );
   }
-  return isSound ? EXIT.done : EXIT.unsound;
+  return isSound ? EXIT.done : EXIT.checkFailed;
 }
 
 /** A row under the field names that `--json` was released with. */
@@ -151,9 +152,7 @@ export async function prove(
     if (name !== '') return name;
     const client = await createClientStore(pool).find(digestOfToken(token));
     if (client?.kind === 'tenant') return client.name;
-    throw new CommandFailure(EXIT.usage, 'The token’s tenant is not known.', {
-      todo: 'Add --tenant <name>.',
-    });
+    throw usageError('The token’s tenant is not known.', 'Add --tenant <name>.');
   }
 
   async function findOrder(): Promise<OrderRow> {
@@ -166,7 +165,7 @@ export async function prove(
     const [newest] = await store.ordersOf(tenant, workflowId);
     if (newest !== undefined) return newest;
     throw new CommandFailure(
-      EXIT.refused,
+      EXIT.rejected,
       `There is no order ${orderOrKey}, and tenant "${tenant}" has used no such key.`,
       {
         todo: `The key's digest is ${digestOf(orderOrKey)}. For the key of another tenant add --tenant <name>.`,

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
-import { HELP, parseCommand, UsageError } from '../../../src/cli/clients/command-line.js';
+import { command } from '../command.js';
+import { parse } from '../program.js';
+
+const run = (line: string) => command({}, ['clients', ...line.split(' ').filter(Boolean)]);
 
 describe('the command line of clients', () => {
   for (const [line, expected] of [
@@ -37,12 +40,22 @@ describe('the command line of clients', () => {
         json: false,
       },
     ],
-    ['--help', { name: 'help', json: false }],
-    ['help', { name: 'help', json: false }],
-    ['add --help', { name: 'help', json: false }],
+    [
+      '--json --operator --overlap 5 rotate ada',
+      { name: 'rotate', client: { kind: 'operator', name: 'ada' }, overlapSeconds: 5, json: true },
+    ],
   ] as const) {
     it(`understands "${line}"`, () => {
-      assert.deepEqual(parseCommand(line.split(' ')), expected);
+      assert.deepEqual(parse(['clients', ...line.split(' ')]), expected);
+    });
+  }
+
+  for (const line of ['--help', 'help', 'add --help', '-- --help']) {
+    it(`shows help for "${line}"`, async () => {
+      const { exitCode, out } = await run(line);
+
+      assert.equal(exitCode, 0);
+      assert.match(out, /^Usage: order-saga clients.*Examples:.*Exit codes:/s);
     });
   }
 
@@ -64,12 +77,32 @@ describe('the command line of clients', () => {
     'revoke acme --token=ABCDEFABCDEF',
     'revoke acme --all',
   ]) {
-    it(`refuses "${line}"`, () => {
-      assert.throws(() => parseCommand(line.split(' ').filter((arg) => arg !== '')), UsageError);
+    it(`refuses "${line}"`, async () => {
+      const { exitCode, out } = await run(line);
+
+      assert.deepEqual([exitCode, out], [2, '']);
     });
   }
 
-  it('tells of every command in its help', () => {
-    for (const name of ['add', 'list', 'rotate', 'revoke']) assert.match(HELP, new RegExp(name));
+  it('tells of every command in its help', async () => {
+    const { out } = await run('--help');
+
+    for (const name of ['add', 'list', 'rotate', 'revoke']) assert.ok(out.includes(`\n  ${name} `));
+  });
+
+  it('does not print a secret that was passed by mistake', async () => {
+    for (const flag of ['--token', '--tokn']) {
+      const { exitCode, err } = await run(`revoke acme ${flag}=osaga_secret`);
+
+      assert.equal(exitCode, 2);
+      assert.doesNotMatch(err, /osaga_secret/);
+    }
+  });
+
+  it('reports a failure on standard error with exit code 1, even with --json', async () => {
+    const { exitCode, out, err } = await command({ PORT: 'x' }, ['clients', 'list', '--json']);
+
+    assert.deepEqual([exitCode, out], [1, '']);
+    assert.match(err, /PORT must be an integer/);
   });
 });

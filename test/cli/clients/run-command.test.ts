@@ -2,17 +2,16 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { createClientStore } from '../../../src/platform/client-store.js';
 import type { ClientStore } from '../../../src/platform/client-store.js';
-import { parseCommand } from '../../../src/cli/clients/command-line.js';
-import { runCommand } from '../../../src/cli/clients/run-command.js';
 import { digestOfToken } from '../../../src/platform/tokens.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
+import { command } from '../command.js';
 
 describe('clients in Postgres', () => {
   let database: TestDatabase;
   let store: ClientStore;
-  const run = (...args: string[]) => runCommand(parseCommand(args), store);
+  const run = (...args: string[]) => command({ DATABASE_URL: database.url }, ['clients', ...args]);
   const whoHas = (token: string) => store.find(digestOfToken(token.trim()));
   const aName = (): string => `t-${randomUUID()}`;
 
@@ -51,7 +50,7 @@ describe('clients in Postgres', () => {
     const operator = await run('add', name, '--operator');
 
     assert.deepEqual([again.exitCode, again.out, operator.exitCode], [1, '', 0]);
-    assert.match(again.err, /is there already/);
+    assert.match(again.err, /already exists/);
   });
 
   it('lose the old token at once when they are rotated', async () => {

@@ -6,16 +6,13 @@ import { createDemoLedger } from '../../../src/services/payment/demo/ledger.js';
 import type { Payments } from '../../../src/services/payment/payments.js';
 import { createPaymentApp } from '../../../src/services/payment/routes.js';
 import { capabilityChecksOf } from '../../../src/cli/conformance/capability-checks.js';
-import {
-  capabilitiesToCheck,
-  parseCommand,
-  serviceToCheck,
-} from '../../../src/cli/conformance/command-line.js';
+import { capabilitiesToCheck, serviceToCheck } from '../../../src/cli/conformance/request.js';
 import { CONTRACTS } from '../../../src/cli/conformance/contract.js';
 import { runChecks } from '../../../src/cli/conformance/run-checks.js';
 import { callerOf } from '../../../src/cli/conformance/service.js';
 import { startService } from '../../services/service-harness.js';
 import type { ServiceUnderTest } from '../../services/service-harness.js';
+import { parseConformance } from '../program.js';
 
 type Flaw = (good: Payments) => Partial<Payments>;
 
@@ -161,11 +158,7 @@ describe('conformance of capabilities', () => {
 
   describe('the command line', () => {
     const url = ['--url', 'http://own.test'];
-    const parse = (...args: string[]) => {
-      const command = parseCommand(args);
-      assert.ok(command.name === 'check');
-      return command;
-    };
+    const parse = (...args: string[]) => parseConformance(args);
 
     it('takes capabilities from the flag, else from the configuration unless --url is given', () => {
       const config = parseConfig({

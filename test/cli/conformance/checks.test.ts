@@ -10,13 +10,14 @@ import { PROTOCOL_PROBLEMS } from '../../../src/platform/http/protocol-problems.
 import { buildInventoryApp } from '../../../src/services/inventory/app.js';
 import { buildPaymentApp } from '../../../src/services/payment/app.js';
 import { checksOf } from '../../../src/cli/conformance/checks.js';
-import { HELP, parseCommand, UsageError } from '../../../src/cli/conformance/command-line.js';
 import { CONTRACTS } from '../../../src/cli/conformance/contract.js';
 import type { Contract } from '../../../src/cli/conformance/contract.js';
 import { runChecks } from '../../../src/cli/conformance/run-checks.js';
 import type { Finding } from '../../../src/cli/conformance/run-checks.js';
 import { callerOf } from '../../../src/cli/conformance/service.js';
 import { startService } from '../../services/service-harness.js';
+import { command } from '../command.js';
+import { parseConformance } from '../program.js';
 
 /** A service that forgets nothing, but for the flaws that a test gives it. */
 type Flaw =
@@ -159,24 +160,20 @@ describe('conformance', () => {
     assert.ok(tried.every(({ isKept, seen }) => !isKept && /ECONNREFUSED/.test(seen ?? '')));
   });
 
-  it('understands a step of your own, and says what is missing', () => {
+  it('understands a step of your own, and says what is missing', async () => {
     const args = ['step', '--url', 'http://127.0.0.1:1', '--step-path', '/awards'];
     args.push('--step-body', '{"points":10}', '--other-body', '{"points":20}');
     args.push('--undo-path', '/revocations', '--key-member', 'awardKey', '--ledger', '/ledger');
 
-    assert.throws(() => parseCommand(args), new UsageError('--undone is required.'));
+    assert.throws(() => parseConformance(args), { exitCode: 2, message: '--undone is required.' });
     for (const url of ['nowhere', 'localhost:3001']) {
-      assert.throws(() => parseCommand(['payment', '--url', url]), UsageError);
+      assert.throws(() => parseConformance(['payment', '--url', url]), { exitCode: 2 });
     }
-    assert.throws(
-      () => parseCommand([]),
-      new UsageError('Name the service to check: payment, inventory or step.'),
-    );
-    const command = parseCommand([...args, '--undone', 'revoked']);
-    assert.deepEqual(command.name === 'check' && command.contract, AWARDS);
-    assert.ok(HELP.includes('--key-member'));
+    assert.throws(() => parseConformance([]), /missing required argument 'service'/);
+    assert.deepEqual(parseConformance([...args, '--undone', 'revoked']).contract, AWARDS);
+    assert.match((await command({}, ['conformance', 'help'])).out, /--key-member <field>/);
     const idle = [...args, '--undone', 'revoked', '--other-body', '{"points":10}'];
-    assert.throws(() => parseCommand(idle), /--other-body must change something/);
+    assert.throws(() => parseConformance(idle), /--other-body must change something/);
   });
 
   it('takes what is different about your payment service, and keeps the rest of its contract', () => {
@@ -185,12 +182,11 @@ describe('conformance', () => {
     const refused = { paymentMethod: 'tok_declined' };
     const own = ['--step-body', JSON.stringify(body), '--refused-body', JSON.stringify(refused)];
 
-    const command = parseCommand([...payment, ...own, '--ledger', '', '--patience', '30']);
+    const request = parseConformance([...payment, ...own, '--ledger', '', '--patience', '30']);
 
-    assert.throws(() => parseCommand([...payment, '--patience', 'long']), UsageError);
+    assert.throws(() => parseConformance([...payment, '--patience', 'long']), /number of seconds/);
     const { forward, undo } = CONTRACTS.payment;
-    assert.deepEqual(command, {
-      name: 'check',
+    assert.deepEqual(request, {
       service: 'payment',
       contract: {
         forward: { ...forward, body, refusedBodies: [refused, ...forward.refusedBodies] },
@@ -199,7 +195,6 @@ describe('conformance', () => {
       },
       url: 'http://127.0.0.1:1',
       patienceMs: 30_000,
-      json: false,
     });
   });
 });

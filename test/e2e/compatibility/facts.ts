@@ -9,11 +9,9 @@ import type { Argument, Command, Option } from 'commander';
 import { ENTRY_POINTS } from '../../../scripts/entry-points.js';
 import packageJson from '../../../package.json' with { type: 'json' };
 import { EXIT } from '../../../src/cli/exit-codes.js';
-import { createProgram } from '../../../src/cli/program.js';
-import { HELP as CLIENTS_HELP } from '../../../src/cli/clients/command-line.js';
 import { parseConfig } from '../../../src/platform/config.js';
 import type { Environment } from '../../../src/platform/config.js';
-import { HELP as CONFORMANCE_HELP } from '../../../src/cli/conformance/command-line.js';
+import { inertProgram } from '../../cli/program.js';
 import { SOLD_OUT } from '../../faults/orders.js';
 import { ROOT } from '../../support/build.js';
 import { seriesOf } from '../../support/promql.js';
@@ -30,17 +28,19 @@ const VALUES = [
   ...['a:token,b:token', '10.0.0.0/8,::1', 'SKU=1000'],
 ];
 
+/** The names under which the releases recorded these exit codes. */
+const RECORDED_EXIT_NAMES: Readonly<Record<string, string>> = {
+  failed: 'notThrough',
+  rejected: 'refused',
+  checkFailed: 'unsound',
+};
+
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 
 export async function currentFacts(stack: RunningStack): Promise<Facts> {
   const sorted = (facts: Iterable<string>) => [...new Set(facts)].sort();
   return {
-    cli: sorted([
-      ...commandFacts(createProgram(() => Promise.resolve())),
-      ...Object.entries(EXIT).map(([name, code]) => `exit code ${code} is ${name}`),
-      ...helpFacts('clients', CLIENTS_HELP),
-      ...helpFacts('conformance', CONFORMANCE_HELP),
-    ]),
+    cli: sorted(cliFacts()),
     variables: sorted([...variableFacts(parseConfig), ...documentedVariables()]),
     metrics: sorted(await metricFacts(stack)),
     entryPoints: sorted(entryPoints()),
@@ -51,6 +51,14 @@ export async function currentFacts(stack: RunningStack): Promise<Facts> {
 export function lostFacts(released: readonly string[], current: readonly string[]): string[] {
   const kept = new Set(current);
   return released.filter((fact) => !kept.has(fact));
+}
+
+export function* cliFacts(): Iterable<string> {
+  const program = inertProgram();
+  yield* commandFacts(program);
+  yield* formerPassThroughFacts(program);
+  for (const [name, code] of Object.entries(EXIT))
+    yield `exit code ${code} is ${RECORDED_EXIT_NAMES[name] ?? name}`;
 }
 
 export function* commandFacts(command: Command, path = command.name()): Iterable<string> {
@@ -88,10 +96,28 @@ function* inputFacts(input: Option | Argument, at: string): Iterable<string> {
     );
 }
 
-/** The commands and flags in a handwritten help text. */
-function helpFacts(program: string, help: string): string[] {
-  const names = help.match(/(?<=^ {2})[a-z]+|--[a-z][a-z-]*/gm) ?? [];
-  return names.map((name) => `${program} ${name}`);
+/**
+ * Up to dd6131c, these commands took a catch-all argument and parsed it themselves. So the releases recorded that
+ * argument, and for the first two the subcommands, choices and flags in their help.
+ */
+function* formerPassThroughFacts(program: Command): Iterable<string> {
+  const names = ['clients', 'conformance', 'demo', 'stripe-check'];
+  for (const command of program.commands.filter((one) => names.includes(one.name()))) {
+    const words = [
+      ...command.commands.map((child) => child.name()),
+      ...command.registeredArguments.flatMap(({ argChoices }) => argChoices ?? []),
+      ...command
+        .createHelp()
+        .visibleOptions(command)
+        .flatMap(({ long }) => long ?? []),
+    ];
+    for (const word of words) yield `${command.name()} ${word}`;
+    // These described the catch-all argument, not what the command accepted. The words above replace them.
+    const path = `${program.name()} ${command.name()}`;
+    yield `${path} argument 1 accepts any text`;
+    yield `${path} argument 1 is optional`;
+    yield `${path} needs at most 0 inputs`;
+  }
 }
 
 export function* variableFacts(parse: (env: Environment) => unknown): Iterable<string> {

@@ -8,7 +8,7 @@ export async function brokenClauses(
   token: string,
   options: readonly string[] = [],
 ): Promise<readonly unknown[]> {
-  const command = ['--import=tsx', 'src/cli/conformance/main.ts', 'payment', '--json'];
+  const command = ['--import=tsx', 'src/cli/main.ts', 'conformance', 'payment', '--json'];
   const args = [...command, '--url', url, '--capabilities', 'pending,capture,refunds', ...options];
   const program = launchProgram(process.execPath, args, {
     cwd: ROOT,

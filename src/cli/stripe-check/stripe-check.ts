@@ -1,16 +1,22 @@
-/** Process: `order-saga stripe-check`. */
 import { createInterface } from 'node:readline/promises';
-import { parseArgs } from 'node:util';
-import { parseConfig, processEnvironment } from '../../platform/config.js';
+import { parseConfig } from '../../platform/config.js';
 import { reasonOf } from '../../saga/common/index.js';
 import { createStripeClient } from '../../services/payment/stripe/client.js';
 import { createStripeProvider } from '../../services/payment/stripe/provider.js';
+import type { Context } from '../command.js';
+import { EXIT, usageError } from '../exit-codes.js';
+import type { ExitCode } from '../exit-codes.js';
 import { browserCheck, CHECKS } from './checks.js';
 import type { Check } from './checks.js';
 import { currencyChecks } from './currency-checks.js';
-import { HELP } from './help.js';
 import { createSandbox } from './sandbox.js';
 import type { Sandbox } from './sandbox.js';
+
+export interface StripeCheckOptions {
+  readonly browser?: boolean;
+  /** In seconds. */
+  readonly patience: number;
+}
 
 interface Finding {
   readonly name: string;
@@ -22,24 +28,18 @@ interface Finding {
 /** The findings say what Stripe responded. */
 const SILENT = { info: () => undefined, error: () => undefined };
 
-process.exitCode = await main().catch((error: unknown) => {
-  process.stderr.write(
-    `${reasonOf(error)}\nNothing was checked. See: order-saga stripe-check --help\n`,
-  );
-  return 2;
-});
+/** `stripe-check`: checks that a Stripe sandbox behaves as the payment service assumes. */
+export function stripeCheck(context: Context, options: StripeCheckOptions): Promise<ExitCode> {
+  return runChecks(context, options).catch((error: unknown) => {
+    throw usageError(reasonOf(error), 'Nothing was checked. See: order-saga stripe-check --help');
+  });
+}
 
-async function main(): Promise<number> {
-  const flag = { type: 'boolean' } as const;
-  const { help, browser, json, patience } = parseArgs({
-    options: { help: flag, browser: flag, json: flag, patience: { type: 'string', default: '60' } },
-  }).values;
-  if (help === true) {
-    process.stdout.write(HELP);
-    return 0;
-  }
-  if (!/^\d+$/.test(patience)) throw new Error(`--patience is in seconds, not "${patience}".`);
-  const config = parseConfig(processEnvironment());
+async function runChecks(
+  { env, terminal: { json, out } }: Context,
+  { browser, patience }: StripeCheckOptions,
+): Promise<ExitCode> {
+  const config = parseConfig(env);
   if (!/^[sr]k_test_/.test(config.payments.stripe.secretKey ?? '')) {
     throw new Error(
       'STRIPE_SECRET_KEY must be a test key, which begins with sk_test_ or rk_test_.',
@@ -48,20 +48,20 @@ async function main(): Promise<number> {
   const provider = createStripeProvider(config, SILENT);
   await provider.list(new Date());
 
-  const sandbox = createSandbox(provider, Number(patience) * 1_000);
+  const sandbox = createSandbox(provider, patience * 1_000);
   const checks = [...CHECKS, ...currencyChecks(createStripeClient(config), SILENT)];
   if (browser === true) checks.push(browserCheck(ask));
   const findings: Finding[] = [];
   for (const check of checks) {
     const finding = await run(check, sandbox);
     findings.push(finding);
-    if (json !== true) process.stdout.write(lineOf(finding));
+    if (!json) out(lineOf(finding));
   }
   const count = (wanted: Finding['result']): number =>
     findings.filter(({ result }) => result === wanted).length;
   const summary = `${count('ok')} passed, ${count('failed')} failed, ${count('look')} to look at`;
-  process.stdout.write(`${json === true ? JSON.stringify(findings, null, 2) : summary}\n`);
-  return count('failed') === 0 ? 0 : 1;
+  out(json ? JSON.stringify(findings, null, 2) : summary);
+  return count('failed') === 0 ? EXIT.done : EXIT.failed;
 }
 
 async function run({ name, claim, needsLook, run }: Check, sandbox: Sandbox): Promise<Finding> {
@@ -76,7 +76,7 @@ async function run({ name, claim, needsLook, run }: Check, sandbox: Sandbox): Pr
 
 function lineOf({ name, claim, result, remark }: Finding): string {
   const mark = result === 'failed' ? 'FAILED' : result;
-  return `${mark.padEnd(6)} ${name.padEnd(14)} ${claim}\n${remark ? `       ${remark}\n` : ''}`;
+  return `${mark.padEnd(6)} ${name.padEnd(14)} ${claim}${remark ? `\n       ${remark}` : ''}`;
 }
 
 async function ask(text: string): Promise<void> {

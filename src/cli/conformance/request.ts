@@ -1,0 +1,160 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Config } from '../../platform/config.js';
+import type { Body } from '../../platform/downstream/response.js';
+import { readService } from '../../platform/downstream/service.js';
+import type { Service } from '../../platform/downstream/service.js';
+import { readCapabilities } from '../../platform/payment-config.js';
+import type { PaymentCapability } from '../../platform/payment-config.js';
+import { ConfigError, readVariables } from '../../platform/variables.js';
+import type { Environment, Variables } from '../../platform/variables.js';
+import { usageError } from '../exit-codes.js';
+import { CONTRACTS } from './contract.js';
+import type { Contract } from './contract.js';
+
+/** The service and the options of `conformance`, as commander parses them. */
+export interface ConformanceOptions {
+  readonly service: 'payment' | 'inventory' | 'step';
+  readonly url?: string;
+  readonly patience: number;
+  readonly capabilities?: string;
+  readonly goodMethod?: string;
+  readonly declinedMethod?: string;
+  readonly pendingMethod?: string;
+  readonly stepPath?: string;
+  readonly stepBody?: Body;
+  readonly otherBody?: Body;
+  readonly undoPath?: string;
+  readonly keyMember?: string;
+  readonly undone?: string;
+  readonly refusedBody?: Body;
+  readonly ledger?: string;
+}
+
+/** What to check, after the options have been validated against each other. */
+export interface CheckRequest {
+  readonly service: ConformanceOptions['service'];
+  readonly contract: Contract;
+  /** Undefined for the configured service. */
+  readonly url: string | undefined;
+  readonly capabilities?: readonly PaymentCapability[];
+  readonly patienceMs: number;
+}
+
+const PAYMENT_FLAGS = {
+  '--capabilities': 'capabilities',
+  '--good-method': 'goodMethod',
+  '--declined-method': 'declinedMethod',
+  '--pending-method': 'pendingMethod',
+} as const;
+
+/** The refund clauses split a charge into parts. */
+const MIN_REFUNDABLE_AMOUNT = 20;
+
+const invalid = (message: string): Error =>
+  usageError(message, 'See: order-saga conformance --help');
+
+/** @throws CommandFailure for a usage error, as do the other functions in this file. */
+export function requestOf(options: ConformanceOptions): CheckRequest {
+  const { service, capabilities } = options;
+  for (const [flag, name] of Object.entries(PAYMENT_FLAGS)) {
+    if (service !== 'payment' && name in options) throw invalid(`${flag} applies only to payment.`);
+  }
+  const url = service === 'step' ? required('--url', options.url) : options.url;
+  if (url !== undefined && (!/^https?:\/\//.test(url) || !URL.canParse(url))) {
+    // Not an argument parser: commander would print the value, which may hold a password.
+    throw invalid('--url must be a URL that begins with http:// or https://.');
+  }
+  return {
+    service,
+    contract: contractOf(options, service === 'step' ? undefined : CONTRACTS[service]),
+    url,
+    ...(capabilities !== undefined && { capabilities: capabilitiesOf(capabilities) }),
+    patienceMs: options.patience * 1_000,
+  };
+}
+
+/** The service at `--url` or else the configured one, with the token and the proxy that a worker would use. */
+export function serviceToCheck({ service, url }: CheckRequest, config: Config): Service {
+  if (url === undefined && service !== 'step') {
+    if (service === 'inventory' || !config.payments.isLive) return config[service];
+    throw invalid('STRIPE_SECRET_KEY is a live key, and the check charges. Use a test key.');
+  }
+  const names = { url: '--url', token: `${service.toUpperCase()}_TOKEN` };
+  const given = { '--url': url, [names.token]: service === 'step' ? '' : config[service].token };
+  const address = readFlags(given, (variables) => readService(variables, names));
+  return { ...address, proxy: config.outboundProxy };
+}
+
+export function capabilitiesToCheck(
+  { service, url, capabilities, contract }: CheckRequest,
+  config: Config,
+): readonly PaymentCapability[] {
+  const isConfigured = service === 'payment' && url === undefined;
+  const checked = capabilities ?? (isConfigured ? config.payments.capabilities : []);
+  const isDivisible = Number(contract.forward.body['amount']) >= MIN_REFUNDABLE_AMOUNT;
+  if (checked.includes('refunds') && !isDivisible) {
+    throw invalid(
+      `--step-body needs an amount of at least ${MIN_REFUNDABLE_AMOUNT} to check refunds.`,
+    );
+  }
+  return checked;
+}
+
+function capabilitiesOf(text: string): readonly PaymentCapability[] {
+  const flag = '--capabilities';
+  return readFlags({ [flag]: text }, (variables) => readCapabilities(variables, flag)) ?? [];
+}
+
+/** Checks flags by the rules of the variables that they replace. */
+function readFlags<T>(given: Environment, read: (variables: Variables) => T): T {
+  try {
+    return readVariables(given, read);
+  } catch (error) {
+    throw error instanceof ConfigError ? invalid(error.problems.join('\n')) : error;
+  }
+}
+
+/** @param defaults the contract of a bundled service. Undefined for a step that only the options describe. */
+function contractOf(options: ConformanceOptions, defaults: Contract | undefined): Contract {
+  const { goodMethod, declinedMethod, pendingMethod, refusedBody } = options;
+  const { forward, undo } = defaults ?? {};
+  const undone = required('--undone', options.undone ?? undo?.undone);
+  const body = {
+    ...required('--step-body', options.stepBody ?? forward?.body),
+    ...(goodMethod !== undefined && { paymentMethod: goodMethod }),
+  };
+  const otherBody = required('--other-body', options.otherBody ?? forward?.otherBody);
+  if (isDeepStrictEqual({ ...body, ...otherBody }, body)) {
+    throw invalid('--other-body must change something in --step-body.');
+  }
+  return {
+    forward: {
+      path: required('--step-path', options.stepPath ?? forward?.path),
+      body,
+      otherBody,
+      ...(forward?.otherCurrency && { otherCurrency: forward.otherCurrency }),
+      refusedBodies: [
+        ...(refusedBody === undefined ? [] : [refusedBody]),
+        ...(declinedMethod === undefined ? [] : [{ paymentMethod: declinedMethod }]),
+        // The defaults still apply: a service must also reject a payment method or SKU that it does not know.
+        ...(forward?.refusedBodies ?? []),
+      ],
+      refusal: forward?.refusal,
+      needsKey: forward?.needsKey ?? true,
+      repeats: forward?.repeats ?? [],
+    },
+    undo: {
+      path: required('--undo-path', options.undoPath ?? undo?.path),
+      keyMember: required('--key-member', options.keyMember ?? undo?.keyMember),
+      undone,
+      alreadyUndone: `already-${undone}`,
+    },
+    ledgerPath: (options.ledger ?? defaults?.ledgerPath) || undefined,
+    ...(pendingMethod !== undefined && { pendingMethod }),
+  };
+}
+
+function required<T>(flag: string, value: T | undefined): T {
+  if (value === undefined) throw invalid(`${flag} is required.`);
+  return value;
+}

@@ -1,0 +1,63 @@
+import { once } from 'node:events';
+import { stopOnSignal } from '../../launcher/stop-on-signal.js';
+import { reasonOf } from '../../saga/common/index.js';
+import type { Context } from '../command.js';
+import { EXIT } from '../exit-codes.js';
+import type { ExitCode } from '../exit-codes.js';
+import { countsInWords } from '../explain/counts.js';
+import type { Terminal } from '../terminal.js';
+import { SCENES } from './scenarios.js';
+import { createTeller } from './session.js';
+import type { Tally } from './session.js';
+import { openStage } from './stack.js';
+import type { Stage } from './stack.js';
+
+export interface DemoOptions {
+  readonly keep?: boolean;
+}
+
+/** `demo`: starts a stack, runs the scenarios on it, and stops it. */
+export async function demo({ env, terminal }: Context, { keep }: DemoOptions): Promise<ExitCode> {
+  const { out, note, paint } = terminal;
+  const startedAt = Date.now();
+  const elapsed = (): string => `${((Date.now() - startedAt) / 1_000).toFixed(0)} s`;
+  const interrupted = stopOnSignal(note);
+  out(paint('bold', 'Order Saga: an order happens exactly once in effect.'));
+  note('Starting Postgres, Temporal, payment, inventory, a worker and the API …');
+  let stage: Stage | undefined;
+  try {
+    stage = await openStage({ env, say: note, interrupted });
+    note(`Ready after ${elapsed()}.`);
+    const { teller, tally } = createTeller(stage, terminal);
+    for (const scene of SCENES) {
+      interrupted.throwIfAborted();
+      await scene(teller);
+    }
+    const exitCode = report(terminal, tally(), elapsed());
+    if (keep === true) {
+      const { api, stackFolder = '' } = stage.surroundings;
+      out(`The stack stays until ctrl-c: ${api}/`);
+      out(`  DATA_DIR=${stackFolder} npx order-saga list`);
+      if (!interrupted.aborted) await once(interrupted, 'abort');
+    }
+    return exitCode;
+  } catch (error) {
+    if (interrupted.aborted) return EXIT.interrupted;
+    note(reasonOf(error));
+    return EXIT.failed;
+  } finally {
+    await stage?.close();
+  }
+}
+
+function report({ out, paint }: Terminal, { wrong, total }: Tally, elapsed: string): ExitCode {
+  out('');
+  for (const line of wrong) out(paint('red', `WRONG: ${line}`));
+  const summary = `${countsInWords(total)}, in ${elapsed}`;
+  out(
+    wrong.length === 0
+      ? paint('green', `Every count is right: ${summary}.`)
+      : paint('red', `${wrong.length} WRONG: ${summary}.`),
+  );
+  return wrong.length === 0 ? EXIT.done : EXIT.failed;
+}
