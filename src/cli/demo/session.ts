@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { ServiceCall } from '../../platform/downstream/client.js';
 import { isFinal } from '../../saga/common/index.js';
 import { call } from '../../client/http.js';
 import type { Answer } from '../../client/http.js';
@@ -9,6 +10,7 @@ import type { SeenCall } from '../explain/evidence.js';
 import { prove } from '../explain/explain.js';
 import { ledgerLines } from '../explain/show.js';
 import { credentialOf } from '../deployment.js';
+import { callForJson } from '../service-json.js';
 import type { Terminal } from '../terminal.js';
 import { until } from './stack.js';
 import type { Stage } from './stack.js';
@@ -115,37 +117,24 @@ export function createTeller(stage: Stage, { out, paint }: Terminal) {
     untilStatus: (orderId, status) =>
       until(`${orderId} is ${status}`, async () => (await read(orderId)).status === status),
     faults: async (service, faults) => {
-      await ask(service, '/faults', { method: 'PUT', body: JSON.stringify(faults) });
+      await ask(service, { method: 'PUT', path: '/faults', body: faults });
     },
     release: async (service) => {
-      const answer = await ask(service, '/faults/release', { method: 'POST', body: '{}' });
+      const answer = await ask(service, { method: 'POST', path: '/faults/release', body: {} });
       return (answer as { readonly released: number }).released;
     },
     calls: async (orderId) => {
-      const seen = await ask('payment', `/calls?orderId=${orderId}`, {});
+      const seen = await ask('payment', { method: 'GET', path: `/calls?orderId=${orderId}` });
       return seen as readonly SeenCall[];
     },
   };
   return { teller, tally };
 
-  /** The services stand for other teams: with a token of theirs where they demand one. */
-  async function ask(
-    service: 'payment' | 'inventory',
-    path: string,
-    init: { readonly method?: string; readonly body?: string },
-  ): Promise<unknown> {
-    const { paymentUrl, inventoryUrl, paymentToken, inventoryToken } = surroundings.config;
-    const [url, token] =
-      service === 'payment' ? [paymentUrl, paymentToken] : [inventoryUrl, inventoryToken];
-    const response = await fetch(`${url}${path}`, {
-      ...init,
-      headers: {
-        ...(init.body !== undefined && { 'content-type': 'application/json' }),
-        ...(token !== undefined && { authorization: `Bearer ${token}` }),
-      },
-    });
-    if (!response.ok) throw new Error(`${url}${path} returned ${response.status}.`);
-    return response.json();
+  async function ask(name: 'payment' | 'inventory', request: ServiceCall): Promise<unknown> {
+    const service = surroundings.config[name];
+    const json = await callForJson(service, request);
+    if (json === undefined) throw new Error(`${service.url}${request.path} returned 404.`);
+    return json;
   }
 
   /** What all orders of the demo come to. */

@@ -20,8 +20,6 @@ const LOOK_INTERVAL_MS = 50;
 /** A whole stack for the demo, on free ports and a folder of its own unless the environment names them. */
 export interface Stage {
   readonly surroundings: Surroundings;
-  readonly paymentUrl: string;
-  readonly inventoryUrl: string;
   /** Kills a role outright. @returns its pid. */
   readonly kill: (role: RoleName) => Promise<number>;
   /** Stops all that was started. @returns the launcher's exit code. */
@@ -76,8 +74,6 @@ export async function openStage({ env: given, say, interrupted }: StageOptions):
     const surroundings = await findSurroundings(own);
     return {
       surroundings,
-      paymentUrl: surroundings.config.paymentUrl,
-      inventoryUrl: surroundings.config.inventoryUrl,
       kill: async (role) => {
         const stack = await readStack(surroundings.stackFolder ?? '');
         const pid = stack?.roles[role]?.pid;

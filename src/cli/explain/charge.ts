@@ -2,7 +2,7 @@ import type { Service } from '../../platform/config.js';
 import type { Body } from '../../platform/downstream/response.js';
 import { reasonOf } from '../../saga/common/index.js';
 import { keyOf } from '../../workflows/order-saga.js';
-import { read } from './evidence.js';
+import { callForJson } from '../service-json.js';
 import type { ChargeEvidence, ReportedRefund } from './evidence.js';
 
 /** The route is optional for a service, so an error is part of the evidence and is not thrown. */
@@ -13,7 +13,7 @@ export async function readChargeEvidence(
   const path = `/charges/${encodeURIComponent(keyOf(orderId, 'payment'))}`;
   try {
     const { state, paymentId, declineCode, nextAction, refunds } = fieldsOf(
-      await read(payment, path),
+      await callForJson(payment, { method: 'GET', path }),
     );
     return {
       state: textOf(state),

@@ -2,12 +2,11 @@ import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import type { OrderItem } from '../../domain/order.js';
 import type { Service } from '../../platform/config.js';
-import { callService } from '../../platform/downstream/client.js';
-import { summaryOf } from '../../platform/downstream/meaning.js';
 import { withinTimeLimit } from '../../saga/client/index.js';
 import type { ClaimEvidence } from '../../orders/store/order-evidence.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
+import { CALL_TIMEOUT_MS, callForJson } from '../service-json.js';
 
 /** What Temporal knows of a workflow. */
 export interface WorkflowEvidence {
@@ -104,9 +103,6 @@ export const entriesOf = (
 export const totalOf = (entries: readonly { readonly amount?: number }[]): number =>
   entries.reduce((sum, { amount = 0 }) => sum + amount, 0);
 
-/** 10 s a call: a person who asks for a proof would rather wait than ask again. */
-export const CALL_TIMEOUT_MS = 10_000;
-
 /** Asks without a run ID, so that the run of a reset is seen. */
 export async function readWorkflow(
   client: Client,
@@ -144,8 +140,8 @@ export async function readWorkflow(
 export async function readService(service: Service, orderId: string): Promise<ServiceEvidence> {
   const query = `?orderId=${encodeURIComponent(orderId)}`;
   const [ledger, calls] = await Promise.all([
-    read(service, `/ledger${query}`),
-    read(service, `/calls${query}`),
+    callForJson(service, { method: 'GET', path: `/ledger${query}` }),
+    callForJson(service, { method: 'GET', path: `/calls${query}` }),
   ]);
   if (ledger === undefined) throw new Error(`${service.url} shows no ledger.`);
   if (!isLedger(ledger)) {
@@ -164,12 +160,3 @@ const isLedger = (value: unknown): value is readonly LedgerLine[] =>
   value.every((line: Partial<LedgerLine> | null) => [line?.kind, line?.key].every(isText));
 
 const isText = (value: unknown): boolean => typeof value === 'string';
-
-/** @returns undefined where the service has no such address. */
-export async function read(service: Service, path: string): Promise<unknown> {
-  const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
-  const response = await callService(service, { method: 'GET', path }, signal);
-  if (response.status === 404) return undefined;
-  if (response.status < 300) return response.json ?? null;
-  throw new Error(`${service.url}${path} returned ${summaryOf(response)}.`);
-}

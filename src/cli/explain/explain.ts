@@ -16,12 +16,13 @@ import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
 import { credentialOf, findSurroundings } from '../deployment.js';
 import type { Surroundings } from '../deployment.js';
+import { CALL_TIMEOUT_MS } from '../service-json.js';
 import { plain } from '../terminal.js';
 import { unnamedServers } from '../unnamed-servers.js';
 import { readChargeEvidence } from './charge.js';
 import { contradictionsIn } from './contradictions.js';
 import { countsInWords, countsOf } from './counts.js';
-import { CALL_TIMEOUT_MS, readService, readWorkflow } from './evidence.js';
+import { readService, readWorkflow } from './evidence.js';
 import type { Evidence, RefundEvidence } from './evidence.js';
 import { evidenceLines } from './show.js';
 
