@@ -6,8 +6,8 @@ import type { Body, ServiceResponse } from '../../platform/downstream/response.j
 import type { PaymentCapability } from '../../platform/payment-config.js';
 import { assertReused, assertVoided, AT_ONCE, UNDO_AFTER_MS } from './checks.js';
 import type { Contract } from './contract.js';
-import { checksOn, said } from './rounds.js';
-import type { Check, OrderOfCheck } from './rounds.js';
+import { checksOn, said } from './run-checks.js';
+import type { Check, OrderOfCheck } from './run-checks.js';
 import type { ServiceUnderCheck } from './service.js';
 
 type Calls = ReturnType<typeof paymentCalls>;

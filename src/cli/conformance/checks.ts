@@ -9,8 +9,8 @@ import {
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
 import type { Contract } from './contract.js';
 import { assertAsked } from './ledger-entry.js';
-import { checksOn, newOrder, said } from './rounds.js';
-import type { Check } from './rounds.js';
+import { checksOn, newOrder, said } from './run-checks.js';
+import type { Check } from './run-checks.js';
 import type { ServiceUnderCheck } from './service.js';
 
 /** Ten: enough for a race to be lost, and few enough for a service that is far away. */

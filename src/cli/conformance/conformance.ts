@@ -6,9 +6,9 @@ import { capabilityChecksOf } from './capability-checks.js';
 import { checksOf } from './checks.js';
 import { capabilitiesToCheck, requestOf, serviceToCheck } from './request.js';
 import type { ConformanceOptions } from './request.js';
-import { runChecks } from './run-checks.js';
+import { messageOf, runChecks } from './run-checks.js';
 import type { Finding } from './run-checks.js';
-import { callerOf, whyUnreachable } from './service.js';
+import { callerOf, send } from './service.js';
 
 /** `conformance`: checks a service against the contract in docs/downstream.md. */
 export async function conformance(
@@ -20,10 +20,10 @@ export async function conformance(
   const config = standaloneConfig(env);
   const service = serviceToCheck(request, config);
   const capabilities = capabilitiesToCheck(request, config);
-  const reason = await whyUnreachable(service);
-  if (reason !== undefined) {
-    throw usageError(`${service.url} is unreachable: ${reason}. Nothing was checked.`);
-  }
+  // Any response will do.
+  await send(service, { method: 'GET', path: '/' }).catch((error: unknown) => {
+    throw usageError(`${service.url} is unreachable: ${messageOf(error)}. Nothing was checked.`);
+  });
   const caller = callerOf(service, contract, patienceMs);
   const checks = [
     ...checksOf(caller, contract),

@@ -5,7 +5,6 @@ import { isApplied, isDefiniteError, summaryOf } from '../../platform/downstream
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
 import type { Service } from '../../platform/downstream/service.js';
 import type { Contract } from './contract.js';
-import { messageOf } from './message-of.js';
 
 /** 30 s: slower than this, every attempt of a worker would count as unknown. */
 const CALL_TIMEOUT_MS = 30_000;
@@ -21,10 +20,6 @@ export interface StepResponse extends ServiceResponse {
 }
 
 export type ServiceUnderCheck = ReturnType<typeof callerOf>;
-
-/** @returns undefined if the service responds at all. */
-export const whyUnreachable = (service: Service): Promise<string | undefined> =>
-  send(service, { method: 'GET', path: '/' }).then(() => undefined, messageOf);
 
 /**
  * The calls that a saga makes, to one service. An error that may pass, and a 202, is retried.
@@ -91,7 +86,7 @@ function mayPass(response: ServiceResponse): boolean {
   return !NEEDS_OPERATOR.has(status) && !isDefiniteError(response);
 }
 
-const send = (
+export const send = (
   service: Service,
   call: ServiceCall,
   limitMs = CALL_TIMEOUT_MS,
