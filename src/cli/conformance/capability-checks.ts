@@ -4,10 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { outcomeOf, rejectionOf } from '../../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
 import type { PaymentCapability } from '../../platform/payment-config.js';
-import { assertReused, assertVoided, AT_ONCE, UNDO_AFTER_MS } from './checks.js';
+import { assertReused, assertVoided, CONCURRENCY, COMPENSATE_AFTER_MS } from './checks.js';
 import type { Contract } from './contract.js';
-import { checksOn, said } from './run-checks.js';
-import type { Check, OrderOfCheck } from './run-checks.js';
+import { checksOn, textOf } from './run-checks.js';
+import type { Check, TestOrder } from './run-checks.js';
 import type { ServiceUnderCheck } from './service.js';
 
 type Calls = ReturnType<typeof paymentCalls>;
@@ -57,22 +57,22 @@ function pendingChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
 function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
   const check = checksOn(service);
   const raceCheck = checksOn(service, RACES);
-  const overtakingCheck = checksOn(service, UNDO_AFTER_MS.length);
+  const overtakingCheck = checksOn(service, COMPENSATE_AFTER_MS.length);
   const { amount } = calls;
   const [held, charged] = [`authorize ${amount}`, `charge ${amount}`];
   const refunded = [held, charged, `refund ${amount}`];
-  const authorize = async (order: OrderOfCheck): Promise<void> =>
+  const authorize = async (order: TestOrder): Promise<void> =>
     assertFields(await calls.authorize(order), 201, { chargeKey: order.key, amount });
   return [
     check('authorize', 'places one hold and charges nothing', async (order) => {
-      await atOnce(() => authorize(order));
+      await concurrently(() => authorize(order));
       const { state } = await calls.read(order);
       assert.equal(state, 'authorized', `its state is ${String(state)}`);
       return calls.requireEntries(order, [held]);
     }),
     raceCheck('capture', 'captures a hold once, under any key', async (order) => {
       await authorize(order);
-      for (const response of await atOnce((index) => calls.capture(order, index % 2))) {
+      for (const response of await concurrently((index) => calls.capture(order, index % 2))) {
         assertFields(response, 201, { chargeKey: order.key, amount });
       }
       await calls.requireEntries(order, [held, charged]);
@@ -97,7 +97,7 @@ function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
         await authorize(order);
         const [capture, compensation] = await Promise.all([
           calls.capture(order),
-          sleep(UNDO_AFTER_MS[round]).then(() => calls.compensate(order)),
+          sleep(COMPENSATE_AFTER_MS[round]).then(() => calls.compensate(order)),
         ]);
         if (capture.status !== 201) assertVoided(capture);
         const isVoid = capture.status !== 201 && outcomeOf(compensation) === 'voided';
@@ -115,25 +115,25 @@ function refundChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
   // Three of these fit into the charge, and four do not.
   const part = Math.floor(amount / 4) + 1;
   const [charged, partly] = [`charge ${amount}`, `refund ${part}`];
-  const charge = async ({ key, orderId }: OrderOfCheck): Promise<void> => {
-    const response = await service.forward(key, orderId);
-    assert.ok(response.isApplied, said(response));
+  const charge = async ({ key, orderId }: TestOrder): Promise<void> => {
+    const response = await service.step(key, orderId);
+    assert.ok(response.isApplied, textOf(response));
   };
   const assertRefunded = (response: ServiceResponse): void =>
     assertFields(response, 201, { amount: part, status: 'succeeded' });
   return [
     raceCheck('refund', 'makes a partial refund once per key', async (order) => {
       await charge(order);
-      (await atOnce(() => calls.refund(order, part))).forEach(assertRefunded);
+      (await concurrently(() => calls.refund(order, part))).forEach(assertRefunded);
       assertReused(await calls.refund(order, part + 1));
       return calls.requireEntries(order, [charged, partly]);
     }),
     raceCheck('refund-limit', 'never refunds more than was charged', async (order) => {
       await charge(order);
-      const responses = await atOnce((index) => calls.refund(order, part, index));
+      const responses = await concurrently((index) => calls.refund(order, part, index));
       const failed = responses.filter(({ status }) => status !== 201);
       for (const response of failed) assertRejected(response, 'refund-failed');
-      const count = AT_ONCE - failed.length;
+      const count = CONCURRENCY - failed.length;
       assert.equal(count, 3, `${count} refunds of ${part} succeeded on a charge of ${amount}`);
       return calls.requireEntries(order, [charged, partly, partly, partly]);
     }),
@@ -154,34 +154,35 @@ function refundChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
 }
 
 function paymentCalls(service: ServiceUnderCheck, contract: Contract) {
-  const { forward, pendingMethod = 'pm_requires_action' } = contract;
-  const pathOf = ({ key }: OrderOfCheck): string => `/charges/${encodeURIComponent(key)}`;
+  const { step, pendingMethod = 'pm_requires_action' } = contract;
+  const pathOf = ({ key }: TestOrder): string => `/charges/${encodeURIComponent(key)}`;
   const post = (path: string, key: string, body: Body) =>
     service.call({ method: 'POST', path, key, body });
   return {
-    amount: Number(forward.body['amount']),
-    chargePending({ key, orderId }: OrderOfCheck) {
-      const body = { orderId, ...forward.body, paymentMethod: pendingMethod };
-      return service.callAllowingPending({ method: 'POST', path: forward.path, key, body });
+    amount: Number(step.body['amount']),
+    chargePending({ key, orderId }: TestOrder) {
+      const body = { orderId, ...step.body, paymentMethod: pendingMethod };
+      return service.callAllowingPending({ method: 'POST', path: step.path, key, body });
     },
-    authorize: ({ key, orderId }: OrderOfCheck) =>
-      post('/authorizations', key, { orderId, ...forward.body }),
+    authorize: ({ key, orderId }: TestOrder) =>
+      post('/authorizations', key, { orderId, ...step.body }),
     /** @param index chooses the idempotency key, here and in `refund`. */
-    capture: (order: OrderOfCheck, index = 0) =>
+    capture: (order: TestOrder, index = 0) =>
       post(`${pathOf(order)}/capture`, `${order.orderId}:cap:${index}`, { orderId: order.orderId }),
-    refund(order: OrderOfCheck, amount: number, index = 0) {
+    refund(order: TestOrder, amount: number, index = 0) {
       const { orderId } = order;
       return post(`${pathOf(order)}/refunds`, `${orderId}:${index}:refund`, { orderId, amount });
     },
-    compensate: ({ undoKey, orderId, key }: OrderOfCheck) => service.undo(undoKey, orderId, key),
+    compensate: ({ compensationKey, orderId, key }: TestOrder) =>
+      service.compensate(compensationKey, orderId, key),
     /** The body may hold a secret, so no message repeats it. */
-    async read(order: OrderOfCheck): Promise<Body> {
+    async read(order: TestOrder): Promise<Body> {
       const response = await service.call({ method: 'GET', path: pathOf(order) });
       assert.equal(response.status, 200, `GET /charges/{chargeKey} returned ${response.status}`);
       return response.body ?? {};
     },
     /** @param expected such as `charge 1000`, in any order. A `void` moves nothing, and is ignored. */
-    async requireEntries({ orderId }: OrderOfCheck, expected: readonly string[]) {
+    async requireEntries({ orderId }: TestOrder, expected: readonly string[]) {
       const entries = await service.effects(orderId);
       if (entries === undefined) return 'the effects, because the service has no ledger';
       const found = entries
@@ -195,11 +196,11 @@ function paymentCalls(service: ServiceUnderCheck, contract: Contract) {
   };
 }
 
-const atOnce = <T>(call: (index: number) => Promise<T>): Promise<T[]> =>
-  Promise.all(Array.from({ length: AT_ONCE }, (_, index) => call(index)));
+const concurrently = <T>(call: (index: number) => Promise<T>): Promise<T[]> =>
+  Promise.all(Array.from({ length: CONCURRENCY }, (_, index) => call(index)));
 
 function assertFields(response: ServiceResponse, status: number, fields: Body): void {
-  const message = `expected ${status} with ${JSON.stringify(fields)}, but ${said(response)}`;
+  const message = `expected ${status} with ${JSON.stringify(fields)}, but ${textOf(response)}`;
   assert.equal(response.status, status, message);
   for (const [name, value] of Object.entries(fields)) {
     assert.equal(response.body?.[name], value, message);
@@ -207,9 +208,9 @@ function assertFields(response: ServiceResponse, status: number, fields: Body): 
 }
 
 function assertOutcome(response: ServiceResponse, outcome: string): void {
-  assert.equal(outcomeOf(response), outcome, `expected ${outcome}, but ${said(response)}`);
+  assert.equal(outcomeOf(response), outcome, `expected ${outcome}, but ${textOf(response)}`);
 }
 
 function assertRejected(response: ServiceResponse, problem: string): void {
-  assert.equal(rejectionOf(response), problem, `expected ${problem}, but ${said(response)}`);
+  assert.equal(rejectionOf(response), problem, `expected ${problem}, but ${textOf(response)}`);
 }

@@ -8,190 +8,224 @@ import {
 } from '../../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
 import type { Contract } from './contract.js';
-import { assertAsked } from './ledger-entry.js';
-import { checksOn, newOrder, said } from './run-checks.js';
+import { assertEntryMatches } from './ledger-entry.js';
+import { checksOn, newOrder, textOf } from './run-checks.js';
 import type { Check } from './run-checks.js';
 import type { ServiceUnderCheck } from './service.js';
 
-/** Ten: enough for a race to be lost, and few enough for a service that is far away. */
-export const AT_ONCE = 10;
+/** Enough concurrent calls to expose a race, and few enough for a remote service. */
+export const CONCURRENCY = 10;
 
-/** Twenty: a service that reads before it writes gets away with most races, not with all of them. */
+/** A service that reads before it writes passes most races, so each race is repeated. */
 const RACES = 20;
 
-/** How long after its step an undo is sent: while the step is on its way, at work, at a provider, or done. */
-export const UNDO_AFTER_MS = [0, 1, 2, 4, 8, 16, 32, 64, 100];
+/** Delays between a step and its compensation. They catch the step in transit, running, at a provider, or done. */
+export const COMPENSATE_AFTER_MS = [0, 1, 2, 4, 8, 16, 32, 64, 100];
 
-/** When a caller hangs up: a worker does after a second at the latest, and sooner where it is stopped or killed. */
-const HANG_UP_AFTER_MS = [1, 4, 16, 64, 250, 1_000];
+/** A worker disconnects after one second at most, and sooner if it is stopped or killed. */
+const DISCONNECT_AFTER_MS = [1, 4, 16, 64, 250, 1_000];
 
-/** Every clause that a service must keep for its step and its undo to happen once in effect. */
+/** The clauses that make a step and its compensation take effect exactly once. */
 export function checksOf(service: ServiceUnderCheck, contract: Contract): readonly Check[] {
-  const { forward, undo } = contract;
+  const { step, compensation } = contract;
   const check = checksOn(service);
   const raceCheck = checksOn(service, RACES);
-  const givenUpCheck = checksOn(service, HANG_UP_AFTER_MS.length);
-  const refusalCheck = checksOn(service, forward.refusedBodies.length);
-  const overtakingCheck = checksOn(service, UNDO_AFTER_MS.length);
-  const requests: readonly Body[] = [{}, { ...forward.otherBody, ...forward.otherCurrency }];
+  const disconnectCheck = checksOn(service, DISCONNECT_AFTER_MS.length);
+  const rejectionCheck = checksOn(service, step.rejectedBodies.length);
+  const overtakingCheck = checksOn(service, COMPENSATE_AFTER_MS.length);
+  const requests: readonly Body[] = [{}, { ...step.otherBody, ...step.otherCurrency }];
   const stepCheck = checksOn(service, requests.length);
   return [
     stepCheck('step', 'performs the step and returns its key', async ({ orderId, key }, round) => {
-      const instead = requests[round];
-      const answer = await service.forward(key, orderId, instead);
-      // Who sells in one currency may refuse the other.
-      if (round > 0 && answer.status >= 400 && answer.status < 500) {
-        return `a request with ${JSON.stringify(instead)}: ${said(answer)}`;
+      const overrides = requests[round];
+      const response = await service.step(key, orderId, overrides);
+      // A service that supports only one currency may reject the other.
+      if (round > 0 && response.status >= 400 && response.status < 500) {
+        return `a request with ${JSON.stringify(overrides)}: ${textOf(response)}`;
       }
-      const asked: Body = { ...forward.body, ...instead };
-      assert.ok(answer.isApplied, said(answer));
-      const named = answer.body?.[undo.keyMember] ?? (forward.needsKey ? undefined : key);
-      assert.equal(named, key, said(answer));
-      for (const member of forward.repeats) {
-        assert.equal(answer.body?.[member], asked[member], said(answer));
+      const expectedBody: Body = { ...step.body, ...overrides };
+      assert.ok(response.isApplied, textOf(response));
+      const returnedKey =
+        response.body?.[compensation.keyField] ?? (step.needsKey ? undefined : key);
+      assert.equal(returnedKey, key, textOf(response));
+      for (const field of step.echoedFields) {
+        assert.equal(response.body?.[field], expectedBody[field], textOf(response));
       }
-      return demandEffects(orderId, 1, asked);
+      return requireEffects(orderId, 1, expectedBody);
     }),
     check('key-required', 'rejects a call without a key', async ({ orderId }) => {
-      const answer = await service.forwardWithoutKey(orderId);
-      assert.equal(answer.status, 400, said(answer));
-      assert.ok(answer.body?.['type'], `no problem document: ${said(answer)}`);
+      const response = await service.stepWithoutKey(orderId);
+      assert.equal(response.status, 400, textOf(response));
+      assert.ok(response.body?.['type'], `no problem document: ${textOf(response)}`);
     }),
     check('repeat', 'returns the same response to a repeated call', async ({ orderId, key }) => {
-      const first = await service.forward(key, orderId);
-      const second = await service.forward(key, orderId);
-      const seen = `first ${said(first)}, then ${said(second)}`;
+      const first = await service.step(key, orderId);
+      const second = await service.step(key, orderId);
+      const seen = `first ${textOf(first)}, then ${textOf(second)}`;
       assert.ok(first.isApplied && second.isApplied, seen);
       for (const [name, value] of Object.entries(first.body ?? {})) {
         // A flag may mark the replay.
         if (typeof value !== 'boolean') assert.deepEqual(second.body?.[name], value, seen);
       }
-      return demandEffects(orderId, 1);
+      return requireEffects(orderId, 1);
     }),
-    raceCheck('race', `applies ${AT_ONCE} concurrent calls once`, async ({ orderId, key }) => {
-      const answers = await Promise.all(
-        Array.from({ length: AT_ONCE }, () => service.forward(key, orderId)),
+    raceCheck('race', `applies ${CONCURRENCY} concurrent calls once`, async ({ orderId, key }) => {
+      const responses = await Promise.all(
+        Array.from({ length: CONCURRENCY }, () => service.step(key, orderId)),
       );
-      for (const answer of answers) assert.ok(answer.isApplied, said(answer));
-      return demandEffects(orderId, 1);
+      for (const response of responses) assert.ok(response.isApplied, textOf(response));
+      return requireEffects(orderId, 1);
     }),
-    givenUpCheck(
+    disconnectCheck(
       'given-up',
       'applies a call once if its caller disconnects and retries',
-      async (of, round) => {
-        const limitMs = HANG_UP_AFTER_MS[round];
-        await service.forward(of.key, of.orderId, {}, limitMs).catch(() => undefined);
-        const answer = await service.forward(of.key, of.orderId);
-        assert.ok(answer.isApplied, said(answer));
-        await demandEffects(of.orderId, 1);
-        await service.undo(of.undoKey, of.orderId, of.key, limitMs).catch(() => undefined);
-        const undone = service.undo(of.undoKey, of.orderId, of.key);
-        await demandOutcome(undone, undo.undone, undo.alreadyUndone);
-        return demandEffects(of.orderId, 2);
+      async (order, round) => {
+        const timeoutMs = DISCONNECT_AFTER_MS[round];
+        await service.step(order.key, order.orderId, {}, timeoutMs).catch(() => undefined);
+        const response = await service.step(order.key, order.orderId);
+        assert.ok(response.isApplied, textOf(response));
+        await requireEffects(order.orderId, 1);
+        await service
+          .compensate(order.compensationKey, order.orderId, order.key, timeoutMs)
+          .catch(() => undefined);
+        const compensating = service.compensate(order.compensationKey, order.orderId, order.key);
+        await requireOutcome(compensating, compensation.outcome, compensation.repeatOutcome);
+        return requireEffects(order.orderId, 2);
       },
     ),
     check('other-body', 'rejects another body under a used key', async ({ orderId, key }) => {
-      await service.forward(key, orderId);
-      const answer = await service.forward(key, orderId, forward.otherBody);
-      assertReused(answer);
-      return demandEffects(orderId, 1);
+      await service.step(key, orderId);
+      const response = await service.step(key, orderId, step.otherBody);
+      assertReused(response);
+      return requireEffects(orderId, 1);
     }),
-    refusalCheck('refusal', 'remembers a rejection', async ({ orderId, key, undoKey }, round) => {
-      const instead = forward.refusedBodies[round];
-      for (const attempt of ['first', 'repeated']) {
-        const answer = await service.forward(key, orderId, instead);
-        const seen = `${JSON.stringify(instead)}, ${attempt}: ${said(answer)}`;
-        assert.ok(rejectionOf(answer), seen);
-        assert.equal(answer.problem, forward.refusal ?? answer.problem, seen);
-      }
-      // The refused body would be refused anew: only another one tells whether the key is remembered.
-      const answer = await service.forward(key, orderId);
-      assertReused(answer);
-      await demandOutcome(service.undo(undoKey, orderId, key), 'voided');
-      return demandEffects(orderId, 0);
-    }),
-    check('undo', 'compensates once, under any key', async ({ orderId, key, undoKey }) => {
-      await service.forward(key, orderId);
-      await demandOutcome(service.undo(undoKey, orderId, key), undo.undone);
-      // To repeat the first answer under its key is as good.
-      await demandOutcome(service.undo(undoKey, orderId, key), undo.alreadyUndone, undo.undone);
-      await demandOutcome(service.undo(`${undoKey}:2`, orderId, key), undo.alreadyUndone);
-      return demandEffects(orderId, 2);
-    }),
-    raceCheck('undo-race', `applies ${AT_ONCE} concurrent compensations once`, async (of) => {
-      await service.forward(of.key, of.orderId);
-      const answers = await Promise.all(
-        Array.from({ length: AT_ONCE }, () => service.undo(of.undoKey, of.orderId, of.key)),
+    rejectionCheck(
+      'refusal',
+      'remembers a rejection',
+      async ({ orderId, key, compensationKey }, round) => {
+        const overrides = step.rejectedBodies[round];
+        for (const attempt of ['first', 'repeated']) {
+          const response = await service.step(key, orderId, overrides);
+          const seen = `${JSON.stringify(overrides)}, ${attempt}: ${textOf(response)}`;
+          assert.ok(rejectionOf(response), seen);
+          assert.equal(response.problem, step.rejectionProblem ?? response.problem, seen);
+        }
+        // The same body would be rejected anyway. Only a different one shows that the key was stored.
+        const response = await service.step(key, orderId);
+        assertReused(response);
+        await requireOutcome(service.compensate(compensationKey, orderId, key), 'voided');
+        return requireEffects(orderId, 0);
+      },
+    ),
+    check('undo', 'compensates once, under any key', async ({ orderId, key, compensationKey }) => {
+      await service.step(key, orderId);
+      await requireOutcome(service.compensate(compensationKey, orderId, key), compensation.outcome);
+      // Under the same key, a service may replay its first response.
+      await requireOutcome(
+        service.compensate(compensationKey, orderId, key),
+        compensation.repeatOutcome,
+        compensation.outcome,
       );
-      const first = answers.filter((answer) => outcomeOf(answer) === undo.undone);
-      const later = answers.filter((answer) => outcomeOf(answer) === undo.alreadyUndone);
-      // A service that repeats its first answer under one undo key is as good.
-      assert.equal(
-        first.length + later.length,
-        AT_ONCE,
-        [...new Set(answers.map(said))].join('; '),
+      await requireOutcome(
+        service.compensate(`${compensationKey}:2`, orderId, key),
+        compensation.repeatOutcome,
       );
-      return demandEffects(of.orderId, 2);
+      return requireEffects(orderId, 2);
     }),
-    check('after-undo', 'blocks a step that was compensated', async ({ orderId, key, undoKey }) => {
-      await service.forward(key, orderId);
-      await service.undo(undoKey, orderId, key);
-      await demandVoided(service.forward(key, orderId));
-      return demandEffects(orderId, 2);
-    }),
-    check('tombstone', 'blocks a step that arrives after its compensation', async (of) => {
-      await demandOutcome(service.undo(of.undoKey, of.orderId, of.key), 'voided');
-      await demandVoided(service.forward(of.key, of.orderId));
-      await demandOutcome(service.undo(of.undoKey, of.orderId, of.key), 'voided');
+    raceCheck(
+      'undo-race',
+      `applies ${CONCURRENCY} concurrent compensations once`,
+      async (order) => {
+        await service.step(order.key, order.orderId);
+        const responses = await Promise.all(
+          Array.from({ length: CONCURRENCY }, () =>
+            service.compensate(order.compensationKey, order.orderId, order.key),
+          ),
+        );
+        const first = responses.filter((response) => outcomeOf(response) === compensation.outcome);
+        const later = responses.filter(
+          (response) => outcomeOf(response) === compensation.repeatOutcome,
+        );
+        // Under the same key, a service may replay its first response.
+        assert.equal(
+          first.length + later.length,
+          CONCURRENCY,
+          [...new Set(responses.map(textOf))].join('; '),
+        );
+        return requireEffects(order.orderId, 2);
+      },
+    ),
+    check(
+      'after-undo',
+      'blocks a step that was compensated',
+      async ({ orderId, key, compensationKey }) => {
+        await service.step(key, orderId);
+        await service.compensate(compensationKey, orderId, key);
+        await requireVoided(service.step(key, orderId));
+        return requireEffects(orderId, 2);
+      },
+    ),
+    check('tombstone', 'blocks a step that arrives after its compensation', async (order) => {
+      await requireOutcome(
+        service.compensate(order.compensationKey, order.orderId, order.key),
+        'voided',
+      );
+      await requireVoided(service.step(order.key, order.orderId));
+      await requireOutcome(
+        service.compensate(order.compensationKey, order.orderId, order.key),
+        'voided',
+      );
     }),
     overtakingCheck(
       'overtaking',
       'leaves no effect when a step and its compensation race',
-      async ({ orderId, key, undoKey }, round) => {
-        const [step, undone] = await Promise.all([
-          service.forward(key, orderId),
-          sleep(UNDO_AFTER_MS[round]).then(() => service.undo(undoKey, orderId, key)),
+      async ({ orderId, key, compensationKey }, round) => {
+        const [applied, compensated] = await Promise.all([
+          service.step(key, orderId),
+          sleep(COMPENSATE_AFTER_MS[round]).then(() =>
+            service.compensate(compensationKey, orderId, key),
+          ),
         ]);
-        // A step that came first has its 201, and was undone all the same: a void would have left it.
-        if (!step.isApplied) assertVoided(step);
-        const isVoid = !step.isApplied && outcomeOf(undone) === 'voided';
-        const seen = `step: ${said(step)}; compensation: ${said(undone)}`;
-        assert.equal(outcomeOf(undone), isVoid ? 'voided' : undo.undone, seen);
-        await demandVoided(service.forward(key, orderId));
-        return isVoid ? demandVoidOnly(orderId) : demandEffects(orderId, 2);
+        // If the step won, the compensation must reverse it. `voided` would leave its effect in place.
+        if (!applied.isApplied) assertVoided(applied);
+        const isVoid = !applied.isApplied && outcomeOf(compensated) === 'voided';
+        const seen = `step: ${textOf(applied)}; compensation: ${textOf(compensated)}`;
+        assert.equal(outcomeOf(compensated), isVoid ? 'voided' : compensation.outcome, seen);
+        await requireVoided(service.step(key, orderId));
+        return isVoid ? requireNoEffect(orderId) : requireEffects(orderId, 2);
       },
     ),
   ];
 
-  async function demandOutcome(
-    answering: Promise<ServiceResponse>,
-    ...good: string[]
+  async function requireOutcome(
+    responding: Promise<ServiceResponse>,
+    ...accepted: string[]
   ): Promise<void> {
-    const answer = await answering;
-    assert.ok(good.includes(String(outcomeOf(answer))), said(answer));
+    const response = await responding;
+    assert.ok(accepted.includes(String(outcomeOf(response))), textOf(response));
   }
 
-  async function demandVoided(answering: Promise<ServiceResponse>): Promise<void> {
-    assertVoided(await answering);
+  async function requireVoided(responding: Promise<ServiceResponse>): Promise<void> {
+    assertVoided(await responding);
   }
 
-  async function demandEffects(
+  async function requireEffects(
     orderId: string,
     expected: number,
-    asked: Body = forward.body,
+    expectedBody: Body = step.body,
   ): Promise<string | undefined> {
     const effects = await service.effects(orderId);
     if (effects === undefined) return 'the effects, because the service has no ledger';
     const { length } = effects;
     assert.equal(length, expected, `the ledger has ${length} entries instead of ${expected}`);
-    const [missing] = effects.flatMap((line) => assertAsked(line, asked));
+    const [missing] = effects.flatMap((entry) => assertEntryMatches(entry, expectedBody));
     return missing && `the amounts, because a ledger entry has no ${missing}`;
   }
 
-  /** Some ledgers have a line for an undo that found nothing, others none: one that nobody raced with tells. */
-  async function demandVoidOnly(orderId: string): Promise<void> {
+  /** Only some ledgers record a compensation that found no step, so this compares with an order that had no race. */
+  async function requireNoEffect(orderId: string): Promise<void> {
     const alone = newOrder();
-    await service.undo(alone.undoKey, alone.orderId, alone.key);
+    await service.compensate(alone.compensationKey, alone.orderId, alone.key);
     const [left, expected] = [await service.effects(orderId), await service.effects(alone.orderId)];
     assert.equal(
       left?.length,
@@ -201,11 +235,11 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
   }
 }
 
-export function assertReused(answer: ServiceResponse): void {
-  const seen = [answer.status, answer.problem, isDefiniteError(answer)];
-  assert.deepEqual(seen, [409, 'idempotency-key-reused', true], said(answer));
+export function assertReused(response: ServiceResponse): void {
+  const seen = [response.status, response.problem, isDefiniteError(response)];
+  assert.deepEqual(seen, [409, 'idempotency-key-reused', true], textOf(response));
 }
 
-export function assertVoided(answer: ServiceResponse): void {
-  assert.ok(isVoided(answer), said(answer));
+export function assertVoided(response: ServiceResponse): void {
+  assert.ok(isVoided(response), textOf(response));
 }

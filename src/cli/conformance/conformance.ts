@@ -8,7 +8,7 @@ import { capabilitiesToCheck, requestOf, serviceToCheck } from './request.js';
 import type { ConformanceOptions } from './request.js';
 import { messageOf, runChecks } from './run-checks.js';
 import type { Finding } from './run-checks.js';
-import { callerOf, send } from './service.js';
+import { createCaller, send } from './service.js';
 
 /** `conformance`: checks a service against the contract in docs/downstream.md. */
 export async function conformance(
@@ -24,7 +24,7 @@ export async function conformance(
   await send(service, { method: 'GET', path: '/' }).catch((error: unknown) => {
     throw usageError(`${service.url} is unreachable: ${messageOf(error)}. Nothing was checked.`);
   });
-  const caller = callerOf(service, contract, patienceMs);
+  const caller = createCaller(service, contract, patienceMs);
   const checks = [
     ...checksOf(caller, contract),
     ...capabilityChecksOf(caller, contract, capabilities),

@@ -1,32 +1,32 @@
 import type { Body } from '../../platform/downstream/response.js';
 
-/** What a service is asked for, and how it answers: enough to tell whether a saga can rest on it. */
+/** Describes a service's step and compensation: the requests to send, and the responses to expect. */
 export interface Contract {
-  readonly forward: {
+  readonly step: {
     readonly path: string;
     readonly body: Body;
-    /** What another request, as good as the first, has instead. */
+    /** The fields that differ in a second valid request. */
     readonly otherBody: Body;
-    /** What that one has as well where its key is new: a service may refuse it, and then does not look at the key. */
+    /** Added to `otherBody` only under a new key, because a service may reject a currency before it checks the key. */
     readonly otherCurrency?: Body;
-    /** What each request that the service says no to has instead; none where it never does. */
-    readonly refusedBodies: readonly Body[];
-    /** The problem that the worker takes for a no; undefined where any will do. */
-    readonly refusal: string | undefined;
-    /** Whether an answer that does not name its key is none to the worker. */
+    /** The fields that differ in each request that the service must reject. Empty if it rejects none. */
+    readonly rejectedBodies: readonly Body[];
+    /** The problem type that the worker treats as a rejection. Undefined if any type is accepted. */
+    readonly rejectionProblem: string | undefined;
+    /** Whether the worker requires the step key in the response. */
     readonly needsKey: boolean;
-    /** The members of the body that the answer has too: the worker takes no other for its own. */
-    readonly repeats: readonly string[];
+    /** The request fields that the response must repeat. The worker rejects a response in which they differ. */
+    readonly echoedFields: readonly string[];
   };
-  readonly undo: {
+  readonly compensation: {
     readonly path: string;
-    /** The member that names the forward key, in the forward answer too. */
-    readonly keyMember: string;
-    /** The `outcome` of the call that undid, and of each that came later. */
-    readonly undone: string;
-    readonly alreadyUndone: string;
+    /** The field that holds the step key, in the compensation's request and in the step's response. */
+    readonly keyField: string;
+    /** The `outcome` of the first compensation. Later ones return `repeatOutcome`. */
+    readonly outcome: string;
+    readonly repeatOutcome: string;
   };
-  /** An address that lists the effects of `?orderId=`; undefined where there is none to look at. */
+  /** The path that lists the effects of `?orderId=`. Undefined if the service has no ledger. */
   readonly ledgerPath: string | undefined;
   /** The payment method that stays pending. Default `pm_requires_action`. */
   readonly pendingMethod?: string;
@@ -34,46 +34,46 @@ export interface Contract {
 
 const DEFAULT = { sku: 'DEFAULT', quantity: 1 };
 
-/** The contracts of the two services that come with the product. */
+/** The contracts of the two bundled services. */
 export const CONTRACTS = {
   payment: {
-    forward: {
+    step: {
       path: '/charges',
       body: { amount: 1000, currency: 'JPY', paymentMethod: 'pm_ok' },
       otherBody: { amount: 2000 },
       otherCurrency: { currency: 'EUR' },
-      refusedBodies: [{ paymentMethod: 'pm_declined' }, { paymentMethod: 'pm_unknown' }],
-      refusal: 'payment-declined',
+      rejectedBodies: [{ paymentMethod: 'pm_declined' }, { paymentMethod: 'pm_unknown' }],
+      rejectionProblem: 'payment-declined',
       needsKey: true,
-      repeats: ['amount'],
+      echoedFields: ['amount'],
     },
-    undo: {
+    compensation: {
       path: '/refunds',
-      keyMember: 'chargeKey',
-      undone: 'refunded',
-      alreadyUndone: 'already-refunded',
+      keyField: 'chargeKey',
+      outcome: 'refunded',
+      repeatOutcome: 'already-refunded',
     },
     ledgerPath: '/ledger',
   },
   inventory: {
-    forward: {
+    step: {
       path: '/reservations',
       body: { items: [DEFAULT] },
       otherBody: { items: [{ ...DEFAULT, quantity: 2 }] },
-      refusedBodies: [
-        // The first is there: who reserves line by line has taken it when the second is missing.
+      rejectedBodies: [
+        // The first item is in stock, so a service that reserves item by item leaves a partial reservation.
         { items: [DEFAULT, { sku: 'SOLD-OUT', quantity: 1 }] },
         { items: [{ sku: 'NO-SUCH-SKU', quantity: 1 }] },
       ],
-      refusal: 'out-of-stock',
+      rejectionProblem: 'out-of-stock',
       needsKey: false,
-      repeats: [],
+      echoedFields: [],
     },
-    undo: {
+    compensation: {
       path: '/releases',
-      keyMember: 'reservationKey',
-      undone: 'released',
-      alreadyUndone: 'already-released',
+      keyField: 'reservationKey',
+      outcome: 'released',
+      repeatOutcome: 'already-released',
     },
     ledgerPath: '/ledger',
   },

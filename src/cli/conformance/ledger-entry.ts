@@ -2,31 +2,31 @@ import assert from 'node:assert/strict';
 import type { Body } from '../../platform/downstream/response.js';
 
 /**
- * Holds a line of a ledger against the request that it is of: what it has under a name of the body must be the body's.
+ * Compares a ledger entry's amounts with the request's, in each field that both have.
  *
- * @returns the names of what it does not have.
+ * @returns the request fields whose amounts the entry lacks.
  */
-export function assertAsked(line: unknown, body: Body): readonly string[] {
-  const members = Object(line) as Body;
+export function assertEntryMatches(entry: unknown, body: Body): readonly string[] {
+  const fields = Object(entry) as Body;
   return Object.keys(body).filter((name) => {
-    const asked = amountsIn(body, name);
-    const booked = amountsIn(members, name);
-    if (booked.length > 0) {
-      assert.deepEqual(booked, asked, `the ledger has ${JSON.stringify(line)}`);
+    const requested = amountsIn(body, name);
+    const recorded = amountsIn(fields, name);
+    if (recorded.length > 0) {
+      assert.deepEqual(recorded, requested, `the ledger has ${JSON.stringify(entry)}`);
     }
-    return booked.length < asked.length;
+    return recorded.length < requested.length;
   });
 }
 
-/** Its numbers, and the currency that they are in: other texts may be written in another way. */
-function amountsIn(members: Body, name: string): readonly unknown[] {
-  const value = members[name];
+/** Only numbers and the currency are compared, because a ledger may spell other text differently. */
+function amountsIn(fields: Body, name: string): readonly unknown[] {
+  const value = fields[name];
   return name === 'currency' && typeof value === 'string'
     ? [value.toUpperCase()]
     : numbersIn(value);
 }
 
-/** Without their signs: an undo may be written as less than nothing. */
+/** Drops the signs, because a ledger may record a compensation as a negative amount. */
 function numbersIn(value: unknown): readonly number[] {
   if (typeof value === 'number') return [Math.abs(value)];
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(numbersIn) : [];

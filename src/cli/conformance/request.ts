@@ -73,7 +73,7 @@ export function requestOf(options: ConformanceOptions): CheckRequest {
   };
 }
 
-/** The service at `--url` or else the configured one, with the token and the proxy that a worker would use. */
+/** The service at `--url`, or else the configured one, with the token and the proxy that a worker would use. */
 export function serviceToCheck({ service, url }: CheckRequest, config: Config): Service {
   if (url === undefined && service !== 'step') {
     if (service === 'inventory' || !config.payments.isLive) return config[service];
@@ -91,7 +91,7 @@ export function capabilitiesToCheck(
 ): readonly PaymentCapability[] {
   const isConfigured = service === 'payment' && url === undefined;
   const checked = capabilities ?? (isConfigured ? config.payments.capabilities : []);
-  const isDivisible = Number(contract.forward.body['amount']) >= MIN_REFUNDABLE_AMOUNT;
+  const isDivisible = Number(contract.step.body['amount']) >= MIN_REFUNDABLE_AMOUNT;
   if (checked.includes('refunds') && !isDivisible) {
     throw invalid(
       `--step-body needs an amount of at least ${MIN_REFUNDABLE_AMOUNT} to check refunds.`,
@@ -117,37 +117,37 @@ function readFlags<T>(given: Environment, read: (variables: Variables) => T): T 
 /** @param defaults the contract of a bundled service. Undefined for a step that only the options describe. */
 function contractOf(options: ConformanceOptions, defaults: Contract | undefined): Contract {
   const { goodMethod, declinedMethod, pendingMethod, refusedBody } = options;
-  const { forward, undo } = defaults ?? {};
-  const undone = required('--undone', options.undone ?? undo?.undone);
+  const { step, compensation } = defaults ?? {};
+  const outcome = required('--undone', options.undone ?? compensation?.outcome);
   const body = {
-    ...required('--step-body', options.stepBody ?? forward?.body),
+    ...required('--step-body', options.stepBody ?? step?.body),
     ...(goodMethod !== undefined && { paymentMethod: goodMethod }),
   };
-  const otherBody = required('--other-body', options.otherBody ?? forward?.otherBody);
+  const otherBody = required('--other-body', options.otherBody ?? step?.otherBody);
   if (isDeepStrictEqual({ ...body, ...otherBody }, body)) {
     throw invalid('--other-body must change something in --step-body.');
   }
   return {
-    forward: {
-      path: required('--step-path', options.stepPath ?? forward?.path),
+    step: {
+      path: required('--step-path', options.stepPath ?? step?.path),
       body,
       otherBody,
-      ...(forward?.otherCurrency && { otherCurrency: forward.otherCurrency }),
-      refusedBodies: [
+      ...(step?.otherCurrency && { otherCurrency: step.otherCurrency }),
+      rejectedBodies: [
         ...(refusedBody === undefined ? [] : [refusedBody]),
         ...(declinedMethod === undefined ? [] : [{ paymentMethod: declinedMethod }]),
         // The defaults still apply: a service must also reject a payment method or SKU that it does not know.
-        ...(forward?.refusedBodies ?? []),
+        ...(step?.rejectedBodies ?? []),
       ],
-      refusal: forward?.refusal,
-      needsKey: forward?.needsKey ?? true,
-      repeats: forward?.repeats ?? [],
+      rejectionProblem: step?.rejectionProblem,
+      needsKey: step?.needsKey ?? true,
+      echoedFields: step?.echoedFields ?? [],
     },
-    undo: {
-      path: required('--undo-path', options.undoPath ?? undo?.path),
-      keyMember: required('--key-member', options.keyMember ?? undo?.keyMember),
-      undone,
-      alreadyUndone: `already-${undone}`,
+    compensation: {
+      path: required('--undo-path', options.undoPath ?? compensation?.path),
+      keyField: required('--key-member', options.keyMember ?? compensation?.keyField),
+      outcome,
+      repeatOutcome: `already-${outcome}`,
     },
     ledgerPath: (options.ledger ?? defaults?.ledgerPath) || undefined,
     ...(pendingMethod !== undefined && { pendingMethod }),

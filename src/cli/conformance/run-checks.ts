@@ -5,29 +5,29 @@ import type { ServiceResponse } from '../../platform/downstream/response.js';
 import { reasonOf } from '../../saga/common/index.js';
 import type { ServiceUnderCheck } from './service.js';
 
-/** One clause of the contract, tried on orders of its own. */
+/** The check of one clause of the contract. It uses its own orders. */
 export interface Check {
   /** As docs/downstream.md names it. */
   readonly clause: string;
   readonly promises: string;
-  /** How many orders it is tried on: none where no request is known that it is about. */
+  /** How many orders it runs on. 0 if the contract has no request for this clause. */
   readonly rounds: number;
-  /** @returns what was not looked at, where something was not. @throws Error that says what was seen instead. */
+  /** @returns what could not be checked, if anything. @throws Error that describes the violation. */
   readonly run: () => Promise<string | undefined>;
 }
 
-export interface OrderOfCheck {
+export interface TestOrder {
   readonly orderId: string;
   readonly key: string;
-  readonly undoKey: string;
+  readonly compensationKey: string;
 }
 
-/** Resolves with what was not looked at; with nothing where all was. */
-type Attempt = (order: OrderOfCheck, round: number) => Promise<unknown>;
+/** Resolves with a string if something could not be checked. */
+type Attempt = (order: TestOrder, round: number) => Promise<unknown>;
 
 /**
- * Each round of a check runs on an order that no other knows, and undoes it in the end. Where that fails, the clause
- * does: the order that stays charged has to be named.
+ * Returns a factory for checks. Each round uses a new order, and compensates it at the end. If that fails, the clause
+ * fails too, so that the report names the order that is still charged.
  */
 export function checksOn(service: ServiceUnderCheck, rounds = 1) {
   return (clause: string, promises: string, attempt: Attempt): Check => ({
@@ -35,47 +35,48 @@ export function checksOn(service: ServiceUnderCheck, rounds = 1) {
     promises,
     rounds,
     run: async () => {
-      const notSeen = new Set<string>();
+      const unchecked = new Set<string>();
       for (let round = 0; round < rounds; round += 1) {
         const order = newOrder();
         const broken: string[] = [];
         await attempt(order, round).then(
-          (what) => typeof what === 'string' && notSeen.add(what),
+          (what) => typeof what === 'string' && unchecked.add(what),
           (error: unknown) => broken.push(messageOf(error)),
         );
-        await undoLast(order).catch((error: unknown) =>
+        await cleanUp(order).catch((error: unknown) =>
           broken.push(`not compensated: ${messageOf(error)}`),
         );
         if (broken.length > 0) throw new Error(`${order.orderId}: ${broken.join('; ')}`);
       }
-      return notSeen.size > 0 ? [...notSeen].join('; ') : undefined;
+      return unchecked.size > 0 ? [...unchecked].join('; ') : undefined;
     },
   });
 
-  async function undoLast({ orderId, key, undoKey }: OrderOfCheck): Promise<void> {
-    const answer = await service.undo(`${undoKey}:end`, orderId, key);
-    assert.ok(outcomeOf(answer), said(answer));
+  async function cleanUp({ orderId, key, compensationKey }: TestOrder): Promise<void> {
+    const response = await service.compensate(`${compensationKey}:end`, orderId, key);
+    assert.ok(outcomeOf(response), textOf(response));
   }
 }
 
-export function newOrder(): OrderOfCheck {
+export function newOrder(): TestOrder {
   const orderId = `CHECK-${randomUUID()}`;
-  return { orderId, key: `${orderId}:step`, undoKey: `${orderId}:comp:step` };
+  return { orderId, key: `${orderId}:step`, compensationKey: `${orderId}:comp:step` };
 }
 
-export const said = ({ status, excerpt }: ServiceResponse): string =>
+export const textOf = ({ status, excerpt }: ServiceResponse): string =>
   `it returned ${status} ${excerpt()}`;
 
+/** `--json` prints this, so its field names are released. */
 export interface Finding {
   readonly clause: string;
   readonly promises: string;
-  /** Null where it was not tried. */
+  /** Null if the clause was not tried. */
   readonly isKept: boolean | null;
-  /** What was seen instead; where the clause is kept, what was not looked at, if anything; why it was not tried. */
+  /** The violation, or what could not be checked, or why the clause was not tried. */
   readonly seen?: string;
 }
 
-/** Tries one clause after the other: a race that one makes must not disturb the next. */
+/** Runs the checks one at a time, so that the concurrent calls of one do not disturb the next. */
 export async function runChecks(
   checks: readonly Check[],
   onFinding: (finding: Finding) => void = () => undefined,
@@ -93,8 +94,8 @@ export async function runChecks(
 async function resultOf({ rounds, run }: Check): Promise<Pick<Finding, 'isKept' | 'seen'>> {
   if (rounds === 0) return { isKept: null, seen: 'not tried: it needs a --refused-body' };
   try {
-    const notSeen = await run();
-    return { isKept: true, ...(notSeen !== undefined && { seen: `not checked: ${notSeen}` }) };
+    const unchecked = await run();
+    return { isKept: true, ...(unchecked !== undefined && { seen: `not checked: ${unchecked}` }) };
   } catch (error) {
     return { isKept: false, seen: messageOf(error) };
   }

@@ -6,11 +6,11 @@ import type { Body, ServiceResponse } from '../../platform/downstream/response.j
 import type { Service } from '../../platform/downstream/service.js';
 import type { Contract } from './contract.js';
 
-/** 30 s: slower than this, every attempt of a worker would count as unknown. */
+/** The worker would treat any slower call as having an unknown outcome. */
 const CALL_TIMEOUT_MS = 30_000;
 
-/** 250 ms between two attempts, where the service asks for no other time. */
-const REPEAT_AFTER_MS = 250;
+/** Applies if the response has no `Retry-After`. */
+const RETRY_AFTER_MS = 250;
 
 /** The worker retries these until an operator has fixed the credentials. The check does not wait for that. */
 const NEEDS_OPERATOR = new Set([401, 403, 407]);
@@ -19,39 +19,44 @@ export interface StepResponse extends ServiceResponse {
   readonly isApplied: boolean;
 }
 
-export type ServiceUnderCheck = ReturnType<typeof callerOf>;
+export type ServiceUnderCheck = ReturnType<typeof createCaller>;
 
 /**
- * The calls that a saga makes, to one service. An error that may pass, and a 202, is retried.
+ * Makes a saga's calls to one service, and retries transient errors and 202 responses.
  *
- * @param patienceMs how long the service may put off an outcome. Only waits count, so a slow machine fails no check.
+ * @param patienceMs how long the service may delay an outcome. Only the waits between attempts count, so a slow machine
+ * fails no check.
  */
-export function callerOf(service: Service, contract: Contract, patienceMs: number) {
-  const { forward, undo, ledgerPath } = contract;
+export function createCaller(service: Service, contract: Contract, patienceMs: number) {
+  const { step, compensation, ledgerPath } = contract;
   return {
-    /** @param instead what the request has in place of the contract's. @param limitMs when the caller hangs up. */
-    async forward(
+    /** @param overrides replace fields of the contract's body. @param timeoutMs when the caller disconnects. */
+    async step(
       key: string,
       orderId: string,
-      instead: Body = {},
-      limitMs?: number,
+      overrides: Body = {},
+      timeoutMs?: number,
     ): Promise<StepResponse> {
-      const call = { path: forward.path, key, body: { orderId, ...forward.body, ...instead } };
-      const response = await untilDefinite({ method: 'POST', ...call }, limitMs);
+      const call = { path: step.path, key, body: { orderId, ...step.body, ...overrides } };
+      const response = await untilDefinite({ method: 'POST', ...call }, timeoutMs);
       return { ...response, isApplied: isApplied(response, call) };
     },
-    undo(key: string, orderId: string, forwardKey: string, limitMs?: number) {
-      const body = { orderId, [undo.keyMember]: forwardKey };
-      return untilDefinite({ method: 'POST', path: undo.path, key, body }, limitMs);
+    compensate(key: string, orderId: string, stepKey: string, timeoutMs?: number) {
+      const body = { orderId, [compensation.keyField]: stepKey };
+      return untilDefinite({ method: 'POST', path: compensation.path, key, body }, timeoutMs);
     },
     call: (call: ServiceCall) => untilDefinite(call),
     /** Returns a 202 instead of retrying it. */
     callAllowingPending: (call: ServiceCall) =>
-      untilDefinite(call, undefined, (response) => response.status !== 202 && mayPass(response)),
+      untilDefinite(
+        call,
+        undefined,
+        (response) => response.status !== 202 && isTransient(response),
+      ),
     /** One attempt, without a key. */
-    forwardWithoutKey: (orderId: string) =>
-      send(service, { method: 'POST', path: forward.path, body: { orderId, ...forward.body } }),
-    /** The ledger's lines for an order, one an effect; undefined where there is no ledger to look at. */
+    stepWithoutKey: (orderId: string) =>
+      send(service, { method: 'POST', path: step.path, body: { orderId, ...step.body } }),
+    /** An order's ledger entries, one per effect. Undefined if the service has no ledger. */
     async effects(orderId: string): Promise<readonly unknown[] | undefined> {
       if (ledgerPath === undefined) return undefined;
       const path = `${ledgerPath}?orderId=${encodeURIComponent(orderId)}`;
@@ -65,22 +70,22 @@ export function callerOf(service: Service, contract: Contract, patienceMs: numbe
 
   async function untilDefinite(
     call: ServiceCall,
-    limitMs?: number,
-    isRetried = mayPass,
+    timeoutMs?: number,
+    isRetried = isTransient,
   ): Promise<ServiceResponse> {
     let leftMs = patienceMs;
     for (;;) {
-      const response = await send(service, call, limitMs);
+      const response = await send(service, call, timeoutMs);
       if (!isRetried(response) || leftMs <= 0) return response;
       const { retryAfterMs } = response;
-      const waitMs = Math.min(retryAfterMs > 0 ? retryAfterMs : REPEAT_AFTER_MS, leftMs);
+      const waitMs = Math.min(retryAfterMs > 0 ? retryAfterMs : RETRY_AFTER_MS, leftMs);
       await sleep(waitMs);
       leftMs -= waitMs;
     }
   }
 }
 
-function mayPass(response: ServiceResponse): boolean {
+function isTransient(response: ServiceResponse): boolean {
   const { status } = response;
   if (status < 400) return status === 202;
   return !NEEDS_OPERATOR.has(status) && !isDefiniteError(response);
@@ -89,5 +94,5 @@ function mayPass(response: ServiceResponse): boolean {
 export const send = (
   service: Service,
   call: ServiceCall,
-  limitMs = CALL_TIMEOUT_MS,
-): Promise<ServiceResponse> => callService(service, call, AbortSignal.timeout(limitMs));
+  timeoutMs = CALL_TIMEOUT_MS,
+): Promise<ServiceResponse> => callService(service, call, AbortSignal.timeout(timeoutMs));

@@ -9,7 +9,7 @@ import { capabilityChecksOf } from '../../../src/cli/conformance/capability-chec
 import { capabilitiesToCheck, serviceToCheck } from '../../../src/cli/conformance/request.js';
 import { CONTRACTS } from '../../../src/cli/conformance/contract.js';
 import { runChecks } from '../../../src/cli/conformance/run-checks.js';
-import { callerOf } from '../../../src/cli/conformance/service.js';
+import { createCaller } from '../../../src/cli/conformance/service.js';
 import { startService } from '../../services/service-harness.js';
 import type { ServiceUnderTest } from '../../services/service-harness.js';
 import { parseConformance } from '../program.js';
@@ -128,7 +128,7 @@ describe('conformance of capabilities', () => {
 
   const checks = () => {
     const address = { url: `http://127.0.0.1:${service.port}`, token: undefined };
-    const caller = callerOf(address, CONTRACTS.payment, 0);
+    const caller = createCaller(address, CONTRACTS.payment, 0);
     return capabilityChecksOf(caller, CONTRACTS.payment, PAYMENT_CAPABILITIES);
   };
 
@@ -181,10 +181,10 @@ describe('conformance of capabilities', () => {
     it('takes other payment methods', () => {
       const methods = ['--good-method', 'a', '--declined-method', 'b', '--pending-method', 'c'];
 
-      const { forward, pendingMethod } = parse('payment', ...methods).contract;
+      const { step, pendingMethod } = parse('payment', ...methods).contract;
 
-      assert.deepEqual(forward.body, { ...CONTRACTS.payment.forward.body, paymentMethod: 'a' });
-      assert.deepEqual([forward.refusedBodies[0], pendingMethod], [{ paymentMethod: 'b' }, 'c']);
+      assert.deepEqual(step.body, { ...CONTRACTS.payment.step.body, paymentMethod: 'a' });
+      assert.deepEqual([step.rejectedBodies[0], pendingMethod], [{ paymentMethod: 'b' }, 'c']);
     });
 
     it('names what is wrong', () => {

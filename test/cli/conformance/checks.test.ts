@@ -14,37 +14,37 @@ import { CONTRACTS } from '../../../src/cli/conformance/contract.js';
 import type { Contract } from '../../../src/cli/conformance/contract.js';
 import { runChecks } from '../../../src/cli/conformance/run-checks.js';
 import type { Finding } from '../../../src/cli/conformance/run-checks.js';
-import { callerOf } from '../../../src/cli/conformance/service.js';
+import { createCaller } from '../../../src/cli/conformance/service.js';
 import { startService } from '../../services/service-harness.js';
 import { command } from '../command.js';
 import { parseConformance } from '../program.js';
 
-/** A service that forgets nothing, but for the flaws that a test gives it. */
+/** The flaws that a test can give an otherwise correct service. */
 type Flaw =
   | 'forgets keys'
-  | 'takes another body'
-  | 'undoes twice'
-  | 'lives on after its undo'
+  | 'accepts another body'
+  | 'compensates twice'
+  | 'accepts a step after its compensation'
   | 'leaves no tombstone'
   | 'needs no key'
   | 'has no problem documents'
   | 'charges twice in one race of ten'
-  | 'undoes twice in one race of ten'
-  | 'lets an undo overtake a slow step'
-  | 'forgets its refusals'
-  | 'refuses with another problem'
-  | 'does not say its amount'
+  | 'compensates twice in one race of ten'
+  | 'lets a compensation overtake a slow step'
+  | 'forgets its rejections'
+  | 'rejects with another problem type'
+  | 'omits the amount'
   | 'does not name its key'
-  | 'undoes another amount'
-  | 'repeats its first answer to an undo'
-  | 'forgets a step whose caller hangs up'
-  | 'forgets an undo whose caller hangs up'
+  | 'compensates another amount'
+  | 'replays its first response to a compensation'
+  | 'forgets a step whose caller disconnects'
+  | 'forgets a compensation whose caller disconnects'
   | 'returns 200 to a repeat'
   | 'is behind a gateway'
-  | 'books all in one currency'
-  | 'takes one currency'
+  | 'records everything in one currency'
+  | 'accepts only one currency'
   | 'has no amounts in its ledger'
-  | 'needs a second for each outcome, and another one when it is asked sooner';
+  | 'needs a second for each outcome, and starts over if it is retried sooner';
 
 describe('conformance', () => {
   it('the payment service keeps every clause', async () => {
@@ -55,41 +55,41 @@ describe('conformance', () => {
     assert.deepEqual(await notKeptBy('inventory'), []);
   });
 
-  for (const [name, flaw, spoil] of [
-    ['inventory', 'keeps what it reserved before its no', reserveLineByLine],
-    ['inventory', 'answers 404 to a SKU that it does not know', findNothingOf('NO-SUCH-SKU')],
-    ['payment', 'answers 404 to a token that it does not know', findNothingOf('pm_unknown')],
+  for (const [name, flaw, sabotage] of [
+    ['inventory', 'keeps a partial reservation after a rejection', reserveItemByItem],
+    ['inventory', 'returns 404 for a SKU that it does not know', returnNotFoundFor('NO-SUCH-SKU')],
+    ['payment', 'returns 404 for a token that it does not know', returnNotFoundFor('pm_unknown')],
   ] as const) {
-    it(`a service that ${flaw} breaks refusal`, async () => {
-      assert.deepEqual(await notKeptBy(name, ['refusal'], spoil), ['refusal']);
+    it(`a service that ${flaw} breaks rejectionProblem`, async () => {
+      assert.deepEqual(await notKeptBy(name, ['refusal'], sabotage), ['refusal']);
     });
   }
 
   for (const [flaw, broken] of [
     [undefined, []],
     ['forgets keys', ['repeat', 'race', 'other-body']],
-    ['takes another body', ['other-body', 'refusal']],
-    ['undoes twice', ['undo', 'undo-race']],
-    ['lives on after its undo', ['after-undo', 'overtaking']],
+    ['accepts another body', ['other-body', 'refusal']],
+    ['compensates twice', ['undo', 'undo-race']],
+    ['accepts a step after its compensation', ['after-undo', 'overtaking']],
     ['leaves no tombstone', ['tombstone']],
     ['needs no key', ['key-required']],
     ['has no problem documents', ['key-required', 'other-body', 'after-undo', 'tombstone']],
     ['charges twice in one race of ten', ['race']],
-    ['undoes twice in one race of ten', ['undo-race']],
-    ['lets an undo overtake a slow step', ['overtaking']],
-    ['forgets its refusals', ['refusal']],
-    ['refuses with another problem', ['refusal']],
-    ['does not say its amount', ['step']],
+    ['compensates twice in one race of ten', ['undo-race']],
+    ['lets a compensation overtake a slow step', ['overtaking']],
+    ['forgets its rejections', ['refusal']],
+    ['rejects with another problem type', ['refusal']],
+    ['omits the amount', ['step']],
     ['does not name its key', ['step']],
-    ['undoes another amount', ['undo', 'undo-race', 'after-undo', 'overtaking']],
-    // As Stripe does, and the worker takes it.
-    ['repeats its first answer to an undo', []],
-    ['forgets a step whose caller hangs up', ['given-up']],
-    ['forgets an undo whose caller hangs up', ['given-up']],
+    ['compensates another amount', ['undo', 'undo-race', 'after-undo', 'overtaking']],
+    // Stripe does this, and the worker accepts it.
+    ['replays its first response to a compensation', []],
+    ['forgets a step whose caller disconnects', ['given-up']],
+    ['forgets a compensation whose caller disconnects', ['given-up']],
     ['returns 200 to a repeat', []],
     ['is behind a gateway', []],
-    ['books all in one currency', ['step']],
-    ['takes one currency', []],
+    ['records everything in one currency', ['step']],
+    ['accepts only one currency', []],
   ] as const) {
     it(`a service that ${flaw ?? 'has no flaw'} breaks ${broken.join(', ') || 'nothing'}`, async () => {
       const found = await withFlawed(flaw, (port) => brokenClauses(port, ALL_OF_AWARDS));
@@ -103,7 +103,7 @@ describe('conformance', () => {
     });
   }
 
-  it('says what was not looked at, and what was not tried', async () => {
+  it('reports what it could not check, and what it did not try', async () => {
     const seen = async (flaw: Flaw | undefined, contract: Contract, clause: string) => {
       const findings = await withFlawed(flaw, (port) => findingsOf(port, contract, [clause]));
       return findings.map((finding) => [finding.isKept, finding.seen]);
@@ -120,9 +120,9 @@ describe('conformance', () => {
     ]);
   });
 
-  it('takes an answer that does not name its key from an inventory service, as the worker does', async () => {
-    const { needsKey } = CONTRACTS.inventory.forward;
-    const contract = { ...AWARDS, forward: { ...AWARDS.forward, needsKey } };
+  it('accepts an inventory response without the step key, as the worker does', async () => {
+    const { needsKey } = CONTRACTS.inventory.step;
+    const contract = { ...AWARDS, step: { ...AWARDS.step, needsKey } };
 
     const findings = await withFlawed('does not name its key', (port) =>
       findingsOf(port, contract, ['step']),
@@ -134,9 +134,9 @@ describe('conformance', () => {
     );
   });
 
-  it('waits for an outcome as long as the service asks, and as it may itself', async () => {
-    const flaw = 'needs a second for each outcome, and another one when it is asked sooner';
-    const [patient, hasty] = await withFlawed(flaw, (port) =>
+  it('follows Retry-After until its patience runs out', async () => {
+    const flaw = 'needs a second for each outcome, and starts over if it is retried sooner';
+    const [patient, impatient] = await withFlawed(flaw, (port) =>
       Promise.all([2_000, 500].map((patienceMs) => findingsOf(port, AWARDS, ['undo'], patienceMs))),
     );
 
@@ -145,12 +145,12 @@ describe('conformance', () => {
       [true],
     );
     assert.match(
-      hasty?.[0]?.seen ?? '',
+      impatient?.[0]?.seen ?? '',
       /^CHECK-\S+: it returned 503 .*; not compensated: it returned 503 /,
     );
   });
 
-  it('finds every clause broken where nothing listens', async () => {
+  it('reports every clause as broken if nothing listens', async () => {
     const port = await withFlawed(undefined, (number) => Promise.resolve(number));
 
     const findings = await findingsOf(port, AWARDS);
@@ -160,7 +160,7 @@ describe('conformance', () => {
     assert.ok(tried.every(({ isKept, seen }) => !isKept && /ECONNREFUSED/.test(seen ?? '')));
   });
 
-  it('understands a step of your own, and says what is missing', async () => {
+  it('parses the options for your own step, and names a missing one', async () => {
     const args = ['step', '--url', 'http://127.0.0.1:1', '--step-path', '/awards'];
     args.push('--step-body', '{"points":10}', '--other-body', '{"points":20}');
     args.push('--undo-path', '/revocations', '--key-member', 'awardKey', '--ledger', '/ledger');
@@ -176,21 +176,21 @@ describe('conformance', () => {
     assert.throws(() => parseConformance(idle), /--other-body must change something/);
   });
 
-  it('takes what is different about your payment service, and keeps the rest of its contract', () => {
+  it('overrides parts of the payment contract, and keeps the rest', () => {
     const payment = ['payment', '--url', 'http://127.0.0.1:1'];
     const body = { amount: 500, currency: 'EUR', paymentMethod: 'tok_visa' };
-    const refused = { paymentMethod: 'tok_declined' };
-    const own = ['--step-body', JSON.stringify(body), '--refused-body', JSON.stringify(refused)];
+    const rejected = { paymentMethod: 'tok_declined' };
+    const own = ['--step-body', JSON.stringify(body), '--refused-body', JSON.stringify(rejected)];
 
     const request = parseConformance([...payment, ...own, '--ledger', '', '--patience', '30']);
 
     assert.throws(() => parseConformance([...payment, '--patience', 'long']), /number of seconds/);
-    const { forward, undo } = CONTRACTS.payment;
+    const { step, compensation } = CONTRACTS.payment;
     assert.deepEqual(request, {
       service: 'payment',
       contract: {
-        forward: { ...forward, body, refusedBodies: [refused, ...forward.refusedBodies] },
-        undo,
+        step: { ...step, body, rejectedBodies: [rejected, ...step.rejectedBodies] },
+        compensation,
         ledgerPath: undefined,
       },
       url: 'http://127.0.0.1:1',
@@ -200,39 +200,39 @@ describe('conformance', () => {
 });
 
 const AWARDS: Contract = {
-  forward: {
+  step: {
     path: '/awards',
     body: { points: 10 },
     otherBody: { points: 20 },
-    refusedBodies: [],
-    refusal: undefined,
+    rejectedBodies: [],
+    rejectionProblem: undefined,
     needsKey: true,
-    repeats: [],
+    echoedFields: [],
   },
-  undo: {
+  compensation: {
     path: '/revocations',
-    keyMember: 'awardKey',
-    undone: 'revoked',
-    alreadyUndone: 'already-revoked',
+    keyField: 'awardKey',
+    outcome: 'revoked',
+    repeatOutcome: 'already-revoked',
   },
   ledgerPath: '/ledger',
 };
 
-/** With what the command line has no option for. */
+/** Adds the parts of a contract that have no command-line option. */
 const ALL_OF_AWARDS: Contract = {
   ...AWARDS,
-  forward: {
-    ...AWARDS.forward,
+  step: {
+    ...AWARDS.step,
     body: { points: 10, currency: 'JPY' },
     otherBody: { points: 20 },
     otherCurrency: { currency: 'EUR' },
-    refusedBodies: [{ points: 0 }],
-    refusal: 'no-points',
-    repeats: ['points'],
+    rejectedBodies: [{ points: 0 }],
+    rejectionProblem: 'no-points',
+    echoedFields: ['points'],
   },
 };
 
-/** @param clauses those to try; all where left out. */
+/** @param clauses defaults to all of them. */
 function findingsOf(
   port: number,
   contract: Contract,
@@ -240,23 +240,25 @@ function findingsOf(
   patienceMs = 2_000,
 ): Promise<readonly Finding[]> {
   const address = { url: `http://127.0.0.1:${port}`, token: undefined };
-  const checks = checksOf(callerOf(address, contract, patienceMs), contract);
+  const checks = checksOf(createCaller(address, contract, patienceMs), contract);
   return runChecks(checks.filter(({ clause }) => clauses?.includes(clause) ?? true));
 }
 
 const brokenClauses = async (port: number, contract: Contract) =>
   (await findingsOf(port, contract)).filter(({ isKept }) => !isKept).map(({ clause }) => clause);
 
-/** What one of our own services breaks, or leaves unseen. @param spoil looks at each call before it does. */
+/**
+ * The clauses that a bundled service breaks, or that cannot be fully checked. @param sabotage runs before each handler.
+ */
 async function notKeptBy(
   name: 'payment' | 'inventory',
   clauses?: readonly string[],
-  spoil: (app: HttpApp, request: FastifyRequest) => Promise<void> = () => Promise.resolve(),
+  sabotage: (app: HttpApp, request: FastifyRequest) => Promise<void> = () => Promise.resolve(),
 ): Promise<readonly string[]> {
   const build = name === 'payment' ? buildPaymentApp : buildInventoryApp;
   const service = await startService(name, (deps) => {
     const app = build(deps);
-    app.addHook('preHandler', (request) => spoil(app, request));
+    app.addHook('preHandler', (request) => sabotage(app, request));
     return app;
   });
   try {
@@ -273,8 +275,8 @@ async function notKeptBy(
   }
 }
 
-/** Each line under a key of its own, as a service does whose stock knows single SKUs only. */
-async function reserveLineByLine(app: HttpApp, request: FastifyRequest): Promise<void> {
+/** Reserves each item under its own key, like a service that can only reserve one SKU at a time. */
+async function reserveItemByItem(app: HttpApp, request: FastifyRequest): Promise<void> {
   const { items = [], ...order } = (request.body ?? {}) as { readonly items?: readonly object[] };
   if (items.length < 2) return;
   for (const [index, item] of items.entries()) {
@@ -287,14 +289,14 @@ async function reserveLineByLine(app: HttpApp, request: FastifyRequest): Promise
   }
 }
 
-function findNothingOf(unknown: string) {
+function returnNotFoundFor(unknown: string) {
   return (_app: HttpApp, { body }: FastifyRequest): Promise<void> =>
     JSON.stringify(body ?? {}).includes(unknown)
       ? Promise.reject(new Problem(PROTOCOL_PROBLEMS['not-found']))
       : Promise.resolve();
 }
 
-interface Line {
+interface Entry {
   readonly kind: 'award' | 'revoke' | 'void' | 'refusal';
   readonly key: string;
   readonly orderId: string;
@@ -306,16 +308,16 @@ async function withFlawed<T>(
   flaw: Flaw | undefined,
   act: (port: number) => Promise<T>,
 ): Promise<T> {
-  const lines: Line[] = [];
+  const entries: Entry[] = [];
   let calls = 0;
   const looked: string[] = [];
   const raced = new Set<string>();
-  const undoneUnder = new Set<string>();
+  const compensatedKeys = new Set<string>();
   const readyAt = new Map<string, number>();
-  const atWork = new Map<string, Promise<void>>();
+  const inFlight = new Map<string, Promise<void>>();
   const server = createServer((request, response) => {
     const gone = new Promise<true>((resolve) => response.once('close', () => resolve(true)));
-    const answering = async () => {
+    const responding = async () => {
       const url = new URL(request.url ?? '/', 'http://service');
       const isGateway = flaw === 'is behind a gateway';
       if (isGateway && !request.headers['user-agent']) return response.writeHead(403).end();
@@ -323,8 +325,9 @@ async function withFlawed<T>(
       if (isGateway && (calls += 1) === 1) return response.writeHead(404).end('no route');
       if (request.method === 'GET') {
         const orderId = url.searchParams.get('orderId');
-        const effects = lines.filter(
-          (line) => line.orderId === orderId && (line.kind === 'award' || line.kind === 'revoke'),
+        const effects = entries.filter(
+          (entry) =>
+            entry.orderId === orderId && (entry.kind === 'award' || entry.kind === 'revoke'),
         );
         const isBare = flaw === 'has no amounts in its ledger';
         return response.end(JSON.stringify(isBare ? effects.map(({ kind }) => kind) : effects));
@@ -334,7 +337,7 @@ async function withFlawed<T>(
       const body = JSON.parse(Buffer.concat(chunks).toString()) as Record<string, never>;
       const key = String(request.headers['idempotency-key'] ?? '');
       const [status, document] = isReady(key)
-        ? await answerTo(url.pathname, key, body, gone)
+        ? await respondTo(url.pathname, key, body, gone)
         : problem(503, 'not-settled');
       response.statusCode = status;
       if (status === 503) response.setHeader('retry-after', '1');
@@ -345,8 +348,8 @@ async function withFlawed<T>(
       );
       return response.setHeader('content-encoding', 'gzip').end(gzipSync(`\ufeff${text}`));
     };
-    // Whoever hangs up before the body is there is not answered.
-    answering().catch(() => response.destroy());
+    // A caller that disconnects before its body arrives gets no response.
+    responding().catch(() => response.destroy());
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   try {
@@ -358,19 +361,19 @@ async function withFlawed<T>(
     });
   }
 
-  /** Until a second call with the key has looked as well, however far apart a busy machine sends them. */
+  /** Waits until a second call has also read the key, even if a busy machine delays that call. */
   async function untilRaced(key: string): Promise<void> {
     looked.push(key);
     await untilTrue(() => looked.filter((other) => other === key).length > 1, 200);
   }
 
-  /** Whether this is the tenth key, or the twentieth, that is asked for: the races before were won. */
+  /** True for every tenth distinct key, so the service passes nine races of ten. */
   function isTenth(key: string): boolean {
     raced.add(key);
     return ([...raced].indexOf(key) + 1) % 10 === 0;
   }
 
-  /** Nine tenths of a second, as clocks and timers differ a little. */
+  /** Waits 900 ms instead of a second, because clocks and timers differ slightly. */
   function isReady(key: string): boolean {
     if (!flaw?.startsWith('needs a second') || Date.now() >= (readyAt.get(key) ?? Infinity)) {
       return true;
@@ -379,14 +382,14 @@ async function withFlawed<T>(
     return false;
   }
 
-  /** Writes a line. With the flaw the service is at work on it for a while, and forgets its key if the caller goes. */
-  async function book(line: Line, forgetful: Flaw, gone: Promise<true>): Promise<void> {
-    lines.push(line);
-    if (flaw !== forgetful) return;
+  /** Writes an entry. With the flaw this takes a while, and the key is lost if the caller disconnects. */
+  async function record(entry: Entry, forgettingFlaw: Flaw, gone: Promise<true>): Promise<void> {
+    entries.push(entry);
+    if (flaw !== forgettingFlaw) return;
     const working = Promise.race([gone, sleep(50, false)]).then((isLost) => {
-      if (isLost) lines[lines.indexOf(line)] = { ...line, key: `${line.key}:lost` };
+      if (isLost) entries[entries.indexOf(entry)] = { ...entry, key: `${entry.key}:lost` };
     });
-    atWork.set(line.key, working);
+    inFlight.set(entry.key, working);
     await working;
   }
 
@@ -398,63 +401,68 @@ async function withFlawed<T>(
     return [status, flaw === 'has no problem documents' ? { slug } : { type: `/problems/${slug}` }];
   }
 
-  async function answerTo(
+  async function respondTo(
     path: string,
     key: string,
-    body: Partial<Pick<Line, 'orderId' | 'points' | 'currency'>> & { readonly awardKey?: string },
+    body: Partial<Pick<Entry, 'orderId' | 'points' | 'currency'>> & { readonly awardKey?: string },
     gone: Promise<true>,
   ): Promise<[number, object]> {
     const { orderId = '', points = 0, awardKey = '' } = body;
-    const currency = flaw === 'books all in one currency' ? 'JPY' : body.currency;
+    const currency = flaw === 'records everything in one currency' ? 'JPY' : body.currency;
     if (key === '' && flaw !== 'needs no key') return problem(400, 'idempotency-key-missing');
-    const find = (kind: Line['kind'], of: string) =>
-      lines.find((line) => line.kind === kind && line.key === of);
-    await atWork.get(awardKey || key);
+    const find = (kind: Entry['kind'], of: string) =>
+      entries.find((entry) => entry.kind === kind && entry.key === of);
+    await inFlight.get(awardKey || key);
     if (path === '/awards') {
-      if (flaw === 'takes one currency' && (currency ?? 'JPY') !== 'JPY') return problem(400, 'no');
+      if (flaw === 'accepts only one currency' && (currency ?? 'JPY') !== 'JPY')
+        return problem(400, 'no');
       const wasVoid = find('void', key) !== undefined;
-      const isSlow = flaw === 'lets an undo overtake a slow step';
+      const isSlow = flaw === 'lets a compensation overtake a slow step';
       if (isSlow) await untilTrue(() => find('void', key) !== undefined, 50);
       const earlier = find('award', key) ?? find('refusal', key);
       if (flaw === 'charges twice in one race of ten' && isTenth(key)) await untilRaced(key);
-      const isUndone = find('revoke', key) !== undefined && flaw !== 'lives on after its undo';
+      const isCompensated =
+        find('revoke', key) !== undefined && flaw !== 'accepts a step after its compensation';
       const isVoid = isSlow ? wasVoid : find('void', key) !== undefined;
-      if (isUndone || isVoid) return problem(409, 'award-voided');
+      if (isCompensated || isVoid) return problem(409, 'award-voided');
       const isOther = earlier !== undefined && earlier.points !== points;
-      if (isOther && flaw !== 'takes another body' && flaw !== 'forgets keys') {
+      if (isOther && flaw !== 'accepts another body' && flaw !== 'forgets keys') {
         return problem(409, 'idempotency-key-reused');
       }
       if (points === 0) {
-        if (flaw !== 'forgets its refusals') lines.push({ kind: 'refusal', key, orderId, points });
-        return problem(422, flaw === 'refuses with another problem' ? 'no' : 'no-points');
+        if (flaw !== 'forgets its rejections')
+          entries.push({ kind: 'refusal', key, orderId, points });
+        return problem(422, flaw === 'rejects with another problem type' ? 'no' : 'no-points');
       }
       if (earlier === undefined || flaw === 'forgets keys') {
-        const line = { kind: 'award', key, orderId, points, currency } as const;
-        await book(line, 'forgets a step whose caller hangs up', gone);
+        const entry = { kind: 'award', key, orderId, points, currency } as const;
+        await record(entry, 'forgets a step whose caller disconnects', gone);
       }
       return [
         earlier !== undefined && flaw === 'returns 200 to a repeat' ? 200 : 201,
         {
           ...(flaw !== 'does not name its key' && { awardKey: key }),
-          ...(flaw !== 'does not say its amount' && { points }),
+          ...(flaw !== 'omits the amount' && { points }),
         },
       ];
     }
     const award = find('award', awardKey);
     if (award === undefined) {
       if (flaw !== 'leaves no tombstone' && find('void', awardKey) === undefined) {
-        lines.push({ kind: 'void', key: awardKey, orderId });
+        entries.push({ kind: 'void', key: awardKey, orderId });
       }
       return [200, { outcome: 'voided' }];
     }
-    const isFirst = find('revoke', awardKey) === undefined || flaw === 'undoes twice';
-    if (flaw === 'undoes twice in one race of ten' && isTenth(awardKey)) await untilRaced(awardKey);
-    const revoked = flaw === 'undoes another amount' ? 1 : award.points;
-    if (isFirst) undoneUnder.add(key);
-    const isSame = flaw === 'repeats its first answer to an undo' && undoneUnder.has(key);
+    const isFirst = find('revoke', awardKey) === undefined || flaw === 'compensates twice';
+    if (flaw === 'compensates twice in one race of ten' && isTenth(awardKey))
+      await untilRaced(awardKey);
+    const revoked = flaw === 'compensates another amount' ? 1 : award.points;
+    if (isFirst) compensatedKeys.add(key);
+    const isSame =
+      flaw === 'replays its first response to a compensation' && compensatedKeys.has(key);
     if (isFirst) {
-      const line = { ...award, kind: 'revoke', points: revoked } as const;
-      await book(line, 'forgets an undo whose caller hangs up', gone);
+      const entry = { ...award, kind: 'revoke', points: revoked } as const;
+      await record(entry, 'forgets a compensation whose caller disconnects', gone);
     }
     return [200, { outcome: isFirst || isSame ? 'revoked' : 'already-revoked' }];
   }
