@@ -6,11 +6,11 @@ import { EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
 import { countsInWords } from '../explain/counts.js';
 import type { Terminal } from '../terminal.js';
-import { SCENES } from './scenarios.js';
-import { createTeller } from './session.js';
+import { SCENARIOS } from './scenarios.js';
+import { createSession } from './session.js';
 import type { Tally } from './session.js';
-import { openStage } from './stack.js';
-import type { Stage } from './stack.js';
+import { startDemoStack } from './stack.js';
+import type { DemoStack } from './stack.js';
 
 export interface DemoOptions {
   readonly keep?: boolean;
@@ -24,18 +24,18 @@ export async function demo({ env, terminal }: Context, { keep }: DemoOptions): P
   const interrupted = stopOnSignal(note);
   out(paint('bold', 'Order Saga: an order happens exactly once in effect.'));
   note('Starting Postgres, Temporal, payment, inventory, a worker and the API …');
-  let stage: Stage | undefined;
+  let stack: DemoStack | undefined;
   try {
-    stage = await openStage({ env, say: note, interrupted });
+    stack = await startDemoStack({ env, say: note, interrupted });
     note(`Ready after ${elapsed()}.`);
-    const { teller, tally } = createTeller(stage, terminal);
-    for (const scene of SCENES) {
+    const { session, tally } = createSession(stack, terminal);
+    for (const scenario of SCENARIOS) {
       interrupted.throwIfAborted();
-      await scene(teller);
+      await scenario(session);
     }
     const exitCode = report(terminal, tally(), elapsed());
     if (keep === true) {
-      const { api, stackFolder = '' } = stage.surroundings;
+      const { api, stackFolder = '' } = stack.surroundings;
       out(`The stack stays until ctrl-c: ${api}/`);
       out(`  DATA_DIR=${stackFolder} npx order-saga list`);
       if (!interrupted.aborted) await once(interrupted, 'abort');
@@ -46,7 +46,7 @@ export async function demo({ env, terminal }: Context, { keep }: DemoOptions): P
     note(reasonOf(error));
     return EXIT.failed;
   } finally {
-    await stage?.close();
+    await stack?.close();
   }
 }
 

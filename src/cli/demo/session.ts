@@ -13,26 +13,26 @@ import { credentialOf } from '../deployment.js';
 import { callForJson } from '../service-json.js';
 import type { Terminal } from '../terminal.js';
 import { until } from './stack.js';
-import type { Stage } from './stack.js';
+import type { DemoStack } from './stack.js';
 
-/** What a scene does and says. Every claim that it makes is held against the answers and the ledgers. */
-export interface Teller {
+/** The calls, output and assertions that the scenarios use. */
+export interface DemoSession {
   readonly title: (text: string) => void;
   readonly say: (text: string) => void;
   readonly post: (body: object, key: string, prefer?: string) => Promise<Answer>;
-  /** As a tenant or an operator. */
+  /** Posts with the operator's token to an `/undo/` route, and otherwise with the tenant's. */
   readonly send: (path: string, body?: object) => Promise<Answer>;
-  /** Says what was found; where it is not what is expected, that too, and the demo has failed. */
+  /** Prints a result. If it is not the expected one, the demo continues and fails at the end. */
   readonly expect: (what: string, found: unknown, expected: unknown) => void;
-  /** Shows the ledgers of an order, and holds them against what they should count and against all other records. */
-  readonly books: (orderId: string, expected: Partial<Counts>) => Promise<void>;
-  readonly ended: (orderId: string) => Promise<OrderDocument>;
+  /** Prints an order's ledger entries, and compares them with the expected counts and with its other records. */
+  readonly checkLedgers: (orderId: string, expected: Partial<Counts>) => Promise<void>;
+  readonly untilEnded: (orderId: string) => Promise<OrderDocument>;
   readonly untilStatus: (orderId: string, status: string) => Promise<void>;
   readonly faults: (service: 'payment' | 'inventory', faults: readonly object[]) => Promise<void>;
-  /** Lets go the calls that a service holds. @returns how many. */
+  /** Releases the calls that a service holds. @returns how many there were. */
   readonly release: (service: 'payment' | 'inventory') => Promise<number>;
   readonly calls: (orderId: string) => Promise<readonly SeenCall[]>;
-  readonly stage: Stage;
+  readonly stack: DemoStack;
 }
 
 export interface Tally {
@@ -40,7 +40,7 @@ export interface Tally {
   readonly total: Counts;
 }
 
-const NOTHING: Counts = {
+const ZERO_COUNTS: Counts = {
   orders: 0,
   charges: 0,
   refunds: 0,
@@ -50,8 +50,8 @@ const NOTHING: Counts = {
   reservationsBarred: 0,
 };
 
-export function createTeller(stage: Stage, { out, paint }: Terminal) {
-  const { surroundings } = stage;
+export function createSession(stack: DemoStack, { out, paint }: Terminal) {
+  const { surroundings } = stack;
   const { api: base } = surroundings;
   const tenant = credentialOf(surroundings, 'tenant').token;
   const operator = credentialOf(surroundings, 'operator').token;
@@ -60,7 +60,7 @@ export function createTeller(stage: Stage, { out, paint }: Terminal) {
   let titles = 0;
 
   const say = (text: string): void => out(`   ${text}`);
-  const expect: Teller['expect'] = (what, found, expected) => {
+  const expect: DemoSession['expect'] = (what, found, expected) => {
     if (isDeepStrictEqual(found, expected)) {
       say(`${paint('green', '✓')} ${what}`);
       return;
@@ -72,8 +72,8 @@ export function createTeller(stage: Stage, { out, paint }: Terminal) {
   const read = async (orderId: string): Promise<OrderDocument> =>
     (await call(`/orders/${orderId}`, { base, token: tenant })).json as unknown as OrderDocument;
 
-  const teller: Teller = {
-    stage,
+  const session: DemoSession = {
+    stack,
     say,
     expect,
     title: (text) => {
@@ -96,17 +96,17 @@ export function createTeller(stage: Stage, { out, paint }: Terminal) {
         method: 'POST',
         ...(body !== undefined && { body }),
       }),
-    books: async (orderId, expected) => {
+    checkLedgers: async (orderId, expected) => {
       const { evidence, contradictions } = await prove(surroundings, orderId, {});
       for (const name of ['payment', 'inventory'] as const) {
         for (const line of ledgerLines(evidence[name].ledger, name)) say(line);
       }
       const counts = countsOf(evidence);
       counted.set(orderId, counts);
-      expect(countsInWords(counts), counts, { ...NOTHING, orders: 1, ...expected });
+      expect(countsInWords(counts), counts, { ...ZERO_COUNTS, orders: 1, ...expected });
       if (contradictions.length > 0) expect('no record contradicts another', contradictions, []);
     },
-    ended: async (orderId) => {
+    untilEnded: async (orderId) => {
       let order = await read(orderId);
       await until(`${orderId} has ended`, async () => {
         order = await read(orderId);
@@ -117,29 +117,39 @@ export function createTeller(stage: Stage, { out, paint }: Terminal) {
     untilStatus: (orderId, status) =>
       until(`${orderId} is ${status}`, async () => (await read(orderId)).status === status),
     faults: async (service, faults) => {
-      await ask(service, { method: 'PUT', path: '/faults', body: faults });
+      await callDemoService(service, { method: 'PUT', path: '/faults', body: faults });
     },
     release: async (service) => {
-      const answer = await ask(service, { method: 'POST', path: '/faults/release', body: {} });
-      return (answer as { readonly released: number }).released;
+      const response = await callDemoService(service, {
+        method: 'POST',
+        path: '/faults/release',
+        body: {},
+      });
+      return (response as { readonly released: number }).released;
     },
     calls: async (orderId) => {
-      const seen = await ask('payment', { method: 'GET', path: `/calls?orderId=${orderId}` });
+      const seen = await callDemoService('payment', {
+        method: 'GET',
+        path: `/calls?orderId=${orderId}`,
+      });
       return seen as readonly SeenCall[];
     },
   };
-  return { teller, tally };
+  return { session, tally };
 
-  async function ask(name: 'payment' | 'inventory', request: ServiceCall): Promise<unknown> {
+  async function callDemoService(
+    name: 'payment' | 'inventory',
+    request: ServiceCall,
+  ): Promise<unknown> {
     const service = surroundings.config[name];
     const json = await callForJson(service, request);
     if (json === undefined) throw new Error(`${service.url}${request.path} returned 404.`);
     return json;
   }
 
-  /** What all orders of the demo come to. */
+  /** The failed assertions, and the counts summed over all orders. */
   function tally(): Tally {
-    const total: Record<Exclude<keyof Counts, 'holds'>, number> = { ...NOTHING };
+    const total: Record<Exclude<keyof Counts, 'holds'>, number> = { ...ZERO_COUNTS };
     for (const counts of counted.values()) {
       for (const name of Object.keys(total) as (keyof typeof total)[]) {
         total[name] += counts[name];

@@ -12,29 +12,33 @@ import { readStack } from '../../launcher/stack-file.js';
 import type { RoleName } from '../../launcher/stack-file.js';
 import { demoSettings, mayMoveMoney } from './settings.js';
 
-/** 60 s for what the story waits for: each takes some seconds. */
-const PATIENCE_MS = 60_000;
+/** Each wait of a scenario normally takes a few seconds. */
+const WAIT_TIMEOUT_MS = 60_000;
 
-const LOOK_INTERVAL_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
-/** A whole stack for the demo, on free ports and a folder of its own unless the environment names them. */
-export interface Stage {
+/** The demo's stack. It uses free ports and a temporary folder, unless the environment names them. */
+export interface DemoStack {
   readonly surroundings: Surroundings;
-  /** Kills a role outright. @returns its pid. */
+  /** Kills a process with SIGKILL. @returns its pid. */
   readonly kill: (role: RoleName) => Promise<number>;
-  /** Stops all that was started. @returns the launcher's exit code. */
+  /** Stops the stack and removes its temporary folder. @returns the launcher's exit code. */
   readonly close: () => Promise<number>;
 }
 
-export interface StageOptions {
+export interface DemoStackOptions {
   readonly env: Environment;
   readonly say: (line: string) => void;
-  /** Comes with ctrl-c. */
+  /** Aborted by ctrl-c. */
   readonly interrupted: AbortSignal;
 }
 
-/** Starts the stack as `npm start` does. @throws Error where it can't be started; nothing is left then. */
-export async function openStage({ env: given, say, interrupted }: StageOptions): Promise<Stage> {
+/** Starts the stack as `npm start` does. @throws Error if that fails, after cleaning up. */
+export async function startDemoStack({
+  env: given,
+  say,
+  interrupted,
+}: DemoStackOptions): Promise<DemoStack> {
   if (mayMoveMoney(given)) {
     say(
       'The demo uses its own servers and the demo payment service, not those of your environment.',
@@ -44,15 +48,15 @@ export async function openStage({ env: given, say, interrupted }: StageOptions):
   const stopping = new AbortController();
   const signal = AbortSignal.any([stopping.signal, interrupted]);
   let isReady = false;
-  let tellReady: () => void = () => undefined;
-  const ready = new Promise<void>((resolve) => (tellReady = resolve));
+  let markReady: () => void = () => undefined;
+  const ready = new Promise<void>((resolve) => (markReady = resolve));
   const launched = launch({
     env,
     programOf,
-    // The launcher's greeting is for who stays; of what comes before it only what may take long.
+    // Shows the launcher's progress, but hides its greeting.
     say: (line) => {
       isReady ||= line === 'Order Saga runs.';
-      if (isReady) tellReady();
+      if (isReady) markReady();
       if (isReady ? !/^( |Order Saga|Place an|Ctrl-c|$)/.test(line) : line !== '') say(line);
     },
     signal,
@@ -64,19 +68,19 @@ export async function openStage({ env: given, say, interrupted }: StageOptions):
     return exitCode;
   };
   try {
-    // The launcher has limits of its own, and a first start may have to download a server.
+    // No timeout here: the launcher has its own, and a first start may have to download a server.
     const failed = launched.then(() => {
       throw new Error('The stack could not be started.');
     });
     await Promise.race([ready, failed]);
-    // Its own file says where all is, whichever of it the shell names.
+    // With these unset, the addresses come from stack.json, even if the shell names some of the servers.
     const own = { ...env, DATABASE_URL: undefined, TEMPORAL_ADDRESS: undefined };
     const surroundings = await findSurroundings(own);
     return {
       surroundings,
       kill: async (role) => {
-        const stack = await readStack(surroundings.stackFolder ?? '');
-        const pid = stack?.roles[role]?.pid;
+        const running = await readStack(surroundings.stackFolder ?? '');
+        const pid = running?.roles[role]?.pid;
         if (pid === undefined) throw new Error(`${role} has no process.`);
         process.kill(pid, 'SIGKILL');
         return pid;
@@ -97,16 +101,16 @@ async function environmentOf(
     if (!isSet(env, name)) env[name] = port;
   if (isSet(env, 'DATA_DIR')) return { env, folder: undefined };
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-demo-')));
-  // Where root runs it, Postgres runs as another user and must get through.
+  // Under root, Postgres runs as another user, who must be able to enter the folder.
   await chmod(folder, 0o711);
   return { env: { ...env, DATA_DIR: resolve(folder, 'data') }, folder };
 }
 
-/** Waits for a condition. @throws Error that names it where a minute is not enough. */
-export async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + PATIENCE_MS;
-  while (!(await holds())) {
+/** @throws Error that names the condition if it is not met in time. */
+export async function until(what: string, isMet: () => Promise<boolean>): Promise<void> {
+  const deadline = Date.now() + WAIT_TIMEOUT_MS;
+  while (!(await isMet())) {
     if (Date.now() > deadline) throw new Error(`Timed out waiting until ${what}.`);
-    await sleep(LOOK_INTERVAL_MS);
+    await sleep(POLL_INTERVAL_MS);
   }
 }

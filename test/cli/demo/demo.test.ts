@@ -9,7 +9,7 @@ import { temporalCli } from '../../support/temporal.js';
 describe('npm run demo', function () {
   this.timeout(180_000); // builds, and starts a whole stack on a busy machine
 
-  it('tells the story on a stack of its own, without the environment’s Stripe, and every count of it is right', async () => {
+  it('runs every scenario on its own stack with the right counts, and never calls the configured Stripe', async () => {
     await built();
     const { path } = await temporalCli();
     const script = fileURLToPath(new URL('../../../dist/demo/main.js', import.meta.url));
@@ -21,7 +21,7 @@ describe('npm run demo', function () {
       STRIPE_SECRET_KEY: stripe.secretKey,
     };
 
-    // Rejected where its exit code is not 0.
+    // Rejects unless the exit code is 0.
     const { stdout, stderr } = await promisify(execFile)(process.execPath, [script], {
       env: { PATH: process.env['PATH'], TEMPORAL_CLI_PATH: path, ...payments },
     }).finally(() => stripe.close());

@@ -28,7 +28,7 @@ describe('the settings of npm run demo', () => {
     });
   }
 
-  it('otherwise keep the user’s servers, but not the settings that would break the story', () => {
+  it('otherwise keep the user’s servers, but not the settings that would break the scenarios', () => {
     const env = demoSettings({ ...SHOP, PAYMENT_CAPTURE: 'manual', ORDER_DEFAULTS: 'off' });
 
     const { config } = stackSettings(env);
