@@ -2,18 +2,18 @@ import { call, CallError, slugOf } from '../client/http.js';
 import type { Answer, Call } from '../client/http.js';
 import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
-import { credentialOf, findSurroundings } from './deployment.js';
+import { credentialOf, findDeployment } from './deployment.js';
 import type { Caller } from './deployment.js';
 
-/** The API as one caller has it. */
+/** The API's address, with the caller's token. */
 export interface Api {
   readonly base: string;
   readonly token: string;
   readonly interrupted: AbortSignal;
 }
 
-/** 15 s beyond what the API was asked to wait: it bounds all its own waits, and answers 503 within ten. */
-const ANSWER_LIMIT_MS = 15_000;
+/** Added to the requested wait. The API limits its own waits, and returns 503 within ten seconds. */
+const RESPONSE_TIMEOUT_MS = 15_000;
 
 export interface AsOperator {
   /** Whether to call with an operator's token, which reaches the orders of all tenants. */
@@ -25,20 +25,20 @@ export const callerOf = ({ operator }: AsOperator): Caller =>
 
 export const orderPath = (orderId: string): string => `/orders/${encodeURIComponent(orderId)}`;
 
-interface AskOptions extends Omit<Call, 'base' | 'token' | 'signal'> {
+interface CallOptions extends Omit<Call, 'base' | 'token' | 'signal'> {
   readonly waitSeconds?: number;
   /** What to tell the user if no response comes. */
   readonly repeatHint?: string;
 }
 
-/** Finds the API and the caller's token, and says so where it is a stack that nobody named. */
+/** Finds the API and the caller's token. If they come from the local stack, it tells the user. */
 export async function apiFor(
   { env, terminal, interrupted }: Context,
   caller: Caller,
 ): Promise<Api> {
-  const surroundings = await findSurroundings(env);
-  const { name, token } = credentialOf(surroundings, caller);
-  const { api: base, stackFolder } = surroundings;
+  const deployment = await findDeployment(env);
+  const { name, token } = credentialOf(deployment, caller);
+  const { api: base, stackFolder } = deployment;
   if (stackFolder !== undefined) {
     terminal.note(
       `Using the stack on ${stackFolder}: ${base}, ${caller} ${name || 'of the token'}.`,
@@ -47,16 +47,16 @@ export async function apiFor(
   return { base, token, interrupted };
 }
 
-/** Calls the API. @throws CommandFailure where no answer comes. */
-export async function ask(
+/** @throws CommandFailure if no response comes. */
+export async function callApi(
   { base, token, interrupted }: Api,
   path: string,
-  options: AskOptions = {},
+  options: CallOptions = {},
 ): Promise<Answer> {
   const { waitSeconds = 0, repeatHint, ...rest } = options;
-  const late = AbortSignal.timeout(ANSWER_LIMIT_MS + waitSeconds * 1_000);
+  const timeout = AbortSignal.timeout(RESPONSE_TIMEOUT_MS + waitSeconds * 1_000);
   try {
-    const signal = AbortSignal.any([interrupted, late]);
+    const signal = AbortSignal.any([interrupted, timeout]);
     return await call(path, { ...rest, base, token, signal });
   } catch (error) {
     if (interrupted.aborted) {
@@ -66,34 +66,34 @@ export async function ask(
         repeatHint ? { todo: repeatHint } : {},
       );
     }
-    if (!late.aborted && !(error instanceof CallError)) throw error;
-    const why = late.aborted ? 'does not respond' : 'can not be reached';
+    if (!timeout.aborted && !(error instanceof CallError)) throw error;
+    const why = timeout.aborted ? 'does not respond' : 'can not be reached';
     throw new CommandFailure(EXIT.unreachable, `The API at ${base} ${why}.`, {
       todo: `Nothing is lost: see "npx order-saga doctor". ${repeatHint ?? 'Then run the command again.'}`,
     });
   }
 }
 
-/** The same, and takes nothing but success. @throws CommandFailure with the problem's words. */
-export async function demand(...args: Parameters<typeof ask>): Promise<Answer['json']> {
-  const answer = await ask(...args);
-  if (answer.status >= 400) throw refused(args[0], answer);
-  return answer.json;
+/** Like `callApi`, but also throws for an error response. */
+export async function requireSuccess(...args: Parameters<typeof callApi>): Promise<Answer['json']> {
+  const response = await callApi(...args);
+  if (response.status >= 400) throw failureOf(args[0], response);
+  return response.json;
 }
 
-/** @throws CommandFailure for a tenant, who would be shown only its own orders and take them for all. */
-export async function demandOperator(api: Api): Promise<void> {
+/** @throws CommandFailure for a tenant's token, whose lists would look complete but hold only its own orders. */
+export async function requireOperator(api: Api): Promise<void> {
   // An API of the first release gives an unfiltered list to tenants only, and rejects `tenant` with 400.
-  if ((await ask(api, '/orders?limit=1')).status !== 200) return;
+  if ((await callApi(api, '/orders?limit=1')).status !== 200) return;
   // No tenant has this name, and a tenant may not list another's orders.
-  if (![400, 403].includes((await ask(api, '/orders?limit=1&tenant=*')).status)) return;
+  if (![400, 403].includes((await callApi(api, '/orders?limit=1&tenant=*')).status)) return;
   throw new CommandFailure(EXIT.rejected, 'This is the token of a tenant, not of an operator.', {
     todo: 'Make one with "npx order-saga clients add NAME --operator", and set ORDER_SAGA_OPERATOR_TOKEN.',
   });
 }
 
-/** A problem of the API, for people: its title, then what to do. */
-export function refused(
+/** Turns an error response into a failure with the problem's title and what to do. */
+export function failureOf(
   { base }: Pick<Api, 'base'>,
   { status, json }: Answer,
   subject = 'order',
@@ -110,8 +110,8 @@ export function refused(
   const hint =
     status === 401 ? ' The token is in ORDER_SAGA_TOKEN or ORDER_SAGA_OPERATOR_TOKEN.' : '';
   const more = typeof type === 'string' && type.startsWith('/') ? ` More: ${base}${type}` : '';
-  const words = typeof detail === 'string' ? detail.replace(/\w$/, '$&.') : '';
-  const todo = `${words}${hint}${more}`.trim();
+  const sentence = typeof detail === 'string' ? detail.replace(/\w$/, '$&.') : '';
+  const todo = `${sentence}${hint}${more}`.trim();
   return new CommandFailure(
     status === 503 ? EXIT.unreachable : EXIT.rejected,
     `${named} (${status}${slug === '' ? '' : ` ${slug}`}).`,
@@ -119,8 +119,8 @@ export function refused(
   );
 }
 
-/** What an operator says about a retry or a resolve. */
-export interface OperatorsWord {
+/** Who retries or resolves a step, and why. */
+export interface OperatorAction {
   readonly who?: string;
   readonly why: string;
 }

@@ -2,7 +2,7 @@ import { InvalidArgumentError } from 'commander';
 import { ORDER_LIMITS } from '../domain/limits.js';
 import { keyIn } from '../saga/common/index.js';
 
-/** Digits only: what looks like a number in another notation is a mistake. */
+/** Accepts only digits, so `1e3` and `0x10` are errors. */
 export function integer(min: number, max: number): (value: string) => number {
   return (value) => {
     const number = Number(value);

@@ -4,18 +4,18 @@ import { roleEnvironment } from '../launcher/environment.js';
 import { findStack } from '../launcher/stack-file.js';
 import { usageError } from './exit-codes.js';
 
-/** Where the servers are that a command is about. */
-export interface Surroundings {
+/** The servers that a command works on. */
+export interface Deployment {
   readonly config: Config;
-  /** The environment of a role there, for libraries that read it themselves. */
+  /** The environment of the deployment's processes, for libraries that read it themselves. */
   readonly env: Environment;
   /** Base address of the API. */
   readonly api: string;
-  /** The data folder of the stack that was found; undefined where the environment says where all is. */
+  /** The data folder of the local stack. Undefined if the environment names the servers. */
   readonly stackFolder: string | undefined;
 }
 
-/** An environment with one of these is about servers elsewhere, whatever runs on DATA_DIR. */
+/** If one of these is set, commands ignore the stack on DATA_DIR. */
 const SERVERS = ['DATABASE_URL', 'TEMPORAL_ADDRESS'];
 
 export const isSet = (env: Environment, name: string): boolean => (env[name] ?? '').trim() !== '';
@@ -25,7 +25,7 @@ export const isSet = (env: Environment, name: string): boolean => (env[name] ?? 
  *
  * @throws ConfigError, CommandFailure if neither knows an API.
  */
-export async function findSurroundings(env: Environment): Promise<Surroundings> {
+export async function findDeployment(env: Environment): Promise<Deployment> {
   const local = await findLocalStack(env);
   if (local !== undefined) return local;
   const config = parseConfig(env);
@@ -40,7 +40,7 @@ export async function findSurroundings(env: Environment): Promise<Surroundings> 
 }
 
 /** The stack on DATA_DIR, unless the environment names other servers or another API. @throws ConfigError */
-export async function findLocalStack(env: Environment): Promise<Surroundings | undefined> {
+export async function findLocalStack(env: Environment): Promise<Deployment | undefined> {
   if (SERVERS.some((name) => isSet(env, name))) return undefined;
   const { dataDir, orderSagaUrl } = parseConfig(env);
   const stack = await findStack(dataDir);
@@ -58,15 +58,15 @@ function canonical(address: string): string {
   return url.href;
 }
 
-/** Whose token a call shows. */
+/** Whose token a call sends. */
 export type Caller = 'tenant' | 'operator';
 
 /**
- * The token for a call: the one that is set, or else the first of the stack on this machine.
+ * The configured token, or else the local stack's first one.
  *
- * @throws CommandFailure where there is none.
+ * @throws CommandFailure if there is none.
  */
-export function credentialOf({ config, stackFolder }: Surroundings, caller: Caller): Credential {
+export function credentialOf({ config, stackFolder }: Deployment, caller: Caller): Credential {
   const isTenant = caller === 'tenant';
   const token = isTenant ? config.orderSagaToken : config.orderSagaOperatorToken;
   const keys = isTenant ? config.apiKeys : config.operatorKeys;

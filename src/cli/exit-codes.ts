@@ -25,12 +25,12 @@ Exit codes:
   6    the order or refund is still running: its payment is pending, or the wait timed out
   130  interrupted by ctrl-c; an order or refund that was sent keeps running`;
 
-/** A command that can't do what it was asked to; its message is for people. */
+/** An expected failure. The CLI prints its message without a stack trace. */
 export class CommandFailure extends Error {
   readonly exitCode: ExitCode;
   /** What to do next. */
   readonly todo: string | undefined;
-  /** The problem document, where the API gave one. */
+  /** The problem document, if the server returned one. */
   readonly problem: Readonly<Record<string, unknown>> | undefined;
 
   constructor(

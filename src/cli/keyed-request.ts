@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Answer } from '../client/http.js';
-import { ask } from './api.js';
+import { callApi } from './api.js';
 import type { Api } from './api.js';
 import type { Terminal } from './terminal.js';
 
@@ -24,10 +24,10 @@ export async function postOnce(
   { key: given, wait }: KeyedOptions,
 ): Promise<KeyedResponse> {
   const key = given ?? randomUUID();
-  // Before the request is sent: whoever loses the response needs the key to repeat it.
+  // Printed first, because the user needs the key to repeat the request if the response is lost.
   if (given === undefined) terminal.note(`Idempotency-Key: ${key}`);
   if (wait > 0) terminal.note(`Waiting for the outcome, ${wait} s at most …`);
-  const response = await ask(api, path, {
+  const response = await callApi(api, path, {
     method: 'POST',
     body,
     headers: { 'idempotency-key': key, prefer: wait > 0 ? `wait=${wait}` : 'respond-async' },

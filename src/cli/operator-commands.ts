@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
 import type { StepName } from '../workflows/order-saga.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
-import type { OperatorsWord } from './api.js';
+import type { OperatorAction } from './api.js';
 import { integer, sku } from './arguments.js';
 import { withJson } from './command.js';
 import type { Run } from './command.js';
@@ -14,7 +14,7 @@ import type { RetryOptions } from './ops.js';
 import { addStuckRefundCommands } from './refund-commands.js';
 import type { UpgradeOptions } from './upgrade.js';
 
-/** What operators run, beside the servers: they see the orders of all tenants. */
+/** Adds the commands for operators, which reach the orders of all tenants. */
 export function addOperatorCommands(program: Command, run: Run): void {
   withJson(program.command('explain'))
     .argument('<order|key>', 'an order id, ORD-…, or an Idempotency-Key')
@@ -101,14 +101,14 @@ Examples:
   const ops = program
     .command('ops')
     .description('Retry or resolve stuck compensations and refunds, with an operator’s token.');
-  const word = (action: 'retry' | 'resolve', description: string, examples: string): Command =>
+  const addAction = (action: 'retry' | 'resolve', description: string, examples: string): Command =>
     withJson(ops.command(action))
       .description(description)
       .requiredOption('--why <text>', 'the reason, stored with the order')
       .option('--who <name>', 'stored beside the name of the token')
       .addHelpText('after', `\n${examples}`);
 
-  word(
+  addAction(
     'retry',
     'Retry a stuck compensation now, or all stuck compensations of a step. Fix the cause first.',
     `Examples:
@@ -135,7 +135,7 @@ After ctrl-c, run the same command to retry those that are still stuck.`,
       run(options, (context) => retry(context, order, step, options)),
     );
 
-  word(
+  addAction(
     'resolve',
     'Stop retrying a stuck compensation, to settle it by other means.',
     `${AFTER_RESOLVE}
@@ -149,7 +149,7 @@ Example:
         STEPS_WITH_COMPENSATION,
       ),
     )
-    .action((order: string, step: StepName, options: OperatorsWord) =>
+    .action((order: string, step: StepName, options: OperatorAction) =>
       run(options, (context) => settle(context, 'resolve', order, step, options)),
     );
 

@@ -3,22 +3,22 @@ import type { StepName } from '../workflows/order-saga.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
 import { slugOf } from '../client/http.js';
 import type { Answer } from '../client/http.js';
-import { apiFor, ask, demandOperator, orderPath, refused } from './api.js';
-import type { Api, OperatorsWord } from './api.js';
+import { apiFor, callApi, requireOperator, orderPath, failureOf } from './api.js';
+import type { Api, OperatorAction } from './api.js';
 import type { Context } from './command.js';
 import { EXIT, usageError } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import type { OrderPage } from './orders.js';
 import type { Terminal } from './terminal.js';
 
-export interface RetryOptions extends OperatorsWord {
-  /** The step whose stuck undos are all meant, in place of one order's. */
+export interface RetryOptions extends OperatorAction {
+  /** Retries this step's stuck compensations in all orders. */
   readonly all?: StepName;
-  /** Of all, those of this user's orders. */
+  /** Limits `all` to this user's orders. */
   readonly user?: string;
 }
 
-/** `ops retry`: one stuck undo, or all of a step. */
+/** `ops retry`: retries one stuck compensation, or all of a step. */
 export async function retry(
   context: Context,
   orderId: string | undefined,
@@ -36,19 +36,19 @@ export async function retry(
   );
 }
 
-/** A person's word on one undo that is stuck. */
+/** Retries or resolves one stuck compensation. */
 export async function settle(
   context: Context,
   action: 'retry' | 'resolve',
   orderId: string,
   step: StepName,
-  word: OperatorsWord,
+  details: OperatorAction,
 ): Promise<ExitCode> {
   const { terminal } = context;
   const api = await apiFor(context, 'operator');
-  const answer = await tell(api, action, orderId, step, word);
-  if (answer.status >= 400) throw refused(api, answer);
-  if (terminal.json) terminal.out(JSON.stringify(answer.json));
+  const response = await sendAction(api, action, orderId, step, details);
+  if (response.status >= 400) throw failureOf(api, response);
+  if (terminal.json) terminal.out(JSON.stringify(response.json));
   else {
     terminal.out(
       action === 'retry'
@@ -61,7 +61,9 @@ export async function settle(
   return EXIT.done;
 }
 
-/** One after another, lest they overrun a service that has come back. A refusal does not stop the others. */
+/**
+ * Retries one at a time, to avoid overloading a service that has just recovered. A rejection does not stop the others.
+ */
 async function retryAll(
   context: Context,
   step: StepName,
@@ -69,23 +71,25 @@ async function retryAll(
 ): Promise<ExitCode> {
   const { terminal } = context;
   const api = await apiFor(context, 'operator');
-  await demandOperator(api);
+  await requireOperator(api);
   const retried: string[] = [];
   const failed: { readonly orderId: string; readonly error: Answer['json'] }[] = [];
   let exitCode: ExitCode = EXIT.done;
   try {
     for await (const orderId of stuckOrders(api, terminal, step, options.user)) {
-      const answer = await inTurn(api, terminal, () => tell(api, 'retry', orderId, step, options));
-      // It has got through since it was listed, or somebody was faster.
-      if (slugOf(answer.json) === 'undo-not-stuck') continue;
-      if (answer.status < 400) {
+      const response = await withinRateLimit(api, terminal, () =>
+        sendAction(api, 'retry', orderId, step, options),
+      );
+      // The compensation has succeeded since it was listed, or another operator acted first.
+      if (slugOf(response.json) === 'undo-not-stuck') continue;
+      if (response.status < 400) {
         retried.push(orderId);
         if (!terminal.json) terminal.out(`${orderId}: the ${step} compensation is retried.`);
         continue;
       }
-      const failure = refused(api, answer);
+      const failure = failureOf(api, response);
       exitCode = failure.exitCode;
-      failed.push({ orderId, error: answer.json });
+      failed.push({ orderId, error: response.json });
       terminal.note(`${orderId}: ${failure.message}`);
     }
   } finally {
@@ -95,7 +99,7 @@ async function retryAll(
   return exitCode;
 }
 
-/** Orders of all tenants in which the undo of a step waits for a person, page by page as they are needed. */
+/** Yields the orders of all tenants in which this step's compensation is stuck. It reads pages on demand. */
 async function* stuckOrders(
   api: Api,
   terminal: Terminal,
@@ -105,41 +109,43 @@ async function* stuckOrders(
   const query = new URLSearchParams({ status: 'needs_attention', limit: '100' });
   if (userId !== undefined) query.set('userId', userId);
   for (;;) {
-    const answer = await inTurn(api, terminal, () => ask(api, `/orders?${query.toString()}`));
-    if (answer.status >= 400) throw refused(api, answer);
-    const { orders, nextCursor } = answer.json as unknown as OrderPage;
+    const response = await withinRateLimit(api, terminal, () =>
+      callApi(api, `/orders?${query.toString()}`),
+    );
+    if (response.status >= 400) throw failureOf(api, response);
+    const { orders, nextCursor } = response.json as unknown as OrderPage;
     for (const { orderId, steps } of orders) {
-      const undo = steps.find(({ name }) => name === step);
-      if (undo?.compensationState === 'stuck') yield orderId;
+      const found = steps.find(({ name }) => name === step);
+      if (found?.compensationState === 'stuck') yield orderId;
     }
     if (nextCursor === null) return;
     query.set('cursor', nextCursor);
   }
 }
 
-/** Waits where there were more calls than the API takes in a minute; `ask` hears of ctrl-c. */
-async function inTurn(
+/** Repeats a call after a 429. Ctrl-c ends the wait, and the next `callApi` then throws. */
+async function withinRateLimit(
   { interrupted }: Api,
   terminal: Terminal,
   call: () => Promise<Answer>,
 ): Promise<Answer> {
   for (;;) {
-    const answer = await call();
-    if (answer.status !== 429) return answer;
-    const seconds = Number(answer.headers.get('retry-after')) || 1;
+    const response = await call();
+    if (response.status !== 429) return response;
+    const seconds = Number(response.headers.get('retry-after')) || 1;
     terminal.note(`The API's rate limit was reached. Resuming in ${seconds} s.`);
     await sleep(seconds * 1_000, undefined, { signal: interrupted }).catch(() => undefined);
   }
 }
 
-const tell = (
+const sendAction = (
   api: Api,
   action: 'retry' | 'resolve',
   orderId: string,
   step: StepName,
-  { who, why }: OperatorsWord,
+  { who, why }: OperatorAction,
 ): Promise<Answer> =>
-  ask(api, `${orderPath(orderId)}/undo/${action}`, {
+  callApi(api, `${orderPath(orderId)}/undo/${action}`, {
     method: 'POST',
     body: { step, why, ...(who !== undefined && { who }) },
   });

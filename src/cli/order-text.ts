@@ -134,7 +134,7 @@ export function pendingPaymentLines(
   }
 }
 
-/** Orders one a line, as `list` shows them. New columns go last, for scripts that count them. */
+/** One line per order, for `list`. New columns go last, for scripts that count them. */
 export function listLines(
   terminal: Terminal,
   orders: readonly OrderDocument[],

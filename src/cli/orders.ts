@@ -4,7 +4,7 @@ import { CallError } from '../client/http.js';
 import { changes, timeOf } from '../client/order.js';
 import type { OrderDocument } from '../client/order.js';
 import { watchOrder } from '../client/watch-order.js';
-import { apiFor, callerOf, demand, demandOperator, orderPath } from './api.js';
+import { apiFor, callerOf, requireSuccess, requireOperator, orderPath } from './api.js';
 import type { AsOperator } from './api.js';
 import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
@@ -20,7 +20,7 @@ import { retryRefundHints } from './refund-text.js';
 import { refundsOf } from './refunds.js';
 import { plain } from './terminal.js';
 
-/** `status`: where an order stands. */
+/** `status`: shows an order. */
 export async function status(
   context: Context,
   orderId: string,
@@ -28,7 +28,7 @@ export async function status(
 ): Promise<ExitCode> {
   const { terminal } = context;
   const api = await apiFor(context, callerOf(options));
-  const order = (await demand(api, orderPath(orderId))) as unknown as OrderDocument;
+  const order = (await requireSuccess(api, orderPath(orderId))) as unknown as OrderDocument;
   if (terminal.json) terminal.out(JSON.stringify(order));
   else {
     const refunds = order.status === 'confirmed' ? await refundsOf(api, orderId) : [];
@@ -44,7 +44,7 @@ export async function status(
   return EXIT.done;
 }
 
-/** `watch`: follows an order to its end, over as many connections as that takes. */
+/** `watch`: follows an order until it ends, and reconnects if necessary. */
 export async function watch(
   context: Context,
   orderId: string,
@@ -52,8 +52,8 @@ export async function watch(
 ): Promise<ExitCode> {
   const { terminal, interrupted } = context;
   const api = await apiFor(context, callerOf(options));
-  // Asked for first: an unknown order is told as a problem, and an API that is away is not waited for.
-  let last = (await demand(api, orderPath(orderId))) as unknown as OrderDocument;
+  // Read once first, so that an unknown order or an API that is down fails at once instead of being retried.
+  let last = (await requireSuccess(api, orderPath(orderId))) as unknown as OrderDocument;
   show(undefined, last);
   if (!isFinal(last.status)) await follow();
   if (!isFinal(last.status))
@@ -70,7 +70,7 @@ export async function watch(
     if (before === undefined) {
       terminal.out(`${terminal.paint('bold', orderId)}  ${paintedStatus(terminal, after)}`);
     }
-    // What had happened before has no time, unless the order says when.
+    // Changes from before the watch began have no time, unless the order records one.
     for (const { text, at = before && after.updatedAt } of changes(before, after)) {
       terminal.out(`  ${at === undefined ? ' '.repeat(8) : timeOf(at)}  ${plain(text)}`);
     }
@@ -106,7 +106,7 @@ export interface CancelOptions extends AsOperator {
   readonly who?: string;
 }
 
-/** `cancel`: asks for an order to be undone. */
+/** `cancel`: requests the cancellation of an order. */
 export async function cancel(
   context: Context,
   orderId: string,
@@ -115,15 +115,15 @@ export async function cancel(
   const { terminal } = context;
   const { who, operator } = options;
   const api = await apiFor(context, callerOf(options));
-  const answer = await demand(api, `${orderPath(orderId)}/cancel`, {
+  const response = await requireSuccess(api, `${orderPath(orderId)}/cancel`, {
     method: 'POST',
     ...(who !== undefined && { body: { who } }),
   });
   if (terminal.json) {
-    terminal.out(JSON.stringify(answer));
+    terminal.out(JSON.stringify(response));
     return EXIT.done;
   }
-  const hasEnded = answer['status'] === 'cancelled';
+  const hasEnded = response['status'] === 'cancelled';
   terminal.out(
     hasEnded
       ? `${orderId} is cancelled.`
@@ -148,10 +148,10 @@ export interface ListOptions extends AsOperator {
   readonly cursor?: string;
 }
 
-/** A part of a list, newest first. */
+/** One page of orders, newest first. */
 export interface OrderPage {
   readonly orders: readonly OrderDocument[];
-  /** Null on the last one. */
+  /** Null on the last page. */
   readonly nextCursor: string | null;
 }
 
@@ -160,7 +160,7 @@ export async function list(context: Context, options: ListOptions): Promise<Exit
   const { terminal } = context;
   const { operator = false, search, reference, createdFrom, createdTo, tenant } = options;
   const api = await apiFor(context, callerOf(options));
-  if (operator) await demandOperator(api);
+  if (operator) await requireOperator(api);
   const filters = { q: search, reference, createdFrom, createdTo, tenant };
   // An operator who is not searching gets the orders that need one.
   const { status } = options;
@@ -178,7 +178,7 @@ export async function list(context: Context, options: ListOptions): Promise<Exit
   for (const [name, value] of Object.entries(wanted)) {
     if (value !== undefined) query.set(name, value);
   }
-  const page = (await demand(api, `/orders?${query.toString()}`)) as unknown as OrderPage;
+  const page = (await requireSuccess(api, `/orders?${query.toString()}`)) as unknown as OrderPage;
   if (terminal.json) {
     terminal.out(JSON.stringify(page));
     return EXIT.done;

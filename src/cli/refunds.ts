@@ -3,8 +3,16 @@ import { REFUND_FAILED } from '../orders/refund-responses.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
 import { slugOf } from '../client/http.js';
 import { money } from '../client/order.js';
-import { apiFor, ask, callerOf, demand, demandOperator, orderPath, refused } from './api.js';
-import type { Api, AsOperator, OperatorsWord } from './api.js';
+import {
+  apiFor,
+  callApi,
+  callerOf,
+  requireSuccess,
+  requireOperator,
+  orderPath,
+  failureOf,
+} from './api.js';
+import type { Api, AsOperator, OperatorAction } from './api.js';
 import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
@@ -40,7 +48,7 @@ export async function refund(
   const request = { path: `${orderPath(orderId)}/refunds`, body: { amount, reason, restock, who } };
   const response = await postOnce(api, terminal, request, options);
   const isRejected = slugOf(response.json) === REFUND_FAILED.slug;
-  if (response.status >= 400 && !isRejected) throw refused(api, response);
+  if (response.status >= 400 && !isRejected) throw failureOf(api, response);
 
   // A stored response never changes, but a refund can fail after it has succeeded.
   const current = await readRefund(api, orderId, String(response.json['refundId']));
@@ -59,7 +67,7 @@ async function readRefund(
   refundId: string,
 ): Promise<RefundDocument | null> {
   try {
-    return (await demand(api, refundPath(orderId, refundId))) as RefundDocument;
+    return (await requireSuccess(api, refundPath(orderId, refundId))) as RefundDocument;
   } catch (error) {
     if (error instanceof CommandFailure) return null;
     throw error;
@@ -74,9 +82,9 @@ function show(
 ): void {
   const { out, note, paint } = terminal;
   const { amount, currency } = current ?? json;
-  const word = paintedRefundStatus(terminal, current ?? { status, needsAttention: false });
+  const label = paintedRefundStatus(terminal, current ?? { status, needsAttention: false });
   const code = current?.failureCode ? `, ${plain(current.failureCode)}` : '';
-  out(`${paint('bold', String(json['refundId']))}  ${word}${code}`);
+  out(`${paint('bold', String(json['refundId']))}  ${label}${code}`);
   out(`  order     ${String(json['orderId'])}`);
   if (typeof amount === 'number') out(`  amount    ${money(amount, String(currency))}`);
   out(`  key       ${key}`);
@@ -88,9 +96,9 @@ function show(
 
 /** An order's refunds, oldest first. An API of an earlier release has none. */
 export async function refundsOf(api: Api, orderId: string): Promise<readonly RefundDocument[]> {
-  const response = await ask(api, `${orderPath(orderId)}/refunds`);
+  const response = await callApi(api, `${orderPath(orderId)}/refunds`);
   if (response.status === 404) return [];
-  if (response.status >= 400) throw refused(api, response);
+  if (response.status >= 400) throw failureOf(api, response);
   return response.json['refunds'] as readonly RefundDocument[];
 }
 
@@ -101,15 +109,17 @@ export async function listRefunds(
   options: AsOperator,
 ): Promise<ExitCode> {
   const api = await apiFor(context, callerOf(options));
-  const { refunds } = await demand(api, `${orderPath(orderId)}/refunds`);
+  const { refunds } = await requireSuccess(api, `${orderPath(orderId)}/refunds`);
   return showList(context.terminal, refunds as RefundDocument[], false);
 }
 
 /** `ops list-refunds`: the refunds of all tenants that need an operator. */
 export async function listStuckRefunds(context: Context): Promise<ExitCode> {
   const api = await apiFor(context, 'operator');
-  await demandOperator(api);
-  const refunds = (await demand(api, '/refunds/needing-attention'))['refunds'] as RefundDocument[];
+  await requireOperator(api);
+  const refunds = (await requireSuccess(api, '/refunds/needing-attention'))[
+    'refunds'
+  ] as RefundDocument[];
   if (refunds.length >= MAX_STUCK_REFUNDS) {
     context.terminal.note(`These are the oldest ${refunds.length}. There may be more.`);
   }
@@ -132,7 +142,7 @@ function showList(
   return EXIT.done;
 }
 
-export interface RefundActionOptions extends OperatorsWord {
+export interface RefundActionOptions extends OperatorAction {
   /** Default: the stuck step. */
   readonly step?: string;
 }
@@ -147,8 +157,8 @@ export async function settleRefund(
   const { terminal } = context;
   const api = await apiFor(context, 'operator');
   const path = `${refundPath(orderId, refundId)}/${action}`;
-  const response = await ask(api, path, { method: 'POST', body: { who, why, step } });
-  if (response.status >= 400) throw refused(api, response, 'order or refund');
+  const response = await callApi(api, path, { method: 'POST', body: { who, why, step } });
+  if (response.status >= 400) throw failureOf(api, response, 'order or refund');
   if (terminal.json) {
     terminal.out(JSON.stringify(response.json));
     return EXIT.done;

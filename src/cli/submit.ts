@@ -1,7 +1,7 @@
 import type { NextAction } from '../domain/payment.js';
 import { OUTCOME_PROBLEMS } from '../orders/responses.js';
 import { slugOf } from '../client/http.js';
-import { apiFor, refused } from './api.js';
+import { apiFor, failureOf } from './api.js';
 import type { Context } from './command.js';
 import { EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
@@ -28,14 +28,14 @@ const OUTCOME_SLUGS: ReadonlySet<string> = new Set(
   Object.values(OUTCOME_PROBLEMS).map(({ slug }) => slug),
 );
 
-/** `submit`: places an order, or asks again for what became of it. */
+/** `submit`: places an order, or reports the order that the key has already placed. */
 export async function submit(context: Context, submission: Submission): Promise<ExitCode> {
   const { terminal } = context;
   const api = await apiFor(context, 'tenant');
   const request = { path: '/orders', body: bodyOf(submission) };
   const response = await postOnce(api, terminal, request, submission);
   const isOutcome = OUTCOME_SLUGS.has(slugOf(response.json));
-  if (response.status >= 400 && !isOutcome) throw refused(api, response);
+  if (response.status >= 400 && !isOutcome) throw failureOf(api, response);
   if (terminal.json) terminal.out(JSON.stringify(keyedJson(response)));
   else show(terminal, response);
   if (isOutcome) return EXIT.failed;
@@ -63,10 +63,10 @@ function show(terminal: Terminal, { key, status, json, isReplayed }: KeyedRespon
   const { out, note, paint } = terminal;
   const orderId = String(json['orderId']);
   const slug = slugOf(json);
-  const word = paintedStatus(terminal, {
+  const label = paintedStatus(terminal, {
     status: status === 201 ? 'confirmed' : status === 202 ? 'processing' : 'cancelled',
   });
-  out(`${paint('bold', orderId)}  ${word}${slug === '' ? '' : `, ${slug}`}`);
+  out(`${paint('bold', orderId)}  ${label}${slug === '' ? '' : `, ${slug}`}`);
   if (slug !== '') {
     out(`  ${String(json['title'])}.`);
     out(`  ${String(json['detail'])}`);

@@ -2,17 +2,17 @@ import { styleText } from 'node:util';
 
 export type Style = Parameters<typeof styleText>[0];
 
-/** Where a command writes: results for programs to one stream, everything else to the other. */
+/** A command's output: results go to standard output, and everything else to standard error. */
 export interface Terminal {
   readonly json: boolean;
   /** A line of the result, on standard output. */
   readonly out: (line: string) => void;
-  /** Progress, and whatever else is for people only, on standard error. */
+  /** A line of progress or advice, on standard error. */
   readonly note: (line: string) => void;
   readonly paint: (style: Style, text: string) => string;
 }
 
-/** A stream that may be a terminal's. */
+/** A stream that may be a TTY. */
 interface Stream {
   readonly write: (text: string) => unknown;
   readonly isTTY?: boolean;
@@ -28,7 +28,7 @@ export function createTerminal({ stdout, stderr }: Streams, json: boolean): Term
   const isColoured = !json && hasColours(stdout);
   return {
     json,
-    // JSON is for programs, and a value in it stays what it is.
+    // JSON is not sanitized, so that its values stay unchanged.
     out: (line) => void stdout.write(`${json ? line : printable(line)}\n`),
     note: (line) =>
       void stderr.write(`${printable(hasColours(stderr) ? painted('dim', line) : line)}\n`),
@@ -36,16 +36,16 @@ export function createTerminal({ stdout, stderr }: Streams, json: boolean): Term
   };
 }
 
-/** Which stream has colours is known here; Node would look at its standard output for all. */
+/** The caller has checked its stream. Node's own check would always use standard output. */
 const painted = (style: Style, text: string): string =>
   styleText(style, text, { validateStream: false });
 
-/** Node's own rule: a terminal that has colours, and no NO_COLOR. A pipe and a file are none. */
+/** Node's rule: a TTY that supports colours, and no NO_COLOR. Pipes and files get no colours. */
 function hasColours(stream: Stream): boolean {
   return stream.isTTY === true && stream.hasColors?.() === true;
 }
 
-/** Rows with their columns one under the other; what is painted is measured without its colour. */
+/** Aligns the columns. Colour codes do not count towards a cell's width. */
 export function table(rows: readonly (readonly string[])[]): readonly string[] {
   const widths = (rows[0] ?? []).map((_, column) =>
     Math.max(...rows.map((row) => widthOf(row[column] ?? ''))),
@@ -62,7 +62,7 @@ export function table(rows: readonly (readonly string[])[]): readonly string[] {
 export const indented = (lines: readonly string[]): readonly string[] =>
   lines.map((line) => `  ${line}`);
 
-/** Somebody else's text on one line, without escapes, colours or changes of direction. */
+/** Puts untrusted text on one line, without control characters or bidirectional overrides. */
 export const plain = (text: string): string =>
   text
     .replaceAll(/[\t\r\n\u2028\u2029]/g, ' ')
@@ -70,10 +70,10 @@ export const plain = (text: string): string =>
 
 const widthOf = (text: string): number => text.replace(COLOUR, '').length;
 
-/* eslint-disable no-control-regex -- that is what a colour is */
+/* eslint-disable no-control-regex -- colour codes begin with ESC */
 const COLOUR = /\u001b\[[0-9;]*m/g;
 
-/** Our colours, and whatever else moves a cursor, hides text or speaks to a terminal: an order's texts may hold it. */
+/** Matches our colour codes, which stay, and other control characters, which an order's text may contain. */
 const CONTROL = /\u001b\[(?:1|2|22|3[0-9]|9[0-7])m|[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g;
 /* eslint-enable no-control-regex */
 

@@ -1,15 +1,15 @@
 // Separate from deployment.ts, so that the commands that only call the API do not load the Temporal SDK.
 import { temporalConfig } from '../platform/temporal/connect.js';
 import { isSet } from './deployment.js';
-import type { Surroundings } from './deployment.js';
+import type { Deployment } from './deployment.js';
 
 /**
- * The servers behind the API that an environment leaves out though it says where others are. They would be looked for
- * on this machine, whose books are those of other orders.
+ * The server variables that a remote deployment's environment leaves unset. Their defaults point to this machine, whose
+ * ledgers hold other orders.
  */
-export function unnamedServers({ env, stackFolder }: Surroundings): readonly string[] {
+export function unnamedServers({ env, stackFolder }: Deployment): readonly string[] {
   if (stackFolder !== undefined) return [];
-  // A profile may name it, too.
+  // A Temporal profile may also set the address.
   const { address } = temporalConfig(env).connectionOptions;
   const services = ['PAYMENT_URL', 'INVENTORY_URL'].filter((name) => !isSet(env, name));
   return address === undefined ? ['TEMPORAL_ADDRESS', ...services] : services;

@@ -12,7 +12,7 @@ import { reasonOf } from '../saga/common/index.js';
 import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
-import { findSurroundings } from './deployment.js';
+import { findDeployment } from './deployment.js';
 
 export interface UpgradeOptions {
   readonly force?: boolean;
@@ -23,7 +23,7 @@ export async function upgrade(
   { env, terminal }: Context,
   { force = false }: UpgradeOptions,
 ): Promise<ExitCode> {
-  const { config } = await findSurroundings(env);
+  const { config } = await findDeployment(env);
   const pool = createPool({
     connectionString: required('DATABASE_URL', config.databaseUrl),
     max: 1,

@@ -35,7 +35,7 @@ export async function demo({ env, terminal }: Context, { keep }: DemoOptions): P
     }
     const exitCode = report(terminal, tally(), elapsed());
     if (keep === true) {
-      const { api, stackFolder = '' } = stack.surroundings;
+      const { api, stackFolder = '' } = stack.deployment;
       out(`The stack stays until ctrl-c: ${api}/`);
       out(`  DATA_DIR=${stackFolder} npx order-saga list`);
       if (!interrupted.aborted) await once(interrupted, 'abort');

@@ -51,10 +51,10 @@ const ZERO_COUNTS: Counts = {
 };
 
 export function createSession(stack: DemoStack, { out, paint }: Terminal) {
-  const { surroundings } = stack;
-  const { api: base } = surroundings;
-  const tenant = credentialOf(surroundings, 'tenant').token;
-  const operator = credentialOf(surroundings, 'operator').token;
+  const { deployment } = stack;
+  const { api: base } = deployment;
+  const tenant = credentialOf(deployment, 'tenant').token;
+  const operator = credentialOf(deployment, 'operator').token;
   const wrong: string[] = [];
   const counted = new Map<string, Counts>();
   let titles = 0;
@@ -97,7 +97,7 @@ export function createSession(stack: DemoStack, { out, paint }: Terminal) {
         ...(body !== undefined && { body }),
       }),
     checkLedgers: async (orderId, expected) => {
-      const { evidence, contradictions } = await prove(surroundings, orderId, {});
+      const { evidence, contradictions } = await prove(deployment, orderId, {});
       for (const name of ['payment', 'inventory'] as const) {
         for (const line of ledgerLines(evidence[name].ledger, name)) say(line);
       }
@@ -141,7 +141,7 @@ export function createSession(stack: DemoStack, { out, paint }: Terminal) {
     name: 'payment' | 'inventory',
     request: ServiceCall,
   ): Promise<unknown> {
-    const service = surroundings.config[name];
+    const service = deployment.config[name];
     const json = await callForJson(service, request);
     if (json === undefined) throw new Error(`${service.url}${request.path} returned 404.`);
     return json;

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Environment } from '../../platform/config.js';
-import { findSurroundings, isSet } from '../deployment.js';
-import type { Surroundings } from '../deployment.js';
+import { findDeployment, isSet } from '../deployment.js';
+import type { Deployment } from '../deployment.js';
 import { launch } from '../../launcher/launcher.js';
 import { freeStackPorts } from '../../launcher/ports.js';
 import { programOf } from '../../launcher/programs.js';
@@ -19,7 +19,7 @@ const POLL_INTERVAL_MS = 50;
 
 /** The demo's stack. It uses free ports and a temporary folder, unless the environment names them. */
 export interface DemoStack {
-  readonly surroundings: Surroundings;
+  readonly deployment: Deployment;
   /** Kills a process with SIGKILL. @returns its pid. */
   readonly kill: (role: RoleName) => Promise<number>;
   /** Stops the stack and removes its temporary folder. @returns the launcher's exit code. */
@@ -75,11 +75,11 @@ export async function startDemoStack({
     await Promise.race([ready, failed]);
     // With these unset, the addresses come from stack.json, even if the shell names some of the servers.
     const own = { ...env, DATABASE_URL: undefined, TEMPORAL_ADDRESS: undefined };
-    const surroundings = await findSurroundings(own);
+    const deployment = await findDeployment(own);
     return {
-      surroundings,
+      deployment,
       kill: async (role) => {
-        const running = await readStack(surroundings.stackFolder ?? '');
+        const running = await readStack(deployment.stackFolder ?? '');
         const pid = running?.roles[role]?.pid;
         if (pid === undefined) throw new Error(`${role} has no process.`);
         process.kill(pid, 'SIGKILL');

@@ -6,12 +6,12 @@ import type { Service } from '../../platform/downstream/service.js';
 import { reasonOf } from '../../saga/common/index.js';
 import { CommandFailure } from '../exit-codes.js';
 import { credentialOf } from '../deployment.js';
-import type { Surroundings } from '../deployment.js';
+import type { Deployment } from '../deployment.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Found } from './check.js';
 
 /** 5 s: `/readyz` bounds its own checks at two. */
-export const ANSWER_LIMIT_MS = 5_000;
+export const TIMEOUT_MS = 5_000;
 
 /** 2 s: an HTTP date has whole seconds only. */
 const MAX_SKEW_MS = 2_000;
@@ -23,14 +23,14 @@ interface ReadyCheck {
 }
 
 /** The API, its token, and the two services: what they say of themselves. */
-export function httpChecks(surroundings: Surroundings): readonly Promise<Check>[] {
-  const { payment, inventory } = surroundings.config;
-  const api = { url: surroundings.api, token: undefined };
+export function httpChecks(deployment: Deployment): readonly Promise<Check>[] {
+  const { payment, inventory } = deployment.config;
+  const api = { url: deployment.api, token: undefined };
   return [
     check('API', 'Start it: npx order-saga start, or start api.', async () =>
       readiness(api, await get(api, '/readyz')),
     ),
-    check('token', 'See ORDER_SAGA_TOKEN.', () => token(surroundings)),
+    check('token', 'See ORDER_SAGA_TOKEN.', () => token(deployment)),
     check('payment', 'Start it, or set PAYMENT_URL.', () => downstream(payment, 'PAYMENT')),
     check('inventory', 'Start it, or set INVENTORY_URL.', () => downstream(inventory, 'INVENTORY')),
     check('clock of the API', 'See "API".', () => skew(api)),
@@ -75,10 +75,10 @@ function obstacle(service: Service, name: string, response: ServiceResponse): Fo
   );
 }
 
-async function token(surroundings: Surroundings): Promise<Found> {
+async function token(deployment: Deployment): Promise<Found> {
   try {
-    const { name, token: secret } = credentialOf(surroundings, 'tenant');
-    const { status } = await get({ url: surroundings.api, token: secret }, '/orders?limit=1');
+    const { name, token: secret } = credentialOf(deployment, 'tenant');
+    const { status } = await get({ url: deployment.api, token: secret }, '/orders?limit=1');
     if (status === 200) return ok(`accepted by the API${name === '' ? '' : `, tenant ${name}`}`);
     if (status === 401) {
       return fail(
@@ -122,7 +122,7 @@ export function skewFound(whose: string, skewMs: number, maxMs: number): Found {
 }
 
 export function get(service: Service, path: string): Promise<ServiceResponse> {
-  const signal = AbortSignal.timeout(ANSWER_LIMIT_MS);
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   return callService(service, { method: 'GET', path }, signal).catch((cause: unknown) => {
     throw new Error(`${service.url}${path} can not be reached: ${reasonOf(cause)}`, { cause });
   });

@@ -3,7 +3,7 @@ import type { Config } from '../../platform/config.js';
 import { createPool } from '../../platform/postgres/pool.js';
 import { createOrderReader } from '../../orders/store/orders.js';
 import type { AttentionCount } from '../../orders/store/orders.js';
-import { ANSWER_LIMIT_MS } from './api-checks.js';
+import { TIMEOUT_MS } from './api-checks.js';
 import { check, ok, warn } from './check.js';
 import type { Check, Found } from './check.js';
 
@@ -46,7 +46,7 @@ async function countByAttention(url: string, config: Config): Promise<readonly A
     max: 1,
     applicationName: 'order-saga doctor',
     onIdleError: () => undefined,
-    connectTimeoutMs: ANSWER_LIMIT_MS,
+    connectTimeoutMs: TIMEOUT_MS,
   });
   try {
     return await createOrderReader(pool, limitsOf(config)).countByAttention();

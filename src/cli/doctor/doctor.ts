@@ -2,8 +2,8 @@ import { connectTemporal, temporalConfig } from '../../platform/temporal/connect
 import type { Context } from '../command.js';
 import { EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
-import { findSurroundings } from '../deployment.js';
-import type { Surroundings } from '../deployment.js';
+import { findDeployment } from '../deployment.js';
+import type { Deployment } from '../deployment.js';
 import { table } from '../terminal.js';
 import type { Style, Terminal } from '../terminal.js';
 import { unnamedServers } from '../unnamed-servers.js';
@@ -23,8 +23,8 @@ const COLOURS: Readonly<Record<Check['state'], Style>> = {
 
 /** `doctor`: whether all that an order needs is there and fits; changes nothing. */
 export async function doctor({ env: given, terminal }: Context): Promise<ExitCode> {
-  const surroundings = await findSurroundings(given);
-  const { config, env, stackFolder } = surroundings;
+  const deployment = await findDeployment(given);
+  const { config, env, stackFolder } = deployment;
   terminal.note(
     stackFolder === undefined
       ? 'Checking the servers that the environment names …'
@@ -33,22 +33,22 @@ export async function doctor({ env: given, terminal }: Context): Promise<ExitCod
   const { client, namespace, close } = connectTemporal(temporalConfig(env));
   try {
     const checks = await Promise.all([
-      ...httpChecks(surroundings),
-      paymentChecks(surroundings),
+      ...httpChecks(deployment),
+      paymentChecks(deployment),
       ...postgresChecks(config),
       ...attentionChecks(config),
       ...temporalChecks(client, namespace, config),
     ]);
-    return report(terminal, [...addressCheck(surroundings), ...checks.flat()]);
+    return report(terminal, [...addressCheck(deployment), ...checks.flat()]);
   } finally {
     await close();
   }
 }
 
-function addressCheck(surroundings: Surroundings): readonly Check[] {
-  const { config, stackFolder } = surroundings;
+function addressCheck(deployment: Deployment): readonly Check[] {
+  const { config, stackFolder } = deployment;
   const hasApi = stackFolder !== undefined || config.orderSagaUrl !== undefined;
-  const unnamed = [...(hasApi ? [] : ['ORDER_SAGA_URL']), ...unnamedServers(surroundings)];
+  const unnamed = [...(hasApi ? [] : ['ORDER_SAGA_URL']), ...unnamedServers(deployment)];
   if (unnamed.length === 0) return [];
   const found = warn(
     `not set, so this machine is checked: ${unnamed.join(', ')}`,

@@ -3,14 +3,14 @@ import { summaryOf } from '../../platform/downstream/meaning.js';
 import type { Body } from '../../platform/downstream/response.js';
 import type { Service } from '../../platform/downstream/service.js';
 import type { PaymentConfig } from '../../platform/payment-config.js';
-import type { Surroundings } from '../deployment.js';
+import type { Deployment } from '../deployment.js';
 import { plain } from '../terminal.js';
-import { ANSWER_LIMIT_MS, get } from './api-checks.js';
+import { TIMEOUT_MS, get } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Found } from './check.js';
 
 /** The payment settings, and the provider if the settings or the payment service name one. */
-export async function paymentChecks({ config, api }: Surroundings): Promise<readonly Check[]> {
+export async function paymentChecks({ config, api }: Deployment): Promise<readonly Check[]> {
   const { payment, payments } = config;
   const asking = readProvider(payment);
   // The check "payment" reports a service that is down.
@@ -65,7 +65,7 @@ function providerFound({ url }: Service, report: Body | undefined): Found {
 /** Only the API knows whether it has the secret. It then rejects an unsigned event, and otherwise has no such route. */
 async function webhooks(api: string): Promise<Found> {
   const call = { method: 'POST', path: '/stripe/webhook', body: {} } as const;
-  const signal = AbortSignal.timeout(ANSWER_LIMIT_MS);
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   const response = await callService({ url: api, token: undefined }, call, signal);
   if (response.status === 400) return ok(`the API verifies them at ${api}${call.path}`);
   if (response.status !== 404)

@@ -8,7 +8,7 @@ import { skewFound, skewOf } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Found } from './check.js';
 
-const ANSWER_LIMIT_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 
 /** 1 s: what is less misleads nobody who reads a log. */
 const MAX_SKEW_MS = 1_000;
@@ -87,8 +87,8 @@ async function withClient(
   const client = new DatabaseClient({
     connectionString: url,
     application_name: 'order-saga doctor',
-    connectionTimeoutMillis: ANSWER_LIMIT_MS,
-    query_timeout: ANSWER_LIMIT_MS,
+    connectionTimeoutMillis: TIMEOUT_MS,
+    query_timeout: TIMEOUT_MS,
   });
   client.on('error', () => undefined);
   await client.connect();

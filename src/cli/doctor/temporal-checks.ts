@@ -10,7 +10,7 @@ import { withinTimeLimit } from '../../saga/client/index.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Found } from './check.js';
 
-const ANSWER_LIMIT_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 
 const UNREACHABLE =
   'Check that Temporal is running, and check TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE and the credentials.';
@@ -22,7 +22,7 @@ export function temporalChecks(
   config: Config,
 ): readonly Promise<Check>[] {
   const ask = <T>(call: () => Promise<T>): Promise<T> =>
-    withinTimeLimit(client.connection, ANSWER_LIMIT_MS, call);
+    withinTimeLimit(client.connection, TIMEOUT_MS, call);
   const { taskQueue, idempotencyTtlSeconds } = config;
 
   return [

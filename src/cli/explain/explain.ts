@@ -14,8 +14,8 @@ import { digestOfToken } from '../../platform/tokens.js';
 import type { Context } from '../command.js';
 import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
-import { credentialOf, findSurroundings } from '../deployment.js';
-import type { Surroundings } from '../deployment.js';
+import { credentialOf, findDeployment } from '../deployment.js';
+import type { Deployment } from '../deployment.js';
 import { CALL_TIMEOUT_MS } from '../service-json.js';
 import { plain } from '../terminal.js';
 import { unnamedServers } from '../unnamed-servers.js';
@@ -50,12 +50,12 @@ export async function explain(
   orderOrKey: string,
   options: ExplainOptions,
 ): Promise<ExitCode> {
-  const surroundings = await findSurroundings(env);
-  if (surroundings.stackFolder !== undefined) {
-    terminal.note(`Using the stack on ${surroundings.stackFolder}.`);
+  const deployment = await findDeployment(env);
+  if (deployment.stackFolder !== undefined) {
+    terminal.note(`Using the stack on ${deployment.stackFolder}.`);
   }
   terminal.note('Reading the idempotency record, the workflow and both ledgers …');
-  const proof = await prove(surroundings, orderOrKey, options);
+  const proof = await prove(deployment, orderOrKey, options);
   const { evidence, contradictions } = proof;
   const isSound = contradictions.length === 0;
   if (terminal.json) {
@@ -84,12 +84,12 @@ function rowJson({ input: order, compensatedBy: undoneBy, ...rest }: OrderRow): 
 
 /** @throws ConfigError, CommandFailure where a server is not named or away, or there is no such order. */
 export async function prove(
-  surroundings: Surroundings,
+  deployment: Deployment,
   orderOrKey: string,
   options: ExplainOptions,
 ): Promise<Proof> {
-  const { config, env } = surroundings;
-  const unnamed = unnamedServers(surroundings);
+  const { config, env } = deployment;
+  const unnamed = unnamedServers(deployment);
   if (unnamed.length > 0) {
     throw new ConfigError([
       `${unnamed.join(', ')} must be set too, as the worker has them. For a stack on this machine, set only DATA_DIR, or run this in its folder.`,
@@ -149,7 +149,7 @@ export async function prove(
 
   /** One of the environment is named there; any other is found by its digest. */
   async function tenantOfToken(): Promise<string> {
-    const { name, token } = credentialOf(surroundings, 'tenant');
+    const { name, token } = credentialOf(deployment, 'tenant');
     if (name !== '') return name;
     const client = await createClientStore(pool).find(digestOfToken(token));
     if (client?.kind === 'tenant') return client.name;
