@@ -8,12 +8,12 @@ import { CommandFailure } from '../exit-codes.js';
 import { credentialOf } from '../deployment.js';
 import type { Deployment } from '../deployment.js';
 import { check, fail, ok, warn } from './check.js';
-import type { Check, Found } from './check.js';
+import type { Check, Result } from './check.js';
 
-/** 5 s: `/readyz` bounds its own checks at two. */
+/** `/readyz` limits its own checks to two seconds. */
 export const TIMEOUT_MS = 5_000;
 
-/** 2 s: an HTTP date has whole seconds only. */
+/** An HTTP date has only whole seconds. */
 const MAX_SKEW_MS = 2_000;
 
 interface ReadyCheck {
@@ -22,7 +22,7 @@ interface ReadyCheck {
   readonly detail: string;
 }
 
-/** The API, its token, and the two services: what they say of themselves. */
+/** Checks the API, the token, both services and the API's clock. */
 export function httpChecks(deployment: Deployment): readonly Promise<Check>[] {
   const { payment, inventory } = deployment.config;
   const api = { url: deployment.api, token: undefined };
@@ -37,7 +37,7 @@ export function httpChecks(deployment: Deployment): readonly Promise<Check>[] {
   ];
 }
 
-function readiness(service: Service, { status, body }: ServiceResponse): Found {
+function readiness(service: Service, { status, body }: ServiceResponse): Result {
   const url = `${service.url}/readyz`;
   if (status === 200) return ok(`${url} returns 200`);
   const checks = Array.isArray(body?.['checks']) ? (body['checks'] as readonly ReadyCheck[]) : [];
@@ -50,7 +50,7 @@ function readiness(service: Service, { status, body }: ServiceResponse): Found {
 }
 
 /** `/readyz` may be open to all, so the ledger shows whether the worker's calls would get through. */
-async function downstream(service: Service, name: string): Promise<Found> {
+async function downstream(service: Service, name: string): Promise<Result> {
   const ready = await get(service, '/readyz');
   const found = obstacle(service, name, ready) ?? readiness(service, ready);
   if (found.state !== 'ok') return found;
@@ -58,7 +58,7 @@ async function downstream(service: Service, name: string): Promise<Found> {
 }
 
 /** A response that would stop every call of the worker. */
-function obstacle(service: Service, name: string, response: ServiceResponse): Found | undefined {
+function obstacle(service: Service, name: string, response: ServiceResponse): Result | undefined {
   const { url, login } = service;
   const { status } = response;
   if (status === 401 || status === 403) {
@@ -75,7 +75,7 @@ function obstacle(service: Service, name: string, response: ServiceResponse): Fo
   );
 }
 
-async function token(deployment: Deployment): Promise<Found> {
+async function token(deployment: Deployment): Promise<Result> {
   try {
     const { name, token: secret } = credentialOf(deployment, 'tenant');
     const { status } = await get({ url: deployment.api, token: secret }, '/orders?limit=1');
@@ -93,25 +93,25 @@ async function token(deployment: Deployment): Promise<Found> {
   }
 }
 
-async function skew(api: Service): Promise<Found> {
+async function skew(api: Service): Promise<Result> {
   const sentAt = Date.now();
   const { dateMs } = await get(api, '/healthz');
   if (Number.isNaN(dateMs))
     return warn('its responses have no Date header', 'A proxy may be removing it.');
-  // A date is cut to its second: half a second is what it lacks on average.
-  return skewFound('the API', skewOf(dateMs + 500, sentAt, Date.now()), MAX_SKEW_MS);
+  // The date is truncated to seconds, so on average it is 500 ms early.
+  return skewResult('the API', skewOf(dateMs + 500, sentAt, Date.now()), MAX_SKEW_MS);
 }
 
 /**
- * How far another clock is off for certain, in milliseconds, ahead of ours above 0: it was read between our two times,
- * and nobody knows when.
+ * The smallest skew that explains another clock's reading, in milliseconds. It is positive if that clock is ahead. The
+ * clock was read at an unknown time between our two timestamps.
  */
 export function skewOf(theirsMs: number, sentAtMs: number, receivedAtMs: number): number {
   return Math.max(0, theirsMs - receivedAtMs) + Math.min(0, theirsMs - sentAtMs);
 }
 
-/** Keys expire by the clock of Postgres alone, so clocks that differ mislead people only: in logs and in the Web UI. */
-export function skewFound(whose: string, skewMs: number, maxMs: number): Found {
+/** Skew is only a warning. Keys expire by the clock of Postgres alone, so it affects only logs and the Web UI. */
+export function skewResult(whose: string, skewMs: number, maxMs: number): Result {
   const seconds = (Math.abs(skewMs) / 1_000).toFixed(1);
   if (Math.abs(skewMs) <= maxMs)
     return ok(`within ${(maxMs / 1_000).toFixed(0)} s of this machine`);

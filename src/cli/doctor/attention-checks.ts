@@ -5,7 +5,7 @@ import { createOrderReader } from '../../orders/store/orders.js';
 import type { AttentionCount } from '../../orders/store/orders.js';
 import { TIMEOUT_MS } from './api-checks.js';
 import { check, ok, warn } from './check.js';
-import type { Check, Found } from './check.js';
+import type { Check, Result } from './check.js';
 
 const NONE = ok('none needs an operator');
 
@@ -13,16 +13,16 @@ const NONE = ok('none needs an operator');
 export function attentionChecks(config: Config): readonly Promise<Check>[] {
   const { databaseUrl } = config;
   const counts = databaseUrl === undefined ? undefined : countByAttention(databaseUrl, config);
-  return Object.entries({ orders: ofOrders, refunds: ofRefunds }).map(([name, judge]) =>
+  return Object.entries({ orders: ofOrders, refunds: ofRefunds }).map(([name, resultOf]) =>
     check(name, 'See "schema of orders".', async () =>
       counts === undefined
         ? warn('DATABASE_URL is not set: not checked', 'Set DATABASE_URL.')
-        : judge(await counts),
+        : resultOf(await counts),
     ),
   );
 }
 
-function ofOrders(counts: readonly AttentionCount[]): Found {
+function ofOrders(counts: readonly AttentionCount[]): Result {
   if (counts.length === 0) return NONE;
   const found = counts.map(({ attention, orders }) => `${orders} ${attention}`);
   return warn(
@@ -31,7 +31,7 @@ function ofOrders(counts: readonly AttentionCount[]): Found {
   );
 }
 
-function ofRefunds(counts: readonly AttentionCount[]): Found {
+function ofRefunds(counts: readonly AttentionCount[]): Result {
   const count = counts.find(({ attention }) => attention === 'refund-stuck')?.sagas;
   if (count === undefined) return NONE;
   return warn(

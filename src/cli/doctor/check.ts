@@ -1,29 +1,28 @@
 import { reasonOf } from '../../saga/common/index.js';
 
-/** How one thing was found: fit, to be looked at, or not fit for orders. */
+/** The result of one check. `fail` means that orders cannot be processed correctly. */
 export interface Check {
   readonly name: string;
   readonly state: 'ok' | 'warn' | 'fail';
   readonly detail: string;
-  /** What to do; absent where there is nothing to do. */
+  /** What to do, if anything. */
   readonly todo?: string;
 }
 
-/** What a check has found. */
-export type Found = Omit<Check, 'name'>;
+export type Result = Omit<Check, 'name'>;
 
-export const ok = (detail: string): Found => ({ state: 'ok', detail });
-export const warn = (detail: string, todo: string): Found => ({ state: 'warn', detail, todo });
-export const fail = (detail: string, todo: string): Found => ({ state: 'fail', detail, todo });
+export const ok = (detail: string): Result => ({ state: 'ok', detail });
+export const warn = (detail: string, todo: string): Result => ({ state: 'warn', detail, todo });
+export const fail = (detail: string, todo: string): Result => ({ state: 'fail', detail, todo });
 
-/** Looks at one thing; whatever keeps it from an answer is a failure. */
+/** Runs one check. If it throws, it fails with the advice in `todo`. */
 export async function check(
   name: string,
   todo: string,
-  look: () => Promise<Found>,
+  inspect: () => Promise<Result>,
 ): Promise<Check> {
   try {
-    return { name, ...(await look()) };
+    return { name, ...(await inspect()) };
   } catch (error) {
     return { name, ...fail(reasonOf(error), todo) };
   }

@@ -21,7 +21,7 @@ const COLOURS: Readonly<Record<Check['state'], Style>> = {
   fail: 'red',
 };
 
-/** `doctor`: whether all that an order needs is there and fits; changes nothing. */
+/** `doctor`: checks everything that an order depends on, and changes nothing. */
 export async function doctor({ env: given, terminal }: Context): Promise<ExitCode> {
   const deployment = await findDeployment(given);
   const { config, env, stackFolder } = deployment;
@@ -73,7 +73,7 @@ function report(terminal: Terminal, checks: readonly Check[]): ExitCode {
       if (todo !== undefined) out(`      → ${todo}`);
     }
     out('');
-    out(`${count('ok')} ok, ${count('warn')} to look at, ${count('fail')} failed`);
+    out(`${count('ok')} ok, ${count('warn')} to inspect at, ${count('fail')} failed`);
   }
   return isSound ? EXIT.done : EXIT.checkFailed;
 }

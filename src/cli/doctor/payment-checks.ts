@@ -7,25 +7,28 @@ import type { Deployment } from '../deployment.js';
 import { plain } from '../terminal.js';
 import { TIMEOUT_MS, get } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
-import type { Check, Found } from './check.js';
+import type { Check, Result } from './check.js';
 
 /** The payment settings, and the provider if the settings or the payment service name one. */
 export async function paymentChecks({ config, api }: Deployment): Promise<readonly Check[]> {
   const { payment, payments } = config;
-  const asking = readProvider(payment);
+  const reading = readProvider(payment);
   // The check "payment" reports a service that is down.
-  const reported = (await asking.catch(() => undefined))?.['provider'];
-  const settings = { name: 'payment settings', ...settingsFound(payments, reported !== undefined) };
+  const reported = (await reading.catch(() => undefined))?.['provider'];
+  const settings = {
+    name: 'payment settings',
+    ...settingsResult(payments, reported !== undefined),
+  };
   if (reported === undefined && payments.provider !== 'stripe') return [settings];
   const isStripe = reported === undefined || reported === 'stripe';
   const checks = await Promise.all([
-    check('payment provider', 'See "payment".', async () => providerFound(payment, await asking)),
+    check('payment provider', 'See "payment".', async () => providerResult(payment, await reading)),
     ...(isStripe ? [check('Stripe webhooks', 'See "API".', () => webhooks(api))] : []),
   ]);
   return [settings, ...checks];
 }
 
-function settingsFound({ capabilities, capture }: PaymentConfig, hasProvider: boolean): Found {
+function settingsResult({ capabilities, capture }: PaymentConfig, hasProvider: boolean): Result {
   const detail = `capabilities: ${capabilities.join(', ') || 'none'}; capture: ${capture}`;
   if (!hasProvider || capabilities.includes('pending')) return ok(detail);
   return warn(
@@ -43,7 +46,7 @@ async function readProvider(payment: Service): Promise<Body | undefined> {
   return typeof response.body?.['provider'] === 'string' ? response.body : undefined;
 }
 
-function providerFound({ url }: Service, report: Body | undefined): Found {
+function providerResult({ url }: Service, report: Body | undefined): Result {
   if (report === undefined) {
     return fail(
       `PAYMENT_PROVIDER is stripe, but ${url} does not charge through Stripe`,
@@ -63,7 +66,7 @@ function providerFound({ url }: Service, report: Body | undefined): Found {
 }
 
 /** Only the API knows whether it has the secret. It then rejects an unsigned event, and otherwise has no such route. */
-async function webhooks(api: string): Promise<Found> {
+async function webhooks(api: string): Promise<Result> {
   const call = { method: 'POST', path: '/stripe/webhook', body: {} } as const;
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const response = await callService({ url: api, token: undefined }, call, signal);

@@ -4,18 +4,18 @@ import { DatabaseClient } from '../../platform/postgres/client.js';
 import { schemaVersions } from '../../platform/postgres/migrate.js';
 import type { DatabaseName } from '../../platform/postgres/migrate.js';
 import { levelOf, NEWEST_LEVEL, workflowVersionAt } from '../../platform/postgres/upgrade-level.js';
-import { skewFound, skewOf } from './api-checks.js';
+import { skewResult, skewOf } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
-import type { Check, Found } from './check.js';
+import type { Check, Result } from './check.js';
 
 const TIMEOUT_MS = 5_000;
 
-/** 1 s: what is less misleads nobody who reads a log. */
+/** A smaller skew does not mislead a reader of the logs. */
 const MAX_SKEW_MS = 1_000;
 
 const NO_DATABASE = warn('DATABASE_URL is not set: not checked', 'Set DATABASE_URL.');
 
-/** The databases that the environment names: there, migrated, and by which clock. */
+/** Checks the schema of each configured database, the upgrade level and the clock of Postgres. */
 export function postgresChecks(config: Config): readonly Promise<Check>[] {
   const databases: readonly (readonly [DatabaseName, string | undefined])[] = [
     ['orders', config.databaseUrl],
@@ -23,7 +23,7 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
     ['inventory', config.inventoryDatabaseUrl],
   ];
   const schemas = databases.flatMap(([name, url]) =>
-    // The services are other teams' and keep their databases to themselves.
+    // A service's database is optional, because another team may run the service.
     url === undefined && name !== 'orders'
       ? []
       : [
@@ -39,7 +39,7 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
       const sentAt = Date.now();
       const { rows } = await client.query<{ now: Date }>('select clock_timestamp() as now');
       const skewMs = skewOf(rows[0]?.now.getTime() ?? Number.NaN, sentAt, Date.now());
-      return skewFound('Postgres', skewMs, MAX_SKEW_MS);
+      return skewResult('Postgres', skewMs, MAX_SKEW_MS);
     }),
   );
   const version = check('workflow version', 'See "schema of orders".', () =>
@@ -56,7 +56,7 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
   return [...schemas, version, clock];
 }
 
-function schema(name: DatabaseName, url: string | undefined): Promise<Found> {
+function schema(name: DatabaseName, url: string | undefined): Promise<Result> {
   return withClient(url, async (client) => {
     const { has, newest } = await schemaVersions(name, client);
     const { rows } = await client.query<{ isReadOnly: boolean }>(
@@ -81,8 +81,8 @@ function schema(name: DatabaseName, url: string | undefined): Promise<Found> {
 
 async function withClient(
   url: string | undefined,
-  look: (client: pg.Client) => Promise<Found>,
-): Promise<Found> {
+  inspect: (client: pg.Client) => Promise<Result>,
+): Promise<Result> {
   if (url === undefined) return NO_DATABASE;
   const client = new DatabaseClient({
     connectionString: url,
@@ -93,7 +93,7 @@ async function withClient(
   client.on('error', () => undefined);
   await client.connect();
   try {
-    return await look(client);
+    return await inspect(client);
   } finally {
     await client.end();
   }

@@ -8,26 +8,26 @@ import {
 } from '../../platform/temporal/search-attributes.js';
 import { withinTimeLimit } from '../../saga/client/index.js';
 import { check, fail, ok, warn } from './check.js';
-import type { Check, Found } from './check.js';
+import type { Check, Result } from './check.js';
 
 const TIMEOUT_MS = 5_000;
 
 const UNREACHABLE =
   'Check that Temporal is running, and check TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE and the credentials.';
 
-/** Temporal: the namespace and how long it remembers, what we search by, who works, and what runs by itself. */
+/** Checks the namespace's retention, the search attributes, the workers and the schedules. */
 export function temporalChecks(
   client: Client,
   namespace: string,
   config: Config,
 ): readonly Promise<Check>[] {
-  const ask = <T>(call: () => Promise<T>): Promise<T> =>
+  const withTimeout = <T>(call: () => Promise<T>): Promise<T> =>
     withinTimeLimit(client.connection, TIMEOUT_MS, call);
   const { taskQueue, idempotencyTtlSeconds } = config;
 
   return [
     check('retention', UNREACHABLE, async () => {
-      const { config: kept } = await ask(() =>
+      const { config: kept } = await withTimeout(() =>
         client.workflowService.describeNamespace({ namespace }),
       );
       const seconds = Number(kept?.workflowExecutionRetentionTtl?.seconds ?? 0);
@@ -39,12 +39,14 @@ export function temporalChecks(
       );
     }),
     check('search attributes', UNREACHABLE, async () => {
-      const missing = await ask(() => missingSearchAttributes(client.connection, namespace));
+      const missing = await withTimeout(() =>
+        missingSearchAttributes(client.connection, namespace),
+      );
       if (missing.length === 0) return ok('registered');
       return fail(`not registered: ${missing.join(', ')}`, registerCommand(namespace));
     }),
     check('worker', UNREACHABLE, async () => {
-      const pollers = await ask(() => pollersOf(client, namespace, taskQueue));
+      const pollers = await withTimeout(() => pollersOf(client, namespace, taskQueue));
       const recent = pollers.filter(({ polledAtMs }) => Date.now() - polledAtMs <= POLLER_AGE_MS);
       const given = recent.filter(({ isGivenOrders }) => isGivenOrders);
       if (given.length > 0)
@@ -54,7 +56,7 @@ export function temporalChecks(
           noneIsCurrent(taskQueue),
           'Make their build the current one: temporal worker deployment set-current-version.',
         );
-      // Temporal lists who polled within five minutes, by its own clock: ours alone must not call them dead.
+      // Temporal lists the pollers of the last five minutes by its own clock. Ours may be wrong, so this only warns.
       if (pollers.length > 0)
         return warn(
           `the last to poll ${taskQueue} did so more than ${POLLER_AGE_MS / 1_000} s ago by this machine's clock`,
@@ -66,12 +68,14 @@ export function temporalChecks(
       );
     }),
     ...['reconcileOrders', 'purgeClaims'].map((type) =>
-      check(`schedule ${type}`, UNREACHABLE, () => ask(() => schedule(client, type, taskQueue))),
+      check(`schedule ${type}`, UNREACHABLE, () =>
+        withTimeout(() => schedule(client, type, taskQueue)),
+      ),
     ),
   ];
 }
 
-async function schedule(client: Client, type: string, taskQueue: string): Promise<Found> {
+async function schedule(client: Client, type: string, taskQueue: string): Promise<Result> {
   const scheduleId = `${type}-${taskQueue}`;
   try {
     const { state, info, spec } = await client.schedule.getHandle(scheduleId).describe();
