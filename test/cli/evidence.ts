@@ -2,7 +2,7 @@
 import { responseOf } from '../../src/orders/responses.js';
 import { stepKeys, stepsAfter } from '../../src/saga/common/index.js';
 import type { SagaOutcome } from '../../src/saga/common/index.js';
-import type { Evidence, LedgerLine } from '../../src/cli/explain/evidence.js';
+import type { Evidence, LedgerEntry } from '../../src/cli/explain/evidence.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anOrder, PLAN, workflowIdOf } from '../support/orders.js';
 
@@ -15,7 +15,7 @@ export const payment = stepKeys(orderSaga, ORDER.orderId, 'payment');
 const inventory = stepKeys(orderSaga, ORDER.orderId, 'inventory');
 
 const { orderId, amountMinor: amount, currency, items } = ORDER;
-export const CHARGE: LedgerLine = {
+export const CHARGE: LedgerEntry = {
   kind: 'charge',
   key: payment.key,
   orderId,
@@ -23,9 +23,9 @@ export const CHARGE: LedgerLine = {
   currency,
   createdAt: AT,
 };
-export const REFUND: LedgerLine = { ...CHARGE, kind: 'refund', key: payment.compensationKey };
-export const BARRED: LedgerLine = { ...CHARGE, kind: 'void', amount: 0, currency: null };
-export const RESERVE: LedgerLine = {
+export const REFUND: LedgerEntry = { ...CHARGE, kind: 'refund', key: payment.compensationKey };
+export const BARRED: LedgerEntry = { ...CHARGE, kind: 'void', amount: 0, currency: null };
+export const RESERVE: LedgerEntry = {
   kind: 'reserve',
   key: inventory.key,
   orderId,
@@ -97,6 +97,6 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
   };
 }
 
-export function withPayment(evidence: Evidence, ledger: readonly LedgerLine[]): Evidence {
+export function withPayment(evidence: Evidence, ledger: readonly LedgerEntry[]): Evidence {
   return { ...evidence, payment: { ledger, calls: [] } };
 }

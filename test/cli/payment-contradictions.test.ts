@@ -5,7 +5,7 @@ import type { SagaOutcome, StepRecord } from '../../src/saga/common/index.js';
 import { contradictionsIn } from '../../src/cli/explain/contradictions.js';
 import type {
   Evidence,
-  LedgerLine,
+  LedgerEntry,
   RefundEvidence,
   ReportedRefund,
 } from '../../src/cli/explain/evidence.js';
@@ -27,7 +27,7 @@ import {
 type State = StepRecord['state'];
 
 const { orderId, amountMinor: ALL, currency } = ORDER;
-const HOLD: LedgerLine = { ...CHARGE, kind: 'authorize' };
+const HOLD: LedgerEntry = { ...CHARGE, kind: 'authorize' };
 const kept = evidenceOf(CONFIRMED);
 const undone = evidenceOf(SOLD_OUT);
 
@@ -35,7 +35,7 @@ const undone = evidenceOf(SOLD_OUT);
 function manual(
   outcome: SagaOutcome,
   states: readonly State[],
-  ledger: readonly LedgerLine[],
+  ledger: readonly LedgerEntry[],
 ): Evidence {
   const evidence = withPayment(evidenceOf(outcome), ledger);
   const steps = pendingSteps(orderSaga, orderId, ['payment', 'inventory', 'capture']).map(
@@ -46,8 +46,8 @@ function manual(
     order: { ...evidence.order, input: { ...ORDER, capture: 'manual' }, steps },
   };
 }
-const captured = (...ledger: LedgerLine[]) => manual(CONFIRMED, ['done', 'done', 'done'], ledger);
-const soldOut = (...ledger: LedgerLine[]) =>
+const captured = (...ledger: LedgerEntry[]) => manual(CONFIRMED, ['done', 'done', 'done'], ledger);
+const soldOut = (...ledger: LedgerEntry[]) =>
   manual(SOLD_OUT, ['done', 'refused', 'pending'], ledger);
 
 function withResponseVersion2({ order, claims, ...rest }: Evidence): Evidence {
@@ -79,7 +79,7 @@ function refund(
     steps: pendingSteps(refundSaga, id, plan).map((step, at) => ({ ...step, state: states[at]! })),
   };
 }
-const entry = (key: string, amount: number): LedgerLine => ({ ...REFUND, key, amount });
+const entry = (key: string, amount: number): LedgerEntry => ({ ...REFUND, key, amount });
 const reported = (refundKey: string, amount: number, status = 'succeeded'): ReportedRefund => ({
   refundKey,
   amount,
@@ -88,7 +88,7 @@ const reported = (refundKey: string, amount: number, status = 'succeeded'): Repo
 
 const refunded = (
   refunds: readonly RefundEvidence[],
-  entries: readonly LedgerLine[],
+  entries: readonly LedgerEntry[],
   ...reports: ReportedRefund[]
 ): Evidence => ({
   ...withPayment(kept, [CHARGE, ...entries]),

@@ -6,8 +6,8 @@ import type { Answer } from '../../client/http.js';
 import type { OrderDocument } from '../../client/order.js';
 import { countsInWords, countsOf } from '../explain/counts.js';
 import type { Counts } from '../explain/counts.js';
-import type { SeenCall } from '../explain/evidence.js';
-import { prove } from '../explain/explain.js';
+import type { RecordedCall } from '../explain/evidence.js';
+import { investigate } from '../explain/explain.js';
 import { ledgerLines } from '../explain/show.js';
 import { credentialOf } from '../deployment.js';
 import { callForJson } from '../service-json.js';
@@ -31,7 +31,7 @@ export interface DemoSession {
   readonly faults: (service: 'payment' | 'inventory', faults: readonly object[]) => Promise<void>;
   /** Releases the calls that a service holds. @returns how many there were. */
   readonly release: (service: 'payment' | 'inventory') => Promise<number>;
-  readonly calls: (orderId: string) => Promise<readonly SeenCall[]>;
+  readonly calls: (orderId: string) => Promise<readonly RecordedCall[]>;
   readonly stack: DemoStack;
 }
 
@@ -97,7 +97,7 @@ export function createSession(stack: DemoStack, { out, paint }: Terminal) {
         ...(body !== undefined && { body }),
       }),
     checkLedgers: async (orderId, expected) => {
-      const { evidence, contradictions } = await prove(deployment, orderId, {});
+      const { evidence, contradictions } = await investigate(deployment, orderId, {});
       for (const name of ['payment', 'inventory'] as const) {
         for (const line of ledgerLines(evidence[name].ledger, name)) say(line);
       }
@@ -132,7 +132,7 @@ export function createSession(stack: DemoStack, { out, paint }: Terminal) {
         method: 'GET',
         path: `/calls?orderId=${orderId}`,
       });
-      return seen as readonly SeenCall[];
+      return seen as readonly RecordedCall[];
     },
   };
   return { session, tally };

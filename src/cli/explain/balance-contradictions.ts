@@ -2,17 +2,17 @@ import { stepKeys } from '../../saga/common/index.js';
 import type { StepRecord } from '../../saga/common/index.js';
 import { orderSaga } from '../../workflows/order-saga.js';
 import { entriesOf, totalOf } from './evidence.js';
-import type { BookedStep, Evidence } from './evidence.js';
+import type { BundledStep, Evidence } from './evidence.js';
 
 /** The ledger entries of each step, and what people call them. */
 const WORDS = {
-  payment: { kind: 'charge', done: 'charge', undone: 'refund' },
-  inventory: { kind: 'reserve', done: 'reservation', undone: 'release' },
-} as const satisfies Record<BookedStep, object>;
+  payment: { kind: 'charge', done: 'charge', compensated: 'refund' },
+  inventory: { kind: 'reserve', done: 'reservation', compensated: 'release' },
+} as const satisfies Record<BundledStep, object>;
 
 const STEPS = ['payment', 'inventory'] as const;
 
-/** Once an order has ended, the services hold what its outcome says, and nothing else. */
+/** Once an order has ended, the ledgers must match its outcome exactly. */
 export function balanceContradictions(evidence: Evidence): readonly string[] {
   const { status } = evidence.order;
   if (status === 'confirmed') {
@@ -22,14 +22,14 @@ export function balanceContradictions(evidence: Evidence): readonly string[] {
   return [...STEPS.flatMap((name) => ofCancelled(evidence, name)), ...ofReturnedPayment(evidence)];
 }
 
-function ofConfirmed(evidence: Evidence, name: BookedStep): readonly string[] {
-  const { kind, done, undone } = WORDS[name];
+function ofConfirmed(evidence: Evidence, name: BundledStep): readonly string[] {
+  const { kind, done, compensated } = WORDS[name];
   const { compensationKey } = stepKeys(orderSaga, evidence.order.id, name);
   const count = entriesOf(evidence[name], kind).length;
   const found: string[] = [];
   if (count !== 1) found.push(`the order is confirmed with ${count} ${done}s`);
-  if (entriesOf(evidence[name], undone).some(({ key }) => key === compensationKey)) {
-    found.push(`the order is confirmed and has a ${undone} by its compensation`);
+  if (entriesOf(evidence[name], compensated).some(({ key }) => key === compensationKey)) {
+    found.push(`the order is confirmed and has a ${compensated} by its compensation`);
   }
   return found;
 }
@@ -40,18 +40,22 @@ function ofKeptPayment({ charge: { state = '' } }: Evidence): readonly string[] 
   return isUnpaid ? [`the order is confirmed, and its payment is ${state}`] : [];
 }
 
-function ofCancelled(evidence: Evidence, name: BookedStep): readonly string[] {
-  const { kind, done, undone } = WORDS[name];
+function ofCancelled(evidence: Evidence, name: BundledStep): readonly string[] {
+  const { kind, done, compensated } = WORDS[name];
   // With manual capture, the step `payment` only places the hold.
   const maker = (name === 'payment' && stepOf(evidence, 'capture')) || stepOf(evidence, name);
-  const isThere = entriesOf(evidence[name], kind).length > 0;
+  const isInLedger = entriesOf(evidence[name], kind).length > 0;
   const found: string[] = [];
-  if (maker?.state === 'done' && !isThere)
+  if (maker?.state === 'done' && !isInLedger)
     found.push(`the ${done} is recorded as done, but is not in the ledger`);
-  if (maker?.state === 'refused' && isThere)
+  if (maker?.state === 'refused' && isInLedger)
     found.push(`the ${done} is recorded as rejected, but is in the ledger`);
-  if (isThere && entriesOf(evidence[name], undone).length === 0 && !isResolved(evidence, name)) {
-    found.push(`the order is cancelled and its ${done} has no ${undone}`);
+  if (
+    isInLedger &&
+    entriesOf(evidence[name], compensated).length === 0 &&
+    !isResolved(evidence, name)
+  ) {
+    found.push(`the order is cancelled and its ${done} has no ${compensated}`);
   }
   return found;
 }
@@ -83,5 +87,5 @@ const stepOf = ({ order }: Evidence, name: string): StepRecord | undefined =>
   order.steps?.find((step) => step.name === name);
 
 /** An operator has settled this compensation by other means, so the ledger may keep the effect. */
-const isResolved = (evidence: Evidence, name: BookedStep): boolean =>
+const isResolved = (evidence: Evidence, name: BundledStep): boolean =>
   stepOf(evidence, name)?.compensationState === 'resolved';

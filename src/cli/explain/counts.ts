@@ -1,6 +1,6 @@
-import type { Evidence, LedgerLine } from './evidence.js';
+import type { Evidence, LedgerEntry } from './evidence.js';
 
-/** What the ledgers have of one order. */
+/** The number of ledger entries of each kind for one order. `explain --json` prints these field names. */
 export interface Counts {
   readonly orders: number;
   readonly charges: number;
@@ -14,11 +14,11 @@ export interface Counts {
   readonly reservationsBarred: number;
 }
 
-type Books = Pick<Evidence, 'payment' | 'inventory'>;
+type Ledgers = Pick<Evidence, 'payment' | 'inventory'>;
 
-export function countsOf({ payment, inventory }: Books): Counts {
-  const count = (lines: readonly LedgerLine[], kind: LedgerLine['kind']): number =>
-    lines.filter((line) => line.kind === kind).length;
+export function countsOf({ payment, inventory }: Ledgers): Counts {
+  const count = (entries: readonly LedgerEntry[], kind: LedgerEntry['kind']): number =>
+    entries.filter((entry) => entry.kind === kind).length;
   const holds = count(payment.ledger, 'authorize');
   return {
     orders: 1,

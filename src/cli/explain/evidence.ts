@@ -14,18 +14,18 @@ export interface WorkflowEvidence {
   readonly type: string;
   /** As in the Web UI: RUNNING, COMPLETED, TERMINATED, … */
   readonly status: string;
-  /** More than one where it was reset. */
+  /** More than one after a reset. */
   readonly runs: number;
   readonly events: number;
   readonly startedAt: Date;
   readonly closedAt: Date | null;
-  /** What it was started for; outranks the claim's row. */
+  /** Identifies the request that started it. It takes precedence over the idempotency record. */
   readonly memo: Readonly<Record<string, unknown>>;
-  /** Its outcome, where it completed. */
+  /** Its outcome, if it completed. */
   readonly result: unknown;
 }
 
-export interface LedgerLine {
+export interface LedgerEntry {
   readonly kind: 'authorize' | 'charge' | 'refund' | 'reserve' | 'release' | 'void';
   readonly key: string;
   readonly orderId: string;
@@ -37,7 +37,7 @@ export interface LedgerLine {
   readonly createdAt?: string;
 }
 
-export interface SeenCall {
+export interface RecordedCall {
   readonly operation: 'charge' | 'capture' | 'refund' | 'reserve' | 'release';
   readonly key: string;
   readonly effect: boolean;
@@ -47,9 +47,9 @@ export interface SeenCall {
 
 /** What a downstream service has on record for an order. */
 export interface ServiceEvidence {
-  readonly ledger: readonly LedgerLine[];
-  /** Since it was started; undefined where it keeps no such list. */
-  readonly calls: readonly SeenCall[] | undefined;
+  readonly ledger: readonly LedgerEntry[];
+  /** The calls since the service started. Undefined if it does not list them. */
+  readonly calls: readonly RecordedCall[] | undefined;
 }
 
 export interface ReportedRefund {
@@ -72,20 +72,20 @@ export interface ChargeEvidence {
   readonly error?: string;
 }
 
-/** The steps whose service's books can be read: those that come with the product. */
-export type BookedStep = 'payment' | 'inventory';
+/** The steps of the bundled services, whose ledgers can be read. */
+export type BundledStep = 'payment' | 'inventory';
 
 export interface RefundEvidence extends RefundRow {
   readonly workflow: WorkflowEvidence | undefined;
 }
 
-/** All that is on record about one order. */
+/** Every record of one order. */
 export interface Evidence {
   readonly order: OrderRow;
   /** Other orders of the same key, newest first. */
   readonly others: readonly OrderRow[];
   readonly claims: readonly ClaimEvidence[];
-  /** Undefined where Temporal knows none: not yet, or no longer. */
+  /** Undefined if the workflow has not started yet, or was deleted. */
   readonly workflow: WorkflowEvidence | undefined;
   readonly repair: WorkflowEvidence | undefined;
   /** Oldest first. */
@@ -97,13 +97,13 @@ export interface Evidence {
 
 export const entriesOf = (
   { ledger }: ServiceEvidence,
-  kind: LedgerLine['kind'],
-): readonly LedgerLine[] => ledger.filter((entry) => entry.kind === kind);
+  kind: LedgerEntry['kind'],
+): readonly LedgerEntry[] => ledger.filter((entry) => entry.kind === kind);
 
 export const totalOf = (entries: readonly { readonly amount?: number }[]): number =>
   entries.reduce((sum, { amount = 0 }) => sum + amount, 0);
 
-/** Asks without a run ID, so that the run of a reset is seen. */
+/** Passes no run ID, so that it finds the newest run after a reset. */
 export async function readWorkflow(
   client: Client,
   workflowId: string,
@@ -121,7 +121,7 @@ export async function readWorkflow(
         workflowId,
         type: described.type,
         status: described.status.name,
-        // Lists lag behind: the run that was described is there in any case.
+        // Visibility lags, but the described run certainly exists.
         runs: Math.max(1, count),
         events: described.historyLength,
         startedAt: described.startTime,
@@ -136,7 +136,7 @@ export async function readWorkflow(
   });
 }
 
-/** @throws Error where the service does not show its ledger. */
+/** @throws Error if the service returns no ledger. */
 export async function readService(service: Service, orderId: string): Promise<ServiceEvidence> {
   const query = `?orderId=${encodeURIComponent(orderId)}`;
   const [ledger, calls] = await Promise.all([
@@ -151,12 +151,12 @@ export async function readService(service: Service, orderId: string): Promise<Se
   }
   return {
     ledger,
-    calls: Array.isArray(calls) ? (calls as readonly SeenCall[]) : undefined,
+    calls: Array.isArray(calls) ? (calls as readonly RecordedCall[]) : undefined,
   };
 }
 
-const isLedger = (value: unknown): value is readonly LedgerLine[] =>
+const isLedger = (value: unknown): value is readonly LedgerEntry[] =>
   Array.isArray(value) &&
-  value.every((line: Partial<LedgerLine> | null) => [line?.kind, line?.key].every(isText));
+  value.every((entry: Partial<LedgerEntry> | null) => [entry?.kind, entry?.key].every(isText));
 
 const isText = (value: unknown): boolean => typeof value === 'string';

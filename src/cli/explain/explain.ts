@@ -26,25 +26,24 @@ import { readService, readWorkflow } from './evidence.js';
 import type { Evidence, RefundEvidence } from './evidence.js';
 import { evidenceLines } from './show.js';
 
-/** The operation that the keys of orders belong to. */
+/** The idempotency scope of order keys. */
 const SCOPE = 'POST:/orders';
 
-/** An order that ends while its records are read shows them torn: three looks, half a second apart. */
-const MAX_LOOKS = 3;
-const NEXT_LOOK_MS = 500;
+/** If an order ends while its records are read, they can disagree. So a contradiction causes another read. */
+const MAX_READS = 3;
+const REREAD_AFTER_MS = 500;
 
 export interface ExplainOptions {
-  /** Whose key it is; left out, that of the token. */
+  /** The tenant that used the key. Default: the token's tenant. */
   readonly tenant?: string;
 }
 
-/** What all records together say of an order. */
-export interface Proof {
+export interface Explanation {
   readonly evidence: Evidence;
   readonly contradictions: readonly string[];
 }
 
-/** `explain`: what was done for one order or under one key, by every record there is of it. */
+/** `explain`: shows and compares every record of an order or a key. */
 export async function explain(
   { env, terminal }: Context,
   orderOrKey: string,
@@ -55,8 +54,8 @@ export async function explain(
     terminal.note(`Using the stack on ${deployment.stackFolder}.`);
   }
   terminal.note('Reading the idempotency record, the workflow and both ledgers …');
-  const proof = await prove(deployment, orderOrKey, options);
-  const { evidence, contradictions } = proof;
+  const explanation = await investigate(deployment, orderOrKey, options);
+  const { evidence, contradictions } = explanation;
   const isSound = contradictions.length === 0;
   if (terminal.json) {
     const counts = countsOf(evidence);
@@ -82,12 +81,12 @@ function rowJson({ input: order, compensatedBy: undoneBy, ...rest }: OrderRow): 
   return { order, undoneBy, ...rest };
 }
 
-/** @throws ConfigError, CommandFailure where a server is not named or away, or there is no such order. */
-export async function prove(
+/** @throws ConfigError, CommandFailure if a server is not configured or is down, or if there is no such order. */
+export async function investigate(
   deployment: Deployment,
   orderOrKey: string,
   options: ExplainOptions,
-): Promise<Proof> {
+): Promise<Explanation> {
   const { config, env } = deployment;
   const unnamed = unnamedServers(deployment);
   if (unnamed.length > 0) {
@@ -104,33 +103,33 @@ export async function prove(
   });
   const store = createOrderEvidence(pool, limitsOf(config));
   const temporal = connectTemporal(temporalConfig(env));
-  const look = async (): Promise<Proof> => {
+  const read = async (): Promise<Explanation> => {
     const evidence = await readEvidence();
     return { evidence, contradictions: contradictionsIn(evidence) };
   };
   try {
-    let proof = await look();
-    for (let looks = 1; looks < MAX_LOOKS && proof.contradictions.length > 0; looks += 1) {
-      await sleep(NEXT_LOOK_MS);
-      proof = await look();
+    let explanation = await read();
+    for (let reads = 1; reads < MAX_READS && explanation.contradictions.length > 0; reads += 1) {
+      await sleep(REREAD_AFTER_MS);
+      explanation = await read();
     }
-    return proof;
+    return explanation;
   } finally {
     await Promise.all([pool.end(), temporal.close()]);
   }
 
   async function readEvidence(): Promise<Evidence> {
-    const order = await reach('Postgres', findOrder());
+    const order = await readFrom('Postgres', findOrder());
     const { orderId, tenant } = order.input;
     // Before the ledger, which the service brings up to date when it reads from its provider.
     const charge = await readChargeEvidence(config.payment, orderId);
     const [orders, claims, workflow, repair, payment, inventory] = await Promise.all([
-      reach('Postgres', store.ordersOf(tenant, order.workflowId)),
-      reach('Postgres', store.claimsOf(tenant, orderId)),
-      reach('Temporal', readWorkflow(temporal.client, order.workflowId)),
-      reach('Temporal', readWorkflow(temporal.client, repairWorkflowId(orderId))),
-      reach('payment', readService(config.payment, orderId)),
-      reach('inventory', readService(config.inventory, orderId)),
+      readFrom('Postgres', store.ordersOf(tenant, order.workflowId)),
+      readFrom('Postgres', store.claimsOf(tenant, orderId)),
+      readFrom('Temporal', readWorkflow(temporal.client, order.workflowId)),
+      readFrom('Temporal', readWorkflow(temporal.client, repairWorkflowId(orderId))),
+      readFrom('payment', readService(config.payment, orderId)),
+      readFrom('inventory', readService(config.inventory, orderId)),
     ]);
     const others = orders.filter((other) => other.id !== orderId);
     // After the ledgers: a refund's row is older than its entries, so none of them looks unknown.
@@ -140,14 +139,14 @@ export async function prove(
 
   async function readRefunds({ tenant, id }: OrderRow): Promise<readonly RefundEvidence[]> {
     const refunds: RefundEvidence[] = [];
-    for (const row of await reach('Postgres', createRefundStore(pool).ofOrder(tenant, id))) {
-      const workflow = await reach('Temporal', readWorkflow(temporal.client, row.workflowId));
+    for (const row of await readFrom('Postgres', createRefundStore(pool).ofOrder(tenant, id))) {
+      const workflow = await readFrom('Temporal', readWorkflow(temporal.client, row.workflowId));
       refunds.push({ ...row, workflow });
     }
     return refunds;
   }
 
-  /** One of the environment is named there; any other is found by its digest. */
+  /** A token from the environment has its tenant's name. Any other is looked up in Postgres by its digest. */
   async function tenantOfToken(): Promise<string> {
     const { name, token } = credentialOf(deployment, 'tenant');
     if (name !== '') return name;
@@ -175,10 +174,10 @@ export async function prove(
   }
 }
 
-/** A server that can't be asked is named, as there is no proof without it. */
-async function reach<T>(source: string, asking: Promise<T>): Promise<T> {
+/** Turns a failed read into a failure that names the server. */
+async function readFrom<T>(source: string, reading: Promise<T>): Promise<T> {
   try {
-    return await asking;
+    return await reading;
   } catch (error) {
     if (error instanceof CommandFailure) throw error;
     const reason = reasonOf(error);

@@ -2,15 +2,15 @@ import type { OrderItem } from '../../domain/order.js';
 import { stepKeys } from '../../saga/common/index.js';
 import { keyOf, orderSaga } from '../../workflows/order-saga.js';
 import { entriesOf } from './evidence.js';
-import type { BookedStep, Evidence, LedgerLine, SeenCall } from './evidence.js';
+import type { BundledStep, Evidence, LedgerEntry, RecordedCall } from './evidence.js';
 import { refundKeysOf } from './refund-contradictions.js';
 
 const KINDS = {
-  payment: { forward: 'charge', undo: 'refund' },
-  inventory: { forward: 'reserve', undo: 'release' },
-} as const satisfies Record<BookedStep, object>;
+  payment: { forward: 'charge', compensation: 'refund' },
+  inventory: { forward: 'reserve', compensation: 'release' },
+} as const satisfies Record<BundledStep, object>;
 
-/** What must hold of the ledgers at any moment: one effect a key, under our keys, of the order's own size. */
+/** The ledgers' invariants: one effect per key, only the order's keys, and the order's amount and items. */
 export function ledgerContradictions(evidence: Evidence): readonly string[] {
   return [
     ...(['payment', 'inventory'] as const).flatMap((name) => [
@@ -22,7 +22,7 @@ export function ledgerContradictions(evidence: Evidence): readonly string[] {
   ];
 }
 
-function entryContradictions(evidence: Evidence, name: BookedStep): readonly string[] {
+function entryContradictions(evidence: Evidence, name: BundledStep): readonly string[] {
   const { orderId, amountMinor, currency, items } = evidence.order.input;
   const { key, compensationKey } = stepKeys(orderSaga, orderId, name);
   // `refundContradictions` judges the keys and the amounts of these.
@@ -33,28 +33,29 @@ function entryContradictions(evidence: Evidence, name: BookedStep): readonly str
   const { ledger } = evidence[name];
   const isSplit = entriesOf(evidence[name], 'refund').length > 1;
   const found: string[] = [];
-  for (const line of ledger) {
-    const isUndo = line.kind === KINDS[name].undo;
-    const isLater = isUndo && laterKeys.includes(line.key);
-    const expected = isUndo ? compensationKey : key;
-    if (line.key !== expected && !isLater)
-      found.push(`a ${line.kind} has the key ${line.key}, not ${expected}`);
-    if (line.orderId !== orderId) found.push(`a ${line.kind} is of the order ${line.orderId}`);
-    if (line.kind === 'void') continue;
+  for (const entry of ledger) {
+    const isCompensation = entry.kind === KINDS[name].compensation;
+    const isLater = isCompensation && laterKeys.includes(entry.key);
+    const expected = isCompensation ? compensationKey : key;
+    if (entry.key !== expected && !isLater)
+      found.push(`a ${entry.kind} has the key ${entry.key}, not ${expected}`);
+    if (entry.orderId !== orderId) found.push(`a ${entry.kind} is of the order ${entry.orderId}`);
+    if (entry.kind === 'void') continue;
     // A compensation refunds what other refunds have left.
-    const mayBePart = isUndo && (isLater || isSplit);
-    const isItsSize =
+    const mayBePart = isCompensation && (isLater || isSplit);
+    const matchesOrder =
       name === 'payment'
-        ? (mayBePart || line.amount === amountMinor) && line.currency === currency
-        : sameItems(line.items ?? [], items);
-    if (!isItsSize) found.push(`a ${line.kind} is not of what the order is of: ${sizeOf(line)}`);
+        ? (mayBePart || entry.amount === amountMinor) && entry.currency === currency
+        : sameItems(entry.items ?? [], items);
+    if (!matchesOrder)
+      found.push(`a ${entry.kind} is not of what the order is of: ${sizeOf(entry)}`);
   }
   return found;
 }
 
-function countContradictions(evidence: Evidence, name: BookedStep): readonly string[] {
-  const { forward, undo } = KINDS[name];
-  const count = (kind: LedgerLine['kind']): number => entriesOf(evidence[name], kind).length;
+function countContradictions(evidence: Evidence, name: BundledStep): readonly string[] {
+  const { forward, compensation } = KINDS[name];
+  const count = (kind: LedgerEntry['kind']): number => entriesOf(evidence[name], kind).length;
   const found = (['authorize', forward, 'release', 'void'] as const)
     .filter((kind) => count(kind) > 1)
     .map((kind) => `there are ${count(kind)} lines of ${kind}, not one`);
@@ -63,8 +64,8 @@ function countContradictions(evidence: Evidence, name: BookedStep): readonly str
     const times = refundKeys.filter((other) => other === key).length;
     if (times > 1) found.push(`there are ${times} lines of refund under ${key}, not one`);
   }
-  if (count(undo) > 0 && count(forward) === 0)
-    found.push(`there is a ${undo} without a ${forward}`);
+  if (count(compensation) > 0 && count(forward) === 0)
+    found.push(`there is a ${compensation} without a ${forward}`);
   if (count('void') > 0 && count(forward) > 0) {
     found.push(`there is a ${forward} under a key that was blocked`);
   }
@@ -81,33 +82,33 @@ function holdContradictions({ order, payment }: Evidence): readonly string[] {
   return isCharged && !hasHold ? ['the order uses manual capture, and its charge has no hold'] : [];
 }
 
-/** A service counts the calls that took effect: each must have left a line. */
-function callContradictions(evidence: Evidence, name: BookedStep): readonly string[] {
+/** Each call that took effect must have a ledger entry. */
+function callContradictions(evidence: Evidence, name: BundledStep): readonly string[] {
   const { order, charge } = evidence;
   const { key, compensationKey } = stepKeys(orderSaga, order.id, name);
   const captureKey = name === 'payment' && order.input.capture && keyOf(order.id, 'capture');
   const keys = [key, compensationKey, captureKey, ...refundKeysOf(evidence, name)];
   const { ledger, calls = [] } = evidence[name];
-  const hasLine = (call: SeenCall): boolean =>
+  const hasEntry = (call: RecordedCall): boolean =>
     ledger.some(
-      (line) =>
-        line.key === call.key ||
-        (call.key === compensationKey && line.kind === 'void') ||
-        (call.key === captureKey && line.kind === 'charge'),
+      (entry) =>
+        entry.key === call.key ||
+        (call.key === compensationKey && entry.kind === 'void') ||
+        (call.key === captureKey && entry.kind === 'charge'),
     );
-  // A refund that fails later loses its line.
-  const hasFailed = (call: SeenCall): boolean =>
+  // A refund that fails later loses its entry.
+  const hasFailed = (call: RecordedCall): boolean =>
     charge.refunds.some(({ refundKey, status }) => refundKey === call.key && status === 'failed') ||
     evidence.refunds.some(({ id, hasFailedLater }) => hasFailedLater && call.key.startsWith(id));
-  const strangers = calls.filter((call) => !keys.includes(call.key));
-  const lost = calls.filter((call) => call.effect && !hasLine(call) && !hasFailed(call));
+  const unexpected = calls.filter((call) => !keys.includes(call.key));
+  const lost = calls.filter((call) => call.effect && !hasEntry(call) && !hasFailed(call));
   return [
-    ...strangers.map((call) => `a ${call.operation} was called with the key ${call.key}`),
+    ...unexpected.map((call) => `a ${call.operation} was called with the key ${call.key}`),
     ...lost.map((call) => `a ${call.operation} took effect at ${call.at} and has no line`),
   ];
 }
 
-const sizeOf = ({ amount, currency, items }: LedgerLine): string =>
+const sizeOf = ({ amount, currency, items }: LedgerEntry): string =>
   items === undefined ? `${amount ?? '?'} ${currency ?? '?'}` : JSON.stringify(items);
 
 function sameItems(one: readonly OrderItem[], other: readonly OrderItem[]): boolean {

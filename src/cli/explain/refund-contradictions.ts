@@ -4,7 +4,7 @@ import type { StepRecord } from '../../saga/common/index.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
 import { entriesOf, totalOf } from './evidence.js';
-import type { BookedStep, Evidence } from './evidence.js';
+import type { BundledStep, Evidence } from './evidence.js';
 
 /** A refund's row has no steps until it waits, gets stuck or ends. */
 export const refundStep = ({ id, steps }: RefundRow, name: 'refund' | 'restock'): StepRecord =>
@@ -16,7 +16,7 @@ export const refundStep = ({ id, steps }: RefundRow, name: 'refund' | 'restock')
   };
 
 /** The keys under which an order's refunds may call a service. */
-export const refundKeysOf = ({ refunds }: Evidence, service: BookedStep): readonly string[] =>
+export const refundKeysOf = ({ refunds }: Evidence, service: BundledStep): readonly string[] =>
   service === 'payment'
     ? refunds.map((refund) => refundStep(refund, 'refund').key)
     : refunds.filter(({ input }) => input.restock).map((one) => refundStep(one, 'restock').key);
@@ -75,11 +75,11 @@ function restockContradictions({ inventory }: Evidence, refund: RefundRow): read
 
 function totalContradictions({ order, refunds, payment }: Evidence): readonly string[] {
   const { amountMinor } = order.input;
-  const booked = totalOf(entriesOf(payment, 'refund'));
+  const inLedger = totalOf(entriesOf(payment, 'refund'));
   const accepted = amountOf(refunds.filter((refund) => refundStatusOf(refund) !== 'failed'));
   const found: string[] = [];
-  if (booked > amountMinor)
-    found.push(`the ledger has refunds of ${booked}, more than the charge of ${amountMinor}`);
+  if (inLedger > amountMinor)
+    found.push(`the ledger has refunds of ${inLedger}, more than the charge of ${amountMinor}`);
   if (accepted > amountMinor)
     found.push(`the order has refunds of ${accepted}, more than its amount of ${amountMinor}`);
   if (refunds.length > 0 && order.status !== 'confirmed')

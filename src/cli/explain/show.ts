@@ -10,24 +10,24 @@ import { paintedRefundStatus } from '../refund-text.js';
 import { indented, plain, table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
 import type {
-  BookedStep,
+  BundledStep,
   Evidence,
-  LedgerLine,
+  LedgerEntry,
   RefundEvidence,
-  SeenCall,
+  RecordedCall,
   ServiceEvidence,
   WorkflowEvidence,
 } from './evidence.js';
 import { refundStep } from './refund-contradictions.js';
 
-/** The records of an order, from its claim to its ledger lines; what was found in them comes after it. */
+/** An order's records as text, from the idempotency record to the refunds. */
 export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly string[] {
   const { paint } = terminal;
   const { order, others, refunds } = evidence;
   const head = (title: string): string => paint('bold', title);
   return [
     head('Idempotency record'),
-    ...indented(claimLines(evidence)),
+    ...indented(recordLines(evidence)),
     head('Order'),
     ...indented(
       table([
@@ -49,21 +49,22 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
   ];
 }
 
-function claimLines({ order, claims }: Evidence): readonly string[] {
+function recordLines({ order, claims }: Evidence): readonly string[] {
   if (claims.length === 0) return ['none: the key has expired and was purged'];
-  return claims.flatMap((claim) => {
-    const expiry = claim.expiresAt === null ? 'not while the order is open' : time(claim.expiresAt);
-    const answer =
-      claim.answerStatus === null
+  return claims.flatMap((record) => {
+    const expiry =
+      record.expiresAt === null ? 'not while the order is open' : time(record.expiresAt);
+    const response =
+      record.answerStatus === null
         ? 'none yet'
-        : `${claim.answerStatus}, ${claim.answerBody?.length ?? 0} characters`;
+        : `${record.answerStatus}, ${record.answerBody?.length ?? 0} characters`;
     return table([
-      ['key', `sha256 ${claim.keyDigest}`],
-      ['request', `sha256 ${claim.requestHash}`],
-      ['scope', `tenant ${order.input.tenant}, ${claim.scope}`],
-      ['state', claim.status],
-      ['response', answer],
-      [claim.isExpired ? 'expired' : 'expires', expiry],
+      ['key', `sha256 ${record.keyDigest}`],
+      ['request', `sha256 ${record.requestHash}`],
+      ['scope', `tenant ${order.input.tenant}, ${record.scope}`],
+      ['state', record.status],
+      ['response', response],
+      [record.isExpired ? 'expired' : 'expires', expiry],
     ]);
   });
 }
@@ -81,8 +82,8 @@ function workflowLine(workflowId: string, one: WorkflowEvidence | undefined): st
   return `${workflowId}  ${one.type} ${one.status.toLowerCase()}, ${runs}, ${one.events} events`;
 }
 
-/** A step and its undo: state, key, calls, and the lines that these left. */
-function stepLines({ order, ...services }: Evidence, name: BookedStep): readonly string[] {
+/** The state, key, calls and ledger entries of a step and its compensation. */
+function stepLines({ order, ...services }: Evidence, name: BundledStep): readonly string[] {
   const steps = stepsOf(order);
   const record = steps.find((step) => step.name === name);
   const capture = name === 'payment' ? steps.find((step) => step.name === 'capture') : undefined;
@@ -165,15 +166,15 @@ function refundLines(
   ];
 }
 
-/** Ledger lines as they are shown wherever they are evidence. */
-export function ledgerLines(ledger: readonly LedgerLine[], label = 'ledger'): readonly string[] {
+/** Ledger entries as `explain` and `demo` show them. */
+export function ledgerLines(ledger: readonly LedgerEntry[], label = 'ledger'): readonly string[] {
   if (ledger.length === 0) return [`${label}: no entries`];
   return table(
     ledger.map((line) => [`${label}:`, line.kind, line.key, sizeOf(line), line.createdAt ?? '-']),
   );
 }
 
-function sizeOf({ amount, currency, items }: LedgerLine): string {
+function sizeOf({ amount, currency, items }: LedgerEntry): string {
   if (items !== undefined)
     return items.map(({ sku, quantity }) => `${quantity} × ${sku}`).join(', ') || '-';
   return amount === undefined || currency === undefined || currency === null
@@ -191,7 +192,7 @@ function callsInWords({ calls }: ServiceEvidence, key: string): string {
     : `${own.length} ${of} (${own.map(statusOf).join(', ')}), ${effects} with effect`;
 }
 
-const statusOf = ({ status }: SeenCall): string =>
+const statusOf = ({ status }: RecordedCall): string =>
   status === null ? 'no response' : String(status);
 
 const time = (moment: Date): string => moment.toISOString();
