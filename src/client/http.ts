@@ -1,4 +1,4 @@
-/** An answer of the API, whatever its status. */
+/** A response of the API, with any status. */
 export interface Answer {
   readonly status: number;
   readonly headers: Headers;
@@ -15,9 +15,9 @@ export interface Call {
   readonly signal?: AbortSignal;
 }
 
-/** An answer that is none of success, or none at all; its message is for people. */
+/** A failed call. Its message is meant for users. */
 export class CallError extends Error {
-  /** 0 where there was no answer. */
+  /** 0 if there was no response. */
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -26,7 +26,7 @@ export class CallError extends Error {
   }
 }
 
-/** Calls the API. @throws CallError only where no answer came. */
+/** Calls the API. @throws CallError only if no response comes. */
 export async function call(path: string, options: Call): Promise<Answer> {
   const { base, method = 'GET', token, body, headers = {}, signal } = options;
   let response: Response;
@@ -51,18 +51,19 @@ export async function call(path: string, options: Call): Promise<Answer> {
 }
 
 /**
- * Calls the API and takes nothing but success, in JSON: a proxy's page to sign in is none.
+ * Calls the API and requires a successful JSON response. A proxy's sign-in page does not count.
  *
- * @throws CallError with the problem's words.
+ * @throws CallError with the problem's title and detail.
  */
 export async function need<T>(path: string, options: Call): Promise<T> {
-  const answer = await call(path, options);
-  const isJson = answer.headers.get('content-type')?.includes('json') === true;
-  if (answer.status >= 400 || !isJson) throw new CallError(answer.status, problemText(answer));
-  return answer.json as T;
+  const response = await call(path, options);
+  const isJson = response.headers.get('content-type')?.includes('json') === true;
+  if (response.status >= 400 || !isJson)
+    throw new CallError(response.status, problemText(response));
+  return response.json as T;
 }
 
-/** Which problem an answer is; nothing where it is none. */
+/** The slug of a problem document, or an empty string for any other body. */
 export const slugOf = ({ type }: Answer['json']): string =>
   typeof type === 'string' ? type.replace(/^\/problems\//, '') : '';
 
@@ -81,7 +82,7 @@ function parse(text: string): Record<string, unknown> {
   }
 }
 
-/** 32 random hex digits. `crypto.randomUUID` is there on HTTPS and on this machine only. */
+/** 32 random hex digits. Browsers offer `crypto.randomUUID` only on HTTPS and localhost. */
 export function newKey(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');

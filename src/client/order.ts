@@ -29,7 +29,7 @@ export const STATUS_WORDS: Readonly<Record<SagaStatus, string>> = {
   cancelled: 'cancelled',
 };
 
-/** 1999 EUR in minor units → "€19.99", as the reader writes money. */
+/** Formats minor units in the user's locale: 1999 EUR is "€19.99". */
 export const money = (amountMinor: number, currency: string): string =>
   formatMoney(amountMinor, currency, []);
 
@@ -56,11 +56,11 @@ export const isOverdue = (order: OrderDocument | undefined): boolean =>
 
 export interface Change {
   readonly text: string;
-  /** ISO 8601, where the order says when; most changes were when they were seen. */
+  /** ISO 8601, if the order records the time. For most changes it does not. */
   readonly at?: string;
 }
 
-/** What has changed between two states of an order, in words; all that has happened, where there is no first. */
+/** Describes the changes between two states of an order. Without `before`, it describes everything so far. */
 export function changes(
   before: OrderDocument | undefined,
   after: OrderDocument,
@@ -73,26 +73,26 @@ export function changes(
       ? []
       : [{ text: `${verbsOf(after.steps, step.name).run} ${stateOf(step)}, key ${step.key}` }],
   );
-  // Undos run newest first.
-  const back = [...after.steps].reverse().flatMap((step) => {
-    const undo = verbsOf(after.steps, step.name).compensate;
-    const said = step.interventions?.slice(earlier(step)?.interventions?.length ?? 0) ?? [];
+  // Compensations run in reverse order.
+  const compensations = [...after.steps].reverse().flatMap((step) => {
+    const verb = verbsOf(after.steps, step.name).compensate;
+    const newActions = step.interventions?.slice(earlier(step)?.interventions?.length ?? 0) ?? [];
     const isChanged = step.compensationState !== (earlier(step)?.compensationState ?? 'none');
-    const doubt = step.outcomeUnknown ? ' (outcome unknown)' : '';
+    const caveat = step.outcomeUnknown ? ' (outcome unknown)' : '';
     return [
-      ...said.map((one) => ({
-        text: `${actorOf(one)} asked to ${one.action} the ${undo}: ${one.why}`,
+      ...newActions.map((one) => ({
+        text: `${actorOf(one)} asked to ${one.action} the ${verb}: ${one.why}`,
         at: one.at,
       })),
       ...(isChanged
-        ? [{ text: `${undo} ${step.compensationState}${doubt}, key ${step.compensationKey}` }]
+        ? [{ text: `${verb} ${step.compensationState}${caveat}, key ${step.compensationKey}` }]
         : []),
     ];
   });
   const overdue = isOverdue(after) && !isOverdue(before) ? [{ text: 'Order overdue' }] : [];
   return after.status === 'compensating'
-    ? [...forward, ...status, ...back, ...overdue]
-    : [...forward, ...back, ...status, ...overdue];
+    ? [...forward, ...status, ...compensations, ...overdue]
+    : [...forward, ...compensations, ...status, ...overdue];
 }
 
 function endOf(order: OrderDocument): Change {
@@ -101,7 +101,7 @@ function endOf(order: OrderDocument): Change {
   return isFinal(status) ? { text, at: updatedAt } : { text };
 }
 
-/** The time of day, with the date where that is another day's. */
+/** The time of day, with the date unless it is today. */
 export function timeOf(moment: string | Date): string {
   const date = new Date(moment);
   const isToday = date.toDateString() === new Date().toDateString();

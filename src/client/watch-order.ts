@@ -2,11 +2,11 @@ import { isFinal, within } from '../saga/common/index.js';
 import { CallError } from './http.js';
 import type { OrderDocument } from './order.js';
 
-/** 500 ms before the first new try, doubled up to 5 s: a restart is missed by little, an outage costs little. */
+/** The reconnect delay doubles, so a restart is noticed quickly and a long outage causes few requests. */
 const FIRST_RETRY_MS = 500;
 const MAX_RETRY_MS = 5_000;
 
-/** 40 s: the API shows each 15 s that a stream lives, so one that is silent for longer is dead. */
+/** The API sends a heartbeat every 15 s, so a stream that is silent for this long is dead. */
 const MAX_SILENCE_MS = 40_000;
 
 export type Link = 'connecting' | 'live' | 'lost' | 'ended';
@@ -14,7 +14,7 @@ export type Link = 'connecting' | 'live' | 'lost' | 'ended';
 export interface WatchedOrder {
   readonly orderId: string;
   readonly token: string;
-  /** Base address of the API; left out by a page that comes from it. */
+  /** Base address of the API. */
   readonly base: string;
 }
 
@@ -24,9 +24,10 @@ export interface Watcher {
 }
 
 /**
- * Follows an order to its end, over as many connections as that takes. (An `EventSource` can't send a token.)
+ * Follows an order until it ends, and reconnects if necessary. It uses `fetch` because `EventSource` cannot send a
+ * token.
  *
- * @throws CallError where the API refuses: there is no such order for this token.
+ * @throws CallError if the API rejects the token, or has no such order for it.
  */
 export async function watchOrder(
   order: WatchedOrder,
@@ -81,8 +82,8 @@ async function open(
     },
     signal,
   });
-  const isRefused = [401, 403, 404].includes(response.status);
-  if (isRefused) throw new CallError(response.status, 'There is no such order for this token.');
+  const isRejected = [401, 403, 404].includes(response.status);
+  if (isRejected) throw new CallError(response.status, 'There is no such order for this token.');
   if (!response.ok) throw new Error(`returned ${response.status}`);
   return response;
 }
@@ -109,14 +110,14 @@ async function* eventsIn(response: Response): AsyncGenerator<{ id: string; data:
   }
 }
 
-/** Lines end at a line feed: to a regular expression they also end at U+2028, which a SKU may hold. */
+/** Splits at line feeds. A regular expression would also end a line at U+2028, which a SKU may contain. */
 function field(name: string, block: string): string | undefined {
   const start = `${name}: `;
   const line = block.split('\n').find((text) => text.startsWith(start));
   return line?.slice(start.length);
 }
 
-/** Ends sooner where the signal comes. */
+/** Resolves early if the signal is aborted. */
 function pause(delayMs: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {

@@ -5,7 +5,7 @@ describe('money', () => {
   for (const [currency, text] of [
     ['JPY', '199900'],
     ['EUR', '1999.00'],
-    // Its coins are gone, its minor unit is not.
+    // HUF has no fractional coins, but ISO 4217 still gives it two decimals.
     ['HUF', '1999.00'],
     ['IQD', '199.900'],
     ['HRK', '1999.00'],

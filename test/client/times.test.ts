@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { timeOf } from '../../src/client/order.js';
 
-describe('times for people', () => {
-  it('have a date where they are of another day', () => {
+describe('timeOf', () => {
+  it('includes the date unless it is today', () => {
     const now = new Date();
     const lastWeek = new Date(now.getTime() - 7 * 86_400_000);
 
