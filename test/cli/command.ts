@@ -1,7 +1,7 @@
 import type { Environment } from '../../src/platform/config.js';
 import { runCommandLine } from '../../src/cli/run.js';
 
-/** What a command has said, and how it ended. */
+/** A command's output and exit code. */
 export interface Ran {
   readonly exitCode: number;
   readonly out: string;
@@ -9,11 +9,11 @@ export interface Ran {
 }
 
 export interface Terminal {
-  /** Whether it has colours; a pipe has none. */
+  /** Whether the streams are a TTY with colours. Undefined for a pipe. */
   readonly hasColors?: boolean;
   /** Ctrl-c. */
   readonly interrupted?: AbortSignal;
-  /** Told of everything that is written, as it is written. */
+  /** Called for each write to standard output. */
   readonly onOut?: (text: string) => void;
 }
 

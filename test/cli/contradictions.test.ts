@@ -5,7 +5,7 @@ import type { Evidence } from '../../src/cli/explain/evidence.js';
 import { anOrder } from '../support/orders.js';
 import {
   AT,
-  BARRED,
+  TOMBSTONE,
   CHARGE,
   CONFIRMED,
   evidenceOf,
@@ -19,85 +19,127 @@ import {
 } from './evidence.js';
 
 const { orderId } = ORDER;
-const kept = evidenceOf(CONFIRMED);
-const undone = evidenceOf(SOLD_OUT);
-const claim = kept.claims[0]!;
+const confirmedOrder = evidenceOf(CONFIRMED);
+const cancelledOrder = evidenceOf(SOLD_OUT);
+const record = confirmedOrder.claims[0]!;
 const call = { operation: 'charge', key: payment.key, effect: true, status: 201, at: AT } as const;
 
 const CASES: readonly (readonly [string, Evidence, RegExp])[] = [
-  ['two charges', withPayment(kept, [CHARGE, CHARGE]), /2 lines of charge/],
-  ['a confirmed order without its charge', withPayment(kept, []), /confirmed with 0 charges/],
-  ['a confirmed order that was refunded', withPayment(kept, [CHARGE, REFUND]), /and has a refund/],
+  ['two charges', withPayment(confirmedOrder, [CHARGE, CHARGE]), /2 lines of charge/],
+  [
+    'a confirmed order without its charge',
+    withPayment(confirmedOrder, []),
+    /confirmed with 0 charges/,
+  ],
+  [
+    'a confirmed order that was refunded',
+    withPayment(confirmedOrder, [CHARGE, REFUND]),
+    /and has a refund/,
+  ],
   [
     'a confirmed order without its reservation',
-    { ...kept, inventory: { ledger: [], calls: [] } },
+    { ...confirmedOrder, inventory: { ledger: [], calls: [] } },
     /confirmed with 0 reservations/,
   ],
-  ['a cancelled order that keeps the money', withPayment(undone, [CHARGE]), /charge has no refund/],
-  ['a refund of nothing', withPayment(undone, [REFUND]), /refund without a charge/],
-  ['a charge that is lost', withPayment(undone, []), /charge is recorded as done, but is not in/],
   [
-    'a reservation that was refused',
-    { ...undone, inventory: { ledger: [RESERVE], calls: [] } },
+    'a cancelled order that keeps the money',
+    withPayment(cancelledOrder, [CHARGE]),
+    /charge has no refund/,
+  ],
+  ['a refund without a charge', withPayment(cancelledOrder, [REFUND]), /refund without a charge/],
+  [
+    'a charge that is lost',
+    withPayment(cancelledOrder, []),
+    /charge is recorded as done, but is not in/,
+  ],
+  [
+    'a reservation that was rejected',
+    { ...cancelledOrder, inventory: { ledger: [RESERVE], calls: [] } },
     /reservation is recorded as rejected, but is in/,
   ],
   [
-    'a charge under a barred key',
-    withPayment(undone, [BARRED, CHARGE, REFUND]),
+    'a charge under a blocked key',
+    withPayment(cancelledOrder, [TOMBSTONE, CHARGE, REFUND]),
     /that was blocked/,
   ],
-  ['another amount', withPayment(kept, [{ ...CHARGE, amount: 1 }]), /not of what the order is of/],
-  ['another currency', withPayment(kept, [{ ...CHARGE, currency: 'EUR' }]), /not of what/],
+  [
+    'another amount',
+    withPayment(confirmedOrder, [{ ...CHARGE, amount: 1 }]),
+    /not of what the order is of/,
+  ],
+  [
+    'another currency',
+    withPayment(confirmedOrder, [{ ...CHARGE, currency: 'EUR' }]),
+    /not of what/,
+  ],
   [
     'other items',
-    { ...kept, inventory: { ledger: [{ ...RESERVE, items: [] }], calls: [] } },
+    { ...confirmedOrder, inventory: { ledger: [{ ...RESERVE, items: [] }], calls: [] } },
     /a reserve is not of what/,
   ],
-  ['another key', withPayment(kept, [{ ...CHARGE, key: 'k' }]), /a charge has the key k/],
+  ['another key', withPayment(confirmedOrder, [{ ...CHARGE, key: 'k' }]), /a charge has the key k/],
   [
     'a call under another key',
-    { ...kept, payment: { ledger: [CHARGE], calls: [{ ...call, key: 'k' }] } },
+    { ...confirmedOrder, payment: { ledger: [CHARGE], calls: [{ ...call, key: 'k' }] } },
     /was called with the key k/,
   ],
   [
-    'an effect without a line',
-    { ...undone, payment: { ledger: [], calls: [call] } },
+    'an effect without a ledger entry',
+    { ...cancelledOrder, payment: { ledger: [], calls: [call] } },
     /took effect at .* and has no line/,
   ],
-  ['two claims', { ...kept, claims: [claim, claim] }, /2 idempotency records name/],
   [
-    'a claim that goes on',
-    { ...kept, claims: [{ ...claim, status: 'processing' }] },
+    'two idempotency records',
+    { ...confirmedOrder, claims: [record, record] },
+    /2 idempotency records name/,
+  ],
+  [
+    'an idempotency record that is still processing',
+    { ...confirmedOrder, claims: [{ ...record, status: 'processing' }] },
     /record is processing, and the order is confirmed/,
   ],
   [
-    'a claim of another workflow',
-    { ...kept, claims: [{ ...claim, workflowId: 'order-x' }] },
+    'an idempotency record of another workflow',
+    { ...confirmedOrder, claims: [{ ...record, workflowId: 'order-x' }] },
     /names the workflow order-x/,
   ],
-  ['another answer', { ...kept, claims: [{ ...claim, answerBody: '{}' }] }, /stored response, 201/],
   [
-    'a second order of the key in one life',
-    { ...kept, others: [{ ...kept.order, id: anOrder().orderId, status: 'processing' }] },
+    'another stored response',
+    { ...confirmedOrder, claims: [{ ...record, answerBody: '{}' }] },
+    /stored response, 201/,
+  ],
+  [
+    'a second order before the key expired',
+    {
+      ...confirmedOrder,
+      others: [{ ...confirmedOrder.order, id: anOrder().orderId, status: 'processing' }],
+    },
     /second order before it expired/,
   ],
   [
     'a workflow of another order',
-    withWorkflow(kept, { memo: { resourceId: 'x' } }),
+    withWorkflow(confirmedOrder, { memo: { resourceId: 'x' } }),
     /started for x/,
   ],
   [
     'a workflow of another request',
-    withWorkflow(kept, { memo: { resourceId: orderId, requestHash: 'x' } }),
+    withWorkflow(confirmedOrder, { memo: { resourceId: orderId, requestHash: 'x' } }),
     /a request other than/,
   ],
-  ['a workflow that ended otherwise', withWorkflow(kept, { result: SOLD_OUT }), /ended cancelled/],
-  ['a workflow that has failed', withWorkflow(kept, { status: 'FAILED' }), /has failed/],
+  [
+    'a workflow with another outcome',
+    withWorkflow(confirmedOrder, { result: SOLD_OUT }),
+    /ended cancelled/,
+  ],
+  ['a workflow that has failed', withWorkflow(confirmedOrder, { status: 'FAILED' }), /has failed/],
 ];
 
 describe('the records of an order', () => {
-  it('are not contradicted by themselves', () => {
-    assert.deepEqual([contradictionsIn(kept), contradictionsIn(undone)], [[], []]);
+  it('agree for a confirmed and for a cancelled order', () => {
+    assert.deepEqual(
+      [contradictionsIn(confirmedOrder), contradictionsIn(cancelledOrder)],
+      [[], []],
+    );
   });
 
   for (const [what, evidence, says] of CASES) {
@@ -106,7 +148,7 @@ describe('the records of an order', () => {
     });
   }
 
-  it('are not contradicted by a charge that a person has settled', () => {
+  it('are not contradicted by a charge that an operator has resolved', () => {
     const outcome: SagaOutcome = {
       answerVersion: 1,
       status: 'cancelled',
@@ -116,15 +158,20 @@ describe('the records of an order', () => {
     assert.deepEqual(contradictionsIn(withPayment(evidenceOf(outcome), [CHARGE])), []);
   });
 
-  it('are not contradicted by an order of the same key whose life was over', () => {
+  it('are not contradicted by an earlier order of the same key, after the key expired', () => {
     const before = new Date(PLACED.getTime() - 1);
-    const earlier = { ...kept.order, id: anOrder().orderId, createdAt: before, updatedAt: before };
+    const earlier = {
+      ...confirmedOrder.order,
+      id: anOrder().orderId,
+      createdAt: before,
+      updatedAt: before,
+    };
 
-    assert.deepEqual(contradictionsIn({ ...kept, others: [earlier] }), []);
+    assert.deepEqual(contradictionsIn({ ...confirmedOrder, others: [earlier] }), []);
   });
 
-  it('are not contradicted by what is forgotten: the claim, the workflow, the calls', () => {
-    const { payment: paid, ...rest } = kept;
+  it('are not contradicted by an expired idempotency record, workflow or list of calls', () => {
+    const { payment: paid, ...rest } = confirmedOrder;
     const forgotten = { ...rest, claims: [], workflow: undefined };
 
     assert.deepEqual(

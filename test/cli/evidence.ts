@@ -24,7 +24,7 @@ export const CHARGE: LedgerEntry = {
   createdAt: AT,
 };
 export const REFUND: LedgerEntry = { ...CHARGE, kind: 'refund', key: payment.compensationKey };
-export const BARRED: LedgerEntry = { ...CHARGE, kind: 'void', amount: 0, currency: null };
+export const TOMBSTONE: LedgerEntry = { ...CHARGE, kind: 'void', amount: 0, currency: null };
 export const RESERVE: LedgerEntry = {
   kind: 'reserve',
   key: inventory.key,
@@ -40,10 +40,10 @@ export const SOLD_OUT: SagaOutcome = {
   reason: 'out-of-stock',
 };
 
-/** Records that agree with each other, of an order that has ended so. */
+/** Consistent records of an order with this outcome. */
 export function evidenceOf(outcome: SagaOutcome): Evidence {
-  const isKept = outcome.status === 'confirmed';
-  const answer = responseOf(outcome, orderId, WORKFLOW, ORDER);
+  const isConfirmed = outcome.status === 'confirmed';
+  const response = responseOf(outcome, orderId, WORKFLOW, ORDER);
   return {
     order: {
       ...{ input: ORDER, id: orderId, tenant: ORDER.tenant, plan: PLAN },
@@ -52,10 +52,10 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
       ...{ reference: null, metadata: {}, amountRefunded: 0, cancelledBy: {}, stepNotes: null },
       attention: [],
       status: outcome.status,
-      decision: isKept ? 'keep' : 'undo',
-      reason: isKept ? null : outcome.reason,
+      decision: isConfirmed ? 'keep' : 'undo',
+      reason: isConfirmed ? null : outcome.reason,
       steps: stepsAfter(orderSaga, orderId, PLAN, outcome),
-      compensatedBy: isKept ? null : WORKFLOW,
+      compensatedBy: isConfirmed ? null : WORKFLOW,
       cancelRequestedAt: null,
       createdAt: PLACED,
       updatedAt: PLACED,
@@ -70,8 +70,8 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
         orderId,
         workflowId: WORKFLOW,
         status: 'completed',
-        answerStatus: answer.status,
-        answerBody: answer.body,
+        answerStatus: response.status,
+        answerBody: response.body,
         createdAt: PLACED,
         completedAt: PLACED,
         expiresAt: PLACED,
@@ -92,8 +92,8 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
     repair: undefined,
     refunds: [],
     charge: { refunds: [] },
-    payment: { ledger: isKept ? [CHARGE] : [CHARGE, REFUND], calls: [] },
-    inventory: { ledger: isKept ? [RESERVE] : [], calls: [] },
+    payment: { ledger: isConfirmed ? [CHARGE] : [CHARGE, REFUND], calls: [] },
+    inventory: { ledger: isConfirmed ? [RESERVE] : [], calls: [] },
   };
 }
 

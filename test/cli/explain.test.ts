@@ -47,14 +47,14 @@ describe('explain and doctor', () => {
     ['declined', { ...ORDER, paymentMethod: 'pm_declined' }, NONE],
     ['sold out', SOLD_OUT, { ...NONE, charges: 1, refunds: 1 }],
   ] as const) {
-    it(`proves an order that was ${what}`, async () => {
+    it(`explains an order that was ${what}`, async () => {
       const { json } = await stack.post(body);
 
       await agrees(String(json['orderId']), expected);
     });
   }
 
-  it('proves an order that goes on, and then that it was cancelled', async () => {
+  it('explains an open order, and again after it is cancelled', async () => {
     await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
     const { orderId } = await place(stack, ORDER);
     await until(async () => (await stack.payment.calls(orderId)).length > 0);
@@ -69,7 +69,7 @@ describe('explain and doctor', () => {
   });
 
   for (const action of ['retry', 'resolve'] as const) {
-    it(`proves an order that needs a person, before and after ${action}`, async () => {
+    it(`explains an order that needs an operator, before and after ${action}`, async () => {
       await stack.payment.faults([
         { operation: 'refund', fault: 'error-before', status: 400, times: 1 },
       ]);
@@ -96,7 +96,7 @@ describe('explain and doctor', () => {
     });
   }
 
-  it('proves an order whose step was out of time, though its goods were reserved', async () => {
+  it('explains an order whose step timed out although its items were reserved', async () => {
     const api = await stack.startApi({ STEP_TIMEOUT_MS: '1000', STEP_DEADLINE_MS: '5000' });
     await stack.inventory.faults([{ operation: 'reserve', fault: 'drop-after' }]);
     const { status, json } = await stack.post(ORDER, { api, headers: { prefer: 'wait=60' } });
@@ -105,7 +105,7 @@ describe('explain and doctor', () => {
     await agrees(String(json['orderId']), { charges: 1, refunds: 1, reservations: 1, releases: 1 });
   });
 
-  it('proves an order whose workflow was terminated, and that a repair has undone', async () => {
+  it('explains an order whose workflow was terminated, and that a repair compensated', async () => {
     await stack.payment.faults([{ operation: 'charge', fault: 'drop-after' }]);
     const placed = await place(stack, ORDER);
     await until(async () => (await stack.payment.kinds(placed.orderId)).length > 0);
@@ -118,7 +118,7 @@ describe('explain and doctor', () => {
     assert.match(out, new RegExp(`repair-${placed.orderId}  repairOrder completed, 1 run`));
   });
 
-  it('proves an order whose workflow was reset after its end', async () => {
+  it('explains an order whose workflow was reset after it ended', async () => {
     const placed = await place(stack, ORDER);
     await ended(stack, placed.orderId);
     await resetToStart(stack.temporal, placed.sagaId);
@@ -126,7 +126,7 @@ describe('explain and doctor', () => {
     await agrees(placed.orderId, { ...NONE, charges: 1, reservations: 1 });
   });
 
-  it('proves what was done under a key, whether its claim is there or purged', async () => {
+  it('finds an order by its key, before and after the idempotency record is purged', async () => {
     const key = randomUUID();
     const { json } = await stack.post(ORDER, { key });
     const orderId = String(json['orderId']);
@@ -156,7 +156,7 @@ describe('explain and doctor', () => {
     assert.match(other.out, new RegExp(String(json['orderId'])));
   });
 
-  it('knows whose key it is by a token that is kept in Postgres', async () => {
+  it('finds the tenant of a token that is stored in Postgres', async () => {
     const [key, token] = [randomUUID(), mintToken()];
     const tenant = { kind: 'tenant', name: 'kept' } as const;
     await createClientStore(stack.ordersPool).add(tenant, digestOfToken(token));
@@ -171,7 +171,7 @@ describe('explain and doctor', () => {
     assert.match(nobody.err, /--tenant <name>/);
   });
 
-  it('asks for the tenant where only the API knows whose token it is', async () => {
+  it('asks for --tenant if only the API knows the token', async () => {
     const key = randomUUID();
     const { json } = await stack.post(ORDER, { key });
     const { env: joined } = await stackOf(stack.env['DATA_DIR'] ?? '');
@@ -187,7 +187,7 @@ describe('explain and doctor', () => {
     assert.match(named.out, new RegExp(String(json['orderId'])));
   });
 
-  it('names a contradiction and ends with 5', async () => {
+  it('names a contradiction and exits with 5', async () => {
     const { json } = await stack.post(ORDER);
     const orderId = String(json['orderId']);
     const change = (sql: string) => stack.ordersPool.query(sql, [orderId]);
@@ -200,16 +200,16 @@ describe('explain and doctor', () => {
     await change(
       `update claims set answer_status = 201 where tenant = 'demo' and resource_id = $1`,
     );
-    const mended = await run('explain', orderId);
+    const restored = await run('explain', orderId);
 
-    assert.deepEqual([text.exitCode, asJson.exitCode, mended.exitCode], [5, 5, 0]);
+    assert.deepEqual([text.exitCode, asJson.exitCode, restored.exitCode], [5, 5, 0]);
     assert.match(text.out, /CONTRADICTION: the stored response, 402, is not that of .*, 201\.\n/);
     assert.match(text.out, /\n1 order, 1 charge, .*: 1 contradictions\n$/);
     const { isSound, contradictions } = jsonOf(asJson) as unknown as Explained;
     assert.deepEqual([isSound, contradictions.length], [false, 1]);
   });
 
-  it('finds a stack that is whole in good health', async () => {
+  it('passes every check on a healthy stack', async () => {
     const text = await run('doctor');
     const json = await run('doctor', '--json');
 
@@ -226,7 +226,7 @@ describe('explain and doctor', () => {
     );
   });
 
-  it('takes no worker for dead because the clock of this machine is ahead', async () => {
+  it('does not report a worker as dead if the local clock is ahead', async () => {
     const { now } = Date;
     Date.now = () => now() + 200_000;
     let ran: Ran;
@@ -238,13 +238,13 @@ describe('explain and doctor', () => {
 
     assert.equal(ran.exitCode, 0, ran.out);
     assert.match(ran.out, /^warn +worker .* by this machine's clock$/m);
-    // Less what the question took: only so much is certain.
+    // The reported skew excludes the duration of the query.
     assert.match(ran.out, /^warn +clock of Postgres +(?:19\d|200)\.\d s behind this machine$/m);
   });
 
-  it('says of servers that do not fit what to do, and ends with 5', async () => {
+  it('says what to do about misconfigured servers, and exits with 5', async () => {
     const { env: joined } = await stackOf(stack.env['DATA_DIR'] ?? '');
-    const away = `http://127.0.0.1:${await freePort()}`;
+    const down = `http://127.0.0.1:${await freePort()}`;
 
     const ran = await command(
       {
@@ -252,7 +252,7 @@ describe('explain and doctor', () => {
         ORDER_SAGA_TOKEN: 'wrong',
         TASK_QUEUE: 'nobody-polls-this',
         IDEMPOTENCY_TTL_SECONDS: '31536000',
-        PAYMENT_URL: away,
+        PAYMENT_URL: down,
         DATABASE_URL: joined['PAYMENT_DATABASE_URL'] ?? '',
       },
       ['doctor'],
@@ -272,7 +272,7 @@ describe('explain and doctor', () => {
     }
   });
 
-  it('finds a token that a service does not take: 5', async () => {
+  it('exits with 5 if a service rejects its token', async () => {
     const { env: joined } = await stackOf(stack.env['DATA_DIR'] ?? '');
     const service = createServer(({ url, headers }, response) => {
       const isOpen = url === '/readyz' || headers.authorization === 'Bearer new';
@@ -293,19 +293,19 @@ describe('explain and doctor', () => {
     }
   });
 
-  it('takes no server of this machine for one that is not named beside others', async () => {
+  it('reports the server variables that a remote deployment leaves unset', async () => {
     const { env: joined } = await stackOf(stack.env['DATA_DIR'] ?? '');
     const { json } = await stack.post(ORDER);
     const unnamed = { ...joined, PAYMENT_URL: '', INVENTORY_URL: ' ' };
 
-    const proof = await command({ ...unnamed, TEMPORAL_ADDRESS: '' }, [
+    const explained = await command({ ...unnamed, TEMPORAL_ADDRESS: '' }, [
       'explain',
       String(json['orderId']),
     ]);
     const found = await command(unnamed, ['doctor']);
 
-    assert.deepEqual([proof.exitCode, proof.out], [2, '']);
-    assert.match(proof.err, /TEMPORAL_ADDRESS, PAYMENT_URL, INVENTORY_URL must be set too/);
+    assert.deepEqual([explained.exitCode, explained.out], [2, '']);
+    assert.match(explained.err, /TEMPORAL_ADDRESS, PAYMENT_URL, INVENTORY_URL must be set too/);
     assert.match(
       found.out,
       /^warn +addresses +not set, .*: ORDER_SAGA_URL, PAYMENT_URL, INVENTORY_URL\n/m,
@@ -318,22 +318,22 @@ describe('explain and doctor', () => {
       const local = { DATA_DIR, ORDER_SAGA_URL: `http://${host}:${PORT}/` };
       const { json } = await stack.post(ORDER);
 
-      const proof = await command(local, ['explain', String(json['orderId'])]);
+      const explained = await command(local, ['explain', String(json['orderId'])]);
       const found = await command(local, ['doctor']);
 
-      assert.equal(proof.exitCode, 0, proof.err);
-      assert.match(proof.out, /^1 order, 1 charge, 0 refunds/m);
+      assert.equal(explained.exitCode, 0, explained.err);
+      assert.match(explained.out, /^1 order, 1 charge, 0 refunds/m);
       assert.match(found.out, /^ok +schema of orders /m);
       assert.doesNotMatch(found.out, /addresses/);
     });
   }
 
-  it('says which server a proof lacks: 4', async () => {
+  it('names the server that explain cannot reach, and exits with 4', async () => {
     const { env: joined } = await stackOf(stack.env['DATA_DIR'] ?? '');
     const { json } = await stack.post(ORDER);
-    const away = `http://127.0.0.1:${await freePort()}`;
+    const down = `http://127.0.0.1:${await freePort()}`;
 
-    const ran = await command({ ...joined, PAYMENT_URL: away }, [
+    const ran = await command({ ...joined, PAYMENT_URL: down }, [
       'explain',
       String(json['orderId']),
     ]);
@@ -373,7 +373,7 @@ describe('explain and doctor', () => {
     }
   });
 
-  /** The proof of an order: sound, and its counts those of the ledgers, asked without it. */
+  /** Asserts that `explain` finds no contradiction, and that its counts match the ledgers when read directly. */
   async function agrees(orderId: string, expected: Partial<Counts>): Promise<void> {
     const text = await run('explain', orderId);
     const json = jsonOf(await run('explain', orderId, '--json')) as unknown as Explained;

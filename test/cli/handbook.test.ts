@@ -10,7 +10,7 @@ import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** What `npx order-saga` comes to, without two seconds of npm each time; the test of the README runs the real one. */
+/** Replaces `npx order-saga`, which takes two seconds to start. The README's test runs the real one. */
 const NPX = 'npx() { shift; node bin/order-saga.js "$@"; }\n';
 const COMPENSATION = sectionOf('operations.md', 'A stuck compensation');
 const REFUND = sectionOf('operations.md', 'A stuck refund');

@@ -18,12 +18,12 @@ import type { Ran, Terminal } from './command.js';
 const ORDER = { userId: 'cli', amount: 1_000 };
 const SUBMIT = ['submit', '--user', 'cli', '--amount', '1000'];
 
-// eslint-disable-next-line no-control-regex -- that is what a colour is
+// eslint-disable-next-line no-control-regex -- colour codes begin with ESC
 const COLOUR = /\u001b\[/;
 
 describe('the command line', () => {
   let stack: RunningStack;
-  /** A shell that says nothing but where the stack's folder is. */
+  /** An environment with only DATA_DIR. */
   let env: Record<string, string>;
 
   const run = (args: readonly string[], terminal?: Terminal): Promise<Ran> =>
@@ -37,7 +37,7 @@ describe('the command line', () => {
   });
   afterEach(() => heal(stack));
 
-  it('places an order under a key that it makes and shows', async () => {
+  it('places an order under a key that it generates and prints', async () => {
     const ran = await run(SUBMIT);
 
     assert.equal(ran.exitCode, 0);
@@ -60,7 +60,7 @@ describe('the command line', () => {
     );
   });
 
-  it('replays the answer of a key, and says so', async () => {
+  it('replays the response for a used key, and says so', async () => {
     const key = randomUUID();
     const first = await run([...SUBMIT, '--key', key]);
 
@@ -78,15 +78,18 @@ describe('the command line', () => {
     });
   });
 
-  it('shows a problem with what to do: 3 for a key that is used for another order', async () => {
+  it('explains the problem and exits with 3 if a key is reused for another order', async () => {
     const key = randomUUID();
     await run([...SUBMIT, '--key', key]);
 
     const other = ['submit', '-u', 'cli', '-a', '2000', '--key', key];
-    const [refused, json] = [await run(other), await run([...other, '--json'])];
+    const [rejected, json] = [await run(other), await run([...other, '--json'])];
 
-    assert.deepEqual([refused.exitCode, refused.out], [3, '']);
-    assert.match(refused.err, /\(409 idempotency-key-reused\)\.\n.*For a new intent use a new key/);
+    assert.deepEqual([rejected.exitCode, rejected.out], [3, '']);
+    assert.match(
+      rejected.err,
+      /\(409 idempotency-key-reused\)\.\n.*For a new intent use a new key/,
+    );
     const { error } = jsonOf(json) as { error: { type: string } };
     assert.deepEqual([json.exitCode, error.type], [3, '/problems/idempotency-key-reused']);
   });
@@ -95,7 +98,7 @@ describe('the command line', () => {
     ['sold out', ['--item', 'SOLD-OUT'], 'out-of-stock'],
     ['declined', ['--payment-method', 'pm_declined'], 'payment-declined'],
   ] as const) {
-    it(`ends with 1 where the order is ${what}`, async () => {
+    it(`exits with 1 if the order is ${what}`, async () => {
       const ran = await run([...SUBMIT, ...args]);
 
       assert.equal(ran.exitCode, 1);
@@ -103,7 +106,7 @@ describe('the command line', () => {
     });
   }
 
-  it('waits as long as it is told to: 0 where it is not to wait, 6 where the time is over', async () => {
+  it('exits with 0 for --wait 0, and with 6 if the wait times out', async () => {
     await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
 
     const sent = await run([...SUBMIT, '--wait', '0']);
@@ -115,7 +118,7 @@ describe('the command line', () => {
     for (const ran of [sent, waited]) assert.equal(await ended(stack, orderIdOf(ran)), 'confirmed');
   });
 
-  it('shows where an order stands, in words and as the API’s document', async () => {
+  it('shows an order as text, and as the API’s document', async () => {
     const { orderId } = (await stack.post(ORDER)).json as { orderId: string };
 
     const text = await run(['status', orderId]);
@@ -128,7 +131,7 @@ describe('the command line', () => {
     assert.deepEqual([jsonOf(json), jsonOf(asOperator)], [document, document]);
   });
 
-  it('says of an unknown order that there is none', async () => {
+  it('reports an unknown order', async () => {
     for (const args of [['status'], ['watch'], ['cancel'], ['explain']]) {
       const ran = await run([...args, 'ORD-00000000000000000000000000000000']);
 
@@ -155,9 +158,9 @@ describe('the command line', () => {
     assert.match((await run(['cancel', orderId])).out, /is cancelled/);
   });
 
-  it('watches in JSON, a document a line, to a confirmed end', async () => {
+  it('prints one JSON document per line until the order is confirmed', async () => {
     await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
-    // Which ends a line to some readers of text, and no line of a stream.
+    // Some parsers treat this character as a line end, but an event stream does not.
     const userId = 'a\u2028b';
     const { orderId } = await place(stack, { ...ORDER, userId });
     let seen = '';
@@ -231,7 +234,7 @@ describe('the command line', () => {
     assert.deepEqual([none.exitCode, none.out], [0, '']);
   });
 
-  it('does not take the token of a tenant for an operator’s, who would see no order that needs a person', async () => {
+  it('rejects a tenant’s token for an operator’s list, which would look empty', async () => {
     const theirs = { ...env, ORDER_SAGA_OPERATOR_TOKEN: 'demo-token' };
 
     const ran = await command(theirs, ['list', '--operator']);
@@ -240,7 +243,7 @@ describe('the command line', () => {
     assert.match(ran.err, /token of a tenant.*--operator/s);
   });
 
-  it('settles a stuck undo with an operator’s word, and lists it to operators', async () => {
+  it('lists a stuck compensation for an operator, who can settle it', async () => {
     await stack.payment.faults([
       { operation: 'refund', fault: 'error-before', status: 400, times: 1 },
     ]);
@@ -286,14 +289,14 @@ describe('the command line', () => {
     const { stdout, stderr } = await promisify(execFile)(bin, ['list', '--json'], {
       env: { PATH: process.env['PATH'], ...env },
     });
-    const refused = await promisify(execFile)(bin, ['status', 'nope'], {
+    const rejected = await promisify(execFile)(bin, ['status', 'nope'], {
       env: { PATH: process.env['PATH'], ...env },
     }).catch((error: unknown) => error as { code: number; stdout: string; stderr: string });
 
     assert.ok('orders' in (JSON.parse(stdout) as object));
     assert.match(stderr, /Using the stack on /);
     assert.doesNotMatch(stdout + stderr, COLOUR);
-    assert.deepEqual(['code' in refused ? refused.code : 0, refused.stdout], [3, '']);
+    assert.deepEqual(['code' in rejected ? rejected.code : 0, rejected.stdout], [3, '']);
   });
 
   it('calls the API that ORDER_SAGA_URL names, with the token that is set', async () => {
@@ -319,8 +322,8 @@ describe('the command line', () => {
     assert.match(ran.err, /Set ORDER_SAGA_TOKEN/);
   });
 
-  it('says of an API that is away, or says 503, that nothing is lost: 4', async () => {
-    const away = `http://127.0.0.1:${await freePort()}`;
+  it('exits with 4 and says that nothing is lost if the API is down or returns 503', async () => {
+    const down = `http://127.0.0.1:${await freePort()}`;
     const busy = createServer((_request, response) => {
       const problem = { type: '/problems/overloaded', title: 'Too much to do', status: 503 };
       response.writeHead(503, { 'content-type': 'application/problem+json' });
@@ -329,15 +332,18 @@ describe('the command line', () => {
     await new Promise<void>((resolve) => busy.listen(0, '127.0.0.1', resolve));
     const { port } = busy.address() as AddressInfo;
 
-    const gone = await command({ ORDER_SAGA_URL: away, ORDER_SAGA_TOKEN: 't' }, SUBMIT);
+    const gone = await command({ ORDER_SAGA_URL: down, ORDER_SAGA_TOKEN: 't' }, SUBMIT);
     const url = `http://127.0.0.1:${port}`;
-    const refused = await command({ ORDER_SAGA_URL: url, ORDER_SAGA_TOKEN: 't' }, SUBMIT);
+    const rejected = await command({ ORDER_SAGA_URL: url, ORDER_SAGA_TOKEN: 't' }, SUBMIT);
     busy.close();
     busy.closeAllConnections();
 
-    assert.deepEqual([gone.exitCode, refused.exitCode], [4, 4]);
+    assert.deepEqual([gone.exitCode, rejected.exitCode], [4, 4]);
     assert.match(gone.err, /can not be reached\.\nNothing is lost/);
-    assert.match(refused.err, /Too much to do \(503 overloaded\)\.\nRepeat it with the same key\./);
+    assert.match(
+      rejected.err,
+      /Too much to do \(503 overloaded\)\.\nRepeat it with the same key\./,
+    );
   });
 
   for (const [what, args, says] of [
@@ -349,20 +355,28 @@ describe('the command line', () => {
       ['submit', '-u', 'a', '-a', '1.5'],
       /integer from 1 to 9007199254740991/,
     ],
-    ['a quantity of none', ['submit', '-u', 'a', '-a', '1', '-i', 'A=0'], /integer from 1 to 1000/],
+    ['a quantity of zero', ['submit', '-u', 'a', '-a', '1', '-i', 'A=0'], /integer from 1 to 1000/],
     ['a quantity that is left out', ['submit', '-u', 'a', '-a', '1', '-i', 'A='], /SKU=2/],
-    ['a key that no header takes', ['submit', '-u', 'a', '-a', '1', '-k', 'é'], /visible ASCII/],
-    ['an unknown status', ['list', '-s', 'done'], /Allowed choices are processing,/],
-    ['an operator’s word without a reason', ['ops', 'retry', 'ORD-1', 'payment'], /'--why <text>'/],
-    ['a retry of nothing', ['ops', 'retry', '--why', 'x'], /Name an order and a step, or --all/],
     [
-      'a retry of one and all',
+      'a key that is invalid in a header',
+      ['submit', '-u', 'a', '-a', '1', '-k', 'é'],
+      /visible ASCII/,
+    ],
+    ['an unknown status', ['list', '-s', 'done'], /Allowed choices are processing,/],
+    ['an operator action without a reason', ['ops', 'retry', 'ORD-1', 'payment'], /'--why <text>'/],
+    [
+      'a retry without a target',
+      ['ops', 'retry', '--why', 'x'],
+      /Name an order and a step, or --all/,
+    ],
+    [
+      'a retry with both an order and --all',
       ['ops', 'retry', 'ORD-1', '--all', 'payment', '--why', 'x'],
       /or --all/,
     ],
     ['an unknown step', ['ops', 'retry', 'ORD-1', 'delivery', '--why', 'x'], /payment, inventory/],
   ] as const) {
-    it(`does not understand ${what}: 2`, async () => {
+    it(`exits with 2 for ${what}`, async () => {
       const ran = await run(args);
 
       assert.deepEqual([ran.exitCode, ran.out], [2, '']);
@@ -370,7 +384,7 @@ describe('the command line', () => {
     });
   }
 
-  it('says where no stack is what to do: 2', async () => {
+  it('says what to do if no stack runs, and exits with 2', async () => {
     const ran = await command({ DATA_DIR: '/nowhere' }, ['list']);
 
     assert.equal(ran.exitCode, 2);
@@ -380,7 +394,7 @@ describe('the command line', () => {
     );
   });
 
-  it('teaches each command with its exit codes or an example', async () => {
+  it('shows exit codes or an example in the help of each command', async () => {
     const whole = await run(['--help']);
     const names = [...whole.out.matchAll(/^ {2}([a-z]+) .*/gm)].map(([, name = '']) => name);
 

@@ -13,7 +13,7 @@ import { orderSaga } from '../../src/workflows/order-saga.js';
 import { refundSaga } from '../../src/workflows/refund-saga.js';
 import {
   AT,
-  BARRED,
+  TOMBSTONE,
   CHARGE,
   CONFIRMED,
   evidenceOf,
@@ -28,8 +28,8 @@ type State = StepRecord['state'];
 
 const { orderId, amountMinor: ALL, currency } = ORDER;
 const HOLD: LedgerEntry = { ...CHARGE, kind: 'authorize' };
-const kept = evidenceOf(CONFIRMED);
-const undone = evidenceOf(SOLD_OUT);
+const confirmedOrder = evidenceOf(CONFIRMED);
+const cancelledOrder = evidenceOf(SOLD_OUT);
 
 /** An order with manual capture, whose steps have these states. */
 function manual(
@@ -65,7 +65,7 @@ function refund(
 ): RefundEvidence {
   const plan = ['refund', 'restock'].slice(0, states.length);
   return {
-    ...kept.order,
+    ...confirmedOrder.order,
     ...{
       id,
       status,
@@ -91,7 +91,7 @@ const refunded = (
   entries: readonly LedgerEntry[],
   ...reports: ReportedRefund[]
 ): Evidence => ({
-  ...withPayment(kept, [CHARGE, ...entries]),
+  ...withPayment(confirmedOrder, [CHARGE, ...entries]),
   refunds,
   charge: { state: 'charged', refunds: reports },
 });
@@ -118,14 +118,14 @@ const OUTSIDE = [[entry('re_1', 300)], reported('re_1', 300)] as const;
 
 const SOUND: Readonly<Record<string, Evidence>> = {
   'a hold and its capture': called(captured(HOLD, CHARGE), 'capture', `${orderId}:cap`),
-  'a voided hold': soldOut(HOLD, BARRED),
-  'a voided hold whose response says so': withResponseVersion2(soldOut(HOLD, BARRED)),
+  'a voided hold': soldOut(HOLD, TOMBSTONE),
+  'a voided hold whose response says so': withResponseVersion2(soldOut(HOLD, TOMBSTONE)),
   'a capture that was refunded': released(
     manual(SOLD_OUT, ['done', 'done', 'unknown'], [HOLD, CHARGE, REFUND]),
     `${orderId}:comp:inv`,
   ),
   'a declined capture': released(
-    manual(SOLD_OUT, ['done', 'done', 'refused'], [HOLD, BARRED]),
+    manual(SOLD_OUT, ['done', 'done', 'refused'], [HOLD, TOMBSTONE]),
     `${orderId}:comp:inv`,
   ),
   'two partial refunds': refunded(
@@ -140,7 +140,7 @@ const SOUND: Readonly<Record<string, Evidence>> = {
   'a refund that was resolved at the provider': refunded([RESOLVED], ...OUTSIDE),
   'a restock': released(restocked, 'B:restock'),
   'a compensation of what an outside refund left': {
-    ...withPayment(undone, [CHARGE, entry('re_1', 300), { ...REFUND, amount: ALL - 300 }]),
+    ...withPayment(cancelledOrder, [CHARGE, entry('re_1', 300), { ...REFUND, amount: ALL - 300 }]),
     charge: { state: 'refunded', refunds: [reported('re_1', 300)] },
   },
 };
@@ -150,27 +150,31 @@ const FAULTS: readonly (readonly [string, Evidence, RegExp])[] = [
   ['a capture without a hold', captured(CHARGE), /charge has no hold/],
   ['two holds', captured(HOLD, HOLD, CHARGE), /2 lines of authorize/],
   ['a hold of another amount', captured({ ...HOLD, amount: 1 }, CHARGE), /not of what the order/],
-  ['a hold with automatic capture', withPayment(kept, [HOLD, CHARGE]), /not use manual capture/],
+  [
+    'a hold with automatic capture',
+    withPayment(confirmedOrder, [HOLD, CHARGE]),
+    /not use manual capture/,
+  ],
   ['a hold that stays', soldOut(HOLD), /hold was not voided/],
   ['a hold that is lost', soldOut(), /hold is recorded as placed/],
   [
     'a capture without an entry',
-    called(soldOut(HOLD, BARRED), 'capture', `${orderId}:cap`),
+    called(soldOut(HOLD, TOMBSTONE), 'capture', `${orderId}:cap`),
     /capture took effect/,
   ],
   [
     'a payment that can still be paid',
-    { ...undone, charge: { state: 'pending', refunds: [] } },
+    { ...cancelledOrder, charge: { state: 'pending', refunds: [] } },
     /still pending/,
   ],
   [
     'an unpaid confirmed order',
-    { ...kept, charge: { state: 'voided', refunds: [] } },
+    { ...confirmedOrder, charge: { state: 'voided', refunds: [] } },
     /payment is voided/,
   ],
   [
     'a compensation of only a part',
-    withPayment(undone, [CHARGE, { ...REFUND, amount: 300 }]),
+    withPayment(cancelledOrder, [CHARGE, { ...REFUND, amount: 300 }]),
     /only 300 of/,
   ],
   ['a refund without an entry', refunded([A], []), /A has succeeded and has no ledger entry/],
@@ -221,7 +225,11 @@ const FAULTS: readonly (readonly [string, Evidence, RegExp])[] = [
     refunded([A, refund('B', ALL, 'confirmed', 'done')], [A_ENTRY, entry('B:refund', ALL)]),
     /more than the charge.*\n.*more than its amount/,
   ],
-  ['a refund of a cancelled order', { ...undone, refunds: [PENDING] }, /cancelled and has refunds/],
+  [
+    'a refund of a cancelled order',
+    { ...cancelledOrder, refunds: [PENDING] },
+    /cancelled and has refunds/,
+  ],
   ['a restock without a release', restocked, /B has restocked, and there is no release/],
   [
     'a release that no refund asked for',
@@ -235,7 +243,7 @@ const FAULTS: readonly (readonly [string, Evidence, RegExp])[] = [
   ],
   [
     'a refund whose workflow ended otherwise',
-    refunded([{ ...A, workflow: undone.workflow }], [A_ENTRY]),
+    refunded([{ ...A, workflow: cancelledOrder.workflow }], [A_ENTRY]),
     /ended cancelled, and the refund is confirmed/,
   ],
 ];

@@ -36,7 +36,7 @@ describe('order-saga, as a process,', () => {
     ['demo --kep', 2, /unknown option '--kep'\n\(Did you mean --keep\?\)/],
     ['conformance payment --url ftp://x', 2, /^--url must be a URL that begins with http/],
   ] as const) {
-    it(`ends "${line}" with ${exitCode}`, async () => {
+    it(`exits with ${exitCode} for "${line}"`, async () => {
       const ran = start(line);
 
       assert.equal(await ran.exitCode, exitCode, ran.output());

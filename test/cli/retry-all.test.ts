@@ -6,24 +6,24 @@ import type { AddressInfo } from 'node:net';
 import { command, jsonOf } from './command.js';
 import type { Terminal } from './command.js';
 
-const RETRY = ['ops', 'retry', '--all', 'payment', '--who', 'ada', '--why', 'mended'];
+const RETRY = ['ops', 'retry', '--all', 'payment', '--who', 'ada', '--why', 'fixed'];
 
-/** Of three pages. The undo of `b` is another step's; who is told `gone` has settled it since. */
+/** Three pages. In `b` another step is stuck, and `gone` is settled after it was listed. */
 const PAGES = [['a', 'b', 'refused'], ['gone'], ['c']];
 
 describe('ops retry --all', () => {
   let api: Server;
   let url: string;
-  /** What the API was asked for, in turn. */
+  /** The requests that the API received, in order. */
   let asked: string[];
-  /** Answers to the next calls, in place of the API's own. */
+  /** Responses that replace the normal ones for the next calls. */
   let first: (readonly [status: number, slug: string])[];
 
   before(async () => {
     api = createServer((request, response) => {
       const { pathname, searchParams } = new URL(`http://api${request.url ?? ''}`);
       const [, , orderId = ''] = pathname.split('/');
-      const [status, body] = answerTo(orderId, searchParams);
+      const [status, body] = respondTo(orderId, searchParams);
       asked.push(orderId === '' ? `?${searchParams.toString()}` : `${orderId} ${status}`);
       response.writeHead(status, { 'content-type': 'application/json', 'retry-after': '0.01' });
       response.end(JSON.stringify(body));
@@ -43,7 +43,7 @@ describe('ops retry --all', () => {
   const run = (args: readonly string[] = [], terminal?: Terminal) =>
     command({ ORDER_SAGA_URL: url, ORDER_SAGA_OPERATOR_TOKEN: 't' }, [...RETRY, ...args], terminal);
 
-  it('goes through the list to its end, and ends with 3 where one was refused', async () => {
+  it('reads every page, and exits with 3 if a retry was rejected', async () => {
     const ran = await run(['--user', 'u1']);
 
     const list = '?status=needs_attention&limit=100&userId=u1';
@@ -62,14 +62,14 @@ describe('ops retry --all', () => {
     assert.match(ran.err, /^refused: There is no such order .*\n2 retried, 1 rejected\.$/m);
   });
 
-  it('says in JSON which were tried again and which were not', async () => {
+  it('lists the retried and the failed orders in JSON', async () => {
     const ran = await run(['--json']);
 
     const error = { type: '/problems/not-found' };
     assert.deepEqual(jsonOf(ran), { retried: ['a', 'c'], failed: [{ orderId: 'refused', error }] });
   });
 
-  it('waits where the API takes no more calls for now', async () => {
+  it('waits when it reaches the rate limit', async () => {
     await run();
     const whole = asked;
     asked = [];
@@ -86,7 +86,7 @@ describe('ops retry --all', () => {
     assert.match(ran.err, /Resuming in 0\.01 s/);
   });
 
-  it('ends at ctrl-c, and says how far it has come', async () => {
+  it('stops at ctrl-c, and reports its progress', async () => {
     const ctrlC = new AbortController();
 
     const ran = await run([], { interrupted: ctrlC.signal, onOut: () => ctrlC.abort() });
@@ -96,7 +96,7 @@ describe('ops retry --all', () => {
     assert.ok(!asked.includes('c 202'));
   });
 
-  function answerTo(orderId: string, query: URLSearchParams): readonly [number, object] {
+  function respondTo(orderId: string, query: URLSearchParams): readonly [number, object] {
     const [status, slug] = first.shift() ?? [0, ''];
     if (status >= 400) return [status, { type: `/problems/${slug}` }];
     if (orderId === 'refused') return [404, { type: '/problems/not-found' }];

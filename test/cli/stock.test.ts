@@ -26,7 +26,7 @@ describe('order-saga stock', () => {
     assert.equal(lowered.out, `${sku}: 0 on hand, 2 reserved, 0 available\n`);
   });
 
-  it('prefers INVENTORY_URL to the local stack: 4 if it is down', async () => {
+  it('prefers INVENTORY_URL to the local stack, and exits with 4 if it is down', async () => {
     const INVENTORY_URL = `http://127.0.0.1:${await freePort()}`;
 
     const ran = await command({ ...local, INVENTORY_URL }, ['stock', 'get', 'DEFAULT']);
@@ -52,7 +52,7 @@ describe('order-saga stock', () => {
     [['set', '..', '1'], 2, /'sku'.* 1 to 255 characters/],
     [['get', 'x'.repeat(256)], 2, /'sku'.* 1 to 255 characters/],
   ] as const) {
-    it(`ends "${args.join(' ')}" with ${exitCode}`, async () => {
+    it(`exits with ${exitCode} for "${args.join(' ')}"`, async () => {
       const ran = await command(local, ['stock', ...args]);
 
       assert.deepEqual([ran.exitCode, ran.out], [exitCode, '']);

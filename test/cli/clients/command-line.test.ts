@@ -45,7 +45,7 @@ describe('the command line of clients', () => {
       { name: 'rotate', client: { kind: 'operator', name: 'ada' }, overlapSeconds: 5, json: true },
     ],
   ] as const) {
-    it(`understands "${line}"`, () => {
+    it(`parses "${line}"`, () => {
       assert.deepEqual(parse(['clients', ...line.split(' ')]), expected);
     });
   }
@@ -77,14 +77,14 @@ describe('the command line of clients', () => {
     'revoke acme --token=ABCDEFABCDEF',
     'revoke acme --all',
   ]) {
-    it(`refuses "${line}"`, async () => {
+    it(`exits with 2 for "${line}"`, async () => {
       const { exitCode, out } = await run(line);
 
       assert.deepEqual([exitCode, out], [2, '']);
     });
   }
 
-  it('tells of every command in its help', async () => {
+  it('lists every command in its help', async () => {
     const { out } = await run('--help');
 
     for (const name of ['add', 'list', 'rotate', 'revoke']) assert.ok(out.includes(`\n  ${name} `));

@@ -8,7 +8,7 @@ import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
 import { command } from '../command.js';
 
-describe('clients in Postgres', () => {
+describe('order-saga clients', () => {
   let database: TestDatabase;
   let store: ClientStore;
   const run = (...args: string[]) => command({ DATABASE_URL: database.url }, ['clients', ...args]);
@@ -21,7 +21,7 @@ describe('clients in Postgres', () => {
   });
   after(() => database.drop());
 
-  it('are found by the token that is shown once', async () => {
+  it('adds a client, and prints a token that identifies it', async () => {
     const name = aName();
 
     const { exitCode, out } = await run('add', name);
@@ -32,7 +32,7 @@ describe('clients in Postgres', () => {
     assert.equal(await whoHas(`${out.trim().slice(0, -1)}!`), undefined);
   });
 
-  it('keep no token at rest, nor show one again', async () => {
+  it('neither stores a token nor prints it again', async () => {
     const { out } = await run('add', aName(), '--operator');
 
     const { rows } = await database.pool.query('select * from client_tokens');
@@ -42,7 +42,7 @@ describe('clients in Postgres', () => {
     assert.doesNotMatch(JSON.stringify(rows) + list.out, new RegExp(secret));
   });
 
-  it('are added once', async () => {
+  it('rejects a second client of the same kind and name', async () => {
     const name = aName();
     await run('add', name);
 
@@ -53,7 +53,7 @@ describe('clients in Postgres', () => {
     assert.match(again.err, /already exists/);
   });
 
-  it('lose the old token at once when they are rotated', async () => {
+  it('expires the old token at once on rotate', async () => {
     const name = aName();
     const old = await run('add', name);
 
@@ -63,7 +63,7 @@ describe('clients in Postgres', () => {
     assert.deepEqual(await whoHas(fresh.out), { kind: 'tenant', name });
   });
 
-  it('have both tokens for the overlap, and then the new one only', async () => {
+  it('keeps the old token valid only during the overlap', async () => {
     const name = aName();
     const old = await run('add', name);
 
@@ -78,7 +78,7 @@ describe('clients in Postgres', () => {
     assert.deepEqual(await whoHas(fresh.out), { kind: 'tenant', name });
   });
 
-  it('never get a longer life by a rotation', async () => {
+  it('never extends the expiry of a token on rotate', async () => {
     const name = aName();
     const old = await run('add', name);
     await run('rotate', name, '--overlap=1');
@@ -88,7 +88,7 @@ describe('clients in Postgres', () => {
     await until(async () => (await whoHas(old.out)) === undefined);
   });
 
-  it('lose all tokens when they are revoked, and can be added again', async () => {
+  it('revokes all tokens of a client, which can then be added again', async () => {
     const name = aName();
     const first = await run('add', name);
     const second = await run('rotate', name, '--overlap=1000');
@@ -100,7 +100,7 @@ describe('clients in Postgres', () => {
     assert.equal((await run('add', name)).exitCode, 0);
   });
 
-  it('lose one token when it is named', async () => {
+  it('revokes only the token in --token', async () => {
     const name = aName();
     const first = await run('add', name);
     const second = await run('rotate', name, '--overlap=1000');
@@ -113,7 +113,7 @@ describe('clients in Postgres', () => {
     assert.equal((await run('revoke', name, `--token=${id}`)).exitCode, 1);
   });
 
-  it('are left alone when another is rotated or revoked, of the same name too', async () => {
+  it('leaves other clients alone on rotate and revoke, even one of the same name', async () => {
     const name = aName();
     const tenant = await run('add', name);
     const operator = await run('add', name, '--operator');
@@ -126,7 +126,7 @@ describe('clients in Postgres', () => {
     assert.equal(await whoHas(operator.out), undefined);
   });
 
-  it('are listed by name, those that are revoked on demand', async () => {
+  it('lists clients, and revoked ones only with --all', async () => {
     const [good, gone] = [aName(), aName()];
     await run('add', good);
     await run('add', gone);
@@ -145,7 +145,7 @@ describe('clients in Postgres', () => {
     assert.ok(tokens.some(({ name, kind }) => name === good && kind === 'tenant'));
   });
 
-  it('are written as JSON on demand', async () => {
+  it('prints JSON with --json', async () => {
     const name = aName();
 
     const added = JSON.parse((await run('add', name, '--json')).out) as Record<string, string>;
@@ -156,7 +156,7 @@ describe('clients in Postgres', () => {
     assert.deepEqual(revoked, { kind: 'tenant', name, revoked: 1 });
   });
 
-  it('lose the token, too, that a rotation is about to give them when they are revoked', async () => {
+  it('also revokes the token of a concurrent rotate', async () => {
     const name = aName();
     await run('add', name);
 
@@ -166,7 +166,7 @@ describe('clients in Postgres', () => {
     assert.equal(await whoHas(fresh.out), undefined);
   });
 
-  it('are added once by two that add them at the same time', async () => {
+  it('accepts only one of two concurrent adds', async () => {
     const name = aName();
 
     const added = await atOnce(['add', name], ['add', name]);
@@ -205,7 +205,7 @@ describe('clients in Postgres', () => {
     }
   }
 
-  it('know whether there is a tenant', async () => {
+  it('has a store that knows whether a tenant exists', async () => {
     const own = await createDatabase('orders');
     const empty = createClientStore(own.pool);
     try {
