@@ -73,7 +73,7 @@ function report(terminal: Terminal, checks: readonly Check[]): ExitCode {
       if (todo !== undefined) out(`      → ${todo}`);
     }
     out('');
-    out(`${count('ok')} ok, ${count('warn')} to inspect at, ${count('fail')} failed`);
+    out(`${count('ok')} ok, ${count('warn')} to look at, ${count('fail')} failed`);
   }
   return isSound ? EXIT.done : EXIT.checkFailed;
 }

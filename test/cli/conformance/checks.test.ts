@@ -60,7 +60,7 @@ describe('conformance', () => {
     ['inventory', 'returns 404 for a SKU that it does not know', returnNotFoundFor('NO-SUCH-SKU')],
     ['payment', 'returns 404 for a token that it does not know', returnNotFoundFor('pm_unknown')],
   ] as const) {
-    it(`a service that ${flaw} breaks rejectionProblem`, async () => {
+    it(`a service that ${flaw} breaks refusal`, async () => {
       assert.deepEqual(await notKeptBy(name, ['refusal'], sabotage), ['refusal']);
     });
   }
