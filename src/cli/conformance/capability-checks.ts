@@ -7,8 +7,8 @@ import type { PaymentCapability } from '../../platform/payment-config.js';
 import { assertReused, assertVoided, CONCURRENCY, COMPENSATE_AFTER_MS } from './checks.js';
 import type { Contract } from './contract.js';
 import { checksOn, textOf } from './run-checks.js';
-import type { Check, TestOrder } from './run-checks.js';
-import type { ServiceUnderCheck } from './service.js';
+import type { Check } from './run-checks.js';
+import type { ServiceUnderCheck, TestOrder } from './service.js';
 
 type Calls = ReturnType<typeof paymentCalls>;
 
@@ -44,7 +44,7 @@ function pendingChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
     }),
     check('pending-void', 'cancels a pending payment', async (order) => {
       assertFields(await calls.chargePending(order), 202, {});
-      assertOutcome(await calls.compensate(order), 'voided');
+      assertOutcome(await service.compensate(order), 'voided');
       assertVoided(await calls.chargePending(order));
       const { state, nextAction } = await calls.read(order);
       assert.equal(state, 'voided', `its state is ${String(state)}`);
@@ -76,12 +76,12 @@ function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
         assertFields(response, 201, { chargeKey: order.key, amount });
       }
       await calls.requireEntries(order, [held, charged]);
-      assertOutcome(await calls.compensate(order), 'refunded');
+      assertOutcome(await service.compensate(order), 'refunded');
       return calls.requireEntries(order, refunded);
     }),
     check('capture-void', 'cancels a hold, which then cannot be captured', async (order) => {
       await authorize(order);
-      assertOutcome(await calls.compensate(order), 'voided');
+      assertOutcome(await service.compensate(order), 'voided');
       assertVoided(await calls.capture(order));
       assertVoided(await calls.authorize(order));
       return calls.requireEntries(order, [held]);
@@ -97,7 +97,7 @@ function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
         await authorize(order);
         const [capture, compensation] = await Promise.all([
           calls.capture(order),
-          sleep(COMPENSATE_AFTER_MS[round]).then(() => calls.compensate(order)),
+          sleep(COMPENSATE_AFTER_MS[round]).then(() => service.compensate(order)),
         ]);
         if (capture.status !== 201) assertVoided(capture);
         const isVoid = capture.status !== 201 && outcomeOf(compensation) === 'voided';
@@ -115,8 +115,8 @@ function refundChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
   // Three of these fit into the charge, and four do not.
   const part = Math.floor(amount / 4) + 1;
   const [charged, partly] = [`charge ${amount}`, `refund ${part}`];
-  const charge = async ({ key, orderId }: TestOrder): Promise<void> => {
-    const response = await service.step(key, orderId);
+  const charge = async (order: TestOrder): Promise<void> => {
+    const response = await service.step(order);
     assert.ok(response.isApplied, textOf(response));
   };
   const assertRefunded = (response: ServiceResponse): void =>
@@ -146,7 +146,7 @@ function refundChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
     check('refund-rest', 'compensates only what remains of a charge', async (order) => {
       await charge(order);
       assertRefunded(await calls.refund(order, part));
-      assertOutcome(await calls.compensate(order), 'refunded');
+      assertOutcome(await service.compensate(order), 'refunded');
       assertRejected(await calls.refund(order, part, 1), 'refund-failed');
       return calls.requireEntries(order, [charged, partly, `refund ${amount - part}`]);
     }),
@@ -173,8 +173,6 @@ function paymentCalls(service: ServiceUnderCheck, contract: Contract) {
       const { orderId } = order;
       return post(`${pathOf(order)}/refunds`, `${orderId}:${index}:refund`, { orderId, amount });
     },
-    compensate: ({ compensationKey, orderId, key }: TestOrder) =>
-      service.compensate(compensationKey, orderId, key),
     /** The body may hold a secret, so no message repeats it. */
     async read(order: TestOrder): Promise<Body> {
       const response = await service.call({ method: 'GET', path: pathOf(order) });

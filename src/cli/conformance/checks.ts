@@ -11,7 +11,7 @@ import type { Contract } from './contract.js';
 import { assertEntryMatches } from './ledger-entry.js';
 import { checksOn, newOrder, textOf } from './run-checks.js';
 import type { Check } from './run-checks.js';
-import type { ServiceUnderCheck } from './service.js';
+import type { ServiceUnderCheck, TestOrder } from './service.js';
 
 /** Enough concurrent calls to expose a race, and few enough for a remote service. */
 export const CONCURRENCY = 10;
@@ -36,9 +36,9 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
   const requests: readonly Body[] = [{}, { ...step.otherBody, ...step.otherCurrency }];
   const stepCheck = checksOn(service, requests.length);
   return [
-    stepCheck('step', 'performs the step and returns its key', async ({ orderId, key }, round) => {
+    stepCheck('step', 'performs the step and returns its key', async (order, round) => {
       const overrides = requests[round];
-      const response = await service.step(key, orderId, overrides);
+      const response = await service.step(order, overrides);
       // A service that supports only one currency may reject the other.
       if (round > 0 && response.status >= 400 && response.status < 500) {
         return `a request with ${JSON.stringify(overrides)}: ${textOf(response)}`;
@@ -46,101 +46,93 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
       const expectedBody: Body = { ...step.body, ...overrides };
       assert.ok(response.isApplied, textOf(response));
       const returnedKey =
-        response.body?.[compensation.keyField] ?? (step.needsKey ? undefined : key);
-      assert.equal(returnedKey, key, textOf(response));
+        response.body?.[compensation.keyField] ?? (step.needsKey ? undefined : order.key);
+      assert.equal(returnedKey, order.key, textOf(response));
       for (const field of step.echoedFields) {
         assert.equal(response.body?.[field], expectedBody[field], textOf(response));
       }
-      return requireEffects(orderId, 1, expectedBody);
+      return requireEffects(order, 1, expectedBody);
     }),
-    check('key-required', 'rejects a call without a key', async ({ orderId }) => {
-      const response = await service.stepWithoutKey(orderId);
+    check('key-required', 'rejects a call without a key', async (order) => {
+      const response = await service.stepWithoutKey(order);
       assert.equal(response.status, 400, textOf(response));
       assert.ok(response.body?.['type'], `no problem document: ${textOf(response)}`);
     }),
-    check('repeat', 'returns the same response to a repeated call', async ({ orderId, key }) => {
-      const first = await service.step(key, orderId);
-      const second = await service.step(key, orderId);
+    check('repeat', 'returns the same response to a repeated call', async (order) => {
+      const first = await service.step(order);
+      const second = await service.step(order);
       const seen = `first ${textOf(first)}, then ${textOf(second)}`;
       assert.ok(first.isApplied && second.isApplied, seen);
       for (const [name, value] of Object.entries(first.body ?? {})) {
         // A flag may mark the replay.
         if (typeof value !== 'boolean') assert.deepEqual(second.body?.[name], value, seen);
       }
-      return requireEffects(orderId, 1);
+      return requireEffects(order, 1);
     }),
-    raceCheck('race', `applies ${CONCURRENCY} concurrent calls once`, async ({ orderId, key }) => {
+    raceCheck('race', `applies ${CONCURRENCY} concurrent calls once`, async (order) => {
       const responses = await Promise.all(
-        Array.from({ length: CONCURRENCY }, () => service.step(key, orderId)),
+        Array.from({ length: CONCURRENCY }, () => service.step(order)),
       );
       for (const response of responses) assert.ok(response.isApplied, textOf(response));
-      return requireEffects(orderId, 1);
+      return requireEffects(order, 1);
     }),
     disconnectCheck(
       'given-up',
       'applies a call once if its caller disconnects and retries',
       async (order, round) => {
         const timeoutMs = DISCONNECT_AFTER_MS[round];
-        await service.step(order.key, order.orderId, {}, timeoutMs).catch(() => undefined);
-        const response = await service.step(order.key, order.orderId);
+        await service.step(order, {}, timeoutMs).catch(() => undefined);
+        const response = await service.step(order);
         assert.ok(response.isApplied, textOf(response));
-        await requireEffects(order.orderId, 1);
-        await service
-          .compensate(order.compensationKey, order.orderId, order.key, timeoutMs)
-          .catch(() => undefined);
-        const compensating = service.compensate(order.compensationKey, order.orderId, order.key);
+        await requireEffects(order, 1);
+        await service.compensate(order, timeoutMs).catch(() => undefined);
+        const compensating = service.compensate(order);
         await requireOutcome(compensating, compensation.outcome, compensation.repeatOutcome);
-        return requireEffects(order.orderId, 2);
+        return requireEffects(order, 2);
       },
     ),
-    check('other-body', 'rejects another body under a used key', async ({ orderId, key }) => {
-      await service.step(key, orderId);
-      const response = await service.step(key, orderId, step.otherBody);
+    check('other-body', 'rejects another body under a used key', async (order) => {
+      await service.step(order);
+      const response = await service.step(order, step.otherBody);
       assertReused(response);
-      return requireEffects(orderId, 1);
+      return requireEffects(order, 1);
     }),
-    rejectionCheck(
-      'refusal',
-      'remembers a rejection',
-      async ({ orderId, key, compensationKey }, round) => {
-        const overrides = step.rejectedBodies[round];
-        for (const attempt of ['first', 'repeated']) {
-          const response = await service.step(key, orderId, overrides);
-          const seen = `${JSON.stringify(overrides)}, ${attempt}: ${textOf(response)}`;
-          assert.ok(rejectionOf(response), seen);
-          assert.equal(response.problem, step.rejectionProblem ?? response.problem, seen);
-        }
-        // The same body would be rejected anyway. Only a different one shows that the key was stored.
-        const response = await service.step(key, orderId);
-        assertReused(response);
-        await requireOutcome(service.compensate(compensationKey, orderId, key), 'voided');
-        return requireEffects(orderId, 0);
-      },
-    ),
-    check('undo', 'compensates once, under any key', async ({ orderId, key, compensationKey }) => {
-      await service.step(key, orderId);
-      await requireOutcome(service.compensate(compensationKey, orderId, key), compensation.outcome);
+    rejectionCheck('refusal', 'remembers a rejection', async (order, round) => {
+      const overrides = step.rejectedBodies[round];
+      for (const attempt of ['first', 'repeated']) {
+        const response = await service.step(order, overrides);
+        const seen = `${JSON.stringify(overrides)}, ${attempt}: ${textOf(response)}`;
+        assert.ok(rejectionOf(response), seen);
+        assert.equal(response.problem, step.rejectionProblem ?? response.problem, seen);
+      }
+      // The same body would be rejected anyway. Only a different one shows that the key was stored.
+      const response = await service.step(order);
+      assertReused(response);
+      await requireOutcome(service.compensate(order), 'voided');
+      return requireEffects(order, 0);
+    }),
+    check('undo', 'compensates once, under any key', async (order) => {
+      await service.step(order);
+      await requireOutcome(service.compensate(order), compensation.outcome);
       // Under the same key, a service may replay its first response.
       await requireOutcome(
-        service.compensate(compensationKey, orderId, key),
+        service.compensate(order),
         compensation.repeatOutcome,
         compensation.outcome,
       );
       await requireOutcome(
-        service.compensate(`${compensationKey}:2`, orderId, key),
+        service.compensate({ ...order, compensationKey: `${order.compensationKey}:2` }),
         compensation.repeatOutcome,
       );
-      return requireEffects(orderId, 2);
+      return requireEffects(order, 2);
     }),
     raceCheck(
       'undo-race',
       `applies ${CONCURRENCY} concurrent compensations once`,
       async (order) => {
-        await service.step(order.key, order.orderId);
+        await service.step(order);
         const responses = await Promise.all(
-          Array.from({ length: CONCURRENCY }, () =>
-            service.compensate(order.compensationKey, order.orderId, order.key),
-          ),
+          Array.from({ length: CONCURRENCY }, () => service.compensate(order)),
         );
         const first = responses.filter((response) => outcomeOf(response) === compensation.outcome);
         const later = responses.filter(
@@ -152,47 +144,35 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
           CONCURRENCY,
           [...new Set(responses.map(textOf))].join('; '),
         );
-        return requireEffects(order.orderId, 2);
+        return requireEffects(order, 2);
       },
     ),
-    check(
-      'after-undo',
-      'blocks a step that was compensated',
-      async ({ orderId, key, compensationKey }) => {
-        await service.step(key, orderId);
-        await service.compensate(compensationKey, orderId, key);
-        await requireVoided(service.step(key, orderId));
-        return requireEffects(orderId, 2);
-      },
-    ),
+    check('after-undo', 'blocks a step that was compensated', async (order) => {
+      await service.step(order);
+      await service.compensate(order);
+      await requireVoided(service.step(order));
+      return requireEffects(order, 2);
+    }),
     check('tombstone', 'blocks a step that arrives after its compensation', async (order) => {
-      await requireOutcome(
-        service.compensate(order.compensationKey, order.orderId, order.key),
-        'voided',
-      );
-      await requireVoided(service.step(order.key, order.orderId));
-      await requireOutcome(
-        service.compensate(order.compensationKey, order.orderId, order.key),
-        'voided',
-      );
+      await requireOutcome(service.compensate(order), 'voided');
+      await requireVoided(service.step(order));
+      await requireOutcome(service.compensate(order), 'voided');
     }),
     overtakingCheck(
       'overtaking',
       'leaves no effect when a step and its compensation race',
-      async ({ orderId, key, compensationKey }, round) => {
+      async (order, round) => {
         const [applied, compensated] = await Promise.all([
-          service.step(key, orderId),
-          sleep(COMPENSATE_AFTER_MS[round]).then(() =>
-            service.compensate(compensationKey, orderId, key),
-          ),
+          service.step(order),
+          sleep(COMPENSATE_AFTER_MS[round]).then(() => service.compensate(order)),
         ]);
         // If the step won, the compensation must reverse it. `voided` would leave its effect in place.
         if (!applied.isApplied) assertVoided(applied);
         const isVoid = !applied.isApplied && outcomeOf(compensated) === 'voided';
         const seen = `step: ${textOf(applied)}; compensation: ${textOf(compensated)}`;
         assert.equal(outcomeOf(compensated), isVoid ? 'voided' : compensation.outcome, seen);
-        await requireVoided(service.step(key, orderId));
-        return isVoid ? requireNoEffect(orderId) : requireEffects(orderId, 2);
+        await requireVoided(service.step(order));
+        return isVoid ? requireNoEffect(order) : requireEffects(order, 2);
       },
     ),
   ];
@@ -210,7 +190,7 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
   }
 
   async function requireEffects(
-    orderId: string,
+    { orderId }: TestOrder,
     expected: number,
     expectedBody: Body = step.body,
   ): Promise<string | undefined> {
@@ -223,9 +203,9 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
   }
 
   /** Only some ledgers record a compensation that found no step, so this compares with an order that had no race. */
-  async function requireNoEffect(orderId: string): Promise<void> {
+  async function requireNoEffect({ orderId }: TestOrder): Promise<void> {
     const alone = newOrder();
-    await service.compensate(alone.compensationKey, alone.orderId, alone.key);
+    await service.compensate(alone);
     const [left, expected] = [await service.effects(orderId), await service.effects(alone.orderId)];
     assert.equal(
       left?.length,

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { outcomeOf } from '../../platform/downstream/meaning.js';
 import type { ServiceResponse } from '../../platform/downstream/response.js';
 import { reasonOf } from '../../saga/common/index.js';
-import type { ServiceUnderCheck } from './service.js';
+import type { ServiceUnderCheck, TestOrder } from './service.js';
 
 /** The check of one clause of the contract. It uses its own orders. */
 export interface Check {
@@ -14,12 +14,6 @@ export interface Check {
   readonly rounds: number;
   /** @returns what could not be checked, if anything. @throws Error that describes the violation. */
   readonly run: () => Promise<string | undefined>;
-}
-
-export interface TestOrder {
-  readonly orderId: string;
-  readonly key: string;
-  readonly compensationKey: string;
 }
 
 /** Resolves with a string if something could not be checked. */
@@ -52,8 +46,11 @@ export function checksOn(service: ServiceUnderCheck, rounds = 1) {
     },
   });
 
-  async function cleanUp({ orderId, key, compensationKey }: TestOrder): Promise<void> {
-    const response = await service.compensate(`${compensationKey}:end`, orderId, key);
+  async function cleanUp(order: TestOrder): Promise<void> {
+    const response = await service.compensate({
+      ...order,
+      compensationKey: `${order.compensationKey}:end`,
+    });
     assert.ok(outcomeOf(response), textOf(response));
   }
 }

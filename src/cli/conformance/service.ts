@@ -15,6 +15,12 @@ const RETRY_AFTER_MS = 250;
 /** The worker retries these until an operator has fixed the credentials. The check does not wait for that. */
 const NEEDS_OPERATOR = new Set([401, 403, 407]);
 
+export interface TestOrder {
+  readonly orderId: string;
+  readonly key: string;
+  readonly compensationKey: string;
+}
+
 export interface StepResponse extends ServiceResponse {
   readonly isApplied: boolean;
 }
@@ -32,8 +38,7 @@ export function createCaller(service: Service, contract: Contract, patienceMs: n
   return {
     /** @param overrides replace fields of the contract's body. @param timeoutMs when the caller disconnects. */
     async step(
-      key: string,
-      orderId: string,
+      { key, orderId }: TestOrder,
       overrides: Body = {},
       timeoutMs?: number,
     ): Promise<StepResponse> {
@@ -41,7 +46,7 @@ export function createCaller(service: Service, contract: Contract, patienceMs: n
       const response = await untilDefinite({ method: 'POST', ...call }, timeoutMs);
       return { ...response, isApplied: isApplied(response, call) };
     },
-    compensate(key: string, orderId: string, stepKey: string, timeoutMs?: number) {
+    compensate({ compensationKey: key, orderId, key: stepKey }: TestOrder, timeoutMs?: number) {
       const body = { orderId, [compensation.keyField]: stepKey };
       return untilDefinite({ method: 'POST', path: compensation.path, key, body }, timeoutMs);
     },
@@ -54,7 +59,7 @@ export function createCaller(service: Service, contract: Contract, patienceMs: n
         (response) => response.status !== 202 && isTransient(response),
       ),
     /** One attempt, without a key. */
-    stepWithoutKey: (orderId: string) =>
+    stepWithoutKey: ({ orderId }: TestOrder) =>
       send(service, { method: 'POST', path: step.path, body: { orderId, ...step.body } }),
     /** An order's ledger entries, one per effect. Undefined if the service has no ledger. */
     async effects(orderId: string): Promise<readonly unknown[] | undefined> {
