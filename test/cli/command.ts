@@ -1,5 +1,4 @@
 import type { Environment } from '../../src/platform/config.js';
-import { runCommandLine } from '../../src/cli/run.js';
 
 /** A command's output and exit code. */
 export interface Ran {
@@ -23,6 +22,9 @@ export async function command(
   args: readonly string[],
   { hasColors, interrupted, onOut }: Terminal = {},
 ): Promise<Ran> {
+  // Mocha loads static imports with `require`, but the CLI loads some commands with `import()`. Mixing the two would
+  // load the error classes twice, and break `instanceof`.
+  const { runCommandLine } = await import('../../src/cli/run.js');
   let out = '';
   let err = '';
   const tty = hasColors === undefined ? {} : { isTTY: true, hasColors: () => hasColors };

@@ -8,7 +8,7 @@ import type { Sandbox, TestPayment } from './sandbox.js';
 export interface Check {
   readonly name: string;
   readonly claim: string;
-  /** Whether only a person can judge its remark. */
+  /** Whether the user must verify its remark. */
   readonly needsLook?: boolean;
   readonly run: (sandbox: Sandbox) => Promise<string | undefined>;
 }
