@@ -2,13 +2,18 @@ import { InvalidArgumentError } from 'commander';
 import { ORDER_LIMITS } from '../domain/limits.js';
 import { keyIn } from '../saga/common/index.js';
 
-/** Digits only: what looks like a number in another notation is a mistake. */
+/** Accepts only digits, so `1e3` and `0x10` are errors. */
 export function integer(min: number, max: number): (value: string) => number {
   return (value) => {
     const number = Number(value);
     if (/^[0-9]+$/.test(value) && number >= min && number <= max) return number;
     throw new InvalidArgumentError(`It must be an integer from ${min} to ${max}.`);
   };
+}
+
+export function seconds(value: string): number {
+  if (/^[0-9]+$/.test(value)) return Number(value);
+  throw new InvalidArgumentError('It must be a whole number of seconds.');
 }
 
 /** A SKU that can be a URL path segment, which "." and ".." cannot. */

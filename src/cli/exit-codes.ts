@@ -1,14 +1,14 @@
-/** How a command ended. Scripts go by these: they are as fixed as an address of the API. */
+/** Scripts depend on these numbers, so they never change. */
 export const EXIT = {
   done: 0,
-  /** The order or refund has ended and did not go through. */
-  notThrough: 1,
+  /** The order was cancelled, the refund failed, or a standalone command failed. */
+  failed: 1,
   usage: 2,
-  refused: 3,
+  rejected: 3,
   unreachable: 4,
-  /** `explain` has found a contradiction, or `doctor` a failure. */
-  unsound: 5,
-  /** The order or refund goes on. */
+  /** `explain` found a contradiction, or a `doctor` check failed. */
+  checkFailed: 5,
+  /** The order or refund is still running. */
   unfinished: 6,
   interrupted: 130,
 } as const;
@@ -25,12 +25,12 @@ Exit codes:
   6    the order or refund is still running: its payment is pending, or the wait timed out
   130  interrupted by ctrl-c; an order or refund that was sent keeps running`;
 
-/** A command that can't do what it was asked to; its message is for people. */
+/** An expected failure. The CLI prints its message without a stack trace. */
 export class CommandFailure extends Error {
   readonly exitCode: ExitCode;
   /** What to do next. */
   readonly todo: string | undefined;
-  /** The problem document, where the API gave one. */
+  /** The problem document, if the server returned one. */
   readonly problem: Readonly<Record<string, unknown>> | undefined;
 
   constructor(
@@ -45,3 +45,6 @@ export class CommandFailure extends Error {
     this.problem = more.problem;
   }
 }
+
+export const usageError = (message: string, todo?: string): CommandFailure =>
+  new CommandFailure(EXIT.usage, message, todo === undefined ? {} : { todo });

@@ -1,8 +1,6 @@
-import assert from 'node:assert/strict';
 import type { Environment } from '../../src/platform/config.js';
-import { runCommandLine } from '../../src/cli/run.js';
 
-/** What a command has said, and how it ended. */
+/** A command's output and exit code. */
 export interface Ran {
   readonly exitCode: number;
   readonly out: string;
@@ -10,11 +8,11 @@ export interface Ran {
 }
 
 export interface Terminal {
-  /** Whether it has colours; a pipe has none. */
+  /** Whether the streams are a TTY with colours. Undefined for a pipe. */
   readonly hasColors?: boolean;
   /** Ctrl-c. */
   readonly interrupted?: AbortSignal;
-  /** Told of everything that is written, as it is written. */
+  /** Called for each write to standard output. */
   readonly onOut?: (text: string) => void;
 }
 
@@ -24,6 +22,9 @@ export async function command(
   args: readonly string[],
   { hasColors, interrupted, onOut }: Terminal = {},
 ): Promise<Ran> {
+  // Mocha loads static imports with `require`, but the CLI loads some commands with `import()`. Mixing the two would
+  // load the error classes twice, and break `instanceof`.
+  const { runCommandLine } = await import('../../src/cli/run.js');
   let out = '';
   let err = '';
   const tty = hasColors === undefined ? {} : { isTTY: true, hasColors: () => hasColors };
@@ -38,7 +39,7 @@ export async function command(
     },
     stderr: { ...tty, write: (text) => (err += text) },
     interrupted: interrupted ?? new AbortController().signal,
-    handOver: ({ script }) => assert.fail(`${script.href} needs a process of its own.`),
+    removeHandlers: () => undefined,
   });
   return { exitCode, out, err };
 }

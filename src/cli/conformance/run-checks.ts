@@ -1,16 +1,79 @@
-import { messageOf } from './message-of.js';
-import type { Check } from './rounds.js';
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { outcomeOf } from '../../platform/downstream/meaning.js';
+import type { ServiceResponse } from '../../platform/downstream/response.js';
+import { reasonOf } from '../../saga/common/index.js';
+import type { ServiceUnderCheck, TestOrder } from './service.js';
 
+/** The check of one clause of the contract. It uses its own orders. */
+export interface Check {
+  /** As docs/downstream.md names it. */
+  readonly clause: string;
+  readonly promises: string;
+  /** How many orders it runs on. 0 if the contract has no request for this clause. */
+  readonly rounds: number;
+  /** @returns what could not be checked, if anything. @throws Error that describes the violation. */
+  readonly run: () => Promise<string | undefined>;
+}
+
+/** Resolves with a string if something could not be checked. */
+type Attempt = (order: TestOrder, round: number) => Promise<unknown>;
+
+/**
+ * Returns a factory for checks. Each round uses a new order, and compensates it at the end. If that fails, the clause
+ * fails too, so that the report names the order that is still charged.
+ */
+export function checksOn(service: ServiceUnderCheck, rounds = 1) {
+  return (clause: string, promises: string, attempt: Attempt): Check => ({
+    clause,
+    promises,
+    rounds,
+    run: async () => {
+      const unchecked = new Set<string>();
+      for (let round = 0; round < rounds; round += 1) {
+        const order = newOrder();
+        const broken: string[] = [];
+        await attempt(order, round).then(
+          (what) => typeof what === 'string' && unchecked.add(what),
+          (error: unknown) => broken.push(messageOf(error)),
+        );
+        await cleanUp(order).catch((error: unknown) =>
+          broken.push(`not compensated: ${messageOf(error)}`),
+        );
+        if (broken.length > 0) throw new Error(`${order.orderId}: ${broken.join('; ')}`);
+      }
+      return unchecked.size > 0 ? [...unchecked].join('; ') : undefined;
+    },
+  });
+
+  async function cleanUp(order: TestOrder): Promise<void> {
+    const response = await service.compensate({
+      ...order,
+      compensationKey: `${order.compensationKey}:end`,
+    });
+    assert.ok(outcomeOf(response), textOf(response));
+  }
+}
+
+export function newOrder(): TestOrder {
+  const orderId = `CHECK-${randomUUID()}`;
+  return { orderId, key: `${orderId}:step`, compensationKey: `${orderId}:comp:step` };
+}
+
+export const textOf = ({ status, excerpt }: ServiceResponse): string =>
+  `it returned ${status} ${excerpt()}`;
+
+/** `--json` prints this, so its field names are released. */
 export interface Finding {
   readonly clause: string;
   readonly promises: string;
-  /** Null where it was not tried. */
+  /** Null if the clause was not tried. */
   readonly isKept: boolean | null;
-  /** What was seen instead; where the clause is kept, what was not looked at, if anything; why it was not tried. */
+  /** The violation, or what could not be checked, or why the clause was not tried. */
   readonly seen?: string;
 }
 
-/** Tries one clause after the other: a race that one makes must not disturb the next. */
+/** Runs the checks one at a time, so that the concurrent calls of one do not disturb the next. */
 export async function runChecks(
   checks: readonly Check[],
   onFinding: (finding: Finding) => void = () => undefined,
@@ -28,9 +91,12 @@ export async function runChecks(
 async function resultOf({ rounds, run }: Check): Promise<Pick<Finding, 'isKept' | 'seen'>> {
   if (rounds === 0) return { isKept: null, seen: 'not tried: it needs a --refused-body' };
   try {
-    const notSeen = await run();
-    return { isKept: true, ...(notSeen !== undefined && { seen: `not checked: ${notSeen}` }) };
+    const unchecked = await run();
+    return { isKept: true, ...(unchecked !== undefined && { seen: `not checked: ${unchecked}` }) };
   } catch (error) {
     return { isKept: false, seen: messageOf(error) };
   }
 }
+
+/** Only the first line, because `assert` appends a diff. */
+export const messageOf = (error: unknown): string => reasonOf(error).replace(/\n.*/s, '');

@@ -1,11 +1,12 @@
 import { connectTemporal, temporalConfig } from '../../platform/temporal/connect.js';
-import type { Context } from '../api.js';
+import type { Context } from '../command.js';
 import { EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
-import { findSurroundings, unnamedServers } from '../surroundings.js';
-import type { Surroundings } from '../surroundings.js';
+import { findDeployment } from '../deployment.js';
+import type { Deployment } from '../deployment.js';
 import { table } from '../terminal.js';
 import type { Style, Terminal } from '../terminal.js';
+import { unnamedServers } from '../unnamed-servers.js';
 import { httpChecks } from './api-checks.js';
 import { attentionChecks } from './attention-checks.js';
 import { warn } from './check.js';
@@ -20,10 +21,10 @@ const COLOURS: Readonly<Record<Check['state'], Style>> = {
   fail: 'red',
 };
 
-/** `doctor`: whether all that an order needs is there and fits; changes nothing. */
+/** `doctor`: checks everything that an order depends on, and changes nothing. */
 export async function doctor({ env: given, terminal }: Context): Promise<ExitCode> {
-  const surroundings = await findSurroundings(given);
-  const { config, env, stackFolder } = surroundings;
+  const deployment = await findDeployment(given);
+  const { config, env, stackFolder } = deployment;
   terminal.note(
     stackFolder === undefined
       ? 'Checking the servers that the environment names …'
@@ -32,22 +33,22 @@ export async function doctor({ env: given, terminal }: Context): Promise<ExitCod
   const { client, namespace, close } = connectTemporal(temporalConfig(env));
   try {
     const checks = await Promise.all([
-      ...httpChecks(surroundings),
-      paymentChecks(surroundings),
+      ...httpChecks(deployment),
+      paymentChecks(deployment),
       ...postgresChecks(config),
       ...attentionChecks(config),
       ...temporalChecks(client, namespace, config),
     ]);
-    return report(terminal, [...addressCheck(surroundings), ...checks.flat()]);
+    return report(terminal, [...addressCheck(deployment), ...checks.flat()]);
   } finally {
     await close();
   }
 }
 
-function addressCheck(surroundings: Surroundings): readonly Check[] {
-  const { config, stackFolder } = surroundings;
+function addressCheck(deployment: Deployment): readonly Check[] {
+  const { config, stackFolder } = deployment;
   const hasApi = stackFolder !== undefined || config.orderSagaUrl !== undefined;
-  const unnamed = [...(hasApi ? [] : ['ORDER_SAGA_URL']), ...unnamedServers(surroundings)];
+  const unnamed = [...(hasApi ? [] : ['ORDER_SAGA_URL']), ...unnamedServers(deployment)];
   if (unnamed.length === 0) return [];
   const found = warn(
     `not set, so this machine is checked: ${unnamed.join(', ')}`,
@@ -74,5 +75,5 @@ function report(terminal: Terminal, checks: readonly Check[]): ExitCode {
     out('');
     out(`${count('ok')} ok, ${count('warn')} to look at, ${count('fail')} failed`);
   }
-  return isSound ? EXIT.done : EXIT.unsound;
+  return isSound ? EXIT.done : EXIT.checkFailed;
 }

@@ -2,17 +2,16 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { createClientStore } from '../../../src/platform/client-store.js';
 import type { ClientStore } from '../../../src/platform/client-store.js';
-import { parseCommand } from '../../../src/cli/clients/command-line.js';
-import { runCommand } from '../../../src/cli/clients/run-command.js';
 import { digestOfToken } from '../../../src/platform/tokens.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
+import { command } from '../command.js';
 
-describe('clients in Postgres', () => {
+describe('order-saga clients', () => {
   let database: TestDatabase;
   let store: ClientStore;
-  const run = (...args: string[]) => runCommand(parseCommand(args), store);
+  const run = (...args: string[]) => command({ DATABASE_URL: database.url }, ['clients', ...args]);
   const whoHas = (token: string) => store.find(digestOfToken(token.trim()));
   const aName = (): string => `t-${randomUUID()}`;
 
@@ -22,7 +21,7 @@ describe('clients in Postgres', () => {
   });
   after(() => database.drop());
 
-  it('are found by the token that is shown once', async () => {
+  it('adds a client, and prints a token that identifies it', async () => {
     const name = aName();
 
     const { exitCode, out } = await run('add', name);
@@ -33,7 +32,7 @@ describe('clients in Postgres', () => {
     assert.equal(await whoHas(`${out.trim().slice(0, -1)}!`), undefined);
   });
 
-  it('keep no token at rest, nor show one again', async () => {
+  it('neither stores a token nor prints it again', async () => {
     const { out } = await run('add', aName(), '--operator');
 
     const { rows } = await database.pool.query('select * from client_tokens');
@@ -43,7 +42,7 @@ describe('clients in Postgres', () => {
     assert.doesNotMatch(JSON.stringify(rows) + list.out, new RegExp(secret));
   });
 
-  it('are added once', async () => {
+  it('rejects a second client of the same kind and name', async () => {
     const name = aName();
     await run('add', name);
 
@@ -51,10 +50,10 @@ describe('clients in Postgres', () => {
     const operator = await run('add', name, '--operator');
 
     assert.deepEqual([again.exitCode, again.out, operator.exitCode], [1, '', 0]);
-    assert.match(again.err, /is there already/);
+    assert.match(again.err, /already exists/);
   });
 
-  it('lose the old token at once when they are rotated', async () => {
+  it('expires the old token at once on rotate', async () => {
     const name = aName();
     const old = await run('add', name);
 
@@ -64,7 +63,7 @@ describe('clients in Postgres', () => {
     assert.deepEqual(await whoHas(fresh.out), { kind: 'tenant', name });
   });
 
-  it('have both tokens for the overlap, and then the new one only', async () => {
+  it('keeps the old token valid only during the overlap', async () => {
     const name = aName();
     const old = await run('add', name);
 
@@ -79,7 +78,7 @@ describe('clients in Postgres', () => {
     assert.deepEqual(await whoHas(fresh.out), { kind: 'tenant', name });
   });
 
-  it('never get a longer life by a rotation', async () => {
+  it('never extends the expiry of a token on rotate', async () => {
     const name = aName();
     const old = await run('add', name);
     await run('rotate', name, '--overlap=1');
@@ -89,7 +88,7 @@ describe('clients in Postgres', () => {
     await until(async () => (await whoHas(old.out)) === undefined);
   });
 
-  it('lose all tokens when they are revoked, and can be added again', async () => {
+  it('revokes all tokens of a client, which can then be added again', async () => {
     const name = aName();
     const first = await run('add', name);
     const second = await run('rotate', name, '--overlap=1000');
@@ -101,7 +100,7 @@ describe('clients in Postgres', () => {
     assert.equal((await run('add', name)).exitCode, 0);
   });
 
-  it('lose one token when it is named', async () => {
+  it('revokes only the token in --token', async () => {
     const name = aName();
     const first = await run('add', name);
     const second = await run('rotate', name, '--overlap=1000');
@@ -114,7 +113,7 @@ describe('clients in Postgres', () => {
     assert.equal((await run('revoke', name, `--token=${id}`)).exitCode, 1);
   });
 
-  it('are left alone when another is rotated or revoked, of the same name too', async () => {
+  it('leaves other clients alone on rotate and revoke, even one of the same name', async () => {
     const name = aName();
     const tenant = await run('add', name);
     const operator = await run('add', name, '--operator');
@@ -127,7 +126,7 @@ describe('clients in Postgres', () => {
     assert.equal(await whoHas(operator.out), undefined);
   });
 
-  it('are listed by name, those that are revoked on demand', async () => {
+  it('lists clients, and revoked ones only with --all', async () => {
     const [good, gone] = [aName(), aName()];
     await run('add', good);
     await run('add', gone);
@@ -146,7 +145,7 @@ describe('clients in Postgres', () => {
     assert.ok(tokens.some(({ name, kind }) => name === good && kind === 'tenant'));
   });
 
-  it('are written as JSON on demand', async () => {
+  it('prints JSON with --json', async () => {
     const name = aName();
 
     const added = JSON.parse((await run('add', name, '--json')).out) as Record<string, string>;
@@ -157,7 +156,7 @@ describe('clients in Postgres', () => {
     assert.deepEqual(revoked, { kind: 'tenant', name, revoked: 1 });
   });
 
-  it('lose the token, too, that a rotation is about to give them when they are revoked', async () => {
+  it('also revokes the token of a concurrent rotate', async () => {
     const name = aName();
     await run('add', name);
 
@@ -167,7 +166,7 @@ describe('clients in Postgres', () => {
     assert.equal(await whoHas(fresh.out), undefined);
   });
 
-  it('are added once by two that add them at the same time', async () => {
+  it('accepts only one of two concurrent adds', async () => {
     const name = aName();
 
     const added = await atOnce(['add', name], ['add', name]);
@@ -206,7 +205,7 @@ describe('clients in Postgres', () => {
     }
   }
 
-  it('know whether there is a tenant', async () => {
+  it('has a store that knows whether a tenant exists', async () => {
     const own = await createDatabase('orders');
     const empty = createClientStore(own.pool);
     try {

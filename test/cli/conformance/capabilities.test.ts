@@ -6,16 +6,13 @@ import { createDemoLedger } from '../../../src/services/payment/demo/ledger.js';
 import type { Payments } from '../../../src/services/payment/payments.js';
 import { createPaymentApp } from '../../../src/services/payment/routes.js';
 import { capabilityChecksOf } from '../../../src/cli/conformance/capability-checks.js';
-import {
-  capabilitiesToCheck,
-  parseCommand,
-  serviceToCheck,
-} from '../../../src/cli/conformance/command-line.js';
+import { capabilitiesToCheck, serviceToCheck } from '../../../src/cli/conformance/request.js';
 import { CONTRACTS } from '../../../src/cli/conformance/contract.js';
 import { runChecks } from '../../../src/cli/conformance/run-checks.js';
-import { callerOf } from '../../../src/cli/conformance/service.js';
+import { createCaller } from '../../../src/cli/conformance/service.js';
 import { startService } from '../../services/service-harness.js';
 import type { ServiceUnderTest } from '../../services/service-harness.js';
+import { parseConformance } from '../program.js';
 
 type Flaw = (good: Payments) => Partial<Payments>;
 
@@ -131,7 +128,7 @@ describe('conformance of capabilities', () => {
 
   const checks = () => {
     const address = { url: `http://127.0.0.1:${service.port}`, token: undefined };
-    const caller = callerOf(address, CONTRACTS.payment, 0);
+    const caller = createCaller(address, CONTRACTS.payment, 0);
     return capabilityChecksOf(caller, CONTRACTS.payment, PAYMENT_CAPABILITIES);
   };
 
@@ -161,11 +158,7 @@ describe('conformance of capabilities', () => {
 
   describe('the command line', () => {
     const url = ['--url', 'http://own.test'];
-    const parse = (...args: string[]) => {
-      const command = parseCommand(args);
-      assert.ok(command.name === 'check');
-      return command;
-    };
+    const parse = (...args: string[]) => parseConformance(args);
 
     it('takes capabilities from the flag, else from the configuration unless --url is given', () => {
       const config = parseConfig({
@@ -188,10 +181,10 @@ describe('conformance of capabilities', () => {
     it('takes other payment methods', () => {
       const methods = ['--good-method', 'a', '--declined-method', 'b', '--pending-method', 'c'];
 
-      const { forward, pendingMethod } = parse('payment', ...methods).contract;
+      const { step, pendingMethod } = parse('payment', ...methods).contract;
 
-      assert.deepEqual(forward.body, { ...CONTRACTS.payment.forward.body, paymentMethod: 'a' });
-      assert.deepEqual([forward.refusedBodies[0], pendingMethod], [{ paymentMethod: 'b' }, 'c']);
+      assert.deepEqual(step.body, { ...CONTRACTS.payment.step.body, paymentMethod: 'a' });
+      assert.deepEqual([step.rejectedBodies[0], pendingMethod], [{ paymentMethod: 'b' }, 'c']);
     });
 
     it('names what is wrong', () => {

@@ -1,22 +1,21 @@
 import { parseConfig } from '../platform/config.js';
 import type { Config, Credential, Environment } from '../platform/config.js';
-import { temporalConfig } from '../platform/temporal/connect.js';
 import { roleEnvironment } from '../launcher/environment.js';
 import { findStack } from '../launcher/stack-file.js';
-import { CommandFailure, EXIT } from './exit-codes.js';
+import { usageError } from './exit-codes.js';
 
-/** Where the servers are that a command is about. */
-export interface Surroundings {
+/** The servers that a command works on. */
+export interface Deployment {
   readonly config: Config;
-  /** The environment of a role there, for libraries that read it themselves. */
+  /** The environment of the deployment's processes, for libraries that read it themselves. */
   readonly env: Environment;
   /** Base address of the API. */
   readonly api: string;
-  /** The data folder of the stack that was found; undefined where the environment says where all is. */
+  /** The data folder of the local stack. Undefined if the environment names the servers. */
   readonly stackFolder: string | undefined;
 }
 
-/** An environment with one of these is about servers elsewhere, whatever runs on DATA_DIR. */
+/** If one of these is set, commands ignore the stack on DATA_DIR. */
 const SERVERS = ['DATABASE_URL', 'TEMPORAL_ADDRESS'];
 
 export const isSet = (env: Environment, name: string): boolean => (env[name] ?? '').trim() !== '';
@@ -26,21 +25,22 @@ export const isSet = (env: Environment, name: string): boolean => (env[name] ?? 
  *
  * @throws ConfigError, CommandFailure if neither knows an API.
  */
-export async function findSurroundings(env: Environment): Promise<Surroundings> {
+export async function findDeployment(env: Environment): Promise<Deployment> {
   const local = await findLocalStack(env);
   if (local !== undefined) return local;
   const config = parseConfig(env);
   if (!['ORDER_SAGA_URL', ...SERVERS].some((name) => isSet(env, name))) {
-    throw new CommandFailure(EXIT.usage, `No stack runs on ${config.dataDir}.`, {
-      todo: 'Start one here with "npx order-saga start", or set ORDER_SAGA_URL and ORDER_SAGA_TOKEN.',
-    });
+    throw usageError(
+      `No stack runs on ${config.dataDir}.`,
+      'Start one here with "npx order-saga start", or set ORDER_SAGA_URL and ORDER_SAGA_TOKEN.',
+    );
   }
   const api = config.orderSagaUrl ?? `http://127.0.0.1:${config.port}`;
   return { config, env, api, stackFolder: undefined };
 }
 
 /** The stack on DATA_DIR, unless the environment names other servers or another API. @throws ConfigError */
-export async function findLocalStack(env: Environment): Promise<Surroundings | undefined> {
+export async function findLocalStack(env: Environment): Promise<Deployment | undefined> {
   if (SERVERS.some((name) => isSet(env, name))) return undefined;
   const { dataDir, orderSagaUrl } = parseConfig(env);
   const stack = await findStack(dataDir);
@@ -58,27 +58,15 @@ function canonical(address: string): string {
   return url.href;
 }
 
-/**
- * The servers behind the API that an environment leaves out though it says where others are. They would be looked for
- * on this machine, whose books are those of other orders.
- */
-export function unnamedServers({ env, stackFolder }: Surroundings): readonly string[] {
-  if (stackFolder !== undefined) return [];
-  // A profile may name it, too.
-  const { address } = temporalConfig(env).connectionOptions;
-  const services = ['PAYMENT_URL', 'INVENTORY_URL'].filter((name) => !isSet(env, name));
-  return address === undefined ? ['TEMPORAL_ADDRESS', ...services] : services;
-}
-
-/** Whose token a call shows. */
+/** Whose token a call sends. */
 export type Caller = 'tenant' | 'operator';
 
 /**
- * The token for a call: the one that is set, or else the first of the stack on this machine.
+ * The configured token, or else the local stack's first one.
  *
- * @throws CommandFailure where there is none.
+ * @throws CommandFailure if there is none.
  */
-export function credentialOf({ config, stackFolder }: Surroundings, caller: Caller): Credential {
+export function credentialOf({ config, stackFolder }: Deployment, caller: Caller): Credential {
   const isTenant = caller === 'tenant';
   const token = isTenant ? config.orderSagaToken : config.orderSagaOperatorToken;
   const keys = isTenant ? config.apiKeys : config.operatorKeys;
@@ -88,11 +76,8 @@ export function credentialOf({ config, stackFolder }: Surroundings, caller: Call
   const [first] = stackFolder === undefined ? [] : keys;
   if (first !== undefined) return first;
   const variable = isTenant ? 'ORDER_SAGA_TOKEN' : 'ORDER_SAGA_OPERATOR_TOKEN';
-  throw new CommandFailure(
-    EXIT.usage,
+  throw usageError(
     `No token of ${isTenant ? 'a tenant' : 'an operator'} is known.`,
-    {
-      todo: `Set ${variable}. An operator of the API makes one with "npx order-saga clients add NAME${isTenant ? '' : ' --operator'}".`,
-    },
+    `Set ${variable}. An operator of the API makes one with "npx order-saga clients add NAME${isTenant ? '' : ' --operator'}".`,
   );
 }
