@@ -2,14 +2,14 @@ import { WorkflowFailedError } from '@temporalio/client';
 import { cancelled, CONFIRMED } from '../common/index.js';
 import type { RecordRef, SagaInstance } from '../common/index.js';
 import type { KeyedRequest, OpenSaga } from '../postgres/index.js';
-import { callEngine, lookUp, startOnce } from './engine.js';
+import { callEngine, lookUp, startWorkflow } from './engine.js';
 import type { Found, WorkflowStart } from './engine.js';
 import { inputOf as inputOfRun } from './history.js';
+import { createStart } from './idempotent-start.js';
 import type { StartResult } from './idempotent-start.js';
 import { startOptionsOf, toStored } from './options.js';
 import type { HttpResponse, Ids, StartOptions, WithDefaults } from './options.js';
 import type { Recovered } from './recovery.js';
-import { createStart } from './start.js';
 
 export interface WorkflowOptions<Input, Result> extends StartOptions<Input> {
   /** Default: 201 `{id, result}`. */
@@ -95,7 +95,7 @@ export function bindWorkflow<Input, Result = unknown>(
     const found = await lookUp(client, row.workflowId);
     if (found.kind === 'unknown') {
       if (row.record === undefined || row.decision !== null) return 'orphaned';
-      await startOnce(client, row.workflowId, workflowOf(row, row.record));
+      await startWorkflow(client, row.workflowId, workflowOf(row, row.record));
       return 'started';
     }
     if (found.memo.resourceId !== row.id) {

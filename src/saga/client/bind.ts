@@ -2,6 +2,7 @@ import { planFor, repairWorkflowId, STEP_EXECUTIONS } from '../common/index.js';
 import type { SagaDefinition, SagaInstance } from '../common/index.js';
 import type { Admit, Columns, KeyedRequest } from '../postgres/index.js';
 import { lookUp } from './engine.js';
+import { createStart } from './idempotent-start.js';
 import type { Operation, StartResult } from './idempotent-start.js';
 import { createOperatorActions } from './operator.js';
 import { defaultResponse, startOptionsOf } from './options.js';
@@ -10,7 +11,6 @@ import { createOutcomes } from './outcomes.js';
 import { createRecall } from './recall.js';
 import { createRecovery } from './recovery.js';
 import { createSignals } from './signals.js';
-import { createStart } from './start.js';
 import { workflowOptions } from './workflow-options.js';
 
 export interface RowOptions {

@@ -1,17 +1,22 @@
-import {
-  NamespaceNotFoundError,
-  WorkflowExecutionAlreadyStartedError,
-  WorkflowNotFoundError,
+/** Starts and looks up workflows. Every call to Temporal has a timeout. */
+import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client';
+import type {
+  Client,
+  ConnectionLike,
+  WorkflowExecutionDescription,
+  WorkflowOptions,
 } from '@temporalio/client';
-import type { Client, WorkflowExecutionDescription, WorkflowOptions } from '@temporalio/client';
+import { within } from '../common/index.js';
 import type { RecordRef } from '../common/index.js';
-import { Overloaded } from '../runtime/index.js';
-import { boundedCall } from './bounded-call.js';
-import { grpcErrorOf } from './grpc-error.js';
-import { TemporalTimeout } from './time-limit.js';
+import { createGate, Overloaded } from '../runtime/index.js';
+import type { Gate } from '../runtime/index.js';
+import { EngineUnavailable, isPastDeadline, isTransient, TemporalTimeout } from './errors.js';
 
 /** A client must get its 503 while Temporal hangs. The call may still take effect. */
 const CALL_TIMEOUT_MS = 5_000;
+
+/** Per connection. More calls in flight would only queue in the server and time out. The queue takes about 10 MB. */
+const CALL_LIMITS = { inFlight: 100, waiting: 5_000 };
 
 /** Half of Temporal's default, so that a killed worker is noticed while the client still waits. */
 const WORKFLOW_TASK_TIMEOUT = '5s';
@@ -65,28 +70,13 @@ export type LookUp = Found | { readonly kind: 'unknown' };
 export const isIdle = ({ taskAttempt, activities = [] }: RunningRun): boolean =>
   taskAttempt === 0 && activities.length === 0;
 
-/** Temporal is down or too slow. The same call may succeed later. */
-export class EngineUnavailable extends Error {
-  constructor(cause: unknown) {
-    super('Temporal gave no usable response in time.', { cause });
-    this.name = 'EngineUnavailable';
-  }
-}
-
-export const isEngineUnavailable = (error: unknown): boolean =>
-  error instanceof EngineUnavailable || isTransient(error);
-
-/** Whether Temporal has lost part of this one workflow, so that a retry will not help. */
-export const isDamaged = (error: unknown): boolean =>
-  grpcErrorOf(error instanceof EngineUnavailable ? error.cause : error)?.code === DATA_LOSS;
-
 /**
  * Starts a workflow unless Temporal remembers one with this ID.
  * It has no execution or run timeout, which would close it without compensation.
  *
  * @throws EngineUnavailable if it is unknown whether the workflow has started.
  */
-export async function startOnce(
+export async function startWorkflow(
   client: Client,
   workflowId: string,
   { workflowType, memo, ...options }: WorkflowStart,
@@ -181,32 +171,66 @@ function workOf({ raw, typedSearchAttributes }: WorkflowExecutionDescription) {
   };
 }
 
-/** @throws EngineUnavailable if there was no usable response in time, or what the call threw. */
-export async function callEngine<T>(client: Client, call: () => Promise<T>): Promise<T> {
-  try {
-    return await boundedCall(client.connection, CALL_TIMEOUT_MS, call);
-  } catch (error) {
-    throw error instanceof Overloaded || isTransient(error) ? new EngineUnavailable(error) : error;
-  }
-}
-
-const DATA_LOSS = 15;
-
-/** INVALID_ARGUMENT and OUT_OF_RANGE: the request itself is wrong. */
-const CALLER_ERRORS: ReadonlySet<number> = new Set([3, 11]);
-
-function isTransient(error: unknown): boolean {
-  if (error instanceof TemporalTimeout || error instanceof NamespaceNotFoundError) return true;
-  const cause = grpcErrorOf(error);
-  if (cause === undefined) return false;
-  // The server rejects a new search attribute until its caches have it.
-  return !CALLER_ERRORS.has(cause.code) || /search attribute/i.test(cause.details);
-}
-
 function memoOf({ memo, workflowId }: WorkflowExecutionDescription): Memo {
   const { tenant, scope, keyDigest, requestHash, resourceId } = memo ?? {};
   const parts = { tenant, scope, keyDigest, requestHash, resourceId };
   if (Object.values(parts).every((part) => typeof part === 'string'))
     return { ...parts, isRepeated: memo?.['isRepeated'] === true } as unknown as Memo;
   throw new Error(`The memo of the workflow ${workflowId} names no idempotency record.`);
+}
+
+const gates = new WeakMap<ConnectionLike, Gate>();
+
+/** Includes the calls that have timed out, but that the SDK is still retrying. */
+const openCalls = new WeakMap<ConnectionLike, Set<Promise<unknown>>>();
+
+/**
+ * Waits for a slot, then calls Temporal. The wait and the call each have a timeout.
+ *
+ * @throws EngineUnavailable if there was no usable response in time, or what the call threw.
+ */
+export async function callEngine<T>({ connection }: Client, call: () => Promise<T>): Promise<T> {
+  const gate = gates.get(connection) ?? createGate('calls to Temporal', CALL_LIMITS);
+  gates.set(connection, gate);
+  try {
+    return await gate.run(CALL_TIMEOUT_MS, () =>
+      withinTimeLimit(connection, CALL_TIMEOUT_MS, call),
+    );
+  } catch (error) {
+    throw error instanceof Overloaded || isTransient(error) ? new EngineUnavailable(error) : error;
+  }
+}
+
+/**
+ * Calls Temporal with a timeout. It takes no slot, so a health probe still responds when all slots are taken.
+ * A gRPC deadline alone is not enough: the SDK retries calls, and notices the deadline only after its backoff.
+ *
+ * @throws TemporalTimeout, or what the call threw.
+ */
+export async function withinTimeLimit<T>(
+  connection: ConnectionLike,
+  limitMs: number,
+  call: () => Promise<T>,
+): Promise<T> {
+  const calling = connection.withDeadline(Date.now() + limitMs, call);
+  const calls = openCalls.get(connection) ?? new Set();
+  openCalls.set(connection, calls.add(calling));
+  const forget = (): void => void calls.delete(calling);
+  calling.then(forget, forget);
+
+  try {
+    return await within(limitMs, calling, () => new TemporalTimeout(limitMs));
+  } catch (error) {
+    // The gRPC deadline can fire before the timer.
+    throw isPastDeadline(error) ? new TemporalTimeout(limitMs) : error;
+  }
+}
+
+/**
+ * Waits up to `limitMs` for the calls of `withinTimeLimit` to end. Call it before closing the connection: SDK 1.28
+ * retries from a timer, and a retry on a closed connection throws an uncaught exception.
+ */
+export async function callsToEnd(connection: ConnectionLike, limitMs: number): Promise<void> {
+  const calls = [...(openCalls.get(connection) ?? [])];
+  await within(limitMs, Promise.allSettled(calls)).catch(() => undefined);
 }

@@ -1,8 +1,8 @@
 /** Reads workflow histories with the client's data converter. A payload that cannot be decoded is an error. */
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import type { Payload, SerializationContext } from '@temporalio/common';
-import { callEngine, isDamaged } from './engine.js';
-import { isUnknownToTemporal } from './grpc-error.js';
+import { callEngine } from './engine.js';
+import { isDamaged, isUnknownToTemporal } from './errors.js';
 
 /** In batches of events, of which one may hold a saga's whole input. A page must arrive within a call's timeout. */
 const PAGE_SIZE = 20;

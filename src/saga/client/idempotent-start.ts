@@ -1,13 +1,18 @@
 import type { Client } from '@temporalio/client';
+import { explainMissingTable } from '../postgres/index.js';
 import type {
   KeyedRequest,
+  OpenSaga,
   Records,
   RecordState,
   RowWrites,
   StoredResponse,
 } from '../postgres/index.js';
-import { EngineUnavailable, lookUp, startOnce } from './engine.js';
+import { lookUp, startWorkflow } from './engine.js';
 import type { CompletedRun, Found, LookUp, Started, WorkflowStart } from './engine.js';
+import { EngineUnavailable, isEngineUnavailable } from './errors.js';
+import type { RequestKind, StartHooks, StartOptions } from './options.js';
+import type { Recovered } from './recovery.js';
 
 /** What a keyed request creates. */
 export interface Operation {
@@ -42,25 +47,38 @@ export type StartResult =
         }
     ));
 
-export const REQUEST_KINDS = [
-  'new',
-  'replayed',
-  'in-progress',
-  'resumed',
-  'conflict',
-  'engine-unavailable',
-] as const;
-export type RequestKind = (typeof REQUEST_KINDS)[number];
+/** Makes an idempotent start that also recovers an interrupted workflow, so a key is never stuck. */
+export function createStart<Input>(
+  options: StartOptions<Input>,
+  recover: (saga: OpenSaga<Input>) => Promise<Recovered>,
+): (request: KeyedRequest, operation: Operation) => Promise<StartResult> {
+  const { client, store, taskQueue } = options;
+  const tryStart = createIdempotentStart(store.records, client, {
+    ...options,
+    // A saga that has a row here began before this deployment changed its task queue.
+    isForeign: async (found) =>
+      found.taskQueue !== taskQueue &&
+      (await store.read(found.memo.tenant, found.memo.resourceId)) === undefined,
+  });
 
-export interface StartHooks {
-  /** A client on the connection of a worker in this process, which then gets the first task with the start. */
-  readonly eagerClient?: (() => Client | undefined) | undefined;
-  /** Whether a workflow belongs to another deployment. */
-  isForeign?(found: Found): Promise<boolean>;
-  /** Reports what each request found. */
-  onRequest?(kind: RequestKind, resourceId: string | undefined): void;
-  /** Wraps the write of the idempotency record, for example in a span. */
-  aroundRecord?<T>(write: () => Promise<T>): Promise<T>;
+  return async (request, operation) => {
+    const result = await tryStart(request, operation).catch(explainMissingTable);
+    if (result.kind === 'engine-unavailable') {
+      return {
+        ...result,
+        isTentative: await store.sharesKey({ ...request, id: result.resourceId }),
+      };
+    }
+    if (result.kind !== 'abandoned') return result;
+    const row = await store.read(request.tenant, result.resourceId);
+    try {
+      const state = row && (await recover(row));
+      return state === 'saved' || state === 'ended' ? await tryStart(request, operation) : result;
+    } catch (cause) {
+      if (!isEngineUnavailable(cause)) throw cause;
+      return { kind: 'engine-unavailable', resourceId: result.resourceId, cause };
+    }
+  };
 }
 
 /**
@@ -129,7 +147,7 @@ export function createIdempotentStart(records: Records, client: Client, hooks: S
     const workflow = await operation.workflowOf(resourceId, isNew);
     if (workflow === undefined) return { kind: 'abandoned' };
     const memo = isNew ? workflow.memo : { ...workflow.memo, isRepeated: true };
-    return startOnce(client, workflowId, { ...workflow, memo }, hooks.eagerClient?.());
+    return startWorkflow(client, workflowId, { ...workflow, memo }, hooks.eagerClient?.());
   }
 
   /** Follows a workflow that existed before. Its memo outranks the record. */

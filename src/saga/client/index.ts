@@ -14,15 +14,20 @@ export { bindWorkflow } from './bind-workflow.js';
 export type { BoundWorkflow, WorkflowOptions } from './bind-workflow.js';
 export { bindSaga } from './bind.js';
 export type { BoundSaga, RowOptions } from './bind.js';
-export { EngineUnavailable, isEngineUnavailable } from './engine.js';
+export { callsToEnd, withinTimeLimit } from './engine.js';
+export {
+  EngineUnavailable,
+  grpcErrorOf,
+  isEngineUnavailable,
+  isUnknownToTemporal,
+  TemporalTimeout,
+} from './errors.js';
 export { fingerprint } from './fingerprint.js';
-export { grpcErrorOf, isUnknownToTemporal } from './grpc-error.js';
 export { decodePayload } from './history.js';
-export { REQUEST_KINDS } from './idempotent-start.js';
-export type { RequestKind, StartResult } from './idempotent-start.js';
+export type { StartResult } from './idempotent-start.js';
 export { digestOf, workflowIdFor } from './key.js';
 export { purgeOnce, reconcileOnce } from './maintenance.js';
 export type { MaintenanceOptions } from './maintenance.js';
 export type { SagaView } from './operator.js';
-export type { HttpResponse, LegacyWorkflows, SagaOptions } from './options.js';
-export { callsToEnd, TemporalTimeout, withinTimeLimit } from './time-limit.js';
+export { REQUEST_KINDS } from './options.js';
+export type { HttpResponse, LegacyWorkflows, RequestKind, SagaOptions } from './options.js';

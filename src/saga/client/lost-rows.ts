@@ -3,8 +3,8 @@ import type { Client } from '@temporalio/client';
 import { repairWorkflowId } from '../common/index.js';
 import type { SagaRef } from '../common/index.js';
 import type { BoundSaga } from './bind.js';
+import { withinTimeLimit } from './engine.js';
 import { decodePayload } from './history.js';
-import { withinTimeLimit } from './time-limit.js';
 
 const PAGE_SIZE = 500;
 const PAGE_TIMEOUT_MS = 30_000;

@@ -4,7 +4,7 @@ import type { OpenSaga } from '../postgres/index.js';
 import { Overloaded } from '../runtime/index.js';
 import type { BoundWorkflow } from './bind-workflow.js';
 import type { BoundSaga } from './bind.js';
-import { isDamaged, isEngineUnavailable } from './engine.js';
+import { isDamaged, isEngineUnavailable } from './errors.js';
 import { restoreLostRows } from './lost-rows.js';
 import type { LostSaga } from './lost-rows.js';
 

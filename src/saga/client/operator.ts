@@ -18,7 +18,8 @@ import type {
   SagaStatus,
 } from '../common/index.js';
 import type { OpenSaga, SagaRow } from '../postgres/index.js';
-import { callEngine, isEngineUnavailable } from './engine.js';
+import { callEngine } from './engine.js';
+import { isEngineUnavailable } from './errors.js';
 import type { SagaOptions } from './options.js';
 import type { Recall } from './recall.js';
 import type { Recovered } from './recovery.js';

@@ -14,7 +14,7 @@ import type {
 } from '../common/index.js';
 import { sagaStore } from '../postgres/index.js';
 import type { SagaStore, StoredResponse } from '../postgres/index.js';
-import type { StartHooks } from './idempotent-start.js';
+import type { Found } from './engine.js';
 
 export type Ids = Omit<SagaRef, 'tenant'>;
 
@@ -25,6 +25,27 @@ export interface HttpResponse {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body: unknown;
+}
+
+export const REQUEST_KINDS = [
+  'new',
+  'replayed',
+  'in-progress',
+  'resumed',
+  'conflict',
+  'engine-unavailable',
+] as const;
+export type RequestKind = (typeof REQUEST_KINDS)[number];
+
+export interface StartHooks {
+  /** A client on the connection of a worker in this process, which then gets the first task with the start. */
+  readonly eagerClient?: (() => Client | undefined) | undefined;
+  /** Whether a workflow belongs to another deployment. */
+  isForeign?(found: Found): Promise<boolean>;
+  /** Reports what each request found. */
+  onRequest?(kind: RequestKind, resourceId: string | undefined): void;
+  /** Wraps the write of the idempotency record, for example in a span. */
+  aroundRecord?<T>(write: () => Promise<T>): Promise<T>;
 }
 
 /** What sagas and plain workflows have in common. */

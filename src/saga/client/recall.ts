@@ -5,7 +5,7 @@ import { mergeSteps, pendingSteps, repairWorkflowId } from '../common/index.js';
 import type { SagaDefinition, SagaInstance, StepRecord } from '../common/index.js';
 import type { Changed, Report, SagaRow } from '../postgres/index.js';
 import { callEngine } from './engine.js';
-import { grpcErrorOf } from './grpc-error.js';
+import { grpcErrorOf } from './errors.js';
 import type { SagaOptions } from './options.js';
 import { readRunFacts } from './run-facts.js';
 import type { RunFacts } from './run-facts.js';

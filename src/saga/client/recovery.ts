@@ -3,7 +3,7 @@ import { cancelled, CONFIRMED, isFinal, repairWorkflowId } from '../common/index
 import type { RecordRef, SagaDefinition, SagaOutcome } from '../common/index.js';
 import type { OpenSaga } from '../postgres/index.js';
 import { createCatchUp } from './catch-up.js';
-import { callEngine, lookUp, startOnce } from './engine.js';
+import { callEngine, lookUp, startWorkflow } from './engine.js';
 import type { LookUp } from './engine.js';
 import type { SagaOptions } from './options.js';
 import type { Outcomes } from './outcomes.js';
@@ -95,7 +95,7 @@ export function createRecovery<Input>(
     if (saga.decision === 'undo' || isRepaired) return repair(saga, saga.record);
     const isCancelled = saga.cancelRequestedAt !== null;
     const workflow = workflowOptions(definition, options, saga, saga.record, { isCancelled });
-    const run = await startOnce(client, saga.workflowId, workflow);
+    const run = await startWorkflow(client, saga.workflowId, workflow);
     // Whoever was faster may not know of a cancel.
     return run.kind === 'started' ? 'started' : follow(saga, run);
   }
