@@ -1,5 +1,6 @@
 import type { EventLoopUtilization } from 'node:perf_hooks';
 import pg from 'pg';
+import { isTransientPgError } from '../../saga/postgres/index.js';
 import { Overloaded } from '../../saga/runtime/index.js';
 import { PooledClient, STATEMENT_TIMEOUT_MS } from './pooled-client.js';
 
@@ -53,33 +54,13 @@ export function createPool(options: PoolOptions): pg.Pool {
  */
 const connectionErrors = new WeakSet<Error>();
 
-/**
- * SQLSTATE classes under which the statement may go through later: connection exception (08), transaction rollback
- * (40), insufficient resources such as a full disk (53), operator intervention such as a shutdown or a statement
- * timeout (57), system error (58). And 25006, a read-only standby, 25P03, a transaction that stood still for too long,
- * 55P03, a lock that was not to be had in the time that the database allows, and 0A000, a statement that was prepared
- * before a migration. Source: PostgreSQL 18, Appendix A.
- */
-const PASSING_SQLSTATE = /^(08|40|53|57|58|25006|25P03|55P03|0A000)/;
-
 /** What `pg` 8 throws at who waited for a connection in use, and at who waited for a new one to open. */
 const WAITED_IN_VAIN = 'timeout exceeded when trying to connect';
 const OPENED_IN_VAIN = 'Connection terminated due to connection timeout';
 
-/** Texts that `pg` 8 throws without a code when a connection is lost or not to be had in time. */
-const LOST_CONNECTION =
-  /Connection terminated|timeout exceeded when trying to connect|Query read timeout|Client has encountered a connection error/;
-
-/** Tells whether Postgres is away or busy, so that the same call may succeed later; else it is our bug. */
-export function isDatabaseUnavailable(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
-  const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
-  return (
-    connectionErrors.has(error) ||
-    PASSING_SQLSTATE.test(code) ||
-    LOST_CONNECTION.test(error.message)
-  );
-}
+/** Whether Postgres is down or busy, so that the same call may succeed later. Any other error is a bug. */
+export const isDatabaseUnavailable = (error: unknown): boolean =>
+  isTransientPgError(error) || (error instanceof Error && connectionErrors.has(error));
 
 /** Tells whether a table or column is not there: the database is not migrated, or not as far as this release needs. */
 export const isNotMigrated = (error: unknown): boolean =>

@@ -96,11 +96,15 @@ async function atomically<T>(
       `\`${name}\` must be a string that is not empty, not ${JSON.stringify(value)}.`,
     );
   }
-  const atomic = 'totalCount' in db ? inTransaction(db, work) : inSavepoint(db, work);
+  const atomic = 'totalCount' in db ? onOwnConnection(db, work) : inSavepoint(db, work);
   return atomic.catch(explainMissingTable);
 }
 
-function inTransaction<T>(pool: pg.Pool, work: (tx: pg.ClientBase) => Promise<T>): Promise<T> {
+/**
+ * Not `inTransaction`, because `work` includes a user's callback. That may be slow, so there is no idle timeout. It may
+ * also go on querying after it has thrown, so the connection is closed instead of reused.
+ */
+function onOwnConnection<T>(pool: pg.Pool, work: (tx: pg.ClientBase) => Promise<T>): Promise<T> {
   return borrow(pool, async (tx) => {
     await tx.query('begin isolation level read committed');
     const result = await work(tx);

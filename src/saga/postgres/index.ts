@@ -1,7 +1,8 @@
 /** The idempotency records and saga rows in Postgres. */
-export { borrow } from './borrow.js';
+export { borrow, inTransaction } from './borrow.js';
 export type { AttemptEnd } from './calls.js';
 export type { Report } from './derived-state.js';
+export { isTransientPgError } from './errors.js';
 export type { Leases } from './leases.js';
 export {
   applyMigrations,

@@ -2,7 +2,7 @@ import type pg from 'pg';
 import type { RecordRef } from '../common/index.js';
 import { Overloaded } from '../runtime/index.js';
 import { batchedRead } from './batched-read.js';
-import { BEGIN, borrow } from './borrow.js';
+import { inTransaction } from './borrow.js';
 import { prepared } from './prepared.js';
 
 /** A request with an idempotency key. */
@@ -120,15 +120,11 @@ export function createRecords(pool: pg.Pool, table: string) {
     const insertOn = (db: Queryable): Promise<boolean> =>
       write(db, statements.insert, valuesOf(request, id), rows.insert(id));
     if (rows.admit === undefined) return insertOn(pool);
-    const [isNew, admitted] = await borrow(pool, async (tx) => {
-      await tx.query(BEGIN);
-      const isInserted = await insertOn(tx);
-      const [settled] = await Promise.allSettled([(async () => isInserted && rows.admit?.(tx))()]);
-      await tx.query(settled.status === 'fulfilled' ? 'commit' : 'rollback');
-      return [isInserted, settled] as const;
+    return inTransaction(pool, async (tx) => {
+      const isNew = await insertOn(tx);
+      if (isNew) await rows.admit?.(tx);
+      return isNew;
     });
-    if (admitted.status === 'rejected') throw admitted.reason;
-    return isNew;
   }
 
   /** Runs the record's statement and the other parts as one. @returns whether it wrote the record. */

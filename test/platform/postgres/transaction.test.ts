@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { isDatabaseUnavailable } from '../../../src/platform/postgres/pool.js';
-import { inTransaction } from '../../../src/platform/postgres/transaction.js';
+import { createPool, isDatabaseUnavailable } from '../../../src/platform/postgres/pool.js';
+import { inTransaction } from '../../../src/saga/postgres/index.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 
@@ -37,4 +37,42 @@ describe('a transaction whose process stands still', () => {
 
     await assert.rejects(late, isDatabaseUnavailable);
   });
+});
+
+describe('a transaction that fails', () => {
+  let database: TestDatabase;
+
+  before(async () => {
+    database = await createDatabase('inventory');
+  });
+  after(() => database.drop());
+
+  for (const [cause, code, isReused] of [
+    ['a rejection', 'P0001', true],
+    ['a read-only session', '25006', false],
+  ] as const) {
+    it(`rolls back after ${cause}, and ${isReused ? 'reuses' : 'closes'} its connection`, async () => {
+      const pool = createPool({
+        connectionString: database.url,
+        max: 1,
+        applicationName: 'order-saga test',
+        onIdleError: () => undefined,
+      });
+      const look = async () => {
+        const sql = `select pg_backend_pid() as pid, to_regclass('written') as written`;
+        return (await pool.query<{ pid: number; written: string | null }>(sql)).rows[0]!;
+      };
+      const first = await look();
+
+      const failing = inTransaction(pool, async (tx) => {
+        await tx.query('create table written ()');
+        await tx.query(`do $$ begin raise sqlstate '${code}'; end $$`);
+      });
+
+      await assert.rejects(failing, { code });
+      const { pid, written } = await look();
+      await pool.end();
+      assert.deepEqual([written, pid === first.pid], [null, isReused]);
+    });
+  }
 });
