@@ -2,7 +2,7 @@ import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
 import { Counter, Histogram } from 'prom-client';
 import { FAILURES } from '../domain/failures.js';
 import { DURATION_BUCKETS_SECONDS, registry } from '../platform/metrics/registry.js';
-import { isPending, stepOf } from '../saga/common/index.js';
+import { isPending, stepOf } from '../saga/model/index.js';
 import type { AttemptReport } from '../saga/worker/index.js';
 import { orderSaga, STEP_NAMES, STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
 

@@ -21,15 +21,15 @@ import { watchRetention } from '../platform/temporal/retention.js';
 import { installRuntime } from '../platform/temporal/runtime.js';
 import { keepRegistering } from '../platform/temporal/search-attributes.js';
 import { currentTracing } from '../platform/tracing/tracing.js';
-import { REPORT_MARGIN_MS, ROW_CHECK_MS } from '../saga/common/index.js';
-import type { StepExecution } from '../saga/common/index.js';
+import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.js';
+import type { StepExecution } from '../saga/model/index.js';
 import { sagaPlugin } from '../saga/worker/index.js';
 import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
 import { measureAttempt } from './step-metrics.js';
 
 /** At a stop, a running call has time to end instead of being cut and sent again. */
-const GRACE_MARGIN_MS = ROW_CHECK_MS + REPORT_MARGIN_MS + 1_000;
+const GRACE_MARGIN_MS = ATTEMPT_OVERHEAD_MS + 1_000;
 
 /** An order reads its row before each call and writes it once or twice, for a few milliseconds each. */
 const POOL_SIZE = 10;

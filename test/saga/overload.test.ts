@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { createGate, Overloaded } from '../../src/saga/runtime/index.js';
+import { createGate } from '../../src/saga/client/gate.js';
+import { Overloaded } from '../../src/saga/postgres/index.js';
 
 const PATIENT_MS = 1_000_000;
 

@@ -12,7 +12,7 @@ import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { bindSaga } from '../../src/saga/client/index.js';
 import type { BoundSaga, SagaOptions } from '../../src/saga/client/index.js';
-import { Overloaded } from '../../src/saga/runtime/index.js';
+import { Overloaded } from '../../src/saga/postgres/index.js';
 import { createMaintenance } from '../../src/saga/worker/maintenance-activities.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anInput, anOrder, LIMITS, memoOf } from '../support/orders.js';

@@ -1,7 +1,7 @@
 import type pg from 'pg';
-import { reasonOf } from '../../saga/common/index.js';
 import { applyMigrations, migratorOf } from '../../saga/postgres/index.js';
 import type { Migrations } from '../../saga/postgres/index.js';
+import { reasonOf } from '../../util/reason-of.js';
 import { DatabaseClient } from './client.js';
 import { CONNECT_TIMEOUT_MS } from './pool.js';
 import { raiseLevel } from './upgrade-level.js';

@@ -1,7 +1,6 @@
 import type { EventLoopUtilization } from 'node:perf_hooks';
 import pg from 'pg';
-import { isTransientPgError } from '../../saga/postgres/index.js';
-import { Overloaded } from '../../saga/runtime/index.js';
+import { isTransientPgError, Overloaded } from '../../saga/postgres/index.js';
 import { PooledClient, STATEMENT_TIMEOUT_MS } from './pooled-client.js';
 
 /** Three seconds to get a connection: a client behind an idle pool must hear "503, try again", not hang. */

@@ -1,5 +1,5 @@
 import { WorkflowFailedError } from '@temporalio/client';
-import { cancelled, CONFIRMED } from '../common/index.js';
+import { cancelledOutcome, CONFIRMED } from '../common/index.js';
 import type { RecordRef, SagaInstance } from '../common/index.js';
 import type { KeyedRequest, OpenSaga } from '../postgres/index.js';
 import { callEngine, lookUp, startWorkflow } from './engine.js';
@@ -119,7 +119,7 @@ export function bindWorkflow<Input, Result = unknown>(
         ? (given.response?.(result, instance) ?? { status: 201, body: { id, result } })
         : (given.failure?.(error, instance) ?? { status: 500, body: { id, status: 'failed' } });
     await store.saveOutcome(instance, {
-      outcome: error === undefined ? CONFIRMED : cancelled(FAILED),
+      outcome: error === undefined ? CONFIRMED : cancelledOutcome(FAILED),
       steps: [],
       record: run.memo,
       response: toStored(response),

@@ -6,11 +6,12 @@ import type {
   WorkflowExecutionDescription,
   WorkflowOptions,
 } from '@temporalio/client';
-import { within } from '../common/index.js';
+import { within } from '../../util/within.js';
 import type { RecordRef } from '../common/index.js';
-import { createGate, Overloaded } from '../runtime/index.js';
-import type { Gate } from '../runtime/index.js';
+import { Overloaded } from '../postgres/index.js';
 import { EngineUnavailable, isPastDeadline, isTransient, TemporalTimeout } from './errors.js';
+import { createGate } from './gate.js';
+import type { Gate } from './gate.js';
 
 /** A client must get its 503 while Temporal hangs. The call may still take effect. */
 const CALL_TIMEOUT_MS = 5_000;

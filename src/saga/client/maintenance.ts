@@ -1,7 +1,7 @@
 import pLimit from 'p-limit';
 import type { SagaRef, SagaStatus } from '../common/index.js';
+import { Overloaded } from '../postgres/index.js';
 import type { OpenSaga } from '../postgres/index.js';
-import { Overloaded } from '../runtime/index.js';
 import type { BoundWorkflow } from './bind-workflow.js';
 import type { BoundSaga } from './bind.js';
 import { isDamaged, isEngineUnavailable } from './errors.js';

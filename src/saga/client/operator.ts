@@ -1,4 +1,5 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
+import { within } from '../../util/within.js';
 import {
   isFinal,
   isWaiting,
@@ -7,7 +8,6 @@ import {
   readOperatorCommand,
   stepOf,
   WAKE_SIGNAL,
-  within,
   withNotes,
 } from '../common/index.js';
 import type {

@@ -1,4 +1,9 @@
-import { cancelled, repairWorkflowId, RESOLVED_BY_OPERATOR, stepsAfter } from '../common/index.js';
+import {
+  cancelledOutcome,
+  repairWorkflowId,
+  RESOLVED_BY_OPERATOR,
+  stepsAfter,
+} from '../common/index.js';
 import type {
   Decision,
   RecordRef,
@@ -87,7 +92,7 @@ export function createOutcomes<Input>(
       definition,
       saga.id,
       planOf(saga),
-      isExplained ? cancelled(reason) : outcome,
+      isExplained ? cancelledOutcome(reason) : outcome,
     );
     if (!isExplained) return steps;
     // Legacy code shows in the history only that a compensation was due. If nobody has resolved it, it has succeeded.

@@ -1,5 +1,5 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
-import { cancelled, CONFIRMED, isFinal, repairWorkflowId } from '../common/index.js';
+import { cancelledOutcome, CONFIRMED, isFinal, repairWorkflowId } from '../common/index.js';
 import type { RecordRef, SagaDefinition, SagaOutcome } from '../common/index.js';
 import type { OpenSaga } from '../postgres/index.js';
 import { createCatchUp } from './catch-up.js';
@@ -84,7 +84,7 @@ export function createRecovery<Input>(
   async function restoreResponse(saga: OpenSaga<Input>): Promise<Recovered> {
     const { record, reason, steps } = saga;
     if (record === undefined || saga.hasResponse) return 'ended';
-    const outcome = reason === null ? CONFIRMED : cancelled(reason);
+    const outcome = reason === null ? CONFIRMED : cancelledOutcome(reason);
     await outcomes.saveOutcome(saga, { outcome, record, steps });
     return 'saved';
   }

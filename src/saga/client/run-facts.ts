@@ -18,8 +18,8 @@ import {
 import type {
   Intervention,
   OperatorAction,
-  PersistentField,
   SagaDefinition,
+  StateField,
   StepRecord,
   StepResult,
 } from '../common/index.js';
@@ -39,7 +39,7 @@ export interface RunFacts {
 /** An activity that calls a service. */
 interface Call {
   readonly name: string;
-  readonly field: PersistentField;
+  readonly field: StateField;
   readonly activityId: string;
 }
 

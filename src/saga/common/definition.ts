@@ -8,6 +8,7 @@ export interface StepWait {
   readonly pollSeconds?: number;
 }
 
+/** The verbs that the Web UI shows for a step's two activities. */
 export interface StepLabels {
   readonly run: string;
   readonly compensate?: string;
@@ -42,6 +43,7 @@ export interface StepDefinition<Input> {
   subject?(input: Input): string;
 }
 
+/** What `defineSaga` and `defineForwardSaga` return. */
 export interface SagaDefinition<Input = unknown> {
   /** The types of the saga's workflow and of its repair workflow. */
   readonly workflow: string;
@@ -159,7 +161,11 @@ export function completeDefinition<Input>(
   return saga;
 }
 
-/** @throws TypeError if this build does not declare the step. In a workflow, that fails only the task. */
+/**
+ * Returns a step's definition, with its defaults filled in.
+ *
+ * @throws TypeError if this build does not declare the step. In a workflow, that fails only the task.
+ */
 export function stepOf<Input>(saga: SagaDefinition<Input>, name: string): StepDefinition<Input> {
   const step = Object.hasOwn(saga.steps, name) ? saga.steps[name] : undefined;
   if (step !== undefined) return step;
@@ -171,6 +177,8 @@ export function stepOf<Input>(saga: SagaDefinition<Input>, name: string): StepDe
 /**
  * A step's idempotency keys. They depend on the saga's id alone, never on the run, the attempt or the clock:
  * a retry, a reset and a repair must all reach the service with the key of the first call.
+ *
+ * @throws TypeError if the saga has no such step.
  */
 export function stepKeys(
   saga: SagaDefinition,
@@ -193,4 +201,5 @@ export const planFor = <Input>(
   input: Input,
 ): string[] => Object.keys(steps).filter((name) => steps[name]?.when?.(input) ?? true);
 
+/** The ID of the workflow that repairs the saga with this id. That workflow exists only if a repair was needed. */
 export const repairWorkflowId = (id: string): string => `repair-${id}`;

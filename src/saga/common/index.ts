@@ -1,4 +1,4 @@
-/** Saga definitions and state. Pure code that also runs in the workflow sandbox and in a browser. */
+/** Pure code that the library's parts share. It is internal: `../model` exports the public names. */
 export * from './definition.js';
 export * from './forward-definition.js';
 export * from './idempotency-key.js';
@@ -6,9 +6,14 @@ export * from './merge-steps.js';
 export * from './operator-actions.js';
 export * from './pending.js';
 export * from './protocol.js';
-export * from './reason-of.js';
 export * from './state.js';
 export * from './step-notes.js';
 export * from './steps.js';
 export * from './timeouts.js';
-export * from './within.js';
+
+// Former names, until their importers have moved.
+export { reasonOf } from '../../util/reason-of.js';
+export { within } from '../../util/within.js';
+export { parseIdempotencyKey as keyIn } from './idempotency-key.js';
+export { cancelledOutcome as cancelled } from './state.js';
+export type { StateField as PersistentField } from './state.js';

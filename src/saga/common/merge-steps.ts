@@ -1,6 +1,6 @@
 /** Several runs report on one saga, in any order. A call's state therefore only ever moves forward. */
 import { withoutStaleErrors } from './state.js';
-import type { CompensationState, PersistentField, StepRecord, StepState } from './state.js';
+import type { CompensationState, StateField, StepRecord, StepState } from './state.js';
 
 const RANKS: Readonly<Record<StepState | CompensationState, number>> = {
   none: 0,
@@ -18,7 +18,7 @@ const RANKS: Readonly<Record<StepState | CompensationState, number>> = {
 const CALL_FIELDS = {
   state: ['attempts', 'waitingSince', 'endedAt', 'startedAt', 'lastError'],
   compensationState: ['compensationEndedAt', 'compensationStartedAt', 'compensationLastError'],
-} as const satisfies Record<PersistentField, readonly (keyof StepRecord)[]>;
+} as const satisfies Record<StateField, readonly (keyof StepRecord)[]>;
 
 /**
  * Adds a report to what is known of a step.

@@ -12,5 +12,6 @@ export interface Pending {
  */
 export const pending = (details: object = {}): Pending => ({ ...details, sagaPending: true });
 
+/** Whether an activity's result came from `pending()`. */
 export const isPending = (result: unknown): result is Pending =>
   (Object(result) as Partial<Pending>).sagaPending === true;

@@ -1,6 +1,7 @@
 /** What clients, workflows and workers send each other. Histories store it, so fields may only be added. */
 import type { Decision, Intervention, StepRecord } from './state.js';
 
+/** Identifies one saga. */
 export interface SagaRef {
   readonly tenant: string;
   readonly id: string;
@@ -24,7 +25,7 @@ export interface RecordRef {
   readonly requestHash: string;
 }
 
-/** They travel in the input, because the workflow sandbox has no environment. */
+/** A saga's timeouts. They travel in the workflow's input, because the workflow sandbox has no environment. */
 export interface Limits {
   /** One attempt of a step or a compensation. */
   readonly stepTimeoutMs: number;

@@ -1,4 +1,4 @@
-/** The last two are final. */
+/** Every status of a saga. `needs_attention` means that a call is stuck. The last two are final. */
 export const SAGA_STATUSES = [
   'processing',
   'compensating',
@@ -8,14 +8,14 @@ export const SAGA_STATUSES = [
 ] as const;
 export type SagaStatus = (typeof SAGA_STATUSES)[number];
 
-/** `unknown`: called without a definite result, so it may have taken effect. */
+/** The states of a step's forward call. `unknown`: called without a definite result, so it may have taken effect. */
 export const STEP_STATES = ['pending', 'running', 'done', 'refused', 'unknown'] as const;
 
 /** The steps of a forward-only saga can also be stuck or resolved, like compensations. */
 export const FORWARD_STEP_STATES = [...STEP_STATES, 'stuck', 'resolved'] as const;
 export type StepState = (typeof FORWARD_STEP_STATES)[number];
 
-/** `stuck`: rejected, or failing for too long. `resolved`: settled by an operator. */
+/** The states of a compensation. `stuck`: rejected, or failing for too long. `resolved`: settled by an operator. */
 export const COMPENSATION_STATES = [
   'none',
   'pending',
@@ -76,7 +76,8 @@ export type SagaOutcome =
 
 export const CONFIRMED: SagaOutcome = { answerVersion: 1, status: 'confirmed' };
 
-export const cancelled = (reason: string): SagaOutcome => ({
+/** The outcome of a saga that was cancelled for `reason`, as `bindSaga` passes it to `response`. */
+export const cancelledOutcome = (reason: string): SagaOutcome => ({
   answerVersion: 1,
   status: 'cancelled',
   reason,
@@ -95,30 +96,33 @@ export type Decision =
       readonly dealtWith: readonly StepRecord[];
     };
 
+/** Whether the saga has ended. A final status never changes. */
 export const isFinal = (status: SagaStatus): boolean =>
   status === 'confirmed' || status === 'cancelled';
 
 export const isCompensated = ({ compensationState }: StepRecord): boolean =>
   compensationState === 'done' || compensationState === 'resolved';
 
+/** Whether the step is waiting for an outside event. */
 export const isWaiting = ({ waitingSince, endedAt }: StepRecord): boolean =>
   waitingSince !== undefined && endedAt === undefined;
 
-/** The calls that must not fail are a saga's compensations, or a forward-only saga's steps. This has their state. */
-export type PersistentField = 'compensationState' | 'state';
+/** Selects one of a step's two calls, by the field that holds its state: the compensation or the forward call. */
+export type StateField = 'compensationState' | 'state';
 
-export const persistentFieldOf = (saga: { readonly isForwardOnly?: boolean }): PersistentField =>
+/** The calls that must not fail: a saga's compensations, or a forward-only saga's steps. */
+export const persistentFieldOf = (saga: { readonly isForwardOnly?: boolean }): StateField =>
   saga.isForwardOnly ? 'state' : 'compensationState';
 
 export const END_FIELDS = {
   state: 'endedAt',
   compensationState: 'compensationEndedAt',
-} as const satisfies Record<PersistentField, keyof StepRecord>;
+} as const satisfies Record<StateField, keyof StepRecord>;
 
 export const ERROR_FIELDS = {
   state: 'lastError',
   compensationState: 'compensationLastError',
-} as const satisfies Record<PersistentField, keyof StepRecord>;
+} as const satisfies Record<StateField, keyof StepRecord>;
 
 /** A call that has succeeded shows no error, whatever its earlier attempts met. */
 export function withoutStaleErrors(step: StepRecord): StepRecord {
@@ -131,6 +135,6 @@ export function withoutStaleErrors(step: StepRecord): StepRecord {
   };
 }
 
-/** Whether such a call must not be made again. */
-export const isSettled = (step: StepRecord, field: PersistentField): boolean =>
+/** Whether the call has succeeded, was rejected, or was resolved by an operator. It is not made again. */
+export const isSettled = (step: StepRecord, field: StateField): boolean =>
   ['done', 'resolved', 'refused'].includes(step[field]);

@@ -18,7 +18,7 @@ const NOTED_FROM: Readonly<Record<string, readonly string[]>> = {
 const isNewer = (noted: string | undefined, stored: string): boolean =>
   NOTED_FROM[noted ?? '']?.includes(stored) === true;
 
-/** The stored steps, with what the workers have noted since. */
+/** Returns a row's steps with the progress and errors that workers have noted since. Use it for display only. */
 export function withNotes(
   steps: readonly StepRecord[],
   { status, stepNotes }: { readonly status: SagaStatus; readonly stepNotes: StepNotes | null },

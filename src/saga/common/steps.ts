@@ -5,7 +5,7 @@ import type { CompensationState, SagaOutcome, StepRecord, StepState } from './st
 
 type States = readonly [StepState, CompensationState];
 
-/** The steps of a saga that has not begun. */
+/** The step records of a saga that has not begun. Use them while its row has no `steps`. @param plan the row's step names. */
 export function pendingSteps(
   saga: SagaDefinition,
   id: string,

@@ -13,6 +13,9 @@ export const ROW_CHECK_MS = 1_000;
 /** The time that an attempt has, after its call, to report why it failed before Temporal times it out. */
 export const REPORT_MARGIN_MS = 500;
 
+/** How much longer than `limits.stepTimeoutMs` an attempt may take. Allow for it in deadlines and shutdown grace times. */
+export const ATTEMPT_OVERHEAD_MS = ROW_CHECK_MS + REPORT_MARGIN_MS;
+
 /** A first workflow task or attempt that comes later than this may come from a restored backup of Temporal. */
 export const RESTORED_AFTER_MS = 60_000;
 
@@ -40,6 +43,7 @@ export function allowedDelayMs(
   return Math.min(delayMs, Math.max(Math.ceil(leftMs / 2), maxBackoffMs(deadlineMs)));
 }
 
+/** How long a step with this `wait` waits for its event: its own deadline, or else the saga's, or 30 minutes. */
 export const waitDeadlineMs = (wait: StepWait | undefined, limits: Limits): number =>
   (wait?.deadlineSeconds ?? limits.waitDeadlineSeconds ?? 1_800) * 1_000;
 

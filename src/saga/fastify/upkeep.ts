@@ -1,10 +1,10 @@
 import type { FastifyInstance } from 'fastify';
 import type pg from 'pg';
+import { keepDoing } from '../../util/keep-doing.js';
 import { purgeOnce, reconcileOnce } from '../client/index.js';
 import type { BoundWorkflow } from '../client/index.js';
 import { listenForOutcomes } from '../postgres/index.js';
 import type { OutcomeFeed } from '../postgres/index.js';
-import { keepDoing } from '../runtime/index.js';
 
 const PACE = { intervalMs: 20_000, retryMs: 20_000 };
 

@@ -8,7 +8,7 @@ import {
   mergeStep,
   mergeSteps,
 } from '../common/index.js';
-import type { OperatorAction, PersistentField, StepRecord } from '../common/index.js';
+import type { OperatorAction, StateField, StepRecord } from '../common/index.js';
 import type { StoredCall } from './calls.js';
 import type { SagaRow } from './table.js';
 
@@ -33,7 +33,7 @@ export interface Report {
 const ABANDONED = 'A call never reported its result, so the outcome is unknown';
 
 /** The steps that a report has as resolved. The run that says so has no call in flight, but another run may. */
-export const resolvedIn = ({ steps = [], recalled = [] }: Report, field: PersistentField) =>
+export const resolvedIn = ({ steps = [], recalled = [] }: Report, field: StateField) =>
   [...steps, ...recalled].filter((step) => step[field] === 'resolved').map(({ name }) => name);
 
 export function deriveSteps(
@@ -41,7 +41,7 @@ export function deriveSteps(
   report: Report,
   calls: readonly StoredCall[],
   actions: readonly OperatorAction[],
-  field: PersistentField,
+  field: StateField,
 ): readonly StepRecord[] {
   const { leased = [] } = report;
   const confirmed = resolvedIn(report, field);
@@ -58,7 +58,7 @@ export function deriveSteps(
   });
 }
 
-function reportedSteps(row: RowState, report: Report, field: PersistentField): StepRecord[] {
+function reportedSteps(row: RowState, report: Report, field: StateField): StepRecord[] {
   // Only `withCall` makes a resolve final.
   const unconfirmed = (steps: readonly StepRecord[] = []): StepRecord[] =>
     steps.map((step) => (step[field] === 'resolved' ? { ...step, [field]: 'stuck' } : step));
@@ -88,7 +88,7 @@ function withCall(
   reported: StepRecord,
   call: StoredCall,
   isLeased: boolean,
-  field: PersistentField,
+  field: StateField,
 ): StepRecord {
   const { outcomeUnknown, ...step } = mergeStep(reported, call.result ?? {});
   if (step[field] === 'resolved') return { ...step, ...(outcomeUnknown && { outcomeUnknown }) };
@@ -113,7 +113,7 @@ function withCall(
 export function deriveStatus(
   { status, decision }: RowState,
   steps: readonly StepRecord[],
-  field: PersistentField,
+  field: StateField,
   isAborting: boolean,
 ): Pick<RowState, 'status' | 'decision'> {
   if (isFinal(status)) return { status, decision };

@@ -1,4 +1,17 @@
 /**
+ * A resource is up but too busy, and the work has not begun. Respond with 503, so that the client repeats its request.
+ * The library throws it if requests keep racing for one key. If your pool throws it, the reconciler stops restoring rows
+ * until its next round.
+ */
+export class Overloaded extends Error {
+  /** @param what the busy resource, such as "connections to Postgres". */
+  constructor(what: string) {
+    super(`${what}: the queue is full, or the wait timed out.`);
+    this.name = 'Overloaded';
+  }
+}
+
+/**
  * SQLSTATEs after which the statement may succeed later (PostgreSQL 18, Appendix A). The classes: connection exception
  * (08), transaction rollback (40), insufficient resources (53), operator intervention such as a shutdown or a statement
  * timeout (57), and system error (58). The codes: read-only standby (25006), idle transaction timeout (25P03), lock

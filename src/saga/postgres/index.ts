@@ -2,7 +2,7 @@
 export { borrow, inTransaction } from './borrow.js';
 export type { AttemptEnd } from './calls.js';
 export type { Report } from './derived-state.js';
-export { isTransientPgError } from './errors.js';
+export { isTransientPgError, Overloaded } from './errors.js';
 export type { Leases } from './leases.js';
 export {
   applyMigrations,

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
-import { within } from '../common/index.js';
+import { within } from '../../util/within.js';
 import { isBehindPooler, prepared } from './prepared.js';
 import type { StoredResponse } from './records.js';
 

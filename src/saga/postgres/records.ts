@@ -1,8 +1,8 @@
 import type pg from 'pg';
 import type { RecordRef } from '../common/index.js';
-import { Overloaded } from '../runtime/index.js';
 import { batchedRead } from './batched-read.js';
 import { inTransaction } from './borrow.js';
+import { Overloaded } from './errors.js';
 import { prepared } from './prepared.js';
 
 /** A request with an idempotency key. */

@@ -10,12 +10,7 @@ import {
   persistentFieldOf,
   withLatestActions,
 } from '../common/index.js';
-import type {
-  OperatorAction,
-  PersistentField,
-  SagaDefinition,
-  StepRecord,
-} from '../common/index.js';
+import type { OperatorAction, SagaDefinition, StateField, StepRecord } from '../common/index.js';
 import type { CallFacts, Calls, Ref } from './calls.js';
 import { deriveStatus, deriveSteps, resolvedIn } from './derived-state.js';
 import type { Report, RowState } from './derived-state.js';
@@ -47,7 +42,7 @@ export class CallInFlight extends Error {
 /** The steps as a run is to follow them. Once the saga has ended, no call is left to make or to wait for. */
 export const stepsForRun = (
   { status, steps }: Pick<RowState, 'status' | 'steps'>,
-  field: PersistentField,
+  field: StateField,
 ): StepRecord[] =>
   (steps ?? []).map((step) =>
     withLatestActions(

@@ -1,7 +1,7 @@
 /** Keeps a resolve from racing a call: no attempt runs without a lease, and none gets one once a resolve is stored. */
 import type pg from 'pg';
 import { isFinal } from '../common/index.js';
-import type { Intervention, PersistentField, StepRecord } from '../common/index.js';
+import type { Intervention, StateField, StepRecord } from '../common/index.js';
 import type { AttemptEnd, Calls, LeaseRequest, Ref, StoredAction } from './calls.js';
 import type { Report, RowState } from './derived-state.js';
 import type { Change, Changed } from './step-writer.js';
@@ -25,7 +25,7 @@ export function createStuckCalls(
   open: () => Promise<pg.Pool>,
   calls: Calls,
   amend: Amend,
-  field: PersistentField,
+  field: StateField,
 ) {
   return {
     /** @returns false if the call is settled or resolved. */
@@ -79,7 +79,7 @@ export function createStuckCalls(
 function targetOf(
   steps: readonly StepRecord[],
   request: ActionRequest,
-  field: PersistentField,
+  field: StateField,
 ): StepRecord | undefined {
   const earlier = steps.find(({ interventions }) =>
     interventions?.some((one) => isRepeat(request, one)),

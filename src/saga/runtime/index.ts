@@ -1,3 +1,2 @@
-/** Small Node.js helpers that the library and its host share. */
-export * from './keep-doing.js';
-export * from './overload.js';
+export { keepDoing } from '../../util/keep-doing.js';
+export { Overloaded } from '../postgres/index.js';

@@ -1,6 +1,7 @@
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
-import { allowedDelayMs, reasonOf, REPORT_MARGIN_MS, SAGA_FAILURES } from '../common/index.js';
+import { reasonOf } from '../../util/reason-of.js';
+import { allowedDelayMs, REPORT_MARGIN_MS, SAGA_FAILURES } from '../common/index.js';
 import type { StepAttempt, StepContext } from '../common/index.js';
 
 /** After this many attempts, a stuck compensation's own backoff is longer than any delay that a service may request. */

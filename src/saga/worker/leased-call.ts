@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { activityInfo, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
+import { within } from '../../util/within.js';
 import type { BoundSaga } from '../client/index.js';
 import {
   detailsOf,
@@ -12,7 +13,6 @@ import {
   persistentFieldOf,
   REPORT_MARGIN_MS,
   SAGA_FAILURES,
-  within,
 } from '../common/index.js';
 import type { SagaDefinition, StepContext, StepRecord } from '../common/index.js';
 import { CallInFlight, stepsForRun } from '../postgres/index.js';

@@ -1,6 +1,7 @@
 import { activityInfo, cancellationSignal, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
+import { within } from '../../util/within.js';
 import {
   isPending,
   isSettled,
@@ -9,7 +10,6 @@ import {
   ROW_CHECK_MS,
   SAGA_FAILURES,
   stepOf,
-  within,
   withLatestActions,
 } from '../common/index.js';
 import type {

@@ -1,6 +1,7 @@
 import { log } from '@temporalio/activity';
+import { within } from '../../util/within.js';
 import type { BoundSaga } from '../client/index.js';
-import { cancelled, CONFIRMED, within } from '../common/index.js';
+import { cancelledOutcome, CONFIRMED } from '../common/index.js';
 import type { Decision, SagaOutcome, SagaWrite, StoreActivities } from '../common/index.js';
 import { execution, isLaterRun, isReset } from './execution.js';
 import { retryIfInFlight } from './leased-call.js';
@@ -40,7 +41,7 @@ export function createStoreActivities(sagaNamed: (name: string) => BoundSaga): S
     },
     recordSagaProgress: ({ saga, start, steps }) =>
       sagaNamed(saga).options.store.recordProgress(start, steps, execution().workflowId),
-    finishSaga: (write) => save(write, cancelled(write.reason)),
+    finishSaga: (write) => save(write, cancelledOutcome(write.reason)),
   };
 
   async function beforeDecision(write: SagaWrite): Promise<BoundSaga> {

@@ -7,12 +7,12 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import type { ActivityOptions } from '@temporalio/workflow';
+import { reasonOf } from '../../util/reason-of.js';
 import {
   errorText,
   FIRST_BACKOFF_MS,
   HEARTBEAT_TIMEOUT_MS,
   maxBackoffMs,
-  reasonOf,
   REPORT_MARGIN_MS,
   RESTORED_AFTER_MS,
   ROW_CHECK_MS,

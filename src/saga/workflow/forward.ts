@@ -1,5 +1,5 @@
 import { CancellationScope } from '@temporalio/workflow';
-import { cancelled, CONFIRMED, stepOf } from '../common/index.js';
+import { cancelledOutcome, CONFIRMED, stepOf } from '../common/index.js';
 import type { SagaDefinition, SagaOutcome, SagaStart, StepResult } from '../common/index.js';
 import { sagaCalls } from './calls.js';
 import { rejectionOf } from './failures.js';
@@ -40,7 +40,7 @@ async function runForward(definition: SagaDefinition, start: SagaStart): Promise
     if (isRejected) break;
   }
   const decision = await (isRejected ? calls.finish(reason) : calls.commit(false));
-  const outcome = decision.decision === 'keep' ? CONFIRMED : cancelled(decision.reason);
+  const outcome = decision.decision === 'keep' ? CONFIRMED : cancelledOutcome(decision.reason);
   progress.enter(outcome.status);
   return outcome;
 

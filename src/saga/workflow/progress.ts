@@ -8,13 +8,13 @@ import {
   TimeoutFailure,
   upsertSearchAttributes,
 } from '@temporalio/workflow';
+import { reasonOf } from '../../util/reason-of.js';
 import {
   DEADLINE_ERROR,
   detailsOf,
   errorText,
   isWaiting,
   pendingSteps,
-  reasonOf,
   stepOf,
   withoutStaleErrors,
 } from '../common/index.js';

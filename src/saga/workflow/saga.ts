@@ -6,7 +6,7 @@ import {
   TemporalFailure,
 } from '@temporalio/workflow';
 import {
-  cancelled,
+  cancelledOutcome,
   CONFIRMED,
   expiredReason,
   RESOLVED_BY_OPERATOR,
@@ -212,7 +212,7 @@ function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progres
     const { reason } = phase;
     await calls.finish(reason);
     progress.enter('cancelled');
-    return cancelled(reason);
+    return cancelledOutcome(reason);
   }
 
   function misuse(call: string): TypeError {

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { createPool, isDatabaseUnavailable } from '../../../src/platform/postgres/pool.js';
-import { Overloaded } from '../../../src/saga/runtime/index.js';
+import { Overloaded } from '../../../src/saga/postgres/index.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';

@@ -1,12 +1,5 @@
 import pLimit from 'p-limit';
-
-/** Thrown where too much is waiting for something that is there: what was asked was not begun. */
-export class Overloaded extends Error {
-  constructor(what: string) {
-    super(`${what}: too many wait, or one waited for too long.`);
-    this.name = 'Overloaded';
-  }
-}
+import { Overloaded } from '../postgres/index.js';
 
 export interface GateLimits {
   /** What may be under way at once. */
