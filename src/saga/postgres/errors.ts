@@ -6,7 +6,7 @@
 export class Overloaded extends Error {
   /** @param what the busy resource, such as "connections to Postgres". */
   constructor(what: string) {
-    super(`${what}: the queue is full, or the wait timed out.`);
+    super(`${what}: too many wait, or one waited for too long.`);
     this.name = 'Overloaded';
   }
 }
