@@ -58,14 +58,17 @@ const TUNING = {
 } satisfies Partial<WorkerOptions>;
 
 /**
- * 10 minutes for one call of workflow code, and not 5 s. Where that runs out, as on a machine that stood still, Node
- * cuts the code off, and every later workflow is taken to run in the scope it was in: the worker hears of no cancel any
- * more (SDK 1.24, whose types lack the option). An endless loop still ends.
+ * Raises the timeout of one call into workflow code from 5 s to 10 minutes. A paused machine can exceed 5 s. Node then
+ * aborts the code, later workflows inherit its cancellation scope, and they miss their cancels. An endless loop still
+ * ends. SDK 1.28 reads this option, but `WorkerOptions` does not declare it.
  */
-export const WATCHDOG: object = { isolateExecutionTimeout: 600_000 };
+export const ISOLATE_TIMEOUT: object = { isolateExecutionTimeout: 600_000 };
 
-/** 2 s for what the SDK does once its worker has stopped: on a silent line to Temporal that would take 25 (1.24). */
-const AFTERMATH_MS = 2_000;
+/**
+ * How long a stop waits for the SDK after the worker's state is STOPPED. SDK 1.28 then still awaits its ShutdownWorker
+ * call, which hangs on a silent connection.
+ */
+const FINALIZE_TIMEOUT_MS = 2_000;
 
 /** 2 s between attempts to reach Temporal at start. */
 const CONNECT_RETRY_MS = 2_000;
@@ -177,7 +180,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
       ...TUNING,
       maxConcurrentWorkflowTaskExecutions: WORKFLOW_TASK_SLOTS[config.stepExecution],
       ...(maxActivitiesPerSecond && { maxTaskQueueActivitiesPerSecond: maxActivitiesPerSecond }),
-      ...WATCHDOG,
+      ...ISOLATE_TIMEOUT,
       shutdownGraceTime: graceMs,
     });
   }
@@ -229,5 +232,5 @@ const pathOf = (file: string): string => fileURLToPath(new URL(file, import.meta
 /** Ends some time after the worker has; never where there is none. */
 async function stopped(worker: Worker | undefined): Promise<void> {
   while (worker?.getState() !== 'STOPPED') await sleep(100);
-  await sleep(AFTERMATH_MS);
+  await sleep(FINALIZE_TIMEOUT_MS);
 }
