@@ -1,17 +1,13 @@
 import { setTimeout } from 'node:timers/promises';
 
 export interface Pace {
-  /** From the end of one time to the next. */
+  /** The pause after a successful run. */
   readonly intervalMs: number;
-  /** The same where it failed. */
+  /** The pause after a failed run. */
   readonly retryMs: number;
 }
 
-/**
- * Does something again and again, also where it fails.
- *
- * @param signal ends it.
- */
+/** Runs `act` repeatedly until `signal` aborts. It passes errors to `onError` and continues. */
 export async function keepDoing(
   act: () => Promise<void>,
   { intervalMs, retryMs }: Pace,

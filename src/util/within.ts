@@ -1,19 +1,19 @@
 /**
- * What is awaited, where it takes no longer than this. What takes longer goes on unheard.
+ * Awaits a promise with a timeout. After the timeout the promise keeps running, and its result is ignored.
  *
- * @throws Error what `late` makes, where it takes longer; or what was thrown in time.
+ * @throws what `timeoutError` returns, or the promise's own rejection.
  */
 export async function within<T>(
   limitMs: number,
-  awaited: Promise<T>,
-  late = () => new Error(`no answer within ${limitMs} ms`),
+  promise: Promise<T>,
+  timeoutError = () => new Error(`no answer within ${limitMs} ms`),
 ): Promise<T> {
   let timer: ReturnType<typeof setTimeout> | undefined;
-  const tooLate = new Promise<never>((_resolve, reject) => {
-    timer = setTimeout(() => reject(late()), limitMs);
+  const timeout = new Promise<never>((_resolve, reject) => {
+    timer = setTimeout(() => reject(timeoutError()), limitMs);
   });
   try {
-    return await Promise.race([awaited, tooLate]);
+    return await Promise.race([promise, timeout]);
   } finally {
     clearTimeout(timer);
   }
