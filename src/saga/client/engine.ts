@@ -25,7 +25,7 @@ const WORKFLOW_TASK_TIMEOUT = '5s';
 /** A round is lost only if the workflow is deleted between the start and the describe. */
 const MAX_ROUNDS = 3;
 
-/** A workflow's copy of its idempotency record. It outranks the row, which a restore can lose. */
+/** A workflow's copy of its idempotency record. It takes precedence over the row, which a restore can lose. */
 export interface Memo extends RecordRef {
   readonly resourceId: string;
   /** True if a repeated request started the workflow. That request counts as the first one. */

@@ -2,20 +2,20 @@ import pLimit from 'p-limit';
 import { Overloaded } from '../postgres/index.js';
 
 export interface GateLimits {
-  /** What may be under way at once. */
+  /** Calls that may run at once. */
   readonly inFlight: number;
-  /** How many may wait for their turn. */
+  /** Calls that may wait for a slot. */
   readonly waiting: number;
 }
 
 export type Gate = ReturnType<typeof createGate>;
 
-/** Lets so much through at a time, and so much wait; turns the rest away, at once or when it waited in vain. */
+/** Limits concurrency and queue length. It rejects a call if the queue is full, or if its wait times out. */
 export function createGate(what: string, { inFlight, waiting }: GateLimits) {
   const limit = pLimit(inFlight);
   return {
     /**
-     * @param waitMs how long this one may wait for its turn.
+     * @param waitMs how long this call may wait for a slot.
      * @throws Overloaded before `act` is called, or what `act` throws.
      */
     run<T>(waitMs: number, act: () => Promise<T>): Promise<T> {

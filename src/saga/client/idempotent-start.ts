@@ -115,7 +115,8 @@ export function createIdempotentStart(records: Records, client: Client, hooks: S
     record: RecordState,
   ): Promise<StartResult> {
     if (record.kind === 'completed') return record;
-    if (record.kind === 'other-body') return record.finished ? record : appeal(request, operation);
+    if (record.kind === 'other-body')
+      return record.finished ? record : checkConflict(request, operation);
     const { resourceId } = record;
     const isNew = record.kind === 'new';
     try {
@@ -150,7 +151,7 @@ export function createIdempotentStart(records: Records, client: Client, hooks: S
     return startWorkflow(client, workflowId, { ...workflow, memo }, hooks.eagerClient?.());
   }
 
-  /** Follows a workflow that existed before. Its memo outranks the record. */
+  /** Follows a workflow that existed before. Its memo takes precedence over the record. */
   async function follow(
     request: KeyedRequest,
     operation: Operation,
@@ -177,8 +178,8 @@ export function createIdempotentStart(records: Records, client: Client, hooks: S
     return saved?.kind === 'completed' ? saved : { kind: 'abandoned', resourceId };
   }
 
-  /** An unfinished record of another body may itself be the wrong one. The workflow's memo decides, if there is one. */
-  async function appeal(request: KeyedRequest, operation: Operation): Promise<StartResult> {
+  /** An unfinished record with another body may itself be wrong. The workflow's memo decides, if there is one. */
+  async function checkConflict(request: KeyedRequest, operation: Operation): Promise<StartResult> {
     try {
       const found = await lookUp(client, request.workflowId);
       if (found.kind !== 'unknown' && found.memo.requestHash === request.requestHash) {

@@ -1,26 +1,24 @@
 import { createHash } from 'node:crypto';
 
-/** 128 bits of the digest: no two keys meet, and IDs stay far below the 255 characters that Temporal stores. */
+/** 128 bits make a collision negligible, and keep IDs far below Temporal's limit of 255 characters. */
 const WORKFLOW_ID_DIGITS = 32;
 
-/** Whose key it is, and of which operation. */
+/** An idempotency key with the tenant and the operation that it belongs to. */
 export interface OwnedKey {
   readonly tenant: string;
-  /** The operation, such as `POST:/orders`: one key may serve two operations. */
+  /** The operation, such as `POST:/orders`. Two operations may use the same key. */
   readonly scope: string;
   readonly key: string;
 }
 
-/** Hex SHA-256 of a key: what is looked up, logged and put into the memo instead of the key itself. */
+/** Returns a key's hex SHA-256. Lookups, logs and memos use it in place of the key. */
 export function digestOf(key: string): string {
   return sha256(key);
 }
 
 /**
- * The one workflow ID of a key.
- *
- * Not the key itself: Temporal shows IDs to everyone and encrypts none. Each part goes in behind its
- * length, so that tenant `a:b` with key `c` is not tenant `a` with key `b:c`.
+ * Derives a key's workflow ID. It is a hash, because Temporal displays workflow IDs and never encrypts them.
+ * Each part is prefixed with its length, so tenant `a:b` with key `c` differs from tenant `a` with key `b:c`.
  */
 export function workflowIdFor(prefix: string, { tenant, scope, key }: OwnedKey): string {
   const parts = [tenant, scope, key].map((part) => `${Buffer.byteLength(part)}:${part}`);

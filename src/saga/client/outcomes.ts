@@ -67,14 +67,14 @@ export function createOutcomes<Input>(
     const row = isIdDerived ? undefined : await store.read(tenant, resourceId);
     const saga = row ?? (await sagaOfRun(workflowId, run.runId));
     const ending = { outcome, record: run.memo };
-    // The outcome says all about a committed saga.
+    // A committed saga's steps follow from its outcome alone.
     if (outcome.status === 'confirmed' && !definition.isForwardOnly)
       return saveOutcome(saga, ending);
     const report = await readHistories(saga);
     return saveOutcome(saga, { ...ending, report, steps: stepsOfEnded(saga, outcome, report) });
   }
 
-  /** What the outcome adds to the histories. Those of legacy code lack the calls that were local activities. */
+  /** Derives the steps that the histories leave out. A legacy workflow's history lacks its local activities. */
   function stepsOfEnded(
     saga: SagaInstance<Input>,
     outcome: SagaOutcome,

@@ -96,7 +96,7 @@ export function createRecovery<Input>(
     const isCancelled = saga.cancelRequestedAt !== null;
     const workflow = workflowOptions(definition, options, saga, saga.record, { isCancelled });
     const run = await startWorkflow(client, saga.workflowId, workflow);
-    // Whoever was faster may not know of a cancel.
+    // The process that started the workflow first may not have seen a cancel.
     return run.kind === 'started' ? 'started' : follow(saga, run);
   }
 

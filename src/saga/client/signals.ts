@@ -24,7 +24,7 @@ export function createSignals<Input>(
       const due = (await store.stuckCalls.actionsOf(saga)).filter(
         ({ action, isSignalled }) => !isSignalled || (repeatsResolves && action === 'resolve'),
       );
-      // Without an open run there is nobody to tell. The repair reads the actions.
+      // Without an open run, no signal is needed. The repair reads the actions.
       const workflowIds = due.length === 0 ? [] : await openWorkflows(saga);
       for (const action of due) {
         await send(workflowIds, action);
