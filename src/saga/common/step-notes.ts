@@ -47,7 +47,7 @@ export function withNotes(
   });
 }
 
-/** The workflow knows the error that ended a call, and the notes know those that were retried. A deadline says least. */
+/** The workflow knows the error that ended a call, and the notes know those that were retried. A deadline error is the least useful. */
 const clearest = (final: string | undefined, retried: string | undefined): string | undefined =>
   final === DEADLINE_ERROR ? (retried ?? final) : (final ?? retried);
 

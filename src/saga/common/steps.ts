@@ -33,10 +33,10 @@ export function stepsAfter(
   const rejected = plan.findIndex((name) =>
     Object.values(stepOf(saga, name).rejections ?? {}).includes(reason),
   );
-  const unanswered = plan.findIndex((name) =>
+  const timedOut = plan.findIndex((name) =>
     [unavailableReason(name), expiredReason(name)].includes(reason),
   );
-  const failed = rejected >= 0 ? rejected : unanswered;
+  const failed = rejected >= 0 ? rejected : timedOut;
 
   function statesAt(index: number): States {
     if (outcome.status === 'confirmed') return [saga.isForwardOnly ? 'unknown' : 'done', 'none'];

@@ -1,7 +1,7 @@
-/** A minute: what a proxy between us and the client is sure to bear. A larger wish counts as this. */
+/** Proxies commonly allow a minute. A longer wait is reduced to this. */
 const MAX_WAIT_SECONDS = 60;
 
-/** What a client asked for with `Prefer` (RFC 7240), as far as we know it. */
+/** The supported part of a `Prefer` header (RFC 7240). */
 export interface Preference {
   /** How long to wait for the final response. 0 responds as soon as the saga is durably started. */
   readonly waitSeconds: number;
@@ -10,13 +10,11 @@ export interface Preference {
 }
 
 /**
- * Reads `respond-async` and `wait=N`.
+ * Reads `respond-async` and `wait=N`. With both, the request waits N seconds.
+ * Only the first instance of a preference counts. Malformed and unknown preferences are ignored.
  *
- * Each preference counts once, by its first instance; a malformed one is ignored, as the RFC demands of
- * unknown ones. Both together wait N.
- *
- * @param header the value, several headers joined by commas as Node does; undefined when there is none.
- * @returns undefined when nothing that we know was asked.
+ * @param header repeated headers are joined with commas.
+ * @returns undefined if the header has no supported preference.
  */
 export function readPreference(header: string | undefined): Preference | undefined {
   const preferences = new Map<string, string>();
@@ -38,12 +36,12 @@ export function readPreference(header: string | undefined): Preference | undefin
   return { waitSeconds: waitSeconds ?? 0, applied: applied.join(', ') };
 }
 
-/** 100: the longest that we know has 13. The pattern takes quadratic time over blanks. */
+/** The pattern takes quadratic time on whitespace, so longer elements are ignored. `respond-async` has 13 characters. */
 const MAX_ELEMENT_LENGTH = 100;
 
 /** One element of the list; a comma within quotes does not end it. */
 const ELEMENT = /(?:"[^"]*"|[^,"])+/g;
 
-/** A token, perhaps with a value, bare or quoted, perhaps with parameters, which say nothing to us. */
+/** A token, an optional bare or quoted value, and optional parameters, which are ignored. */
 const PREFERENCE =
   /^\s*([!#$%&'*+\-.^_`|~0-9A-Za-z]+)\s*(?:=\s*(?:"([^"]*)"|([^\s;"]*)))?\s*(?:;.*)?$/;

@@ -13,7 +13,7 @@ const MAX_WAITS = 5_000;
 interface Sources {
   readonly feed: OutcomeFeed;
   readonly records: Pick<Records, 'find'>;
-  /** Asked with each poll. */
+  /** Called at each poll. True ends the wait. */
   readonly shouldEnd?: () => Promise<boolean>;
 }
 
@@ -61,12 +61,12 @@ export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
       const begunMs = performance.now();
       const schedulePoll = (): NodeJS.Timeout => {
         const nowMs = performance.now();
-        const brisk = Math.min(
+        const fastMs = Math.min(
           Math.max(MIN_POLL_INTERVAL_MS, (nowMs - begunMs) / 10),
           POLL_INTERVAL_MS,
         );
         const [delayMs, gridMs] = feed.isDeaf
-          ? [brisk, MIN_POLL_INTERVAL_MS]
+          ? [fastMs, MIN_POLL_INTERVAL_MS]
           : [POLL_INTERVAL_MS, POLL_INTERVAL_MS / 2];
         return setTimeout(
           () => {

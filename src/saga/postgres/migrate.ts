@@ -11,7 +11,7 @@ export interface Migrations {
   readonly edit?: (script: string) => string;
 }
 
-/** Any number serves that nobody else locks: "saga" on a telephone pad. */
+/** An arbitrary advisory lock ID: "saga" on a telephone keypad. */
 const MIGRATION_LOCK = 7_242;
 
 /** All requests queue behind a migration that waits for a table, as during a backup. */

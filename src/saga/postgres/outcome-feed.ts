@@ -23,9 +23,12 @@ export function announceOutcome(
   pool: pg.Pool,
   workflowId: string,
   runId: string | undefined,
-  answer: StoredResponse,
+  response: StoredResponse,
 ): Promise<void> {
-  return announce(pool, { workflowId, ...(runId !== undefined && { said: { answer, runId } }) });
+  return announce(pool, {
+    workflowId,
+    ...(runId !== undefined && { said: { answer: response, runId } }),
+  });
 }
 
 /** Makes whoever waits for the workflow read its row. */
@@ -34,7 +37,7 @@ export const announceProgress = (pool: pg.Pool, workflowId: string): Promise<voi
 
 async function announce(pool: pg.Pool, notice: Notice): Promise<void> {
   const { workflowId } = notice;
-  for (const hear of listeners) hear(notice);
+  for (const receive of listeners) receive(notice);
   const text = JSON.stringify(notice);
   const payload =
     Buffer.byteLength(text) > MAX_NOTICE_BYTES ? JSON.stringify({ workflowId }) : text;
@@ -88,18 +91,18 @@ export function listenForOutcomes(
   const config = typeof connection === 'string' ? { connectionString: connection } : connection;
   const waiting = new Map<string, Set<Wake>>();
   /** Recent notices by workflow ID, oldest first. */
-  const recent = new Map<string, Notice & { readonly heardAt: number }>();
+  const recent = new Map<string, Notice & { readonly receivedAt: number }>();
   const closing = new AbortController();
   let isDeaf = false;
 
-  const hear = (notice: Notice): void => {
+  const receive = (notice: Notice): void => {
     const { workflowId } = notice;
     // Monotonic, because the wall clock can be set back.
     const now = performance.now();
     recent.delete(workflowId);
-    recent.set(workflowId, { ...notice, heardAt: now });
-    for (const [id, { heardAt }] of recent) {
-      if (now - heardAt < REMEMBER_MS) break;
+    recent.set(workflowId, { ...notice, receivedAt: now });
+    for (const [id, { receivedAt }] of recent) {
+      if (now - receivedAt < REMEMBER_MS) break;
       recent.delete(id);
     }
     for (const wake of waiting.get(workflowId) ?? []) wake(notice);
@@ -134,7 +137,7 @@ export function listenForOutcomes(
     closing.signal.addEventListener('abort', end);
     one.on('notification', ({ payload = '' }) => {
       const notice = read(payload);
-      if (notice !== undefined) hear(notice);
+      if (notice !== undefined) receive(notice);
     });
     try {
       // `pg` 8 never settles a connect that is ended on its way, as by a stop right after the start.
@@ -154,7 +157,7 @@ export function listenForOutcomes(
     }
   }
 
-  listeners.add(hear);
+  listeners.add(receive);
   const connected = stayConnected();
   return {
     get isDeaf() {
@@ -162,8 +165,8 @@ export function listenForOutcomes(
     },
     onSaved: (workflowId, wake) => {
       // Deferred, so that the caller has the unsubscribe function first.
-      const heard = recent.get(workflowId);
-      if (heard !== undefined) queueMicrotask(() => wake(heard));
+      const received = recent.get(workflowId);
+      if (received !== undefined) queueMicrotask(() => wake(received));
       const wakes = waiting.get(workflowId) ?? new Set();
       waiting.set(workflowId, wakes.add(wake));
       return () => {
@@ -172,7 +175,7 @@ export function listenForOutcomes(
       };
     },
     close: async () => {
-      listeners.delete(hear);
+      listeners.delete(receive);
       closing.abort();
       await connected;
     },

@@ -20,8 +20,8 @@ export function statementsFor(table: SagaTable<unknown>) {
     from jsonb_populate_record(null::${name}, $${first + 3}) as given`;
 
   /**
-   * Open sagas that nothing has touched lately, nor checked since their last change or lately, in the order of their index. A timestamp in the future
-   * counts as old: the clock was ahead when it was written.
+   * Open sagas that have not changed recently, in index order. It skips those with a recent check since their last change.
+   * A timestamp in the future counts as old: the clock was ahead when it was written.
    */
   const untouched = (needsAttention: boolean, checkedSeconds: string, limit: string): string => `
     select tenant, ${id} from ${name}
@@ -91,7 +91,7 @@ export function statementsFor(table: SagaTable<unknown>) {
      * The saga's row decides, and the idempotency record is completed only if the decision matches the outcome.
      * A final row and a completed record never change.
      *
-     * A saga whose key replays another saga's response is not kept, because its client would never hear of it. That
+     * A saga whose key replays another saga's response is not kept, because its client would never see it. That
      * happens if a slow request hands the key back to an old saga just as Temporal forgets it. The record is locked
      * first, as everywhere else.
      */

@@ -125,7 +125,7 @@ export function createTrial(
     }
     // The commit has recorded its cancel, as it does with one that comes through the store.
     if (point.at !== 'step') return;
-    // A workflow hears of no cancel during a local activity. The next step finds it in the row.
+    // A workflow receives no cancel during a local activity. The next step finds it in the row.
     if (activityInfo().isLocal) trial.cancelRequestedAt = new Date();
     else await cancelAndWait(environment, start.workflowId);
   }

@@ -25,7 +25,7 @@ export { purgeOnce, reconcileOnce } from '../client/index.js';
 export { requireActivities, stepInterceptor };
 export { execution } from './execution.js';
 
-/** The SDK's own throttle would hold a heartbeat back, and with it the news of a cancel. */
+/** The SDK's own throttle would delay heartbeats, and a cancel arrives with a heartbeat. */
 const MAX_HEARTBEAT_DELAY_MS = 1_000;
 
 const PING_TIMEOUT_MS = 5_000;

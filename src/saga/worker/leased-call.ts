@@ -19,7 +19,7 @@ import { CallInFlight, stepsForRun } from '../postgres/index.js';
 import type { AttemptEnd, OpenSaga } from '../postgres/index.js';
 import { execution, isLaterRun } from './execution.js';
 
-/** Covers the way from Postgres to the start of the call, and from its end back to Postgres. */
+/** Covers the time between taking the lease and starting the call, and between its end and the release. */
 const LEASE_MARGIN_MS = 2_000;
 
 /** The attempt's result must reach Temporal in time. A slower release goes on by itself. */

@@ -37,7 +37,7 @@ export interface AttemptReport extends Pick<
 
 export type AttemptListener = (report: AttemptReport) => void;
 
-/** A saga's definition, and the way to its rows. */
+/** A saga's definition, and access to its rows. */
 interface SagaRows {
   readonly definition: SagaDefinition;
   readonly options: { readonly store: { read(tenant: string, id: string): Promise<Row> } };
