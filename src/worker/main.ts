@@ -1,4 +1,4 @@
-/** Process: the worker. */
+/** Runs the worker as its own process. */
 import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.js';
 import { runRole } from '../platform/run-process.js';
 import { buildWorkerApp } from './probes.js';

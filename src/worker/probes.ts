@@ -5,7 +5,7 @@ import { sendProblem } from '../platform/http/problem.js';
 import { addMetricsRoute } from '../platform/metrics/route.js';
 import type { WorkerRole } from './worker.js';
 
-/** What can be asked of a worker that has a process of its own: whether it lives, works, and how it does. */
+/** The liveness, readiness and metrics routes of a worker that runs in its own process. */
 export function buildWorkerApp(
   logger: FastifyBaseLogger,
   worker: Pick<WorkerRole, 'isRunning' | 'metrics'>,

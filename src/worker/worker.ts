@@ -28,7 +28,7 @@ import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
 import { measureAttempt } from './step-metrics.js';
 
-/** At a stop, a running call has time to end instead of being cut and sent again. */
+/** Lets a running call end during a shutdown, so that it is not aborted and sent again. */
 const GRACE_MARGIN_MS = ATTEMPT_OVERHEAD_MS + 1_000;
 
 /** An order reads its row before each call and writes it once or twice, for a few milliseconds each. */
@@ -70,25 +70,24 @@ export const ISOLATE_TIMEOUT: object = { isolateExecutionTimeout: 600_000 };
  */
 const FINALIZE_TIMEOUT_MS = 2_000;
 
-/** 2 s between attempts to reach Temporal at start. */
 const CONNECT_RETRY_MS = 2_000;
 
 export interface WorkerRole {
-  /** Runs until `stop`; waits for a Temporal that is not there yet. */
+  /** Runs until `stop`. It waits for Temporal if that is down. */
   readonly run: () => Promise<void>;
   /** For eager workflow start. Undefined unless the worker runs. */
   readonly eagerClient: () => Client | undefined;
-  /** What the SDK counts; empty until it runs. */
+  /** The SDK's metrics. Empty until the worker runs. */
   readonly metrics: MetricsSource;
   /** Whether it polls for work. */
   readonly isRunning: () => boolean;
-  /** Ends polling, lets running attempts end, then closes everything. */
+  /** Stops polling, waits for running attempts, and closes the connections. */
   readonly stop: () => Promise<void>;
-  /** How long `stop` may take before its running attempts are cut. */
+  /** How long `stop` waits before it cancels running attempts. */
   readonly graceMs: number;
 }
 
-/** Makes the worker of this process; one at most, as the SDK has one runtime a process. */
+/** Creates this process's worker. Call it once, because the SDK has one runtime per process. */
 export function createWorkerRole(config: Config, logger: FastifyBaseLogger): WorkerRole {
   const temporal = temporalConfig(processEnvironment());
   const { client, namespace, close: closeClient } = connectTemporal(temporal);
@@ -106,7 +105,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
     config.payments.capabilities,
   );
   const webhooks = createWebhookWorker(config, logger, pool, client);
-  /** Empty until Temporal is reached; a stop may come before. */
+  /** Undefined until Temporal is reached. A stop may come before that. */
   let worker: Worker | undefined;
   let eagerClient: WorkerRole['eagerClient'] | undefined;
   let metrics: MetricsSource | undefined;
@@ -185,24 +184,24 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
     });
   }
 
-  /** Waits for the server: a worker that starts first is no error. */
+  /** Retries until it connects, because the worker may start before Temporal. */
   async function connect(): Promise<NativeConnection> {
     for (;;) {
       try {
         return await NativeConnection.connect({
           ...temporal.connectionOptions,
-          // An order sends some kilobytes: packing them takes longer than sending them.
+          // An order's payloads are a few kilobytes, which take longer to compress than to send.
           grpcCompression: { codec: 'none' },
         });
       } catch (err) {
-        logger.warn({ err }, `can not reach Temporal: trying again in ${CONNECT_RETRY_MS} ms`);
+        logger.warn({ err }, `cannot reach Temporal; retrying in ${CONNECT_RETRY_MS} ms`);
         await sleep(CONNECT_RETRY_MS);
       }
     }
   }
 }
 
-/** Auto-upgrade: an order that waits for a person for weeks must not keep an old build alive. */
+/** Auto-upgrade: an order that waits for an operator for weeks must not keep an old build alive. */
 function versioning({ workerVersion }: Config): Pick<WorkerOptions, 'workerDeploymentOptions'> {
   if (workerVersion === undefined) return {};
   return {
@@ -214,7 +213,7 @@ function versioning({ workerVersion }: Config): Pick<WorkerOptions, 'workerDeplo
   };
 }
 
-/** The bundle that the build made, traced or not; without a build the sources, which are bundled now. */
+/** Uses the prebuilt bundle, with or without tracing. If there is none, the SDK bundles the sources. */
 function workflows(): Partial<WorkerOptions> {
   const traced = currentTracing()?.temporal.worker;
   const bundle = traced === undefined ? '../workflow-bundle.js' : '../traced-workflow-bundle.js';
@@ -229,7 +228,7 @@ function workflows(): Partial<WorkerOptions> {
 
 const pathOf = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
 
-/** Ends some time after the worker has; never where there is none. */
+/** Resolves shortly after the worker has stopped. It never resolves without a worker. */
 async function stopped(worker: Worker | undefined): Promise<void> {
   while (worker?.getState() !== 'STOPPED') await sleep(100);
   await sleep(FINALIZE_TIMEOUT_MS);
