@@ -26,7 +26,7 @@ export async function migrate(
     application_name: 'order-saga migrate',
     connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
   });
-  // The query that loses its connection says so; without a listener the process would end as well.
+  // The query reports a lost connection. Without a listener, the process would also exit.
   client.on('error', () => undefined);
   await client.connect().catch((cause: unknown) => {
     throw new Error(`The database for ${database} can't be used: ${reasonOf(cause)}`, { cause });
@@ -43,7 +43,7 @@ export async function migrate(
   }
 }
 
-/** Which version of the schema a database has, and which this release comes with. Changes nothing. */
+/** Reads a database's schema version, and the newest version that this release has. */
 export async function schemaVersions(
   database: DatabaseName,
   client: pg.ClientBase,

@@ -3,31 +3,31 @@ import pg from 'pg';
 import { isTransientPgError, Overloaded } from '../../saga/postgres/index.js';
 import { PooledClient, STATEMENT_TIMEOUT_MS } from './pooled-client.js';
 
-/** Three seconds to get a connection: a client behind an idle pool must hear "503, try again", not hang. */
+/** A request that gets no connection must fail with 503 instead of hanging. */
 export const CONNECT_TIMEOUT_MS = 3_000;
 
-/** 5,000 waiting for a connection, some 10 MB: more would run into the three seconds in any case. */
+/** About 10 MB. A longer queue would exceed the connect timeout anyway. */
 const MAX_WAITING = 5_000;
 
 export interface PoolOptions {
   readonly connectionString: string;
-  /** Connections at most. */
+  /** The maximum number of connections. */
   readonly max: number;
   /** Shown in `pg_stat_activity`. */
   readonly applicationName: string;
-  /** Told of the error of an idle connection, which `pg` throws nowhere else. */
+  /** Receives the errors of idle connections, which no query reports. */
   readonly onIdleError: (error: Error) => void;
-  /** How many may wait for a connection; the default fits every role. */
+  /** The maximum number of callers that wait for a connection. */
   readonly maxWaiting?: number;
-  /** How long each waits for one at most; the default fits every role. */
+  /** How long a caller waits for a connection. */
   readonly connectTimeoutMs?: number;
 }
 
 /**
- * Opens a pool whose waits all end: on a connection, on a statement, on a dead peer.
+ * Opens a pool with timeouts for connecting and for statements, and with TCP keepalive.
  *
- * Who can't get a connection is told `Overloaded` where the connections are in use and come back, and else that
- * the database can't be reached.
+ * A caller that gets no connection receives `Overloaded` if the database is up but busy. Otherwise it receives an error
+ * that `isDatabaseUnavailable` recognizes.
  */
 export function createPool(options: PoolOptions): pg.Pool {
   const pool = new BoundedPool(options.maxWaiting ?? MAX_WAITING, {
@@ -39,40 +39,40 @@ export function createPool(options: PoolOptions): pg.Pool {
     keepAlive: true,
     Client: PooledClient,
   });
-  // Without a listener an idle connection that the server closes ends the process.
+  // Without a listener, the process would exit when the server closes an idle connection.
   pool.on('error', options.onIdleError);
-  // Nor is a connection that is lost in use the end: its query is rejected, and the pool drops it. The
-  // listener is there from the start, as a connection may be lost before whoever asked for it runs again.
+  // If a connection is lost in use, its query fails and the pool drops it. The listener is added on connect,
+  // because the loss can come before the caller resumes.
   pool.on('connect', (client) => client.on('error', (error) => connectionErrors.add(error)));
   return pool;
 }
 
 /**
- * What kept a connection from opening, or ended it, be it a refusal, a login or a certificate: Node, `pg` and Postgres
- * have too many such errors to be listed.
+ * The errors that prevented or ended a connection, such as a closed port, a failed login or a bad certificate.
+ * Node, `pg` and Postgres have too many of them to list.
  */
 const connectionErrors = new WeakSet<Error>();
 
-/** What `pg` 8 throws at who waited for a connection in use, and at who waited for a new one to open. */
-const WAITED_IN_VAIN = 'timeout exceeded when trying to connect';
-const OPENED_IN_VAIN = 'Connection terminated due to connection timeout';
+/** The messages of `pg` 8 for a timeout in the queue, and for one while a new connection opens. */
+const QUEUE_TIMEOUT = 'timeout exceeded when trying to connect';
+const OPEN_TIMEOUT = 'Connection terminated due to connection timeout';
 
 /** Whether Postgres is down or busy, so that the same call may succeed later. Any other error is a bug. */
 export const isDatabaseUnavailable = (error: unknown): boolean =>
   isTransientPgError(error) || (error instanceof Error && connectionErrors.has(error));
 
-/** Tells whether a table or column is not there: the database is not migrated, or not as far as this release needs. */
+/** Whether a table or column is missing, because the database lacks migrations that this release needs. */
 export const isNotMigrated = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && (error.code === '42P01' || error.code === '42703');
 
-/** Tells whether Postgres takes no writes: it is a standby, or was made read-only. */
+/** Whether Postgres rejects writes, because it is a standby or was made read-only. */
 export const isReadOnly = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && error.code === '25006';
 
 const CONNECTIONS = 'connections to Postgres';
 
-/** Nine tenths of its wait: a process that waits for a database alone is idle nearly all the time. */
-const DEAF_UTILIZATION = 0.9;
+/** Above this event loop utilization, the process itself is busy. One that only waits for Postgres is mostly idle. */
+const BUSY_UTILIZATION = 0.9;
 
 type OnConnect = (
   error: Error | undefined,
@@ -80,59 +80,58 @@ type OnConnect = (
   done: (release?: boolean | Error) => void,
 ) => void;
 
-/** `pg` bounds how long each waits for a connection, but not how many; nor does it tell busy from away. */
+/** Adds what `pg` lacks: a limit on the queue length, and a distinction between a busy and an unreachable database. */
 class BoundedPool extends pg.Pool {
   private readonly maxWaiting: number;
-  /** By the process's own clock, which begins with it. */
-  private returnedAtMs = -Infinity;
+  /** Times from `performance.now()`. */
+  private releasedAtMs = -Infinity;
   private failedAtMs = -Infinity;
 
   constructor(maxWaiting: number, config: pg.PoolConfig) {
     super(config);
     this.maxWaiting = maxWaiting;
     this.on('release', (error: unknown) => {
-      // `pg` says null, undefined or false.
-      if (!error) this.returnedAtMs = performance.now();
+      // `pg` passes null, undefined or false.
+      if (!error) this.releasedAtMs = performance.now();
     });
   }
 
-  /** Also the way of every `query`. */
+  /** `query` calls this too. */
   override connect(): Promise<pg.PoolClient>;
   override connect(callback: OnConnect): void;
   override connect(callback?: OnConnect): Promise<pg.PoolClient> | undefined {
     if (callback === undefined) {
       return new Promise((resolve, reject) => {
         this.connect((error, client) => {
-          if (client === undefined) reject(error ?? new Error(WAITED_IN_VAIN));
+          if (client === undefined) reject(error ?? new Error(QUEUE_TIMEOUT));
           else resolve(client);
         });
       });
     }
     if (this.waitingCount >= this.maxWaiting) {
-      const isAway = this.failedAtMs > this.returnedAtMs;
-      const error = isAway ? new Error(WAITED_IN_VAIN) : new Overloaded(CONNECTIONS);
+      const isDown = this.failedAtMs > this.releasedAtMs;
+      const error = isDown ? new Error(QUEUE_TIMEOUT) : new Overloaded(CONNECTIONS);
       process.nextTick(callback, error, undefined, () => undefined);
       return undefined;
     }
     const before = performance.eventLoopUtilization();
     super.connect((error, client, done) =>
-      callback(error && this.told(error, before), client, done),
+      callback(error && this.classify(error, before), client, done),
     );
     return undefined;
   }
 
   /**
-   * Of a wait in vain, whether it was for a database that is there: its connections are in use, and come back. On a
-   * machine that has too much to do a new one may take longer to open than anybody waits. And a process that was busy
-   * all the while has not heard whether the database answers.
+   * Turns a connect timeout into `Overloaded` if the database is probably up. That is so if a connection was released
+   * recently, since a loaded machine opens new ones slowly. It is also so if this process was too busy to read a response.
    */
-  private told(error: Error, before: EventLoopUtilization): Error {
-    const isWait = error.message === WAITED_IN_VAIN || error.message === OPENED_IN_VAIN;
-    const isReturned =
-      performance.now() - this.returnedAtMs < (this.options.connectionTimeoutMillis ?? 0);
-    const isDeaf = performance.eventLoopUtilization(before).utilization > DEAF_UTILIZATION;
-    if (isWait && (isReturned || isDeaf)) return new Overloaded(CONNECTIONS);
-    if (error.message !== WAITED_IN_VAIN) this.failedAtMs = performance.now();
+  private classify(error: Error, before: EventLoopUtilization): Error {
+    const isTimeout = error.message === QUEUE_TIMEOUT || error.message === OPEN_TIMEOUT;
+    const wasReleased =
+      performance.now() - this.releasedAtMs < (this.options.connectionTimeoutMillis ?? 0);
+    const isProcessBusy = performance.eventLoopUtilization(before).utilization > BUSY_UTILIZATION;
+    if (isTimeout && (wasReleased || isProcessBusy)) return new Overloaded(CONNECTIONS);
+    if (error.message !== QUEUE_TIMEOUT) this.failedAtMs = performance.now();
     connectionErrors.add(error);
     return error;
   }
