@@ -11,7 +11,7 @@ import { createRecords } from '../../../src/saga/postgres/records.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 
-function intentFor(key: string, body: unknown = {}, tenant = 'tenant-a'): KeyedRequest {
+function requestFor(key: string, body: unknown = {}, tenant = 'tenant-a'): KeyedRequest {
   const scope = 'POST:/things';
   return {
     tenant,
@@ -23,7 +23,7 @@ function intentFor(key: string, body: unknown = {}, tenant = 'tenant-a'): KeyedR
   };
 }
 
-/** Rows of a table made for this test: the claims must know nothing of orders. */
+/** Writes to this test's own table, because the records must not depend on orders. */
 function thingsOf({ tenant, workflowId }: KeyedRequest): RowWrites {
   return {
     insert: (id) => ({
@@ -40,48 +40,48 @@ function thingsOf({ tenant, workflowId }: KeyedRequest): RowWrites {
   };
 }
 
-describe('claims', () => {
+describe('an idempotency record', () => {
   let database: TestDatabase;
-  let claims: Records;
+  let records: Records;
 
   before(async () => {
     database = await createDatabase('orders');
     await database.pool.query(
       'create table things (id text primary key, tenant text, workflow_id text)',
     );
-    claims = createRecords(database.pool, 'claims');
+    records = createRecords(database.pool, 'claims');
   });
   after(() => database.drop());
 
   const take = (
-    intent: KeyedRequest,
+    request: KeyedRequest,
     id: string = randomUUID(),
     isFree = true,
   ): Promise<RecordState> =>
-    claims.take(intent, id, thingsOf(intent), () => Promise.resolve(isFree));
+    records.take(request, id, thingsOf(request), () => Promise.resolve(isFree));
 
   const things = async (): Promise<string[]> => {
     const { rows } = await database.pool.query<{ id: string }>('select id from things');
     return rows.map(({ id }) => id);
   };
 
-  const finish = async (intent: KeyedRequest, expires: string): Promise<void> => {
+  const finish = async (request: KeyedRequest, expires: string): Promise<void> => {
     const { rowCount } = await database.pool.query(
       `update claims set status = 'completed', answer_status = 201, answer_headers = '{"location":"/x"}',
          answer_body = 'saved', completed_at = now(), expires_at = now() + $2::interval
        where key_digest = $1`,
-      [intent.keyDigest, expires],
+      [request.keyDigest, expires],
     );
     assert.equal(rowCount, 1);
   };
 
-  it('is new once, then unfinished, then answered; another body is told apart each time', async () => {
-    const intent = intentFor(randomUUID());
-    const other = { ...intent, requestHash: intentFor('x', { a: 1 }).requestHash };
+  it('is new, then unfinished, then completed, and detects another body in each state', async () => {
+    const request = requestFor(randomUUID());
+    const other = { ...request, requestHash: requestFor('x', { a: 1 }).requestHash };
 
-    const states = [await take(intent, 'first'), await take(intent, 'second'), await take(other)];
-    await finish(intent, '1 hour');
-    states.push(await take(intent), await take(other));
+    const states = [await take(request, 'first'), await take(request, 'second'), await take(other)];
+    await finish(request, '1 hour');
+    states.push(await take(request), await take(other));
 
     assert.deepEqual(states, [
       { kind: 'new', resourceId: 'first' },
@@ -98,12 +98,12 @@ describe('claims', () => {
     assert.ok(written.includes('first') && !written.includes('second'));
   });
 
-  it('lets one of fifty parallel takes win, with its companion row alone', async () => {
+  it('goes to one of fifty concurrent requests, and only that request’s row is written', async () => {
     const key = randomUUID();
     const ids = Array.from({ length: 50 }, (_, index) => `${key}-${index}`);
 
     const states = await Promise.all(
-      ids.map((id, index) => take(intentFor(key, { body: index % 2 }), id)),
+      ids.map((id, index) => take(requestFor(key, { body: index % 2 }), id)),
     );
 
     const won = states.filter(({ kind }) => kind === 'new');
@@ -117,13 +117,13 @@ describe('claims', () => {
     );
   });
 
-  it('gives two tenants and two scopes a claim each for one key', async () => {
+  it('is separate per tenant and per scope for the same key', async () => {
     const key = randomUUID();
-    const mine = intentFor(key);
+    const mine = requestFor(key);
 
     const states = [
       await take(mine),
-      await take(intentFor(key, {}, 'tenant-b')),
+      await take(requestFor(key, {}, 'tenant-b')),
       await take({ ...mine, scope: 'POST:/others' }),
     ];
 
@@ -133,14 +133,14 @@ describe('claims', () => {
     );
   });
 
-  it('takes a finished claim anew once it has expired, and not before', async () => {
-    const intent = intentFor(randomUUID());
-    await take(intent, 'old');
-    await finish(intent, '1 hour');
-    assert.equal((await take(intent)).kind, 'completed');
-    await finish(intent, '-1 second');
+  it('is replaced once it has expired, and not before', async () => {
+    const request = requestFor(randomUUID());
+    await take(request, 'old');
+    await finish(request, '1 hour');
+    assert.equal((await take(request)).kind, 'completed');
+    await finish(request, '-1 second');
 
-    const states = [await take(intent, 'newer'), await take(intent)];
+    const states = [await take(request, 'newer'), await take(request)];
 
     assert.deepEqual(states, [
       { kind: 'new', resourceId: 'newer' },
@@ -148,37 +148,37 @@ describe('claims', () => {
     ]);
   });
 
-  it('keeps an expired claim whose key is not free', async () => {
-    const intent = intentFor(randomUUID());
-    await take(intent, 'old');
-    await finish(intent, '-1 second');
+  it('is kept after its expiry if its key is not free', async () => {
+    const request = requestFor(randomUUID());
+    await take(request, 'old');
+    await finish(request, '-1 second');
 
-    assert.equal((await take(intent, 'newer', false)).kind, 'completed');
+    assert.equal((await take(request, 'newer', false)).kind, 'completed');
   });
 
-  it('never takes an unfinished claim for expired', async () => {
-    const intent = intentFor(randomUUID());
-    await take(intent, 'old');
+  it('does not expire while it is unfinished', async () => {
+    const request = requestFor(randomUUID());
+    await take(request, 'old');
     await database.pool.query(
       `update claims set created_at = now() - interval '1 year' where key_digest = $1`,
-      [intent.keyDigest],
+      [request.keyDigest],
     );
 
-    assert.deepEqual(await take(intent), { kind: 'unfinished', resourceId: 'old' });
+    assert.deepEqual(await take(request), { kind: 'unfinished', resourceId: 'old' });
   });
 
-  it('reads an answer past its expiry for the request that waited for it', async () => {
-    const intent = intentFor(randomUUID());
-    await take(intent);
-    await finish(intent, '-1 second');
+  it('returns its response to a waiting request even after its expiry', async () => {
+    const request = requestFor(randomUUID());
+    await take(request);
+    await finish(request, '-1 second');
 
-    assert.equal((await claims.find(intent))?.kind, 'completed');
+    assert.equal((await records.find(request))?.kind, 'completed');
   });
 
-  it('takes the claim itself where a purge takes the row it was about to read', async () => {
-    const intent = intentFor(randomUUID());
-    await take(intent);
-    await finish(intent, '-1 second');
+  it('is inserted again if a purge deletes it during a request', async () => {
+    const request = requestFor(randomUUID());
+    await take(request);
+    await finish(request, '-1 second');
     const purging = new AbortController();
     const purge = async (): Promise<void> => {
       while (!purging.signal.aborted) {
@@ -188,36 +188,36 @@ describe('claims', () => {
     const purged = purge();
 
     for (let round = 0; round < 50; round += 1) {
-      const states = await Promise.all([take(intent), take(intent), take(intent)]);
+      const states = await Promise.all([take(request), take(request), take(request)]);
       const kinds = states.map(({ kind }) => kind).sort();
       assert.deepEqual(kinds, ['new', 'unfinished', 'unfinished']);
-      await finish(intent, '-1 second');
+      await finish(request, '-1 second');
     }
 
     purging.abort();
     await purged;
   });
 
-  it('turns an unfinished claim to the resource of its workflow and removes the unused one', async () => {
-    const intent = intentFor(randomUUID());
-    await take(intent, 'unused');
+  it('adopts the resource of its workflow while unfinished, and deletes the unused row', async () => {
+    const request = requestFor(randomUUID());
+    await take(request, 'unused');
 
-    await claims.adopt(intent, 'rightful', thingsOf(intent));
-    await claims.adopt(intent, 'rightful', thingsOf(intent));
+    await records.adopt(request, 'rightful', thingsOf(request));
+    await records.adopt(request, 'rightful', thingsOf(request));
 
-    assert.deepEqual(await take(intent), { kind: 'unfinished', resourceId: 'rightful' });
+    assert.deepEqual(await take(request), { kind: 'unfinished', resourceId: 'rightful' });
     const written = await things();
     assert.ok(written.includes('rightful') && !written.includes('unused'));
   });
 
-  it('writes a lost claim anew for the resource of its workflow, and turns one of another body', async () => {
-    const lost = intentFor(randomUUID());
-    const taken = intentFor(randomUUID(), { body: 1 });
-    const rightful = intentFor(taken.key, { body: 2 });
+  it('adopts the resource of its workflow if it was lost or has another body', async () => {
+    const lost = requestFor(randomUUID());
+    const taken = requestFor(randomUUID(), { body: 1 });
+    const rightful = requestFor(taken.key, { body: 2 });
     await take(taken, 'wrong');
 
-    await claims.adopt(lost, 'lost', thingsOf(lost));
-    await claims.adopt(rightful, 'right', thingsOf(rightful));
+    await records.adopt(lost, 'lost', thingsOf(lost));
+    await records.adopt(rightful, 'right', thingsOf(rightful));
 
     assert.deepEqual(await take(lost), { kind: 'unfinished', resourceId: 'lost' });
     assert.deepEqual(await take(rightful), { kind: 'unfinished', resourceId: 'right' });
@@ -225,45 +225,45 @@ describe('claims', () => {
     assert.ok(!(await things()).includes('wrong'));
   });
 
-  it('removes what was written for another where the claim was finished meanwhile', async () => {
-    const intent = intentFor(randomUUID());
-    await take(intent, `unused-${intent.key}`);
-    // The workflow saves its outcome, and its statement began before the other row was there to see.
+  it('has its unused row deleted if it was finished in the meantime', async () => {
+    const request = requestFor(randomUUID());
+    await take(request, `unused-${request.key}`);
+    // The workflow stores its outcome with a statement that began before the unused row was visible.
     await database.pool.query('update claims set resource_id = $2 where key_digest = $1', [
-      intent.keyDigest,
-      `rightful-${intent.key}`,
+      request.keyDigest,
+      `rightful-${request.key}`,
     ]);
-    await finish(intent, '1 hour');
+    await finish(request, '1 hour');
 
-    await claims.adopt(intent, `rightful-${intent.key}`, thingsOf(intent));
+    await records.adopt(request, `rightful-${request.key}`, thingsOf(request));
 
-    assert.equal((await take(intent)).kind, 'completed');
-    assert.ok(!(await things()).includes(`unused-${intent.key}`));
+    assert.equal((await take(request)).kind, 'completed');
+    assert.ok(!(await things()).includes(`unused-${request.key}`));
   });
 
-  it('neither turns nor releases a finished claim', async () => {
-    const intent = intentFor(randomUUID());
-    await take(intent, `kept-${intent.key}`);
-    await finish(intent, '1 hour');
+  it('neither adopts another resource nor is released once it is finished', async () => {
+    const request = requestFor(randomUUID());
+    await take(request, `kept-${request.key}`);
+    await finish(request, '1 hour');
 
-    await claims.adopt(intent, 'another', thingsOf(intent));
-    await claims.release(intent, 'another', thingsOf(intent));
+    await records.adopt(request, 'another', thingsOf(request));
+    await records.release(request, 'another', thingsOf(request));
 
-    assert.equal((await take(intent)).kind, 'completed');
+    assert.equal((await take(request)).kind, 'completed');
     const written = await things();
-    assert.ok(written.includes(`kept-${intent.key}`) && !written.includes('another'));
+    assert.ok(written.includes(`kept-${request.key}`) && !written.includes('another'));
   });
 
-  it('releases a claim without a right to its key, with its row, and only that', async () => {
+  it('is released with its row only by a request with the same body', async () => {
     const key = randomUUID();
-    const [wrong, right] = [intentFor(key, { body: 1 }), intentFor(key, { body: 2 })];
+    const [wrong, right] = [requestFor(key, { body: 1 }), requestFor(key, { body: 2 })];
     await take(wrong, `wrong-${key}`);
 
-    await claims.release(right, 'rightful', thingsOf(right));
+    await records.release(right, 'rightful', thingsOf(right));
     assert.equal((await take(wrong)).kind, 'unfinished');
-    await claims.release(wrong, 'rightful', thingsOf(wrong));
+    await records.release(wrong, 'rightful', thingsOf(wrong));
 
-    assert.equal(await claims.find(wrong), undefined);
+    assert.equal(await records.find(wrong), undefined);
     assert.ok(!(await things()).includes(`wrong-${key}`));
   });
 });

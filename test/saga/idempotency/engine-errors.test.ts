@@ -8,22 +8,22 @@ const CLIENT = {
   connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },
 } as unknown as Client;
 
-/** What a call comes to that Temporal refuses with a gRPC code. */
-const refused = (code: number, details: string): Promise<unknown> => {
+/** Makes a call that Temporal rejects with a gRPC code. */
+const rejected = (code: number, details: string): Promise<unknown> => {
   const cause = Object.assign(new Error(details), { code, details, metadata: {} });
   return callEngine(CLIENT, () => Promise.reject(new ServiceError('Failed', { cause })));
 };
 
-describe('a call that Temporal refuses', () => {
-  it('may be repeated where the namespace is active in another cluster', () =>
+describe('a call that Temporal rejects', () => {
+  it('may be repeated if the namespace is active in another cluster', () =>
     assert.rejects(
-      refused(
+      rejected(
         9,
         'Namespace: orders is active in cluster: b, while current cluster a is a standby.',
       ),
       EngineUnavailable,
     ));
 
-  it('is a bug of ours where the request itself is wrong', () =>
-    assert.rejects(refused(3, 'WorkflowId is not set on request.'), ServiceError));
+  it('fails permanently if the request itself is wrong', () =>
+    assert.rejects(rejected(3, 'WorkflowId is not set on request.'), ServiceError));
 });

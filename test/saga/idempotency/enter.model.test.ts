@@ -4,59 +4,59 @@ import type { Memo } from '../../../src/saga/client/engine.js';
 import { createIdempotentStart } from '../../../src/saga/client/idempotent-start.js';
 import type { StartResult } from '../../../src/saga/client/index.js';
 import type { KeyedRequest } from '../../../src/saga/postgres/index.js';
-import { Crashed, EntryWorld } from './entry-world.js';
-import type { Step } from './entry-world.js';
+import { Crashed, StartWorld } from './start-world.js';
+import type { Step } from './start-world.js';
 
-/** 1,000 runs of up to six requests: some seconds. Each entrance below that is wrong falls within the first ten. */
+/** Each run has up to six requests. The two faulty implementations below fail within the first ten runs. */
 const RUNS = 1_000;
 
 const KEYS = ['key-1', 'key-2'] as const;
 const BODIES = ['body-1', 'body-2'] as const;
 
-/** A request, after how many of its steps its process dies, and what becomes of the row of its key meanwhile. */
+/** A request, the step after which its process dies, and what happens to its record meanwhile. */
 interface Event {
   readonly key: (typeof KEYS)[number];
   readonly body: (typeof BODIES)[number];
   readonly diesAfter: number | undefined;
   readonly isRowLost: boolean;
-  /** By the reconciler. */
-  readonly isRowHealed: boolean;
+  /** Whether the reconciler starts the workflow of the record. */
+  readonly isReconciled: boolean;
 }
 
-/** One way to let a request in. */
-type Entrance = (world: EntryWorld, step: Step, intent: KeyedRequest) => Promise<StartResult>;
+/** An implementation of the idempotent start. */
+type Starter = (world: StartWorld, step: Step, keyed: KeyedRequest) => Promise<StartResult>;
 
-const ours: Entrance = (world, step, intent) =>
-  createIdempotentStart(world.claims(step), world.client(step))(
-    intent,
-    world.operation(step, intent),
+const ours: Starter = (world, step, keyed) =>
+  createIdempotentStart(world.records(step), world.client(step))(
+    keyed,
+    world.operation(step, keyed),
   );
 
-/** Answers 409 to every duplicate of what is not finished: one crash, and the key is stuck for ever. */
-const refusesUnfinished: Entrance = async (world, step, intent) => {
-  const claim = await world.claims(step).take(intent, world.mintId(), NONE, IS_FREE);
-  if (claim.kind === 'completed' || claim.kind === 'other-body') return claim;
-  if (claim.kind === 'unfinished') return { kind: 'running', resourceId: claim.resourceId };
-  await step('start', () => world.start(intent.workflowId, memoOf(intent, claim.resourceId)));
-  return { kind: 'started', runId: '', resourceId: claim.resourceId };
+/** Faulty: returns 409 for every unfinished record, so one crash blocks the key permanently. */
+const rejectsUnfinished: Starter = async (world, step, keyed) => {
+  const record = await world.records(step).take(keyed, world.mintId(), NONE, IS_FREE);
+  if (record.kind === 'completed' || record.kind === 'other-body') return record;
+  if (record.kind === 'unfinished') return { kind: 'running', resourceId: record.resourceId };
+  await step('start', () => world.start(keyed.workflowId, memoOf(keyed, record.resourceId)));
+  return { kind: 'started', runId: '', resourceId: record.resourceId };
 };
 
-/** Looks before it writes, and names the workflow after what it wrote: two that look at once both find nothing. */
-const selectsThenInserts: Entrance = async (world, step, intent) => {
-  const found = await world.claims(step).find(intent);
+/** Faulty: reads before it inserts, and names the workflow after the resource. Two concurrent reads both find nothing. */
+const selectsThenInserts: Starter = async (world, step, keyed) => {
+  const found = await world.records(step).find(keyed);
   if (found?.kind === 'completed' || found?.kind === 'other-body') return found;
   const resourceId = found?.resourceId ?? world.mintId();
   if (found === undefined) {
     await step('insert', () =>
-      world.rows.set(intent.keyDigest, {
-        requestHash: intent.requestHash,
+      world.rows.set(keyed.keyDigest, {
+        requestHash: keyed.requestHash,
         resourceId,
-        answer: undefined,
+        response: undefined,
       }),
     );
   }
   await step('start', () => {
-    if (!world.workflows.has(resourceId)) world.start(resourceId, memoOf(intent, resourceId));
+    if (!world.workflows.has(resourceId)) world.start(resourceId, memoOf(keyed, resourceId));
   });
   return { kind: 'started', runId: '', resourceId };
 };
@@ -68,43 +68,43 @@ const NONE = {
   deleteOthers: () => ({ sql: () => '', values: [] }),
 };
 
-describe('the entry under all interleavings and crashes', () => {
-  it('makes one resource a key, answers it alone, and is never stuck', async () => {
+describe('the idempotent start under all interleavings and crashes', () => {
+  it('creates one resource and one response per key, and never blocks a key', async () => {
     await fc.assert(holds(ours, { isAlone: false }), { numRuns: RUNS });
   });
 
-  it('would get a key stuck that refused duplicates of what is not finished', async () => {
-    await assertFails(refusesUnfinished);
+  it('would block a key if it rejected every repeat of an unfinished request', async () => {
+    await assertFails(rejectsUnfinished);
   });
 
-  it('would make two resources of a key that looked before it wrote', async () => {
+  it('would create two resources for a key if it read before inserting', async () => {
     await assertFails(selectsThenInserts);
   });
 });
 
-async function assertFails(entrance: Entrance): Promise<void> {
-  const { failed } = await fc.check(holds(entrance, { isAlone: true }), {
+async function assertFails(starter: Starter): Promise<void> {
+  const { failed } = await fc.check(holds(starter, { isAlone: true }), {
     numRuns: RUNS,
     endOnFailure: true,
   });
   assert.ok(failed);
 }
 
-/** @param isAlone whether nobody else touches the rows. */
-function holds(entrance: Entrance, { isAlone }: { readonly isAlone: boolean }) {
+/** @param isAlone whether only requests touch the records, without a restore or a reconciler. */
+function holds(starter: Starter, { isAlone }: { readonly isAlone: boolean }) {
   const event: fc.Arbitrary<Event> = fc.record({
     key: fc.constantFrom(...KEYS),
     body: fc.constantFrom(...BODIES),
     diesAfter: fc.option(fc.nat({ max: 12 }), { nil: undefined, freq: 2 }),
     isRowLost: isAlone ? fc.constant(false) : fc.boolean(),
-    isRowHealed: isAlone ? fc.constant(false) : fc.boolean(),
+    isReconciled: isAlone ? fc.constant(false) : fc.boolean(),
   });
   return fc.asyncProperty(
     fc.array(event, { minLength: 1, maxLength: 6 }),
     fc.scheduler(),
     async (events, scheduler) => {
-      const world = new EntryWorld((workflowId) => void run(workflowId));
-      /** A worker runs it to its end: the outcome is saved, and some time later the workflow is closed. */
+      const world = new StartWorld((workflowId) => void run(workflowId));
+      /** Models a worker. It stores the outcome, and the workflow closes later. */
       const run = async (workflowId: string): Promise<void> => {
         const workflow = world.workflows.get(workflowId)!;
         await scheduler.schedule(Promise.resolve(), 'workflow saves');
@@ -112,9 +112,9 @@ function holds(entrance: Entrance, { isAlone }: { readonly isAlone: boolean }) {
         await scheduler.schedule(Promise.resolve(), 'workflow closes');
         workflow.closed = true;
       };
-      const answers: {
+      const responses: {
         readonly event: Pick<Event, 'key' | 'body'>;
-        readonly entered: StartResult;
+        readonly result: StartResult;
       }[] = [];
       const request = async (what: Event): Promise<void> => {
         if (what.isRowLost) {
@@ -123,79 +123,79 @@ function holds(entrance: Entrance, { isAlone }: { readonly isAlone: boolean }) {
         }
         try {
           const step = stepsOf(scheduler, what.diesAfter);
-          answers.push({ event: what, entered: await entrance(world, step, intentOf(what)) });
+          responses.push({ event: what, result: await starter(world, step, requestOf(what)) });
         } catch (error) {
           if (!(error instanceof Crashed)) throw error;
         }
       };
 
-      /** The reconciler starts what was claimed and not started. */
-      const heal = async (what: Event): Promise<void> => {
+      /** The reconciler starts the workflow of a record that has none. */
+      const reconcile = async (what: Event): Promise<void> => {
         await scheduler.schedule(Promise.resolve(), 'reconciler looks');
-        const { workflowId, ...intent } = intentOf(what);
-        const row = world.rows.get(intent.keyDigest);
-        if (row === undefined || row.answer !== undefined || world.workflows.has(workflowId))
+        const { workflowId, ...keyed } = requestOf(what);
+        const row = world.rows.get(keyed.keyDigest);
+        if (row === undefined || row.response !== undefined || world.workflows.has(workflowId))
           return;
         const { requestHash, resourceId } = row;
-        world.start(workflowId, memoOf({ ...intent, workflowId, requestHash }, resourceId));
+        world.start(workflowId, memoOf({ ...keyed, workflowId, requestHash }, resourceId));
       };
 
-      const healing = events.filter(({ isRowHealed }) => isRowHealed);
-      const requests = Promise.all([...events.map(request), ...healing.map(heal)]);
+      const reconciled = events.filter(({ isReconciled }) => isReconciled);
+      const requests = Promise.all([...events.map(request), ...reconciled.map(reconcile)]);
       await scheduler.waitFor(requests);
 
-      // Whoever is left without an answer repeats the request; by the third time the workflow has ended.
-      const whole = { diesAfter: undefined, isRowLost: false, isRowHealed: false };
+      // Every client repeats its request. By the third round the workflow has ended.
+      const faultless = { diesAfter: undefined, isRowLost: false, isReconciled: false };
       for (let round = 1; round <= 3; round += 1) {
         for (const { key, body } of events) {
-          await scheduler.waitFor(request({ key, body, ...whole }));
+          await scheduler.waitFor(request({ key, body, ...faultless }));
         }
         await scheduler.waitIdle();
       }
-      check(world, events, answers);
+      check(world, events, responses);
     },
   );
 }
 
-/** What must hold whatever happened. */
+/** Checks the invariants. */
 function check(
-  world: EntryWorld,
+  world: StartWorld,
   events: readonly Event[],
-  answers: readonly {
+  responses: readonly {
     readonly event: Pick<Event, 'key' | 'body'>;
-    readonly entered: StartResult;
+    readonly result: StartResult;
   }[],
 ): void {
   for (const key of new Set(events.map((event) => event.key))) {
-    assert.equal(world.startsOf.get(digestOf(key)), 1, 'one workflow a key');
+    assert.equal(world.startsOf.get(digestOf(key)), 1, 'one workflow per key');
     const { memo } = [...world.workflows.values()].find(
       (one) => one.memo.keyDigest === digestOf(key),
     )!;
     const wanted = `${memo.resourceId} of ${memo.requestHash}`;
-    const ofKey = answers.filter(({ event }) => event.key === key);
+    const ofKey = responses.filter(({ event }) => event.key === key);
     const first = ofKey.filter(
-      ({ entered }) => entered.kind === 'started' && entered.runId !== undefined,
+      ({ result }) => result.kind === 'started' && result.runId !== undefined,
     );
-    assert.ok(first.length <= 1, 'one first answer a key');
+    assert.ok(first.length <= 1, 'one first response per key');
     const sent = events.filter((event) => event.key === key);
     if (sent.length === 1 && sent[0]?.diesAfter === undefined) {
-      assert.equal(first[0], ofKey[0], 'the only request of a key is answered as the first');
+      assert.equal(first[0], ofKey[0], 'the only request of a key counts as the first');
     }
-    for (const { event, entered } of ofKey) {
-      if (entered.kind === 'completed')
-        assert.equal(entered.response.body, wanted, 'one answer a key');
-      if (entered.kind === 'started' || entered.kind === 'running') {
-        assert.equal(entered.resourceId, memo.resourceId, 'one resource a key');
+    for (const { event, result } of ofKey) {
+      if (result.kind === 'completed')
+        assert.equal(result.response.body, wanted, 'one response per key');
+      if (result.kind === 'started' || result.kind === 'running') {
+        assert.equal(result.resourceId, memo.resourceId, 'one resource per key');
       }
-      if (entered.kind !== 'other-body')
-        assert.equal(memo.requestHash, event.body, 'one body a key');
+      if (result.kind !== 'other-body')
+        assert.equal(memo.requestHash, event.body, 'one body per key');
     }
     const last = ofKey.filter(({ event }) => event.body === memo.requestHash).at(-1);
-    assert.equal(last?.entered.kind, 'completed', 'never stuck');
+    assert.equal(last?.result.kind, 'completed', 'never stuck');
   }
 }
 
-/** Steps of one process: each waits for its turn before it happens and before its reply is heard. */
+/** Each step of a process is scheduled twice: before it takes effect, and before its response arrives. */
 function stepsOf(scheduler: fc.Scheduler, diesAfter: number | undefined): Step {
   let steps = 0;
   const turn = async (label: string): Promise<void> => {
@@ -205,7 +205,7 @@ function stepsOf(scheduler: fc.Scheduler, diesAfter: number | undefined): Step {
   };
   return async (what, act) => {
     await turn(what);
-    // A refusal is a reply too.
+    // A rejection is scheduled like any other response.
     const [settled] = await Promise.allSettled([Promise.resolve().then(act)]);
     await turn(`reply to ${what}`);
     if (settled.status === 'rejected') throw settled.reason;
@@ -215,7 +215,7 @@ function stepsOf(scheduler: fc.Scheduler, diesAfter: number | undefined): Step {
 
 const digestOf = (key: string): string => `digest of ${key}`;
 
-const intentOf = ({ key, body }: Pick<Event, 'key' | 'body'>): KeyedRequest => ({
+const requestOf = ({ key, body }: Pick<Event, 'key' | 'body'>): KeyedRequest => ({
   tenant: 'tenant',
   scope: 'POST:/things',
   key,

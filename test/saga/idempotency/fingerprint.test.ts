@@ -8,24 +8,24 @@ import { fingerprint } from '../../../src/saga/client/index.js';
 const of = (body: unknown): string =>
   fingerprint({ method: 'POST', route: '/orders', query: {}, body });
 
-/** The same value with the members of every object the other way round. */
+/** Reverses the order of every object's fields. */
 function reversed(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(reversed);
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
     Object.entries(value)
       .toReversed()
-      .map(([name, member]) => [name, reversed(member)]),
+      .map(([name, field]) => [name, reversed(field)]),
   );
 }
 
-/** What our JSON parser lets through. */
+/** The values that our JSON parser accepts. */
 const json = fc
   .jsonValue({ maxDepth: 3, stringUnit: 'binary' })
   .map((value) => JSON.parse(JSON.stringify(value)) as unknown)
   .filter((value) => JSON.stringify(value).isWellFormed());
 
-/** Writes a value as some client may: members in any order, white space anywhere, any character escaped. */
+/** Serializes a value with arbitrary field order, whitespace and escapes. */
 function spelling(value: unknown, next: () => number): string {
   const blank = (): string => ['', '', ' ', '\n', '\t\r'][next() % 5] ?? '';
   const escaped = (unit: string): string =>
@@ -39,23 +39,23 @@ function spelling(value: unknown, next: () => number): string {
     if (typeof part === 'string') return text(part);
     if (typeof part !== 'object' || part === null) return JSON.stringify(part);
     if (Array.isArray(part)) return `[${part.map((one) => blank() + write(one) + blank()).join()}]`;
-    const members = Object.entries(part).map(
-      ([name, member]) => `${blank()}${text(name)}${blank()}:${blank()}${write(member)}${blank()}`,
+    const fields = Object.entries(part).map(
+      ([name, field]) => `${blank()}${text(name)}${blank()}:${blank()}${write(field)}${blank()}`,
     );
-    return `{${(next() % 2 ? members : members.toReversed()).join()}}`;
+    return `{${(next() % 2 ? fields : fields.toReversed()).join()}}`;
   };
   return blank() + write(value) + blank();
 }
 
 describe('fingerprint', () => {
-  it('stays what it is: saved fingerprints are compared with it', () => {
+  it('never changes, because stored fingerprints are compared with it', () => {
     assert.equal(
       of({ userId: 'u1', amount: 1000 }),
       'db05a012647e237554382cf9151390b8a96eb2ea75cf553d00aef75894ed26c0',
     );
   });
 
-  it('is equal for equal values, whatever the order of members', () => {
+  it('is equal for equal values, whatever the order of fields', () => {
     fc.assert(
       fc.property(json, (value) => {
         assert.equal(of(reversed(value)), of(value));
@@ -63,8 +63,8 @@ describe('fingerprint', () => {
     );
   });
 
-  it('is equal for every spelling of a value that the parser takes', () => {
-    const member = fc
+  it('is equal for every spelling of a value that the parser accepts', () => {
+    const field = fc
       .string({ unit: 'binary', maxLength: 4 })
       .filter(
         (name) => name.isWellFormed() && !/^(__proto__|constructor|prototype)$|\0/.test(name),
@@ -80,7 +80,7 @@ describe('fingerprint', () => {
         fc.boolean(),
         fc.constant(null),
         fc.array(tie('value'), { maxLength: 3 }),
-        fc.dictionary(member, tie('value'), { maxKeys: 4 }),
+        fc.dictionary(field, tie('value'), { maxKeys: 4 }),
       ),
     }));
     const choices = fc.infiniteStream(fc.nat({ max: 29 }));
@@ -94,7 +94,7 @@ describe('fingerprint', () => {
   });
 
   for (const { what, json: sent, form } of vectors.canonical) {
-    it(`is made of the canonical form: ${what}`, () => {
+    it(`hashes the canonical form: ${what}`, () => {
       const text = `{"body":${form},"method":"POST","query":{},"route":"/orders"}`;
 
       assert.equal(of(JSON.parse(sent)), createHash('sha256').update(text).digest('hex'));
@@ -102,7 +102,7 @@ describe('fingerprint', () => {
   }
 
   for (const { what, json: sent, sha256 } of vectors.requests) {
-    it(`stays what it is, in every locale and version: ${what}`, () => {
+    it(`is the same in every locale and version: ${what}`, () => {
       assert.equal(of(parseJson(Buffer.from(sent))), sha256);
     });
   }
@@ -123,7 +123,7 @@ describe('fingerprint', () => {
     );
   });
 
-  it('tells a number from its text, an absent member from null, and one array order from another', () => {
+  it('distinguishes a number from a string, an absent field from null, and one array order from another', () => {
     const hashes = [{ a: 1 }, { a: '1' }, { a: null }, {}, { a: [1, 2] }, { a: [2, 1] }].map(of);
 
     assert.equal(new Set(hashes).size, hashes.length);

@@ -3,14 +3,14 @@ import fc from 'fast-check';
 import { digestOf, workflowIdFor } from '../../../src/saga/client/index.js';
 
 describe('keys', () => {
-  it('gives a key one digest and one workflow ID for ever', () => {
+  it('have a digest and a workflow ID that never change', () => {
     const owned = { tenant: 'demo', scope: 'POST:/orders', key: 'k' };
 
     assert.equal(digestOf('k'), '8254c329a92850f6d539dd376f4816ee2764517da5e0235514af433164480d7a');
     assert.equal(workflowIdFor('order-', owned), 'order-baa830d4cf5a1964f473263ece4c1527');
   });
 
-  it('gives no two owners of a key one workflow ID, wherever the colons are', () => {
+  it('have different workflow IDs per tenant and scope, wherever the colons are', () => {
     const part = fc.string({
       minLength: 1,
       maxLength: 6,
@@ -26,7 +26,7 @@ describe('keys', () => {
     );
   });
 
-  it('keeps the key out of the workflow ID and the ID short', () => {
+  it('do not appear in the workflow ID, which stays short', () => {
     const id = workflowIdFor('order-', {
       tenant: 'demo',
       scope: 'POST:/orders',

@@ -5,17 +5,17 @@ import type { Memo } from '../../../src/saga/client/engine.js';
 import type { Operation } from '../../../src/saga/client/idempotent-start.js';
 import type { KeyedRequest, Records, RecordState } from '../../../src/saga/postgres/index.js';
 
-/** The process that made a request has died; nobody hears of its end. */
+/** The process that handled a request has died, so the client gets no response. */
 export class Crashed extends Error {}
 
-/** What a process does with the store or the engine: `act` happens at once, somewhere between call and reply. */
+/** One call to Postgres or Temporal. `act` runs atomically, at some point between the call and its response. */
 export type Step = <T>(what: string, act: () => T) => Promise<T>;
 
-/** A row of the claims table; its answer is there once it is finished. */
+/** An idempotency record. It has a response once it is finished. */
 interface Row {
   requestHash: string;
   resourceId: string;
-  answer: string | undefined;
+  response: string | undefined;
 }
 
 interface Workflow {
@@ -24,18 +24,18 @@ interface Workflow {
 }
 
 /**
- * The claims table and Temporal in memory, by the rules that they keep: one row a key, first insert wins; one
- * workflow an ID, a second start is refused. What happens in between is up to whoever runs the steps.
+ * Models the idempotency records and Temporal in memory. A key has one record, and the first insert wins. A workflow ID
+ * has one workflow, and a second start is rejected. The caller schedules the steps.
  */
-export class EntryWorld {
+export class StartWorld {
   readonly rows = new Map<string, Row>();
   readonly workflows = new Map<string, Workflow>();
-  /** Started for a key, by whichever ID: more than one is the bug that all this is about. */
+  /** The number of workflows started per key, under any ID. It must never exceed one. */
   readonly startsOf = new Map<string, number>();
   readonly #onStart: (workflowId: string) => void;
   #ids = 0;
 
-  /** @param onStart told of each workflow that was started. */
+  /** @param onStart called for each started workflow. */
   constructor(onStart: (workflowId: string) => void) {
     this.#onStart = onStart;
   }
@@ -54,57 +54,57 @@ export class EntryWorld {
     this.#onStart(workflowId);
   }
 
-  /** What a workflow's last activity does: the order row and a claim that is not finished get the outcome. */
+  /** Models a workflow's last activity, which stores the response unless the record is finished. */
   saveOutcome({ keyDigest, requestHash, resourceId }: Memo): void {
-    if (this.rows.get(keyDigest)?.answer !== undefined) return;
+    if (this.rows.get(keyDigest)?.response !== undefined) return;
     this.rows.set(keyDigest, {
       requestHash,
       resourceId,
-      answer: `${resourceId} of ${requestHash}`,
+      response: `${resourceId} of ${requestHash}`,
     });
   }
 
-  /** As a backup would be that was made before the row. */
+  /** Models the restore of a backup that lacks the record. */
   loseRow(keyDigest: string): void {
     this.rows.delete(keyDigest);
   }
 
-  claims(step: Step): Records {
+  records(step: Step): Records {
     const { rows } = this;
-    const insert = (intent: KeyedRequest, resourceId: string): boolean => {
-      if (rows.has(intent.keyDigest)) return false;
-      rows.set(intent.keyDigest, {
-        requestHash: intent.requestHash,
+    const insert = (request: KeyedRequest, resourceId: string): boolean => {
+      if (rows.has(request.keyDigest)) return false;
+      rows.set(request.keyDigest, {
+        requestHash: request.requestHash,
         resourceId,
-        answer: undefined,
+        response: undefined,
       });
       return true;
     };
     return {
-      take: async (intent, resourceId) => {
+      take: async (request, resourceId) => {
         for (;;) {
-          if (await step('insert', () => insert(intent, resourceId))) {
+          if (await step('insert', () => insert(request, resourceId))) {
             return { kind: 'new', resourceId };
           }
-          const row = await step('read', () => stateOf(rows.get(intent.keyDigest), intent));
+          const row = await step('read', () => stateOf(rows.get(request.keyDigest), request));
           if (row !== undefined) return row;
         }
       },
       purge: () => Promise.resolve(0),
-      find: (intent) => step('find', () => stateOf(rows.get(intent.keyDigest), intent)),
-      adopt: (intent, resourceId) =>
+      find: (request) => step('find', () => stateOf(rows.get(request.keyDigest), request)),
+      adopt: (request, resourceId) =>
         step('adopt', () => {
-          const row = rows.get(intent.keyDigest);
-          if (row?.answer === undefined) {
-            const { requestHash } = intent;
-            rows.set(intent.keyDigest, { requestHash, resourceId, answer: undefined });
+          const row = rows.get(request.keyDigest);
+          if (row?.response === undefined) {
+            const { requestHash } = request;
+            rows.set(request.keyDigest, { requestHash, resourceId, response: undefined });
           }
         }),
-      release: (intent, kept) =>
+      release: (request, kept) =>
         step('release', () => {
-          const row = rows.get(intent.keyDigest);
-          const isOurs = row?.requestHash === intent.requestHash && row.resourceId !== kept;
-          if (isOurs && row.answer === undefined) rows.delete(intent.keyDigest);
+          const row = rows.get(request.keyDigest);
+          const isOurs = row?.requestHash === request.requestHash && row.resourceId !== kept;
+          if (isOurs && row.response === undefined) rows.delete(request.keyDigest);
         }),
     };
   }
@@ -164,12 +164,12 @@ export class EntryWorld {
 function stateOf(row: Row | undefined, { requestHash }: KeyedRequest): RecordState | undefined {
   if (row === undefined) return undefined;
   if (row.requestHash !== requestHash) {
-    return { kind: 'other-body', finished: row.answer !== undefined };
+    return { kind: 'other-body', finished: row.response !== undefined };
   }
-  if (row.answer === undefined) return { kind: 'unfinished', resourceId: row.resourceId };
+  if (row.response === undefined) return { kind: 'unfinished', resourceId: row.resourceId };
   return {
     kind: 'completed',
     resourceId: row.resourceId,
-    response: { status: 201, headers: {}, body: row.answer },
+    response: { status: 201, headers: {}, body: row.response },
   };
 }
