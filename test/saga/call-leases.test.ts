@@ -44,7 +44,7 @@ describe('the lease of a stuck compensation', () => {
 
   const PAID = { isInDoubt: false, result: { compensationState: 'done' } } as const;
 
-  it('is refused once a resolve is stored, even before that is final', async () => {
+  it('is denied once a resolve is stored, even before that is final', async () => {
     const call = await inFlight();
 
     assert.equal(await call.resolve(), true);
@@ -55,7 +55,7 @@ describe('the lease of a stuck compensation', () => {
     );
   });
 
-  it('is refused after a resolve from a history, which the run gets even if the row is lost', async () => {
+  it('is denied after a resolve from a history, which the run gets even if the row is lost', async () => {
     const store = orderStore(database.pool);
     const order = anInput();
     const resolve = {
@@ -80,7 +80,7 @@ describe('the lease of a stuck compensation', () => {
     assert.equal(await store.stuckCalls.takeLease(order, 'payment', lease), false);
   });
 
-  it('is refused once an attempt has succeeded', async () => {
+  it('is denied once an attempt has succeeded', async () => {
     const call = await inFlight();
 
     await call.end(PAID);
@@ -111,7 +111,7 @@ describe('the lease of a stuck compensation', () => {
     assert.deepEqual(await call.state(), ['resolved', true]);
   });
 
-  it('does not vouch for a rejection if the histories could not be read', async () => {
+  it('leaves the outcome unknown after a rejection if the histories could not be read', async () => {
     const call = await inFlight();
     await call.end({ isInDoubt: false });
 

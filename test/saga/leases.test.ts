@@ -25,7 +25,7 @@ describe('a lease', () => {
       interval,
     ]);
 
-  it('goes to one of many who ask at once, and then to nobody', async () => {
+  it('goes to one of many concurrent callers, and to no later one', async () => {
     const name = randomUUID();
     const takeAll = async () => {
       const taken = await Promise.all(Array.from({ length: 8 }, () => leases.take(name, 600)));

@@ -11,7 +11,7 @@ import type { TestDatabase } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
 import { until } from '../support/until.js';
 
-const ANSWER = responseOf({ answerVersion: 1, status: 'confirmed' }, 'ORD-1', 'w', {});
+const RESPONSE = responseOf({ answerVersion: 1, status: 'confirmed' }, 'ORD-1', 'w', {});
 
 describe('the feed of outcomes', () => {
   let database: TestDatabase;
@@ -26,76 +26,76 @@ describe('the feed of outcomes', () => {
   });
   afterEach(() => feed.close());
 
-  /** Tells it again and again, as nobody may listen yet. @returns what was heard of the workflow. */
-  async function heard(
+  /** Notifies repeatedly, because the feed may not be listening yet. @returns the first notice received. */
+  async function received(
     workflowId: string,
     runId?: string,
-    answer = ANSWER,
+    response = RESPONSE,
   ): Promise<Notice | undefined> {
-    // Announced under another ID, so that only the way through Postgres counts.
+    // Announced under another ID, so that only the delivery through Postgres counts.
     let notification = { text: '', values: [''] };
     const recorder = { query: (query: typeof notification) => (notification = query) };
-    await announceOutcome(recorder as unknown as pg.Pool, 'other', runId, answer);
+    await announceOutcome(recorder as unknown as pg.Pool, 'other', runId, response);
     notification.values = notification.values.map((value) => value.replace('other', workflowId));
-    const words: Notice[] = [];
-    feed.onSaved(workflowId, (one) => words.push(one));
+    const notices: Notice[] = [];
+    feed.onSaved(workflowId, (one) => notices.push(one));
     await until(async () => {
       await database.pool.query(notification);
-      return words.length > 0;
+      return notices.length > 0;
     });
-    return words[0];
+    return notices[0];
   }
 
-  it('brings the answer along, and the run that made it', async () => {
-    const word = await heard('w', 'run');
+  it('delivers the response and the ID of the run that stored it', async () => {
+    const notice = await received('w', 'run');
 
-    assert.deepEqual(word, { workflowId: 'w', said: { runId: 'run', answer: ANSWER } });
+    assert.deepEqual(notice, { workflowId: 'w', said: { runId: 'run', answer: RESPONSE } });
   });
 
-  it('tells only of the workflow where Postgres would refuse the answer as too long', async () => {
-    // Of two bytes each.
-    const answer = { ...ANSWER, body: 'é'.repeat(4_000) };
+  it('delivers only the workflow ID if the response is too long for a notification', async () => {
+    // Each character takes two bytes.
+    const response = { ...RESPONSE, body: 'é'.repeat(4_000) };
 
-    assert.deepEqual(await heard('w', 'run', answer), { workflowId: 'w' });
+    assert.deepEqual(await received('w', 'run', response), { workflowId: 'w' });
   });
 
-  it('needs no Postgres for what is saved in its own process', async () => {
-    const words: Notice[] = [];
-    feed.onSaved('w', (one) => words.push(one));
+  it('delivers the outcomes of its own process without Postgres', async () => {
+    const notices: Notice[] = [];
+    feed.onSaved('w', (one) => notices.push(one));
     const nowhere = openPool(`postgres://127.0.0.1:${await freePort()}/none`);
 
-    await assert.rejects(announceOutcome(nowhere, 'w', undefined, ANSWER));
+    await assert.rejects(announceOutcome(nowhere, 'w', undefined, RESPONSE));
 
-    assert.deepEqual(words, [{ workflowId: 'w' }]);
+    assert.deepEqual(notices, [{ workflowId: 'w' }]);
     await nowhere.end();
   });
 
-  it('passes over what is no word of ours', async () => {
-    await heard('v');
+  it('ignores malformed notifications', async () => {
+    await received('v');
 
-    for (const word of ['', 'null', '{}', '{"workflowId":1}', 'w']) {
-      await database.pool.query('select pg_notify($1, $2)', [OUTCOME_CHANNEL, word]);
+    for (const payload of ['', 'null', '{}', '{"workflowId":1}', 'w']) {
+      await database.pool.query('select pg_notify($1, $2)', [OUTCOME_CHANNEL, payload]);
     }
 
-    assert.deepEqual(await heard('w'), { workflowId: 'w' });
+    assert.deepEqual(await received('w'), { workflowId: 'w' });
   });
 
-  it('hears on where its line fell silent, with a proxy at the other end that lives', async () => {
+  it('reconnects if its connection goes silent behind a live proxy', async () => {
     const proxy = await proxyTo(database.url);
     const server = new URL(database.url);
     server.port = String(proxy.port);
     await feed.close();
     feed = listenForOutcomes(server.href, () => undefined);
-    await heard('v');
+    await received('v');
 
     proxy.silence();
 
-    assert.deepEqual(await heard('w'), { workflowId: 'w' });
+    assert.deepEqual(await received('w'), { workflowId: 'w' });
     await feed.close();
     await proxy.close();
   });
 
-  it('ends at once, and without a complaint, when it is closed while it still connects', async () => {
+  it('closes at once and without an error while it is still connecting', async () => {
     const errors: unknown[] = [];
     const one = listenForOutcomes(database.url, (error) => errors.push(error));
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readPreference } from '../../src/saga/fastify/prefer.js';
 
-/** What is sent, the seconds to wait and what is said to be applied. */
+/** The header, the seconds to wait, and the value of `Preference-Applied`. */
 const UNDERSTOOD: readonly (readonly [string, number, string])[] = [
   ['respond-async', 0, 'respond-async'],
   ['Respond-Async', 0, 'respond-async'],
@@ -27,7 +27,7 @@ describe('Prefer', () => {
     });
   }
 
-  it('is not held up by a hundred wishes full of blanks', () => {
+  it('reads a hundred long, whitespace-filled headers quickly', () => {
     for (let n = 0; n < 100; n++) {
       assert.equal(readPreference(`a=${' '.repeat(100_000)}b`), undefined);
     }

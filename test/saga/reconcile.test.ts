@@ -21,13 +21,13 @@ const SECOND_MS = 1_000;
 
 const SILENT = { logger: new DefaultLogger('ERROR', () => undefined) };
 
-/** As gRPC's client throws it. */
+/** An error as the gRPC client throws it. */
 const DATA_LOSS = Object.assign(new Error('15 DATA_LOSS'), {
   ...{ code: 15, details: 'corrupted history event batch', metadata: {} },
 });
 
 describe('rows that Postgres has lost', () => {
-  it('are all there in the end, though the first round is cut short', async () => {
+  it('are all restored eventually, even if the first round is interrupted', async () => {
     // More than a first round must look at.
     const orders = ordersEvery(SECOND_MS, 12_000);
     let saves = 0;
@@ -44,7 +44,7 @@ describe('rows that Postgres has lost', () => {
     assert.equal(rows.size, orders.length);
   });
 
-  it('are all there though Temporal has lost the history of one of the orders', async () => {
+  it('are restored even if Temporal has lost the history of one of the orders', async () => {
     const orders = ordersEvery(SECOND_MS, 100);
     const damaged = orders[50]?.input.id ?? '';
     const { rows, round } = database(orders, { damaged });
@@ -55,7 +55,7 @@ describe('rows that Postgres has lost', () => {
     assert.ok(!rows.has(damaged));
   });
 
-  it('are all there though one memo cannot be decoded', async () => {
+  it('are restored even if one memo cannot be decoded', async () => {
     const orders = ordersEvery(SECOND_MS, 100);
     const { rows, round } = database(orders, {
       damaged: orders[50]!.input.id,
@@ -65,12 +65,12 @@ describe('rows that Postgres has lost', () => {
     assert.deepEqual([await round(), rows.size], [{ restored: 99, failed: 1 }, 99]);
   });
 
-  it('are found behind all that came after the backup', async () => {
+  it('are found among the orders placed after the restore', async () => {
     const orders = ordersEvery(SECOND_MS, 9_000);
     const { rows, round, restoreBackup } = database(orders);
     await round();
     restoreBackup({ atMs: orders[8_000]?.closedMs ?? NaN });
-    // Orders went on before this round, for longer than the first one would have looked back.
+    // Orders kept arriving before this round, for longer than a first round looks back.
     for (const { input } of orders.slice(0, 7_000)) rows.add(input.id);
 
     await round();
@@ -103,13 +103,13 @@ describe('rows that Postgres has lost', () => {
     await round();
 
     assert.equal(before, orders.length);
-    // What the last minute had, and a sample of the rest.
+    // The last minute's orders, and a sample of the rest.
     assert.equal(compared() - before, 6_001 + 500);
   });
 });
 
 describe('the purge', () => {
-  it('goes on until no expired claim is left', async () => {
+  it('continues until no expired record is left', async () => {
     const batches = [1_000, 1_000, 3];
     const { purge } = maintenanceWith({ records: { purge: () => batches.shift() ?? 0 } });
 
@@ -117,9 +117,9 @@ describe('the purge', () => {
   });
 });
 
-describe('a run that Temporal has given up', () => {
+describe('a maintenance run that Temporal has timed out', () => {
   let temporal: MockActivityEnvironment;
-  /** Batches or orders that were dealt with; the third one is under way when the run is given up. */
+  /** Batches or orders handled so far. The run times out during the third. */
   let done: number;
   const work = (): void => {
     done += 1;
@@ -132,33 +132,33 @@ describe('a run that Temporal has given up', () => {
   });
 
   it('purges no further batch', async () => {
-    const purgeClaims = () => {
+    const purge = () => {
       work();
       return done < 100 ? 1_000 : 0;
     };
 
     await assert.rejects(
-      temporal.run(maintenanceWith({ records: { purge: purgeClaims } }).purge),
+      temporal.run(maintenanceWith({ records: { purge } }).purge),
       CancelledFailure,
     );
 
     assert.equal(done, 3);
   });
 
-  it('looks at no further open order', async () => {
+  it('checks no further open order', async () => {
     const untouched = Array.from({ length: 100 }, () => anInput());
-    const heal = () => {
+    const recover = () => {
       work();
       return 'running';
     };
-    const { reconcile } = maintenanceWith({ takeUntouched: () => untouched }, { recover: heal });
+    const { reconcile } = maintenanceWith({ takeUntouched: () => untouched }, { recover });
 
     await assert.rejects(temporal.run(reconcile), CancelledFailure);
 
     assert.equal(done, 3);
   });
 
-  it('writes no lost rows but those that it is at', async () => {
+  it('restores only the batch in flight', async () => {
     const { round } = database(ordersEvery(SECOND_MS, 100), { beforeSave: work });
 
     await assert.rejects(round(temporal), CancelledFailure);
@@ -180,7 +180,7 @@ interface ClosedOrder {
   readonly closedMs: number;
 }
 
-interface Trouble {
+interface Faults {
   /** ID of an order whose history Temporal can't read. */
   readonly damaged?: string;
   readonly isMemoDamaged?: boolean;
@@ -199,7 +199,7 @@ function ordersEvery(milliseconds: number, count: number): readonly ClosedOrder[
 /** A database that has no row of these orders yet, and the reconciler's rounds over it. */
 function database(
   orders: readonly ClosedOrder[],
-  { damaged = '', isMemoDamaged = false, beforeSave }: Trouble = {},
+  { damaged = '', isMemoDamaged = false, beforeSave }: Faults = {},
 ) {
   const rows = new Set<string>();
   let comparedUntil: Date | undefined;
@@ -236,7 +236,7 @@ function database(
     rows,
     compared: () => compared,
     round: (temporal = new MockActivityEnvironment({}, SILENT)) => temporal.run(reconcile),
-    /** Takes back what was written since, also how far the reconciler had come. */
+    /** Discards the later writes, including the reconciler's position. */
     restoreBackup: ({ atMs }: { readonly atMs: number }) => {
       comparedUntil = new Date(atMs);
       for (const { input, closedMs } of orders) {

@@ -8,10 +8,10 @@ import type { OpenSaga } from '../../src/saga/postgres/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anInput, LIMITS, memoOf } from '../support/orders.js';
 
-describe('an order that is being undone, and no worker gets on with its workflow,', () => {
-  it('is repaired, though no client has called it off', async () => {
-    assert.deepEqual(await healed({ orderAttempt: 3 }), ['running']);
-    assert.deepEqual(await healed({ orderAttempt: 4 }), [
+describe('a compensating order whose workflow no worker can continue', () => {
+  it('is repaired, although no client has cancelled it', async () => {
+    assert.deepEqual(await recovered({ orderAttempt: 3 }), ['running']);
+    assert.deepEqual(await recovered({ orderAttempt: 4 }), [
       'terminate the order',
       'store what the histories say',
       'start the repair',
@@ -19,9 +19,9 @@ describe('an order that is being undone, and no worker gets on with its workflow
     ]);
   });
 
-  it('is left to its workers for ten attempts where they are away or slow', async () => {
-    assert.deepEqual(await healed({ orderAttempt: 10, firstTask: 'TimedOut' }), ['running']);
-    const [act] = await healed({ orderAttempt: 11, firstTask: 'TimedOut' });
+  it('is left to its workers for ten attempts if they are down or slow', async () => {
+    assert.deepEqual(await recovered({ orderAttempt: 10, firstTask: 'TimedOut' }), ['running']);
+    const [act] = await recovered({ orderAttempt: 11, firstTask: 'TimedOut' });
     assert.equal(act, 'terminate the order');
   });
 
@@ -30,16 +30,16 @@ describe('an order that is being undone, and no worker gets on with its workflow
     const input = { payloads: [{ metadata: { encoding: Buffer.from('binary/encrypted') } }] };
     const earlier = { activityTaskScheduledEventAttributes: { input } };
 
-    assert.deepEqual(await healed({ orderAttempt: 99, failure }), ['running']);
-    assert.deepEqual(await healed({ repairAttempt: 99, failure }), ['running']);
-    assert.deepEqual(await healed({ orderAttempt: 99, firstTask: 'TimedOut', earlier }), [
+    assert.deepEqual(await recovered({ orderAttempt: 99, failure }), ['running']);
+    assert.deepEqual(await recovered({ repairAttempt: 99, failure }), ['running']);
+    assert.deepEqual(await recovered({ orderAttempt: 99, firstTask: 'TimedOut', earlier }), [
       'running',
     ]);
   });
 
-  it('is repaired anew where no worker gets on with the repair for ten attempts either', async () => {
-    assert.deepEqual(await healed({ repairAttempt: 10 }), ['running']);
-    assert.deepEqual(await healed({ repairAttempt: 11 }), [
+  it('is repaired again if the repair also fails for ten attempts', async () => {
+    assert.deepEqual(await recovered({ repairAttempt: 10 }), ['running']);
+    assert.deepEqual(await recovered({ repairAttempt: 11 }), [
       'terminate the repair',
       'store what the histories say',
       'start the repair',
@@ -49,19 +49,19 @@ describe('an order that is being undone, and no worker gets on with its workflow
 });
 
 interface Attempts {
-  /** At its present task; left out where the workflow was terminated. */
+  /** The attempt of the current workflow task. Absent if the workflow was terminated. */
   readonly orderAttempt?: number;
-  /** How the first attempt of the order's ended, which alone is in the history. */
+  /** How the task's first attempt ended. The history has only that attempt. */
   readonly firstTask?: 'Failed' | 'TimedOut';
   readonly failure?: object;
   /** The event before it. */
   readonly earlier?: object;
-  /** Left out where there is no repair. */
+  /** Absent if there is no repair. */
   readonly repairAttempt?: number;
 }
 
-/** Heals an order whose workflows are at these attempts. @returns what that takes, and what is said of it. */
-async function healed({
+/** Recovers an order whose workflows are at these attempts. @returns the calls made, then the result. */
+async function recovered({
   orderAttempt,
   firstTask = 'Failed',
   failure,
@@ -118,6 +118,6 @@ async function healed({
   };
   const options = { client, store, taskQueue: 'orders', limits: LIMITS };
   const orders = bindSaga<unknown>(orderSaga, options as unknown as SagaOptions<unknown>);
-  const said = await orders.recover(row as unknown as OpenSaga);
-  return [...acts, said];
+  const result = await orders.recover(row as unknown as OpenSaga);
+  return [...acts, result];
 }

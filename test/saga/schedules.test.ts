@@ -38,7 +38,7 @@ describe('the schedules', () => {
     await close();
   });
 
-  it('are run at the start, and every three intervals if they stand still, unless somebody has paused them', async () => {
+  it('are triggered at the start, and every three intervals if they stall, unless they are paused', async () => {
     const everyMs = 20;
     const runs: string[] = [];
     let nowMs = 0;

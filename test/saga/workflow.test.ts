@@ -10,7 +10,7 @@ import { withOwnWorkflows } from '../support/own-workflows.js';
 import { twoSteps } from '../support/saga-mistakes.js';
 import type { Activities } from '../support/saga-mistakes.js';
 
-describe('a saga of one’s own', () => {
+describe('a user’s saga', () => {
   const results = new Map<string, string>();
   const calls: string[] = [];
   const MISTAKES = {
