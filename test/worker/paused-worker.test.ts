@@ -4,12 +4,12 @@ import { ISOLATE_TIMEOUT } from '../../src/worker/worker.js';
 import { withOwnWorkflows } from '../support/own-workflows.js';
 import { listen, standStill } from '../support/stander.js';
 
-/** 6 s: the SDK has workflow code cut off after five. */
+/** By default, the SDK aborts workflow code after 5 s. */
 const PAUSE_MS = 6_000;
 
-describe('a worker that stood still in the middle of a workflow', () => {
-  it('hears of the cancels that come later', async () => {
-    const heard = await withOwnWorkflows(
+describe('a worker that was paused in the middle of a workflow', () => {
+  it('still delivers later cancels', async () => {
+    const result = await withOwnWorkflows(
       'stander.ts',
       ISOLATE_TIMEOUT,
       async (client, taskQueue) => {
@@ -21,6 +21,6 @@ describe('a worker that stood still in the middle of a workflow', () => {
       },
     );
 
-    assert.equal(heard, 'heard');
+    assert.equal(result, 'heard');
   });
 });

@@ -11,7 +11,7 @@ import type { TestDatabase } from '../../support/postgres.js';
 const FIRST = new URL('../../../migrations/orders/0001.do.claims-and-orders.sql', import.meta.url);
 
 describe('a migration', () => {
-  it('gives up on a server that takes connections and says nothing', async () => {
+  it('times out on a server that accepts connections and never responds', async () => {
     const silent = createServer((socket) => socket.resume()).listen(0, '127.0.0.1');
     await once(silent, 'listening');
     const { port } = silent.address() as AddressInfo;
@@ -25,7 +25,7 @@ describe('a migration', () => {
     await once(silent, 'close');
   });
 
-  it('keeps no locks for long where its machine is lost', async () => {
+  it('limits how long it keeps its locks if its machine is lost', async () => {
     const database = await createDatabase('payment');
     try {
       await database.pool.query(`
@@ -45,7 +45,7 @@ describe('a migration', () => {
     }
   });
 
-  it('takes as long as it needs, where the database has a time limit for statements', async () => {
+  it('ignores the database’s statement timeout', async () => {
     const database = await createDatabase('payment');
     try {
       await database.pool.query('drop schema public cascade; create schema public');
@@ -78,7 +78,7 @@ describe('a migration', () => {
     });
   }
 
-  describe('of orders that are there', () => {
+  describe('of an existing orders database', () => {
     let database: TestDatabase;
 
     beforeEach(async () => {
@@ -92,7 +92,7 @@ describe('a migration', () => {
     });
     afterEach(() => database.drop());
 
-    it('stay at level 1, while a new database starts at the newest level', async () => {
+    it('stays at level 1, while a new database starts at the newest level', async () => {
       await migrate('orders', database.url);
       assert.equal(await levelOf(database.pool), 1);
 
@@ -101,7 +101,7 @@ describe('a migration', () => {
       assert.equal(await levelOf(database.pool), NEWEST_LEVEL);
     });
 
-    it('and the rounds of the reconciler let each other through', async () => {
+    it('does not deadlock with the reconciler', async () => {
       await onCommand(database, 'CREATE INDEX', 'pg_sleep(0.2)');
       // The locks of a round, on any version of the schema.
       const round = `with taken as (select order_id from orders limit 10 for update skip locked)
@@ -117,7 +117,7 @@ describe('a migration', () => {
       await rounds;
     });
 
-    it('leaves whole versions where it is killed, and several at once go on from there', async () => {
+    it('leaves only complete versions if it is killed, and concurrent migrations resume from there', async () => {
       // The first of these is in version 6.
       await onCommand(database, 'DROP INDEX', 'pg_terminate_backend(pg_backend_pid())');
       await assert.rejects(migrate('orders', database.url), /terminat/);
@@ -132,7 +132,7 @@ describe('a migration', () => {
   });
 });
 
-/** Has Postgres do something at the end of each such command, in its transaction. */
+/** Makes Postgres run a statement at the end of each such command, in the command's transaction. */
 async function onCommand({ pool }: TestDatabase, tag: string, act: string): Promise<void> {
   await pool.query(`
     create function on_command() returns event_trigger language plpgsql as $$

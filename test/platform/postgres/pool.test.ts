@@ -30,7 +30,7 @@ describe('a pool of connections', () => {
       onIdleError: () => undefined,
     });
 
-  it('turns those away at once for whom there is no room, and serves all others', async () => {
+  it('rejects callers at once when its queue is full, and serves the others', async () => {
     const pool = poolOn(database.url);
 
     const [query, connection] = [pool.query('select 1 as one'), pool.connect()];
@@ -47,34 +47,34 @@ describe('a pool of connections', () => {
     await pool.end();
   });
 
-  it('says that the database is away, not busy, where no connection comes back', async () => {
+  it('reports the database as down, not busy, if no connection is released', async () => {
     const pool = poolOn(database.url);
     await pool.query('select');
     const held = await pool.connect();
-    // Timers may come a fraction of a millisecond early, and it is three seconds that count below.
+    // A timer can fire a fraction of a millisecond early, and the check below needs three full seconds.
     await sleep(2);
 
-    // No connection has come back for three seconds when this one gives up: so this is not "busy".
-    const waitedInVain = await pool.query('select').catch((error: unknown) => error);
+    // When this query times out, no connection has been released for three seconds.
+    const timedOut = await pool.query('select').catch((error: unknown) => error);
 
     held.release();
-    assert.ok(!(waitedInVain instanceof Overloaded));
-    assert.ok(isDatabaseUnavailable(waitedInVain));
+    assert.ok(!(timedOut instanceof Overloaded));
+    assert.ok(isDatabaseUnavailable(timedOut));
     await pool.query('select');
     await pool.end();
   });
 
-  it('takes a database for busy where a new connection does not open while others come back', async () => {
+  it('reports the database as busy if a new connection times out while others are released', async () => {
     const { hostname, port } = new URL(database.url);
     let opened = 0;
-    const door = createServer((socket) => {
+    const server = createServer((socket) => {
       opened += 1;
-      // The first connection is let through; whoever comes after it is never answered.
+      // Only the first connection is forwarded. Later ones get no response.
       if (opened === 1) socket.pipe(connect(Number(port), hostname)).pipe(socket);
     });
-    await once(door.listen(0, '127.0.0.1'), 'listening');
+    await once(server.listen(0, '127.0.0.1'), 'listening');
     const url = new URL(database.url);
-    url.host = `127.0.0.1:${(door.address() as AddressInfo).port}`;
+    url.host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
     const pool = poolOn(url.href, 2);
     const held = await pool.connect();
 
@@ -89,11 +89,11 @@ describe('a pool of connections', () => {
 
     await ended;
     await pool.end();
-    door.close();
+    server.close();
     assert.ok(error instanceof Overloaded);
   });
 
-  it('takes no database for away that it had no time to hear', async () => {
+  it('reports overload if the process was too busy to read the database’s response', async () => {
     const pool = createPool({
       connectionString: database.url,
       max: 1,
@@ -114,18 +114,18 @@ describe('a pool of connections', () => {
     await pool.end();
   });
 
-  it('says that the database is away, whatever keeps a connection from opening', async () => {
-    // It agrees to speak TLS, and does not.
-    const door = createServer((socket) => {
+  it('reports the database as down, whatever keeps a connection from opening', async () => {
+    // This server accepts the TLS request, and then sends garbage.
+    const server = createServer((socket) => {
       socket.on('error', () => undefined);
       socket.once('data', () => {
         socket.write('S');
         socket.once('data', () => socket.write('something else'));
       });
     });
-    await once(door.listen(0, '127.0.0.1'), 'listening');
+    await once(server.listen(0, '127.0.0.1'), 'listening');
     const untrusted = new URL(database.url);
-    untrusted.port = String((door.address() as AddressInfo).port);
+    untrusted.port = String((server.address() as AddressInfo).port);
     untrusted.search = '?sslmode=verify-full';
     const unreadable = new URL(database.url);
     unreadable.search = '?sslmode=verify-full&sslrootcert=/';
@@ -135,10 +135,10 @@ describe('a pool of connections', () => {
       await assert.rejects(pool.query('select'), isDatabaseUnavailable);
       await pool.end();
     }
-    door.close();
+    server.close();
   });
 
-  it('tells who waits of a certificate file that has gone meanwhile, and goes on when it is back', async () => {
+  it('reports a deleted certificate file to a waiting caller, and recovers when it is back', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'order-saga-pool-'));
     const certificate = join(folder, 'root.crt');
     await writeFile(certificate, '');
@@ -162,10 +162,10 @@ describe('a pool of connections', () => {
     await rm(folder, { recursive: true });
   });
 
-  it('never takes a database that is away for busy', async () => {
-    const away = new URL(database.url);
-    away.port = String(await freePort());
-    const pool = poolOn(away.href);
+  it('never reports a database that is down as busy', async () => {
+    const down = new URL(database.url);
+    down.port = String(await freePort());
+    const pool = poolOn(down.href);
     await assert.rejects(pool.query('select'));
 
     const results = await Promise.allSettled(

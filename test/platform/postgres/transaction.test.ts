@@ -4,7 +4,7 @@ import { inTransaction } from '../../../src/saga/postgres/index.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 
-describe('a transaction whose process stands still', () => {
+describe('a transaction whose process is frozen', () => {
   let database: TestDatabase;
 
   before(async () => {
@@ -12,20 +12,20 @@ describe('a transaction whose process stands still', () => {
   });
   after(() => database.drop());
 
-  it('gives its locks up before those who wait for them do', async () => {
+  it('loses its locks before the statements that wait for them time out', async () => {
     let isFree = false;
 
-    const standing = inTransaction(database.pool, async (client) => {
+    const frozen = inTransaction(database.pool, async (client) => {
       await client.query('lock table stock');
       await database.pool.query('select from stock');
       isFree = true;
     });
 
-    await assert.rejects(standing, isDatabaseUnavailable);
+    await assert.rejects(frozen, isDatabaseUnavailable);
     assert.ok(isFree);
   });
 
-  it('is to be tried again when the process goes on', async () => {
+  it('fails with a retryable error when the process resumes', async () => {
     const late = inTransaction(database.pool, async (client) => {
       await client.query('set local idle_in_transaction_session_timeout = 1');
       for (;;) {

@@ -48,7 +48,7 @@ describe('order-saga upgrade', () => {
   }
 
   for (const name of ['api', 'worker', 'outcomes', 'worker level 2']) {
-    it(`refuses while "order-saga ${name}" is connected, and names it`, async () => {
+    it(`fails while "order-saga ${name}" is connected, and names it`, async () => {
       await connect(`order-saga ${name}`);
       await connect(`order-saga ${name}`);
 
@@ -75,7 +75,7 @@ describe('order-saga upgrade', () => {
     assert.match(out, /^\{"error":.*order-saga worker\\" \(1 connection\)/);
   });
 
-  it('switches with --force, and then no longer refuses', async () => {
+  it('switches with --force, and then no longer fails', async () => {
     await connect('order-saga worker');
 
     const [forced, repeated] = [await upgrade('--force'), await upgrade()];
