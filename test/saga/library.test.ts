@@ -24,6 +24,11 @@ import { until } from '../support/until.js';
 const DAY_MS = 86_400_000;
 const QUIET = { untouchedSeconds: 0, log: { warn: () => undefined, error: () => undefined } };
 
+interface Bindings {
+  readonly trips: BoundSaga<Trip>;
+  readonly halves: BoundWorkflow<object>;
+}
+
 describe('the library with its defaults', () => {
   const taskQueue: string = randomUUID();
   const calls: string[] = [];
@@ -57,6 +62,17 @@ describe('the library with its defaults', () => {
     },
   };
 
+  function bindTo({ pool }: TestDatabase): Bindings {
+    const options = { client, pool, taskQueue };
+    return {
+      trips: bindSaga(tripSaga, options),
+      halves: bindWorkflow<object>('halve', {
+        ...options,
+        failure: ({ cause }) => ({ status: 422, body: { message: cause?.message } }),
+      }),
+    };
+  }
+
   async function createWorker(saga: BoundSaga, queue = taskQueue) {
     const plugins = [sagaPlugin({ sagas: [saga], schedules: false })];
     const workflowBundle = await tripBundle();
@@ -69,14 +85,14 @@ describe('the library with its defaults', () => {
     });
   }
 
-  async function createApp(workflows: BoundWorkflow[]) {
+  async function createApp(workflows: BoundWorkflow[], bound: Bindings = { trips, halves }) {
     const one = Fastify();
     await one.register(idempotentStart, { tenantOf: () => 'me', workflows });
     one.post<{ Body: Record<string, unknown> }>('/trips', (request, reply) =>
-      reply.startOnce(trips, (id) => ({ id, ...request.body })),
+      reply.startOnce(bound.trips, (id) => ({ id, ...request.body })),
     );
     one.post<{ Body: Record<string, unknown> }>('/halves', (request, reply) =>
-      reply.startOnce(halves, () => request.body),
+      reply.startOnce(bound.halves, () => request.body),
     );
     return one;
   }
@@ -111,6 +127,7 @@ describe('the library with its defaults', () => {
 
   before(async () => {
     database = await createDatabase('payment');
+    await migrate(database.pool);
     connection = await Connection.connect(await sharedTemporal());
     native = await NativeConnection.connect(await sharedTemporal());
     const lose = {
@@ -120,12 +137,7 @@ describe('the library with its defaults', () => {
       },
     };
     client = new Client({ connection, interceptors: { workflow: [lose] } });
-    const options = { client, pool: database.pool, taskQueue };
-    trips = bindSaga(tripSaga, options);
-    halves = bindWorkflow<object>('halve', {
-      ...options,
-      failure: ({ cause }) => ({ status: 422, body: { message: cause?.message } }),
-    });
+    ({ trips, halves } = bindTo(database));
   });
   afterEach(() => void (isHotelFull = isUnbookRejected = isStartLost = false));
   after(async () => {
@@ -135,9 +147,20 @@ describe('the library with its defaults', () => {
 
   describe('before its migration', () => {
     const ADVICE = /not migrated.*Call migrate\(pool\)/;
+    let empty: TestDatabase;
+    let unmigrated: Bindings;
+
+    beforeEach(async () => {
+      empty = await createDatabase('payment');
+      unmigrated = bindTo(empty);
+    });
+    afterEach(() => empty.drop());
 
     it('says so in a request, and when a plain workflow’s API starts', async () => {
-      const [early, plain] = [await createApp([]), await createApp([halves])];
+      const [early, plain] = [
+        await createApp([], unmigrated),
+        await createApp([unmigrated.halves], unmigrated),
+      ];
 
       assert.match((await post('/trips', 'early', {}, '', early)).json.message ?? '', ADVICE);
       await assert.rejects(async () => plain.ready(), ADVICE);
@@ -146,11 +169,11 @@ describe('the library with its defaults', () => {
     });
 
     it('says so when a worker starts', async () => {
-      await assert.rejects((await createWorker(trips)).run(), ADVICE);
+      await assert.rejects((await createWorker(unmigrated.trips)).run(), ADVICE);
     });
 
     it('migrates once, however many ask', async () => {
-      const applied = await Promise.all([1, 2, 3].map(() => migrate(database.pool)));
+      const applied = await Promise.all([1, 2, 3].map(() => migrate(empty.pool)));
 
       assert.deepEqual(applied.flat().sort(), [1, 2, 3]);
     });
