@@ -1,4 +1,5 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
+import { within } from '../../util/within.js';
 import {
   isFinal,
   isWaiting,
@@ -7,7 +8,6 @@ import {
   readOperatorCommand,
   stepOf,
   WAKE_SIGNAL,
-  within,
   withNotes,
 } from '../common/index.js';
 import type {
@@ -18,7 +18,8 @@ import type {
   SagaStatus,
 } from '../common/index.js';
 import type { OpenSaga, SagaRow } from '../postgres/index.js';
-import { callEngine, isEngineUnavailable } from './engine.js';
+import { callEngine } from './engine.js';
+import { isEngineUnavailable } from './errors.js';
 import type { SagaOptions } from './options.js';
 import type { Recall } from './recall.js';
 import type { Recovered } from './recovery.js';

@@ -1,4 +1,9 @@
-import { cancelled, repairWorkflowId, RESOLVED_BY_OPERATOR, stepsAfter } from '../common/index.js';
+import {
+  cancelledOutcome,
+  repairWorkflowId,
+  RESOLVED_BY_OPERATOR,
+  stepsAfter,
+} from '../common/index.js';
 import type {
   Decision,
   RecordRef,
@@ -62,14 +67,14 @@ export function createOutcomes<Input>(
     const row = isIdDerived ? undefined : await store.read(tenant, resourceId);
     const saga = row ?? (await sagaOfRun(workflowId, run.runId));
     const ending = { outcome, record: run.memo };
-    // The outcome says all about a committed saga.
+    // A committed saga's steps follow from its outcome alone.
     if (outcome.status === 'confirmed' && !definition.isForwardOnly)
       return saveOutcome(saga, ending);
     const report = await readHistories(saga);
     return saveOutcome(saga, { ...ending, report, steps: stepsOfEnded(saga, outcome, report) });
   }
 
-  /** What the outcome adds to the histories. Those of legacy code lack the calls that were local activities. */
+  /** Derives the steps that the histories leave out. A legacy workflow's history lacks its local activities. */
   function stepsOfEnded(
     saga: SagaInstance<Input>,
     outcome: SagaOutcome,
@@ -87,7 +92,7 @@ export function createOutcomes<Input>(
       definition,
       saga.id,
       planOf(saga),
-      isExplained ? cancelled(reason) : outcome,
+      isExplained ? cancelledOutcome(reason) : outcome,
     );
     if (!isExplained) return steps;
     // Legacy code shows in the history only that a compensation was due. If nobody has resolved it, it has succeeded.

@@ -1,9 +1,9 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
-import { cancelled, CONFIRMED, isFinal, repairWorkflowId } from '../common/index.js';
+import { cancelledOutcome, CONFIRMED, isFinal, repairWorkflowId } from '../common/index.js';
 import type { RecordRef, SagaDefinition, SagaOutcome } from '../common/index.js';
 import type { OpenSaga } from '../postgres/index.js';
 import { createCatchUp } from './catch-up.js';
-import { callEngine, lookUp, startOnce } from './engine.js';
+import { callEngine, lookUp, startWorkflow } from './engine.js';
 import type { LookUp } from './engine.js';
 import type { SagaOptions } from './options.js';
 import type { Outcomes } from './outcomes.js';
@@ -84,7 +84,7 @@ export function createRecovery<Input>(
   async function restoreResponse(saga: OpenSaga<Input>): Promise<Recovered> {
     const { record, reason, steps } = saga;
     if (record === undefined || saga.hasResponse) return 'ended';
-    const outcome = reason === null ? CONFIRMED : cancelled(reason);
+    const outcome = reason === null ? CONFIRMED : cancelledOutcome(reason);
     await outcomes.saveOutcome(saga, { outcome, record, steps });
     return 'saved';
   }
@@ -95,8 +95,8 @@ export function createRecovery<Input>(
     if (saga.decision === 'undo' || isRepaired) return repair(saga, saga.record);
     const isCancelled = saga.cancelRequestedAt !== null;
     const workflow = workflowOptions(definition, options, saga, saga.record, { isCancelled });
-    const run = await startOnce(client, saga.workflowId, workflow);
-    // Whoever was faster may not know of a cancel.
+    const run = await startWorkflow(client, saga.workflowId, workflow);
+    // The process that started the workflow first may not have seen a cancel.
     return run.kind === 'started' ? 'started' : follow(saga, run);
   }
 

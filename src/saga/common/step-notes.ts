@@ -18,7 +18,7 @@ const NOTED_FROM: Readonly<Record<string, readonly string[]>> = {
 const isNewer = (noted: string | undefined, stored: string): boolean =>
   NOTED_FROM[noted ?? '']?.includes(stored) === true;
 
-/** The stored steps, with what the workers have noted since. */
+/** Returns a row's steps with the progress and errors that workers have noted since. Use it for display only. */
 export function withNotes(
   steps: readonly StepRecord[],
   { status, stepNotes }: { readonly status: SagaStatus; readonly stepNotes: StepNotes | null },
@@ -47,7 +47,7 @@ export function withNotes(
   });
 }
 
-/** The workflow knows the error that ended a call, and the notes know those that were retried. A deadline says least. */
+/** The workflow knows the error that ended a call, and the notes know those that were retried. A deadline error is the least useful. */
 const clearest = (final: string | undefined, retried: string | undefined): string | undefined =>
   final === DEADLINE_ERROR ? (retried ?? final) : (final ?? retried);
 

@@ -2,7 +2,8 @@ import { AsyncResource } from 'node:async_hooks';
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
-import { reasonOf, SAGA_FAILURES, stepKeys, stepOf } from '../common/index.js';
+import { reasonOf } from '../../util/reason-of.js';
+import { SAGA_FAILURES, stepKeys, stepOf } from '../common/index.js';
 import type { Decision, SagaDefinition, SagaStart } from '../common/index.js';
 import type { FailurePoint } from './failure-points.js';
 import { cancelAndWait, terminateBeforeRetry } from './interruptions.js';
@@ -124,7 +125,7 @@ export function createTrial(
     }
     // The commit has recorded its cancel, as it does with one that comes through the store.
     if (point.at !== 'step') return;
-    // A workflow hears of no cancel during a local activity. The next step finds it in the row.
+    // A workflow receives no cancel during a local activity. The next step finds it in the row.
     if (activityInfo().isLocal) trial.cancelRequestedAt = new Date();
     else await cancelAndWait(environment, start.workflowId);
   }

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { activityInfo, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
+import { within } from '../../util/within.js';
 import type { BoundSaga } from '../client/index.js';
 import {
   detailsOf,
@@ -12,14 +13,13 @@ import {
   persistentFieldOf,
   REPORT_MARGIN_MS,
   SAGA_FAILURES,
-  within,
 } from '../common/index.js';
 import type { SagaDefinition, StepContext, StepRecord } from '../common/index.js';
 import { CallInFlight, stepsForRun } from '../postgres/index.js';
 import type { AttemptEnd, OpenSaga } from '../postgres/index.js';
 import { execution, isLaterRun } from './execution.js';
 
-/** Covers the way from Postgres to the start of the call, and from its end back to Postgres. */
+/** Covers the time between taking the lease and starting the call, and between its end and the release. */
 const LEASE_MARGIN_MS = 2_000;
 
 /** The attempt's result must reach Temporal in time. A slower release goes on by itself. */

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { isDatabaseUnavailable } from '../../../src/platform/postgres/pool.js';
-import { inTransaction } from '../../../src/platform/postgres/transaction.js';
+import { createPool, isDatabaseUnavailable } from '../../../src/platform/postgres/pool.js';
+import { inTransaction } from '../../../src/saga/postgres/index.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 
-describe('a transaction whose process stands still', () => {
+describe('a transaction whose process is frozen', () => {
   let database: TestDatabase;
 
   before(async () => {
@@ -12,20 +12,20 @@ describe('a transaction whose process stands still', () => {
   });
   after(() => database.drop());
 
-  it('gives its locks up before those who wait for them do', async () => {
+  it('loses its locks before the statements that wait for them time out', async () => {
     let isFree = false;
 
-    const standing = inTransaction(database.pool, async (client) => {
+    const frozen = inTransaction(database.pool, async (client) => {
       await client.query('lock table stock');
       await database.pool.query('select from stock');
       isFree = true;
     });
 
-    await assert.rejects(standing, isDatabaseUnavailable);
+    await assert.rejects(frozen, isDatabaseUnavailable);
     assert.ok(isFree);
   });
 
-  it('is to be tried again when the process goes on', async () => {
+  it('fails with a retryable error when the process resumes', async () => {
     const late = inTransaction(database.pool, async (client) => {
       await client.query('set local idle_in_transaction_session_timeout = 1');
       for (;;) {
@@ -37,4 +37,42 @@ describe('a transaction whose process stands still', () => {
 
     await assert.rejects(late, isDatabaseUnavailable);
   });
+});
+
+describe('a transaction that fails', () => {
+  let database: TestDatabase;
+
+  before(async () => {
+    database = await createDatabase('inventory');
+  });
+  after(() => database.drop());
+
+  for (const [cause, code, isReused] of [
+    ['a rejection', 'P0001', true],
+    ['a read-only session', '25006', false],
+  ] as const) {
+    it(`rolls back after ${cause}, and ${isReused ? 'reuses' : 'closes'} its connection`, async () => {
+      const pool = createPool({
+        connectionString: database.url,
+        max: 1,
+        applicationName: 'order-saga test',
+        onIdleError: () => undefined,
+      });
+      const look = async () => {
+        const sql = `select pg_backend_pid() as pid, to_regclass('written') as written`;
+        return (await pool.query<{ pid: number; written: string | null }>(sql)).rows[0]!;
+      };
+      const first = await look();
+
+      const failing = inTransaction(pool, async (tx) => {
+        await tx.query('create table written ()');
+        await tx.query(`do $$ begin raise sqlstate '${code}'; end $$`);
+      });
+
+      await assert.rejects(failing, { code });
+      const { pid, written } = await look();
+      await pool.end();
+      assert.deepEqual([written, pid === first.pid], [null, isReused]);
+    });
+  }
 });
