@@ -1,54 +1,64 @@
 import js from '@eslint/js';
 import { createNodeResolver, importX } from 'eslint-plugin-import-x';
 import tseslint from 'typescript-eslint';
+import ENTRY_POINTS from './src/saga/entry-points.json' with { type: 'json' };
 
 /** The saga definitions, which are plain data outside the workflow sandbox too. */
 const SAGAS = ['workflows/order-saga.ts', 'workflows/refund-saga.ts'];
 
 /**
- * What each folder of `src` may import besides itself. It applies to types too.
- * The library's folders are open to others only through their `index.ts`.
+ * What each folder of `src` may import besides itself and `util`. It applies to types too.
+ * The library's folders are open to others only through their `index.ts`, and to the app only if the package
+ * exports them.
  */
 const LAYERS = {
+  util: [],
   'saga/common': [],
-  'saga/runtime': [],
+  'saga/model': ['saga/common'],
   'saga/workflow': ['saga/common'],
-  'saga/postgres': ['saga/common', 'saga/runtime'],
+  'saga/postgres': ['saga/common'],
   'saga/participant': ['saga/postgres'],
-  'saga/client': ['saga/common', 'saga/runtime', 'saga/postgres'],
-  'saga/fastify': ['saga/common', 'saga/runtime', 'saga/postgres', 'saga/client'],
-  'saga/worker': ['saga/common', 'saga/runtime', 'saga/postgres', 'saga/client'],
+  'saga/client': ['saga/common', 'saga/postgres'],
+  'saga/fastify': ['saga/common', 'saga/postgres', 'saga/client'],
+  'saga/worker': ['saga/common', 'saga/postgres', 'saga/client'],
   'saga/testing': ['saga/common', 'saga/worker'],
-  domain: ['saga/common'],
-  platform: ['saga/common', 'saga/runtime', 'saga/postgres', 'saga/client', 'domain'],
-  services: ['saga/runtime', 'saga/postgres', 'saga/participant', 'domain', 'platform'],
-  activities: ['saga/common', 'domain', 'platform'],
-  workflows: ['saga/common', 'saga/workflow', 'domain', 'activities'],
+  domain: ['saga/model'],
+  platform: ['saga/model', 'saga/postgres', 'saga/client', 'domain'],
+  services: ['saga/postgres', 'saga/participant', 'domain', 'platform'],
+  activities: ['saga/model', 'domain', 'platform'],
+  workflows: ['saga/model', 'saga/workflow', 'domain', 'activities'],
   'workflows/legacy': [],
   orders: ['saga', 'domain', 'platform', ...SAGAS],
   webhooks: ['saga', 'domain', 'platform', 'workflows/deliver-webhook.ts', 'orders'],
   api: ['saga', 'domain', 'platform', ...SAGAS, 'orders', 'webhooks'],
   worker: ['saga', 'domain', 'platform', 'activities', ...SAGAS, 'orders', 'webhooks'],
   'app.ts': ['platform', 'api', 'worker'],
-  client: ['saga/common', 'domain', ...SAGAS, 'orders/documents.ts'],
-  console: ['saga/common', 'domain', ...SAGAS, 'orders/documents.ts', 'client'],
-  launcher: ['saga', 'platform', 'services'],
+  client: ['saga/model', 'domain', ...SAGAS, 'orders/documents.ts'],
+  console: ['saga/model', 'domain', ...SAGAS, 'orders/documents.ts', 'client'],
+  launcher: ['saga', 'domain', 'platform', 'services'],
   cli: ['saga', 'domain', 'platform', 'services', ...SAGAS, 'orders', 'client', 'launcher'],
 };
 
-const LIBRARY = Object.keys(LAYERS).filter((folder) => folder.startsWith('saga/'));
-const entryPoints = (folder) =>
-  folder.startsWith('saga')
-    ? LIBRARY.filter((part) => part.startsWith(folder)).map((part) => `${part}/index.ts`)
-    : [folder];
+const EXPORTED = ENTRY_POINTS.map((name) => `saga/${name}`);
+
+/** @param open the library's folders that this folder may name. `saga` stands for all of them. */
+const zoneOf = (folder, allowed, open = folder.startsWith('saga/') ? allowed : EXPORTED) => ({
+  target: `src/${folder}`,
+  from: 'src',
+  except: [...new Set([folder, 'util', ...allowed])].flatMap((name) =>
+    name !== folder && name.startsWith('saga')
+      ? open.filter((part) => part.startsWith(name)).map((part) => `${part}/index.ts`)
+      : name,
+  ),
+  message: `src/${folder} may import only: ${allowed.join(', ') || 'itself'}. The app may use only the library's exported entry points. See LAYERS in eslint.config.js.`,
+});
+
+const restrictedTo = (zones) => ({
+  'import-x/no-restricted-paths': ['error', { basePath: import.meta.dirname, zones }],
+});
 
 const ZONES = [
-  ...Object.entries(LAYERS).map(([folder, allowed]) => ({
-    target: `src/${folder}`,
-    from: 'src',
-    except: [folder, ...allowed.flatMap(entryPoints)],
-    message: `src/${folder} may import only: ${allowed.join(', ') || 'itself'}. See LAYERS in eslint.config.js.`,
-  })),
+  ...Object.entries(LAYERS).map(([folder, allowed]) => zoneOf(folder, allowed)),
   { target: 'examples/subscription', from: 'src', message: 'Import the package instead.' },
   {
     target: 'src/workflows/!(index).ts',
@@ -115,17 +125,22 @@ export default tseslint.config(
     },
     rules: {
       'import-x/no-cycle': ['error', { ignoreExternal: true }],
-      'import-x/no-restricted-paths': ['error', { basePath: import.meta.dirname, zones: ZONES }],
+      ...restrictedTo(ZONES),
     },
   },
+  {
+    // Frozen code, which imports the library's internals.
+    files: ['src/orders/legacy/**'],
+    rules: restrictedTo([zoneOf('orders', LAYERS.orders, [...EXPORTED, 'saga/common'])]),
+  },
   typesOnly(
-    ['src/workflows/**', 'src/saga/workflow/**', 'src/saga/common/**'],
-    '^node:|/activities/',
+    ['src/workflows/**', 'src/saga/workflow/**', 'src/saga/{common,model}/**'],
+    '^node:|/activities/|/keep-doing',
     'Workflow code runs in a sandbox.',
   ),
   typesOnly(
     ['src/console/**', 'src/client/**'],
-    '^node:|/(orders|platform)/|/saga/(?!common/)',
+    '^node:|/(orders|platform)/|/saga/(?!model/)|/keep-doing',
     'This code runs in a browser, and reaches the API over HTTP.',
   ),
   {

@@ -5,9 +5,10 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import ENTRY_POINTS from '../src/saga/entry-points.json' with { type: 'json' };
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
-const SUBPATHS = ['workflow', 'fastify', 'worker', 'postgres', 'participant', 'testing'];
+const SUBPATHS = ENTRY_POINTS.filter((name) => name !== 'client');
 const DEPENDENCIES = [
   '@types/pg',
   'canonicalize',

@@ -25,7 +25,7 @@ async function newestChange(folder: string): Promise<number> {
 }
 
 const changedAt = await Promise.all([
-  ...['workflows', 'domain', 'saga'].map((name) => newestChange(join(dist, name))),
+  ...['workflows', 'domain', 'saga', 'util'].map((name) => newestChange(join(dist, name))),
   // The SDK is in the bundle, too.
   stat(join(dist, '../node_modules/.package-lock.json')).then(
     ({ mtimeMs }) => mtimeMs,

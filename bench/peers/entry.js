@@ -6,9 +6,8 @@
  */
 import Fastify from 'fastify';
 import { v7 as uuidv7 } from 'uuid';
-import { fingerprint } from '../../dist/saga/client/fingerprint.js';
-import { workflowIdFor } from '../../dist/saga/client/key.js';
 import { responseOf } from '../../dist/orders/responses.js';
+import { fingerprint, workflowIdFor } from '../../dist/saga/client/index.js';
 
 const SCOPE = 'POST:/orders';
 

@@ -1,6 +1,6 @@
 /** The service calls of an order, with the same services and idempotency keys as ours. */
 import { request } from 'undici';
-import { stepKeys } from '../../dist/saga/common/index.js';
+import { stepKeys } from '../../dist/saga/model/index.js';
 import { orderSaga } from '../../dist/workflows/order-saga.js';
 
 /** A service's rejection, which must not be retried. */

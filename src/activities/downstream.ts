@@ -16,8 +16,8 @@ import {
 import type { Facts } from '../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../platform/downstream/response.js';
 import { addFacts, inSpan, traceHeaders } from '../platform/tracing/tracing.js';
-import { pending } from '../saga/common/index.js';
-import type { Pending, StepAttempt } from '../saga/common/index.js';
+import { pending } from '../saga/model/index.js';
+import type { Pending, StepAttempt } from '../saga/model/index.js';
 
 /** The fields that every step and compensation gets. The saga adds the key. */
 export interface Keyed {

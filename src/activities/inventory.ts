@@ -1,7 +1,7 @@
 import { FAILURES } from '../domain/failures.js';
 import type { Order } from '../domain/order.js';
 import type { Service } from '../platform/config.js';
-import type { StepAttempt } from '../saga/common/index.js';
+import type { StepAttempt } from '../saga/model/index.js';
 import { postCompensation, postStep } from './downstream.js';
 import type { Keyed } from './downstream.js';
 

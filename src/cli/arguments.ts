@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander';
 import { ORDER_LIMITS } from '../domain/limits.js';
-import { keyIn } from '../saga/common/index.js';
+import { parseIdempotencyKey } from '../saga/model/index.js';
 
 /** Accepts only digits, so `1e3` and `0x10` are errors. */
 export function integer(min: number, max: number): (value: string) => number {
@@ -24,7 +24,7 @@ export function sku(value: string): string {
 }
 
 export function idempotencyKey(value: string): string {
-  if (keyIn(value) !== undefined) return value;
+  if (parseIdempotencyKey(value) !== undefined) return value;
   throw new InvalidArgumentError('It must be 1 to 255 visible ASCII characters.');
 }
 

@@ -7,7 +7,7 @@ import {
   registerSearchAttributes,
   SEARCH_ATTRIBUTES,
 } from '../platform/temporal/search-attributes.js';
-import { reasonOf } from '../saga/common/index.js';
+import { reasonOf } from '../util/reason-of.js';
 import { standaloneConfig } from './command.js';
 import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';

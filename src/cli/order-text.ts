@@ -1,12 +1,12 @@
 import { moneyStatement } from '../domain/money-statement.js';
 import type { NextAction } from '../domain/payment.js';
 import type { RefundDocument, StepDocument } from '../orders/documents.js';
-import { isWaiting } from '../saga/common/index.js';
-import type { SagaStatus } from '../saga/common/index.js';
 import { orderSaga } from '../workflows/order-saga.js';
 import { compensationAdvice, overdueAdvice } from '../client/advice.js';
 import { actorOf, isOverdue, money, stateOf, STATUS_WORDS } from '../client/order.js';
 import type { OrderDocument } from '../client/order.js';
+import { isWaiting } from '../saga/model/index.js';
+import type { SagaStatus } from '../saga/model/index.js';
 import { refundLines } from './refund-text.js';
 import { indented, plain, table } from './terminal.js';
 import type { Style, Terminal } from './terminal.js';

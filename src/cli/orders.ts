@@ -1,9 +1,9 @@
-import { isFinal } from '../saga/common/index.js';
 import { hasResolve } from '../client/advice.js';
 import { CallError } from '../client/http.js';
 import { changes, timeOf } from '../client/order.js';
 import type { OrderDocument } from '../client/order.js';
 import { watchOrder } from '../client/watch-order.js';
+import { isFinal } from '../saga/model/index.js';
 import { apiFor, callerOf, requireSuccess, requireOperator, orderPath } from './api.js';
 import type { AsOperator } from './api.js';
 import type { Context } from './command.js';

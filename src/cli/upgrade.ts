@@ -8,7 +8,7 @@ import {
   raiseLevel,
   workflowVersionAt,
 } from '../platform/postgres/upgrade-level.js';
-import { reasonOf } from '../saga/common/index.js';
+import { reasonOf } from '../util/reason-of.js';
 import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';

@@ -1,7 +1,7 @@
 /** What the CLI and the console tell an operator to do. It follows the runbook in docs/operations.md. */
 import type { Attention } from '../domain/attention.js';
 import { isKnownCharged } from '../domain/money-statement.js';
-import type { PersistentField, StepRecord } from '../saga/common/index.js';
+import type { StateField, StepRecord } from '../saga/model/index.js';
 
 const ATTENTION_LABELS: Readonly<Record<string, string>> = {
   'compensation-stuck': 'Compensation stuck',
@@ -33,7 +33,7 @@ export function compensationAdvice(
 }
 
 /** @returns what to do about a call that was resolved or whose result is lost, or undefined for any other call. */
-export function adviceFor(step: StepRecord, field: PersistentField): string | undefined {
+export function adviceFor(step: StepRecord, field: StateField): string | undefined {
   const isMoney = step.name === 'payment' || step.name === 'refund';
   const state = step[field];
   if (state === 'unknown' || (state === 'resolved' && step.outcomeUnknown)) {

@@ -1,8 +1,8 @@
 import { isHold } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import type { OrderDocument as CurrentDocument, StepDocument } from '../orders/documents.js';
-import { isFinal, isWaiting } from '../saga/common/index.js';
-import type { Intervention, SagaStatus, StepRecord } from '../saga/common/index.js';
+import { isFinal, isWaiting } from '../saga/model/index.js';
+import type { Intervention, SagaStatus, StepRecord } from '../saga/model/index.js';
 import { labelsOf } from '../workflows/order-saga.js';
 
 /** The fields that an API of the first release does not send. */

@@ -1,4 +1,5 @@
-import { isFinal, within } from '../saga/common/index.js';
+import { isFinal } from '../saga/model/index.js';
+import { within } from '../util/within.js';
 import { CallError } from './http.js';
 import type { OrderDocument } from './order.js';
 

@@ -1,7 +1,7 @@
 /** How statuses, times and errors look on every page. */
-import type { SagaStatus } from '../saga/common/index.js';
 import { attentionLabel } from '../client/advice.js';
 import type { OrderDocument } from '../client/order.js';
+import type { SagaStatus } from '../saga/model/index.js';
 import type { Tone } from './timeline.js';
 
 export const STATUSES: Readonly<Record<SagaStatus, readonly [label: string, tone: Tone]>> = {

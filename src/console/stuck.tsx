@@ -1,8 +1,8 @@
 /** What needs an operator on an order's page, and what they can do about it. */
 import { ORDER_LIMITS } from '../domain/limits.js';
 import { formatMoney } from '../domain/money.js';
-import type { Intervention } from '../saga/common/index.js';
 import { adviceFor, compensationAdvice, AFTER_RESOLVE, overdueAdvice } from '../client/advice.js';
+import type { Intervention } from '../saga/model/index.js';
 import { need } from './api.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';

@@ -1,9 +1,9 @@
 /** Puts everything that happened to an order into one list. */
 import { formatMoney } from '../domain/money.js';
-import { isFinal } from '../saga/common/index.js';
 import { labelsOf } from '../workflows/order-saga.js';
 import { adviceFor, compensationAdvice } from '../client/advice.js';
 import { verbsOf } from '../client/order.js';
+import { isFinal } from '../saga/model/index.js';
 import type { DeliveryDocument, OrderDocument, RefundDocument, StepDocument } from './documents.js';
 
 export type Tone = 'good' | 'bad' | 'busy' | 'calm';

@@ -1,6 +1,6 @@
 import { paidAmount } from '../domain/money-statement.js';
-import { isFinal } from '../saga/common/index.js';
 import { watchOrder } from '../client/watch-order.js';
+import { isFinal } from '../saga/model/index.js';
 import { API_BASE, need } from './api.js';
 import type { DeliveryDocument, OrderDocument, RefundDocument } from './documents.js';
 import { usePolled } from './use-polled.js';

@@ -1,5 +1,5 @@
 import { useRef, useState } from 'preact/hooks';
-import { reasonOf } from '../saga/common/index.js';
+import { reasonOf } from '../util/reason-of.js';
 import { useWhileVisible } from './while-visible.js';
 
 export interface Polled<T> {

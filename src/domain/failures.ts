@@ -1,4 +1,4 @@
-import { SAGA_FAILURES } from '../saga/common/index.js';
+import { SAGA_FAILURES } from '../saga/model/index.js';
 
 /** The `ApplicationFailure` types of an order's activities. Only `StepUnknown` is retried. */
 export const FAILURES = {

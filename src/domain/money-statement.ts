@@ -1,4 +1,4 @@
-import type { SagaStatus, StepRecord } from '../saga/common/index.js';
+import type { SagaStatus, StepRecord } from '../saga/model/index.js';
 import { formatMoney } from './money.js';
 import type { Order } from './order.js';
 import type { RefundStatus } from './refund.js';

@@ -1,5 +1,5 @@
 import { mkdir } from 'node:fs/promises';
-import { reasonOf } from '../saga/common/index.js';
+import { reasonOf } from '../util/reason-of.js';
 import { bringUp } from './bring-up.js';
 import { resolvedFolder } from './data-folder.js';
 import { stackSettings } from './environment.js';

@@ -6,7 +6,7 @@
  */
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { DefaultLogger, Runtime } from '@temporalio/worker';
-import { reasonOf } from '../saga/common/index.js';
+import { reasonOf } from '../util/reason-of.js';
 
 const [, , downloadDir = '', version = ''] = process.argv;
 Runtime.install({ logger: new DefaultLogger('ERROR') });

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { reasonOf } from '../saga/common/index.js';
+import { reasonOf } from '../util/reason-of.js';
 import type { Child, Exit } from './child.js';
 import { exitReason } from './exit-reason.js';
 import type { RoleName } from './stack-file.js';

@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 import { access, mkdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
-import { reasonOf } from '../saga/common/index.js';
+import { reasonOf } from '../util/reason-of.js';
 import { isExecutable } from './program.js';
 import type { OldestServer, TemporalCliOptions } from './temporal-cli-options.js';
 import { CLI_VERSION, cliFromPypi, cachedPypiPackage } from './temporal-cli-pypi.js';

@@ -9,7 +9,7 @@ import type { Config } from '../platform/config.js';
 import { levelCheck, LEVELS } from '../platform/postgres/upgrade-level.js';
 import { bindSaga, digestOf } from '../saga/client/index.js';
 import type { BoundSaga } from '../saga/client/index.js';
-import type { RecordRef } from '../saga/common/index.js';
+import type { RecordRef } from '../saga/model/index.js';
 import { sagaStore } from '../saga/postgres/index.js';
 import type { StoreListener } from '../saga/postgres/index.js';
 import { REFUNDS_TABLE } from './store/refund-rows.js';

@@ -7,13 +7,13 @@ import { ATTENTION_VALUES } from '../domain/attention.js';
 import type { Attention } from '../domain/attention.js';
 import type { NextAction } from '../domain/payment.js';
 import { REFUND_STATUSES } from '../domain/refund.js';
+import type { StepState } from '../saga/model/index.js';
 import {
   COMPENSATION_STATES,
   FORWARD_STEP_STATES,
   SAGA_STATUSES,
   STEP_STATES,
-} from '../saga/common/index.js';
-import type { StepState } from '../saga/common/index.js';
+} from '../saga/model/index.js';
 import { STEP_NAMES } from '../workflows/order-saga.js';
 import { OUTCOME_PROBLEMS } from './responses.js';
 import { oneOf, orderId, orNull, refundId, sagaId, time } from './schema-parts.js';

@@ -1,8 +1,8 @@
 /** Orders and refunds as clients see them: in responses, in event streams and in webhooks. */
 import type { Order } from '../domain/order.js';
 import type { RefundStatus } from '../domain/refund.js';
-import { pendingSteps, withNotes } from '../saga/common/index.js';
-import type { StepRecord } from '../saga/common/index.js';
+import { pendingSteps, withNotes } from '../saga/model/index.js';
+import type { StepRecord } from '../saga/model/index.js';
 import type { OrderRow } from './store/order-rows.js';
 import type { RefundRow } from './store/refund-rows.js';
 import { refundSaga } from '../workflows/refund-saga.js';

@@ -1,6 +1,6 @@
 import type { Refund, RefundStatus } from '../domain/refund.js';
 import type { ProblemType } from '../platform/http/problem.js';
-import type { SagaOutcome } from '../saga/common/index.js';
+import type { SagaOutcome } from '../saga/model/index.js';
 import type { StoredResponse } from '../saga/postgres/index.js';
 
 /** Stored responses contain these texts, so they never change. */

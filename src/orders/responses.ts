@@ -1,7 +1,7 @@
 import { mintedAtMs } from '../domain/order-id.js';
 import type { Order } from '../domain/order.js';
-import { expiredReason, stepOf, unavailableReason } from '../saga/common/index.js';
-import type { SagaOutcome } from '../saga/common/index.js';
+import { expiredReason, stepOf, unavailableReason } from '../saga/model/index.js';
+import type { SagaOutcome } from '../saga/model/index.js';
 import type { StoredResponse } from '../saga/postgres/index.js';
 import { orderSaga, STEP_NAMES } from '../workflows/order-saga.js';
 

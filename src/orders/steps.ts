@@ -1,5 +1,5 @@
-import { pendingSteps } from '../saga/common/index.js';
-import type { StepRecord } from '../saga/common/index.js';
+import { pendingSteps } from '../saga/model/index.js';
+import type { StepRecord } from '../saga/model/index.js';
 import type { SagaRow } from '../saga/postgres/index.js';
 import { orderSaga } from '../workflows/order-saga.js';
 import { VERSION_1_PLAN } from './legacy/input.js';

@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { inTransaction } from './postgres/transaction.js';
+import { inTransaction } from '../saga/postgres/index.js';
 
 /** The owner of a token. */
 export interface Client {

@@ -1,4 +1,4 @@
-import type { Limits } from '../saga/common/index.js';
+import type { Limits } from '../saga/model/index.js';
 import { readService } from './downstream/service.js';
 import type { Service } from './downstream/service.js';
 import { readConfig } from './read-config.js';

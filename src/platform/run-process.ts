@@ -1,5 +1,5 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { reasonOf } from '../saga/common/index.js';
+import { reasonOf } from '../util/reason-of.js';
 import { configOfProcess } from './config.js';
 import type { Config } from './config.js';
 import { createLogger } from './logger.js';

@@ -1,7 +1,7 @@
 /** A tenant's webhook endpoints in Postgres. */
 import { randomBytes } from 'node:crypto';
 import type pg from 'pg';
-import { inTransaction } from '../platform/postgres/transaction.js';
+import { inTransaction } from '../saga/postgres/index.js';
 import { newSecret } from './signature.js';
 
 /** The triggers in `migrations/orders/0010.do.webhooks.sql` write these. */

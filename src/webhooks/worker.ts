@@ -5,7 +5,7 @@ import pLimit from 'p-limit';
 import type pg from 'pg';
 import { limitsOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
-import { keepDoing } from '../saga/runtime/index.js';
+import { keepDoing } from '../util/keep-doing.js';
 import type { WebhookActivities } from '../workflows/deliver-webhook.js';
 import { createWebhookActivities } from './activities.js';
 import { dispatch } from './dispatcher.js';

@@ -4,8 +4,8 @@ import { isOnlyHeld, moneyOfSaga, moneyStatement } from '../domain/money-stateme
 import { formatMoney } from '../domain/money.js';
 import { itemsInWords, ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../domain/order.js';
 import type { Order } from '../domain/order.js';
-import { defineSaga, stepKeys } from '../saga/common/index.js';
-import type { StepLabels, StepRecord } from '../saga/common/index.js';
+import { defineSaga, stepKeys } from '../saga/model/index.js';
+import type { StepLabels, StepRecord } from '../saga/model/index.js';
 
 const amountOf = ({ amountMinor, currency }: Order): string => formatMoney(amountMinor, currency);
 

@@ -2,7 +2,7 @@ import type { Activities } from '../activities/index.js';
 import { FAILURES } from '../domain/failures.js';
 import { formatMoney } from '../domain/money.js';
 import type { Refund } from '../domain/refund.js';
-import { defineForwardSaga } from '../saga/common/index.js';
+import { defineForwardSaga } from '../saga/model/index.js';
 import { keyOf } from './order-saga.js';
 
 const amountOf = ({ amountMinor, currency }: Refund): string => formatMoney(amountMinor, currency);

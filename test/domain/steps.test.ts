@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { formatMoney } from '../../src/domain/money.js';
-import { cancelled, stepsAfter } from '../../src/saga/common/index.js';
+import { cancelledOutcome, stepsAfter } from '../../src/saga/common/index.js';
 import type { StepRecord } from '../../src/saga/common/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anOrder } from '../support/orders.js';
@@ -14,7 +14,12 @@ describe('the steps of an order whose row was lost', () => {
     ['resolved-by-operator', ['unknown', 'resolved'], ['unknown', 'resolved']],
   ] as const) {
     it(`are derived from its outcome: ${reason}`, () => {
-      const steps = stepsAfter(orderSaga, 'ORD-1', ['payment', 'inventory'], cancelled(reason));
+      const steps = stepsAfter(
+        orderSaga,
+        'ORD-1',
+        ['payment', 'inventory'],
+        cancelledOutcome(reason),
+      );
 
       assert.deepEqual(
         steps.map(({ state, compensationState }) => [state, compensationState]),

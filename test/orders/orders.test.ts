@@ -1,11 +1,16 @@
 import assert from 'node:assert/strict';
 import type { Order } from '../../src/domain/order.js';
 import { responseOf } from '../../src/orders/responses.js';
-import { cancelled, CONFIRMED, isCompensated, pendingSteps } from '../../src/saga/common/index.js';
-import type { Decision, SagaOutcome, StepRecord, StepState } from '../../src/saga/common/index.js';
 import type { SagaStore } from '../../src/saga/postgres/index.js';
 import { OUTCOME_CHANNEL } from '../../src/saga/postgres/outcome-feed.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
+import {
+  cancelledOutcome,
+  CONFIRMED,
+  isCompensated,
+  pendingSteps,
+} from '../../src/saga/common/index.js';
+import type { Decision, SagaOutcome, StepRecord, StepState } from '../../src/saga/common/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anInput, anOrder, LIMITS, orderStore, PLAN, workflowIdOf } from '../support/orders.js';
 import { createDatabase, openPool } from '../support/postgres.js';
@@ -93,10 +98,10 @@ describe('order store', () => {
     it('never changes a stored response', async () => {
       const order = await accepted();
       await decideToCompensate(order, 'out-of-stock');
-      await save(order, cancelled('out-of-stock'));
+      await save(order, cancelledOutcome('out-of-stock'));
       const first = await recordOf(order);
 
-      await save(order, cancelled('order-cancelled'));
+      await save(order, cancelledOutcome('order-cancelled'));
 
       assert.deepEqual(await recordOf(order), first);
       assert.equal((await orders.read('demo', order.orderId))?.reason, 'out-of-stock');
@@ -179,7 +184,7 @@ describe('order store', () => {
       const order = await accepted();
       await decideToCompensate(order, 'out-of-stock');
 
-      await save(order, cancelled('resolved-by-operator'));
+      await save(order, cancelledOutcome('resolved-by-operator'));
 
       const row = await orders.read('demo', order.orderId);
       assert.deepEqual([row?.status, row?.reason], ['cancelled', 'resolved-by-operator']);
@@ -351,7 +356,7 @@ describe('order store', () => {
 
     await recordStuck(order, steps);
     const open = await orders.read('demo', order.orderId);
-    await save(order, cancelled('out-of-stock'));
+    await save(order, cancelledOutcome('out-of-stock'));
     const known = await recordStuck(order, steps);
     const ended = await orders.read('demo', order.orderId);
 

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import type { Order } from '../../src/domain/order.js';
-import { cancelled, CONFIRMED, SAGA_STATUSES } from '../../src/saga/common/index.js';
 import type { KeyedRequest, RowWrites } from '../../src/saga/postgres/index.js';
 import { createRecords } from '../../src/saga/postgres/records.js';
 import { createOrderChanges } from '../../src/orders/store/order-changes.js';
@@ -14,6 +13,7 @@ import { createOrderLists } from '../../src/orders/store/order-lists.js';
 import { createOrderNotes } from '../../src/orders/store/order-notes.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
 import { createRefundStore } from '../../src/orders/store/refunds.js';
+import { cancelledOutcome, CONFIRMED, SAGA_STATUSES } from '../../src/saga/common/index.js';
 import { anInput, anOrder, LIMITS, orderStore, workflowIdOf } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
@@ -87,7 +87,7 @@ const INTRUSIONS: {
     rewriteInput: ({ sagas }, { wanted }) =>
       sagas.rewriteInput(anInput({ ...wanted, amountMinor: 1 })),
     saveOutcome: async ({ sagas }, { wanted, request }) => {
-      for (const outcome of [CONFIRMED, cancelled('order-cancelled')]) {
+      for (const outcome of [CONFIRMED, cancelledOutcome('order-cancelled')]) {
         await assert.rejects(
           sagas.saveOutcome(anInput(wanted), { ...confirming(request, 1), outcome }),
         );

@@ -3,7 +3,7 @@ import { REFUND_FAILED, refundResponseOf } from '../../orders/refund-responses.j
 import { OUTCOME_PROBLEMS, responseOf } from '../../orders/responses.js';
 import { Problem, problemBody } from '../../platform/http/problem.js';
 import type { ProblemType } from '../../platform/http/problem.js';
-import { cancelled } from '../../saga/common/index.js';
+import { cancelledOutcome } from '../../saga/model/index.js';
 import { ALL_PROBLEMS } from '../problems.js';
 import type { Header } from './headers.js';
 
@@ -54,7 +54,7 @@ export const problemExamples = (): Record<string, OpenAPIV3_1.ExampleObject> =>
 
 function exampleOf(type: ProblemType): string {
   if (isOutcome(type.slug)) {
-    return responseOf(cancelled(type.slug), EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID, {}).body;
+    return responseOf(cancelledOutcome(type.slug), EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID, {}).body;
   }
   if (type === REFUND_FAILED) {
     const refund = {
@@ -64,7 +64,7 @@ function exampleOf(type: ProblemType): string {
       currency: 'USD',
       restock: false,
     };
-    return refundResponseOf(cancelled(type.slug), refund).body;
+    return refundResponseOf(cancelledOutcome(type.slug), refund).body;
   }
   const members = {
     ...(WITH_ORDER.includes(type.slug) && { orderId: EXAMPLE_ORDER_ID }),

@@ -4,7 +4,7 @@ import { documentOfRow } from '../../orders/documents.js';
 import type { TemporalUi } from '../../orders/documents.js';
 import type { OrderChanges } from '../../orders/store/order-changes.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
-import { isFinal } from '../../saga/common/index.js';
+import { isFinal } from '../../saga/model/index.js';
 import type { OutcomeFeed } from '../../saga/postgres/index.js';
 
 /** The polling interval. It feels immediate to a person, and costs one query for all watched orders. */

@@ -7,7 +7,7 @@ import { isLoopback } from '../../platform/http/local-host.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { encryptionCodec } from '../../platform/temporal/encryption.js';
-import { reasonOf } from '../../saga/common/index.js';
+import { reasonOf } from '../../util/reason-of.js';
 import type { RouteContext } from './context.js';
 
 /** Temporal's own limit for a message. */

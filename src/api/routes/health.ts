@@ -9,7 +9,7 @@ import { isReadOnly } from '../../platform/postgres/pool.js';
 import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../platform/temporal/pollers.js';
 import { missingSearchAttributes } from '../../platform/temporal/search-attributes.js';
 import { withinTimeLimit } from '../../saga/client/index.js';
-import { within } from '../../saga/common/index.js';
+import { within } from '../../util/within.js';
 import { component } from '../openapi/components.js';
 import { jsonResponse } from '../openapi/responses.js';
 import { Check } from '../schemas/documents.js';

@@ -8,7 +8,7 @@ import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { workflowIdFor } from '../../saga/client/index.js';
-import { keyIn } from '../../saga/common/index.js';
+import { parseIdempotencyKey } from '../../saga/model/index.js';
 import type { Authentication } from '../hooks/auth.js';
 import { component } from '../openapi/components.js';
 import { AFTER_READ, jsonResponse, linksTo } from '../openapi/responses.js';
@@ -84,7 +84,7 @@ function tenantToList(
 
 /** A key is found through its workflow ID, which the order keeps after the idempotency record is purged. */
 function searchFor(text: string): Search {
-  const key = keyIn(text);
+  const key = parseIdempotencyKey(text);
   return {
     text,
     // Like an order's URL, its id may come in any case.

@@ -8,7 +8,7 @@ import type { HttpApp } from '../../platform/http/app.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { isWaiting } from '../../saga/common/index.js';
+import { isWaiting } from '../../saga/model/index.js';
 import type { JsonPath } from '../hooks/card-data.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';

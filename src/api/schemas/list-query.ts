@@ -5,8 +5,8 @@ import { ORDER_LIMITS } from '../../domain/limits.js';
 import type { ListFilter } from '../../orders/store/order-lists.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { SAGA_STATUSES } from '../../saga/common/index.js';
-import type { SagaStatus } from '../../saga/common/index.js';
+import { SAGA_STATUSES } from '../../saga/model/index.js';
+import type { SagaStatus } from '../../saga/model/index.js';
 import { CURSOR_PATTERN } from '../orders/list-cursor.js';
 
 export const DEFAULT_PAGE_SIZE = 20;

@@ -4,7 +4,7 @@ import type { Client, ClientStore, ClientToken } from '../../platform/client-sto
 import type { Config } from '../../platform/config.js';
 import { createPool, isDatabaseUnavailable, isNotMigrated } from '../../platform/postgres/pool.js';
 import { digestOfToken, mintToken } from '../../platform/tokens.js';
-import { reasonOf } from '../../saga/common/index.js';
+import { reasonOf } from '../../util/reason-of.js';
 import { standaloneConfig } from '../command.js';
 import type { Context } from '../command.js';
 import { CommandFailure, EXIT } from '../exit-codes.js';

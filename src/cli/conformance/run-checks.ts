@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { outcomeOf } from '../../platform/downstream/meaning.js';
 import type { ServiceResponse } from '../../platform/downstream/response.js';
-import { reasonOf } from '../../saga/common/index.js';
+import { reasonOf } from '../../util/reason-of.js';
 import type { ServiceUnderCheck, TestOrder } from './service.js';
 
 /** The check of one clause of the contract. It uses its own orders. */

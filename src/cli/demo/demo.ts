@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { stopOnSignal } from '../../launcher/stop-on-signal.js';
-import { reasonOf } from '../../saga/common/index.js';
+import { reasonOf } from '../../util/reason-of.js';
 import type { Context } from '../command.js';
 import { EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';

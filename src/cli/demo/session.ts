@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ServiceCall } from '../../platform/downstream/client.js';
-import { isFinal } from '../../saga/common/index.js';
 import { call } from '../../client/http.js';
 import type { Answer } from '../../client/http.js';
 import type { OrderDocument } from '../../client/order.js';
+import { isFinal } from '../../saga/model/index.js';
 import { countsInWords, countsOf } from '../explain/counts.js';
 import type { Counts } from '../explain/counts.js';
 import type { RecordedCall } from '../explain/evidence.js';

@@ -3,7 +3,7 @@ import { summaryOf } from '../../platform/downstream/meaning.js';
 import type { ServiceResponse } from '../../platform/downstream/response.js';
 import { withoutSecrets } from '../../platform/downstream/service.js';
 import type { Service } from '../../platform/downstream/service.js';
-import { reasonOf } from '../../saga/common/index.js';
+import { reasonOf } from '../../util/reason-of.js';
 import { CommandFailure } from '../exit-codes.js';
 import { credentialOf } from '../deployment.js';
 import type { Deployment } from '../deployment.js';

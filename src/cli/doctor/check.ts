@@ -1,4 +1,4 @@
-import { reasonOf } from '../../saga/common/index.js';
+import { reasonOf } from '../../util/reason-of.js';
 
 /** The result of one check. `fail` means that orders cannot be processed correctly. */
 export interface Check {

@@ -1,5 +1,5 @@
-import { stepKeys } from '../../saga/common/index.js';
-import type { StepRecord } from '../../saga/common/index.js';
+import { stepKeys } from '../../saga/model/index.js';
+import type { StepRecord } from '../../saga/model/index.js';
 import { orderSaga } from '../../workflows/order-saga.js';
 import { entriesOf, totalOf } from './evidence.js';
 import type { BundledStep, Evidence } from './evidence.js';

@@ -1,6 +1,6 @@
 import type { Service } from '../../platform/config.js';
 import type { Body } from '../../platform/downstream/response.js';
-import { reasonOf } from '../../saga/common/index.js';
+import { reasonOf } from '../../util/reason-of.js';
 import { keyOf } from '../../workflows/order-saga.js';
 import { callForJson } from '../service-json.js';
 import type { ChargeEvidence, ReportedRefund } from './evidence.js';

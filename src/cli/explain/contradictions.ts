@@ -1,8 +1,8 @@
 import { responseOf } from '../../orders/responses.js';
-import { isFinal, repairWorkflowId } from '../../saga/common/index.js';
-import type { SagaOutcome } from '../../saga/common/index.js';
 import type { SagaRow } from '../../saga/postgres/index.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
+import { isFinal, repairWorkflowId } from '../../saga/model/index.js';
+import type { SagaOutcome } from '../../saga/model/index.js';
 import { balanceContradictions } from './balance-contradictions.js';
 import type { Evidence, WorkflowEvidence } from './evidence.js';
 import { ledgerContradictions } from './ledger-contradictions.js';

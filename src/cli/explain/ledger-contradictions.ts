@@ -1,5 +1,5 @@
 import type { OrderItem } from '../../domain/order.js';
-import { stepKeys } from '../../saga/common/index.js';
+import { stepKeys } from '../../saga/model/index.js';
 import { keyOf, orderSaga } from '../../workflows/order-saga.js';
 import { entriesOf } from './evidence.js';
 import type { BundledStep, Evidence, LedgerEntry, RecordedCall } from './evidence.js';

@@ -1,7 +1,7 @@
 import { refundStatusOf } from '../../orders/documents.js';
-import { stepKeys } from '../../saga/common/index.js';
-import type { StepRecord } from '../../saga/common/index.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
+import { stepKeys } from '../../saga/model/index.js';
+import type { StepRecord } from '../../saga/model/index.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
 import { entriesOf, totalOf } from './evidence.js';
 import type { BundledStep, Evidence } from './evidence.js';

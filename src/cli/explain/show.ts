@@ -1,10 +1,10 @@
 import { documentOfStep, refundStatusOf } from '../../orders/documents.js';
 import { stepsOf } from '../../orders/steps.js';
-import { stepKeys } from '../../saga/common/index.js';
-import type { StepRecord } from '../../saga/common/index.js';
 import { orderSaga } from '../../workflows/order-saga.js';
 import { adviceFor, compensationAdvice } from '../../client/advice.js';
 import { actorOf, money, stateOf, verbsOf } from '../../client/order.js';
+import { stepKeys } from '../../saga/model/index.js';
+import type { StepRecord } from '../../saga/model/index.js';
 import { paintedStatus } from '../order-text.js';
 import { paintedRefundStatus } from '../refund-text.js';
 import { indented, plain, table } from '../terminal.js';

@@ -1,8 +1,8 @@
 import { createInterface } from 'node:readline/promises';
 import { parseConfig } from '../../platform/config.js';
-import { reasonOf } from '../../saga/common/index.js';
 import { createStripeClient } from '../../services/payment/stripe/client.js';
 import { createStripeProvider } from '../../services/payment/stripe/provider.js';
+import { reasonOf } from '../../util/reason-of.js';
 import type { Context } from '../command.js';
 import { EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';

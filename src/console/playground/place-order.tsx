@@ -1,8 +1,8 @@
 import type { TargetedEvent } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
-import { reasonOf } from '../../saga/common/index.js';
 import { newKey } from '../../client/http.js';
+import { reasonOf } from '../../util/reason-of.js';
 import { useSessionState } from '../session-state.js';
 import { Failure } from '../labels.js';
 import { LINKS } from '../route.js';

@@ -1,6 +1,6 @@
 /** Places test orders, makes the bundled services fail, and shows the results. */
 import { useState } from 'preact/hooks';
-import { reasonOf } from '../../saga/common/index.js';
+import { reasonOf } from '../../util/reason-of.js';
 import { need } from '../api.js';
 import type { OrderDocument } from '../documents.js';
 import { Failure, Time } from '../labels.js';

@@ -1,7 +1,7 @@
 /** The definition of `attention`, in SQL. Documents, lists, metrics and `doctor` all read it from here. */
 import type { Attention } from '../../domain/attention.js';
-import { REPORT_MARGIN_MS, ROW_CHECK_MS, waitDeadlineMs } from '../../saga/common/index.js';
-import type { Limits, SagaDefinition } from '../../saga/common/index.js';
+import { ATTEMPT_OVERHEAD_MS, waitDeadlineMs } from '../../saga/model/index.js';
+import type { Limits, SagaDefinition } from '../../saga/model/index.js';
 import { orderSaga, STEPS_WITH_COMPENSATION } from '../../workflows/order-saga.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
 
@@ -66,7 +66,7 @@ const valueOf = (row: string, stuck: Attention, allowedMs: string, at: string): 
 
 /** The longest that a call can take. Its last attempt may begin at the deadline, as it does after a local attempt. */
 const callMs = (deadlineMs: number, { stepTimeoutMs }: Limits): number =>
-  deadlineMs + ROW_CHECK_MS + Math.min(stepTimeoutMs, deadlineMs) + REPORT_MARGIN_MS;
+  deadlineMs + Math.min(stepTimeoutMs, deadlineMs) + ATTEMPT_OVERHEAD_MS;
 
 const longestWaitMs = ({ steps }: Pick<SagaDefinition<never>, 'steps'>, limits: Limits): number =>
   Math.max(...Object.values(steps).map(({ wait }) => (wait ? waitDeadlineMs(wait, limits) : 0)));

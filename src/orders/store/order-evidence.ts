@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import type { Limits } from '../../saga/common/index.js';
+import type { Limits } from '../../saga/model/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import { orderColumns, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';

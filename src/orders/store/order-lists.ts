@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import type { Limits, SagaStatus } from '../../saga/common/index.js';
+import type { Limits, SagaStatus } from '../../saga/model/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import { attentionCases } from './attention.js';
 import { orderColumns, toOrderRow } from './order-rows.js';

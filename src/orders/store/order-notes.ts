@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import type { SagaRef } from '../../saga/common/index.js';
+import type { SagaRef } from '../../saga/model/index.js';
 import type { Actor } from './order-rows.js';
 
 type Ref = Pick<SagaRef, 'tenant' | 'id'>;

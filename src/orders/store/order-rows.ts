@@ -1,7 +1,7 @@
 import type { Attention } from '../../domain/attention.js';
 import type { Order } from '../../domain/order.js';
 import { amountColumns, amountOf } from '../../platform/amount-columns.js';
-import type { Limits } from '../../saga/common/index.js';
+import type { Limits } from '../../saga/model/index.js';
 import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
 import { attentionList, attentionOfOrder } from './attention.js';

@@ -1,6 +1,6 @@
 import type pg from 'pg';
 import type { Attention } from '../../domain/attention.js';
-import type { Limits, SagaStatus } from '../../saga/common/index.js';
+import type { Limits, SagaStatus } from '../../saga/model/index.js';
 import { prepared } from '../../saga/postgres/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import { attentionCases, interval, isWaitingRow, orderWaitMs } from './attention.js';

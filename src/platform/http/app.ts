@@ -10,9 +10,9 @@ import type {
   RouteOptions,
 } from 'fastify';
 import { MAX_BODY_BYTES, ORDER_LIMITS } from '../../domain/limits.js';
+import { Overloaded } from '../../saga/postgres/index.js';
 import type { HttpApp } from './app-type.js';
 import { measureRequests } from '../metrics/http.js';
-import { Overloaded } from '../../saga/runtime/index.js';
 import { isDatabaseUnavailable, isNotMigrated } from '../postgres/pool.js';
 import { traceRequests } from '../tracing/requests.js';
 import { endConnectionsWhenClosing, limitConnections, MAX_CONNECTIONS } from './connections.js';

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http';
-import { idempotencyKeyOf } from '../../saga/common/index.js';
+import { idempotencyKeyOf } from '../../saga/model/index.js';
 import { Problem } from './problem.js';
 import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
 

@@ -1,5 +1,5 @@
 import type { FastifyBaseLogger, RouteShorthandOptions } from 'fastify';
-import { within } from '../../saga/common/index.js';
+import { within } from '../../util/within.js';
 import type { HttpApp } from '../http/app.js';
 import { createTokenCheck, unauthorized } from '../http/bearer-token.js';
 import { metricsText, registry } from './registry.js';

@@ -1,6 +1,6 @@
 /** Settings for the API's clients, the command line, and the processing of orders. */
 import { DEFAULT_MAX_AMOUNT, LARGEST_AMOUNT } from '../../domain/limits.js';
-import { STEP_EXECUTIONS } from '../../saga/common/index.js';
+import { STEP_EXECUTIONS } from '../../saga/model/index.js';
 import { readEncryptionKeys } from '../temporal/encryption-keys.js';
 import {
   API_AND_WORKER,

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { ApplicationFailure } from '@temporalio/common';
 import type { DataConverter, Payload, PayloadCodec } from '@temporalio/common';
 import proto from '@temporalio/proto';
-import { SAGA_FAILURES } from '../../saga/common/index.js';
+import { SAGA_FAILURES } from '../../saga/model/index.js';
 import type { EncryptionKeys } from './encryption-keys.js';
 
 const { Payload: Message } = proto.temporal.api.common.v1;

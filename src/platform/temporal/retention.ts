@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import { withinTimeLimit } from '../../saga/client/index.js';
-import { keepDoing } from '../../saga/runtime/index.js';
+import { keepDoing } from '../../util/keep-doing.js';
 import { historyRetention, keyTtl } from '../metrics/retention.js';
 
 const CALL_TIMEOUT_MS = 10_000;

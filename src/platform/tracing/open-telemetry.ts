@@ -17,7 +17,7 @@ import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
 import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources';
 import { BatchSpanProcessor, NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
 import type { FastifyBaseLogger } from 'fastify';
-import { within } from '../../saga/common/index.js';
+import { within } from '../../util/within.js';
 import { traceTemporal } from './temporal.js';
 import type { SpanOptions, Tracing } from './tracing.js';
 

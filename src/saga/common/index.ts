@@ -10,10 +10,3 @@ export * from './state.js';
 export * from './step-notes.js';
 export * from './steps.js';
 export * from './timeouts.js';
-
-// Former names, until their importers have moved.
-export { reasonOf } from '../../util/reason-of.js';
-export { within } from '../../util/within.js';
-export { parseIdempotencyKey as keyIn } from './idempotency-key.js';
-export { cancelledOutcome as cancelled } from './state.js';
-export type { StateField as PersistentField } from './state.js';

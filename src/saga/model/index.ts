@@ -41,4 +41,5 @@ export type {
   StepExecution,
   StepLabels,
   StepRecord,
+  StepState,
 } from '../common/index.js';

@@ -1,7 +1,7 @@
 import type pg from 'pg';
 import { Problem } from '../../platform/http/problem.js';
-import { inTransaction } from '../../platform/postgres/transaction.js';
 import { participant } from '../../saga/participant/index.js';
+import { inTransaction } from '../../saga/postgres/index.js';
 import { compensate, KEY_REUSED } from '../compensate.js';
 import { INVENTORY_PROBLEMS } from './problems.js';
 import { returnStock, takeStock } from './stock.js';

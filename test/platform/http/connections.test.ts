@@ -8,7 +8,7 @@ import { PassThrough } from 'node:stream';
 import { pino } from 'pino';
 import { createHttpApp } from '../../../src/platform/http/app.js';
 import type { HttpApp } from '../../../src/platform/http/app.js';
-import { Overloaded } from '../../../src/saga/runtime/index.js';
+import { Overloaded } from '../../../src/saga/postgres/index.js';
 import { until } from '../../support/until.js';
 
 const MAX = 3;

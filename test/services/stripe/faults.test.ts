@@ -104,7 +104,10 @@ describe('the payment service in Stripe mode, under faults', () => {
       if (--countdown === 0) await stop();
       return result;
     };
-    const pool = { query, connect: () => database.pool.connect() } as unknown as pg.Pool;
+    const pool = {
+      query,
+      connect: database.pool.connect.bind(database.pool),
+    } as unknown as pg.Pool;
     const [frozen, healthy] = [await start(pool), await start()];
     await frozen.compensate(newOrder());
 

@@ -4,7 +4,7 @@
  * compensation reports that nothing was charged, and when a row that this process knows is gone.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { keepDoing } from '../../../saga/runtime/index.js';
+import { keepDoing } from '../../../util/keep-doing.js';
 import { providerUnavailable } from '../problems.js';
 import { alert } from './alerts.js';
 import type { Context } from './context.js';

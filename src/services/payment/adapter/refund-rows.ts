@@ -1,6 +1,6 @@
 /** The SQL for `provider_refunds`. Its migration describes the columns. */
 import type pg from 'pg';
-import { inTransaction } from '../../../platform/postgres/transaction.js';
+import { inTransaction } from '../../../saga/postgres/index.js';
 import type { ChargeRef } from '../payments.js';
 import type { ProviderRefund } from './provider.js';
 

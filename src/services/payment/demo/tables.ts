@@ -2,8 +2,7 @@
 import type pg from 'pg';
 import { amountColumns } from '../../../platform/amount-columns.js';
 import { Problem } from '../../../platform/http/problem.js';
-import { inTransaction } from '../../../platform/postgres/transaction.js';
-import { prepared } from '../../../saga/postgres/index.js';
+import { inTransaction, prepared } from '../../../saga/postgres/index.js';
 import { KEY_REUSED } from '../../compensate.js';
 import type { Charge, ChargeDetails, ChargeRef, ChargeRequest } from '../payments.js';
 import type { LedgerEntry, Refund } from '../payments.js';

@@ -1,1 +1,0 @@
-export { inTransaction } from '../../saga/postgres/index.js';
