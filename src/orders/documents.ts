@@ -1,4 +1,5 @@
 /** Orders and refunds as clients see them: in responses, in event streams and in webhooks. */
+import { compensationOutcomeOf } from '../domain/money-statement.js';
 import type { Order } from '../domain/order.js';
 import type { RefundStatus } from '../domain/refund.js';
 import { pendingSteps, withNotes } from '../saga/model/index.js';
@@ -85,7 +86,7 @@ export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundSta
 export function documentOfStep(step: StepRecord): StepDocument {
   // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the details have fields of their own in the document
   const { details, ...shown } = step;
-  const outcome = outcomeOf(step);
+  const outcome = compensationOutcomeOf(step);
   return { ...shown, ...(outcome !== undefined && { compensationOutcome: outcome }) };
 }
 
@@ -95,20 +96,15 @@ interface Details {
   readonly declineCode?: string;
   readonly failureCode?: string;
   readonly skus?: readonly string[];
-  readonly outcome?: string;
 }
 
 const detailsOf = (steps: readonly StepRecord[]): Details =>
   Object.assign({}, ...steps.map(({ details }) => details)) as Details;
 
-/** `refunded`, `released` or `voided`, also if the service saw the call before. */
-const outcomeOf = (step: StepRecord): string | undefined =>
-  detailsOf([step]).outcome?.replace(/^already-/, '');
-
 /** Workflow version 1 stores no outcome. There, a charge that was compensated was refunded. */
 function wasRefunded(payment: StepRecord, { capture }: Order): boolean {
   const isReversed = payment.state === 'done' && payment.compensationState === 'done' && !capture;
-  return (outcomeOf(payment) ?? (isReversed && 'refunded')) === 'refunded';
+  return (compensationOutcomeOf(payment) ?? (isReversed && 'refunded')) === 'refunded';
 }
 
 function linkTo({ namespace, temporalUiUrl }: TemporalUi, workflowId: string): string | null {

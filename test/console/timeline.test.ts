@@ -13,7 +13,7 @@ const step = (name: string, fields: Partial<StepDocument>): StepDocument => ({
   ...fields,
 });
 
-const order = (status: OrderDocument['status'], steps: StepDocument[]): OrderDocument =>
+const order = (status: OrderDocument['status'], steps: OrderDocument['steps']): OrderDocument =>
   ({
     status,
     steps,
@@ -54,7 +54,7 @@ describe('the console’s timeline', () => {
     ];
     const refund = {
       ...{ amount: 1000, currency: 'USD', status: 'failed', createdAt: at(20), updatedAt: at(30) },
-      steps: [step('refund', { endedAt: at(21) })],
+      steps: [step('refund', { endedAt: at(21) })] as RefundDocument['steps'],
     } as RefundDocument;
     const delivery = {
       ...{ type: 'order.requires_action', url: 'https://shop.example/hook', attempts: 1 },

@@ -4,6 +4,7 @@ import { NextActionSchema } from '../../orders/document-schemas.js';
 import { documentOfRow } from '../../orders/documents.js';
 import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { oneOf, orderId, orNull, sagaId } from '../../orders/schema-parts.js';
+import { PRIVATE_FIELDS } from '../../orders/store/order-rows.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
 import { Problem } from '../../platform/http/problem.js';
@@ -95,7 +96,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
       const tenant = authentication.tenantOf(request);
       const texts = (await orders.options.isUpgraded?.()) && ({ responseVersion: 2 } as const);
       return reply.startOnce(orders, (id) => ({ ...orderOf(body, id, tenant, rules), ...texts }), {
-        columns: { user_id: body.userId, reference: body.reference, metadata: body.metadata },
+        columns: PRIVATE_FIELDS.toColumns(body),
         whileWaiting: (order) => payments.actionOf(order),
       });
     },

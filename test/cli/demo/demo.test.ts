@@ -35,7 +35,7 @@ describe('npm run demo', function () {
       stdout,
       /\nEvery count is right: 5 orders, 4 charges, 2 refunds, 2 reservations, 0 releases, 1 charge blocked, 1 reservation blocked, in [0-9]+ s\.\n$/,
     );
-    assert.match(stderr, /worker was ended by SIGKILL; it is started again/);
+    assert.match(stderr, /worker was ended by SIGKILL\. Restarting in/);
     assert.match(stderr, /\nStopped\.\n$/);
   });
 });

@@ -2,7 +2,6 @@
  * The product's public interface outside OpenAPI, as lists of facts such as "order-saga submit --amount accepts 1".
  * Each fact says that something works, so a build is compatible with a release if it still has all of its facts.
  */
-import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Argument, Command, Option } from 'commander';
@@ -16,6 +15,7 @@ import { SOLD_OUT } from '../../faults/orders.js';
 import { ROOT } from '../../support/build.js';
 import { seriesOf } from '../../support/promql.js';
 import type { RunningStack } from '../../support/stack.js';
+import { metricsAt } from '../../support/wire.js';
 
 export const KINDS = ['cli', 'variables', 'metrics', 'entryPoints'] as const;
 export type Facts = Readonly<Record<(typeof KINDS)[number], readonly string[]>>;
@@ -47,10 +47,14 @@ export async function currentFacts(stack: RunningStack): Promise<Facts> {
   };
 }
 
+/** dd6131c recorded the catch-all argument that passed these commands to their own parsers, not what they accepted. */
+const CATCH_ALL_FACT =
+  /^order-saga (clients|conformance|demo|stripe-check) (argument 1 (accepts any text|is optional)|needs at most 0 inputs)$/;
+
 /** The released facts that no longer hold. */
 export function lostFacts(released: readonly string[], current: readonly string[]): string[] {
   const kept = new Set(current);
-  return released.filter((fact) => !kept.has(fact));
+  return released.filter((fact) => !kept.has(fact) && !CATCH_ALL_FACT.test(fact));
 }
 
 export function* cliFacts(): Iterable<string> {
@@ -97,11 +101,11 @@ function* inputFacts(input: Option | Argument, at: string): Iterable<string> {
 }
 
 /**
- * Up to dd6131c, these commands took a catch-all argument and parsed it themselves. So the releases recorded that
- * argument, and for the first two the subcommands, choices and flags in their help.
+ * Up to dd6131c, `clients` and `conformance` parsed their own arguments. So the releases recorded the subcommands,
+ * choices and flags in their help.
  */
 function* formerPassThroughFacts(program: Command): Iterable<string> {
-  const names = ['clients', 'conformance', 'demo', 'stripe-check'];
+  const names = ['clients', 'conformance'];
   for (const command of program.commands.filter((one) => names.includes(one.name()))) {
     const words = [
       ...command.commands.map((child) => child.name()),
@@ -112,11 +116,6 @@ function* formerPassThroughFacts(program: Command): Iterable<string> {
         .flatMap(({ long }) => long ?? []),
     ];
     for (const word of words) yield `${command.name()} ${word}`;
-    // These described the catch-all argument, not what the command accepted. The words above replace them.
-    const path = `${program.name()} ${command.name()}`;
-    yield `${path} argument 1 accepts any text`;
-    yield `${path} argument 1 is optional`;
-    yield `${path} needs at most 0 inputs`;
   }
 }
 
@@ -165,9 +164,7 @@ async function metricFacts(stack: RunningStack): Promise<string[]> {
     payment: 'PAYMENT_PORT',
     inventory: 'INVENTORY_PORT',
   })) {
-    const response = await fetch(`http://127.0.0.1:${stack.env[port] ?? ''}/metrics`);
-    assert.equal(response.status, 200);
-    const text = await response.text();
+    const text = await metricsAt(stack.env[port]);
     const types = text.match(/(?<=^# TYPE )order_saga_.*/gm) ?? [];
     const labels = seriesOf(text)
       .filter(({ metric }) => /^order_saga_.*(?<!_sum|_bucket)$/.test(metric))

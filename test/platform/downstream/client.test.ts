@@ -9,7 +9,7 @@ import { summaryOf } from '../../../src/platform/downstream/meaning.js';
 import type { ServiceResponse } from '../../../src/platform/downstream/response.js';
 import { httpChecks } from '../../../src/cli/doctor/api-checks.js';
 import { readService } from '../../../src/cli/explain/evidence.js';
-import { parseCommand, serviceToCheck } from '../../../src/cli/conformance/command-line.js';
+import { requestOf, serviceToCheck } from '../../../src/cli/conformance/request.js';
 import { startServer } from '../../support/local-server.js';
 import type { LocalServer } from '../../support/local-server.js';
 
@@ -257,8 +257,7 @@ describe('the downstream client', () => {
     it('conformance reads --url as the worker reads PAYMENT_URL', () => {
       const url = withLogin(service.url);
       const proxy = { OUTBOUND_PROXY: 'on', HTTP_PROXY: other.url };
-      const command = parseCommand(['payment', '--url', url]);
-      assert.ok(command.name === 'check');
+      const command = requestOf({ service: 'payment', url, patience: 0 });
 
       assert.deepEqual(
         serviceToCheck(command, parseConfig(proxy)),
