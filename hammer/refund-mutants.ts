@@ -7,7 +7,7 @@ const stack = (grep: string): Tests => ({
   grep,
 });
 
-const RULES = 'src/api/refund-rules.ts';
+const RULES = 'src/api/orders/refund-rules.ts';
 const STORE = 'src/orders/store/refunds.ts';
 const UPDATES = 'src/orders/payment-updates.ts';
 const BINDING = 'src/orders/bind-refunds.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createOpenOrderMetrics } from '../../src/api/open-order-metrics.js';
+import { createOpenOrderMetrics } from '../../src/api/orders/open-order-metrics.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
 import { anInput, anOrder, LIMITS, orderStore } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';

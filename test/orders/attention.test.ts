@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createOpenOrderMetrics } from '../../src/api/open-order-metrics.js';
+import { createOpenOrderMetrics } from '../../src/api/orders/open-order-metrics.js';
 import { createOrderChanges } from '../../src/orders/store/order-changes.js';
 import { createOrderLists } from '../../src/orders/store/order-lists.js';
 import type { ListFilter } from '../../src/orders/store/order-lists.js';

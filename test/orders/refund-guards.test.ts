@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Client, Connection } from '@temporalio/client';
 import pg from 'pg';
-import { whyNotRefundable } from '../../src/api/refund-rules.js';
+import { whyNotRefundable } from '../../src/api/orders/refund-rules.js';
 import { refundScopeOf } from '../../src/orders/bind-refunds.js';
 import { createPaymentUpdates } from '../../src/orders/payment-updates.js';
 import type { PaymentUpdateDependencies } from '../../src/orders/payment-updates.js';

@@ -13,7 +13,7 @@ import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';
 import { REFUND_LOCATION } from '../openapi/headers.js';
 import { jsonResponse } from '../openapi/responses.js';
-import { remainderOf, whyNotRefundable } from '../refund-rules.js';
+import { remainderOf, whyNotRefundable } from '../orders/refund-rules.js';
 import { closed, NoQuery, optional, OrderParams, text, Who } from '../schemas/common.js';
 import type { RouteContext } from './context.js';
 

@@ -1,7 +1,7 @@
 import type { HttpApp } from '../../platform/http/app.js';
 import { addProblemRoutes } from '../../platform/http/problem-routes.js';
 import { addMetricsRoute } from '../../platform/metrics/route.js';
-import { createOpenOrderMetrics } from '../open-order-metrics.js';
+import { createOpenOrderMetrics } from '../orders/open-order-metrics.js';
 import { jsonResponse } from '../openapi/responses.js';
 import { ALL_PROBLEMS } from '../problems.js';
 import { ProblemTypeResponse } from '../schemas/documents.js';

@@ -1,10 +1,10 @@
-import type { Refund } from '../domain/refund.js';
-import { refundStatusOf } from '../orders/documents.js';
-import type { OrderRow } from '../orders/store/order-rows.js';
-import type { RefundRow } from '../orders/store/refund-rows.js';
-import { Problem } from '../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
-import { API_PROBLEMS, UNTIL_UPGRADE } from './problems.js';
+import type { Refund } from '../../domain/refund.js';
+import { refundStatusOf } from '../../orders/documents.js';
+import type { OrderRow } from '../../orders/store/order-rows.js';
+import type { RefundRow } from '../../orders/store/refund-rows.js';
+import { Problem } from '../../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
+import { API_PROBLEMS, UNTIL_UPGRADE } from '../problems.js';
 
 /** What can still be refunded. A pending refund counts, because only the provider's rejection frees its amount. */
 export function remainderOf(order: OrderRow, refunds: readonly RefundRow[]): number {

@@ -1,6 +1,6 @@
 import { Gauge, Registry } from 'prom-client';
-import { ATTENTION_VALUES } from '../domain/attention.js';
-import type { OpenOrderCount, OrderReader } from '../orders/store/orders.js';
+import { ATTENTION_VALUES } from '../../domain/attention.js';
+import type { OpenOrderCount, OrderReader } from '../../orders/store/orders.js';
 
 /** Postgres is queried at most once in this time, however many scrapers there are. */
 const MAX_AGE_MS = 5_000;
