@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
-import { createServer } from 'node:http';
 import type { Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { built } from '../support/build.js';
+import { startServer } from '../support/local-server.js';
 import { startApi } from './stack.js';
 import type { ApiStack } from './stack.js';
 
@@ -129,7 +128,7 @@ interface FakeService {
 /** A fake service that echoes each request and stores the faults that it receives. */
 async function startService(): Promise<FakeService> {
   let faults: readonly unknown[] = [];
-  const server = createServer((request, response) => {
+  const { server, url } = await startServer((request, response) => {
     void (async () => {
       let text = '';
       for await (const chunk of request) text += String(chunk);
@@ -138,9 +137,8 @@ async function startService(): Promise<FakeService> {
       response.setHeader('content-type', 'application/json').end(JSON.stringify(result));
     })();
   });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    url,
     server,
     get faults() {
       return faults;

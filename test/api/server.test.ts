@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { createClientStore } from '../../src/platform/client-store.js';
 import { built } from '../support/build.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
-import { until } from '../support/until.js';
+import { startProcess } from '../support/process.js';
+import { isUp } from '../support/wire.js';
 
 describe('an API process without API_KEYS', () => {
   let database: TestDatabase;
@@ -21,34 +20,16 @@ describe('an API process without API_KEYS', () => {
   /** Starts the API on a database. Temporal is down throughout, which does not matter here. */
   async function start(databaseUrl: string) {
     const [port, nowhere] = [await freePort(), await freePort()];
-    const child = spawn(process.execPath, ['dist/api/server.js'], {
+    const api = startProcess(process.execPath, ['dist/api/server.js'], {
       env: {
         PATH: process.env['PATH'] ?? '',
         PORT: String(port),
         DATABASE_URL: databaseUrl,
         TEMPORAL_ADDRESS: `127.0.0.1:${nowhere}`,
       },
-      stdio: ['ignore', 'pipe', 'pipe'],
     });
-    let output = '';
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.setEncoding('utf8').on('data', (text: string) => (output += text));
-    }
-    return {
-      url: `http://127.0.0.1:${port}`,
-      output: () => output,
-      exited: once(child, 'exit').then(([code]) => code as number | null),
-      stop: async () => {
-        child.kill('SIGKILL');
-        await once(child, 'exit');
-      },
-    };
+    return { ...api, url: `http://127.0.0.1:${port}` };
   }
-  const isAlive = (url: string) => () =>
-    fetch(`${url}/healthz`).then(
-      ({ ok }) => ok,
-      () => false,
-    );
   const read = async (url: string): Promise<unknown> => {
     const headers = { authorization: 'Bearer some-token' };
     const response = await fetch(`${url}/orders/ORD-0123456789abcdef0123456789abcdef`, { headers });
@@ -59,7 +40,7 @@ describe('an API process without API_KEYS', () => {
   it('fails with advice if Postgres has no tenant either', async () => {
     const api = await start(database.url);
 
-    assert.equal(await api.exited, 1);
+    assert.equal(await api.exitCode, 1);
     assert.match(api.output(), /API_KEYS must be set.*order-saga clients add/);
     assert.doesNotMatch(api.output(), /\n +at /);
   });
@@ -71,13 +52,13 @@ describe('an API process without API_KEYS', () => {
     down.port = String(await freePort());
     const [api, blind] = [await start(database.url), await start(down.href)];
     try {
-      await until(isAlive(api.url));
-      await until(isAlive(blind.url));
+      await api.waitUntil(() => isUp(`${api.url}/healthz`));
+      await blind.waitUntil(() => isUp(`${blind.url}/healthz`));
 
       assert.deepEqual(await read(api.url), [401, '/problems/unauthorized']);
       assert.deepEqual(await read(blind.url), [503, '/problems/store-unavailable']);
     } finally {
-      await Promise.all([api.stop(), blind.stop()]);
+      await Promise.all([api.stop('SIGKILL'), blind.stop('SIGKILL')]);
     }
   });
 });

@@ -1,8 +1,5 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { createClientStore } from '../../src/platform/client-store.js';
 import { countsInWords } from '../../src/cli/explain/counts.js';
@@ -10,6 +7,7 @@ import type { Counts } from '../../src/cli/explain/counts.js';
 import { digestOfToken, mintToken } from '../../src/platform/tokens.js';
 import { heal } from '../support/heal.js';
 import { stackOf } from '../support/launched-stack.js';
+import { startServer } from '../support/local-server.js';
 import { ended } from '../support/money.js';
 import { ask, place } from '../support/placed.js';
 import { resetToStart } from '../support/reset.js';
@@ -274,13 +272,12 @@ describe('explain and doctor', () => {
 
   it('exits with 5 if a service rejects its token', async () => {
     const { env: joined } = await stackOf(stack.env['DATA_DIR'] ?? '');
-    const service = createServer(({ url, headers }, response) => {
+    const service = await startServer(({ url, headers }, response) => {
       const isOpen = url === '/readyz' || headers.authorization === 'Bearer new';
       response.statusCode = isOpen ? 200 : 401;
       response.end('[]');
     });
-    await once(service.listen(0, '127.0.0.1'), 'listening');
-    const PAYMENT_URL = `http://127.0.0.1:${(service.address() as AddressInfo).port}`;
+    const PAYMENT_URL = service.url;
     try {
       const old = await command({ ...joined, PAYMENT_URL, PAYMENT_TOKEN: 'old' }, ['doctor']);
       const right = await command({ ...joined, PAYMENT_URL, PAYMENT_TOKEN: 'new' }, ['doctor']);
@@ -353,12 +350,11 @@ describe('explain and doctor', () => {
       currency: 'JPY',
     };
     let ledger: object = [charge];
-    const service = createServer(({ url = '' }, response) => {
+    const service = await startServer(({ url = '' }, response) => {
       response.statusCode = url.startsWith('/ledger') ? 200 : 404;
       response.end(JSON.stringify(ledger));
     });
-    await once(service.listen(0, '127.0.0.1'), 'listening');
-    const PAYMENT_URL = `http://127.0.0.1:${(service.address() as AddressInfo).port}`;
+    const PAYMENT_URL = service.url;
     try {
       const own = await command({ ...joined, PAYMENT_URL }, ['explain', orderId]);
       ledger = [{ amount: 1_000 }];

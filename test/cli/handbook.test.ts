@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import type { RefundDocument } from '../../src/orders/documents.js';
+import { ROOT } from '../support/build.js';
 import { heal } from '../support/heal.js';
 import { blocksOf, openShell } from '../support/shell.js';
 import type { Shell } from '../support/shell.js';
@@ -9,7 +9,6 @@ import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** Replaces `npx order-saga`, which takes two seconds to start. The README's test runs the real one. */
 const NPX = 'npx() { shift; node bin/order-saga.js "$@"; }\n';
 const COMPENSATION = sectionOf('operations.md', 'A stuck compensation');

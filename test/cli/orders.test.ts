@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { heal } from '../support/heal.js';
+import { startServer } from '../support/local-server.js';
 import { ended } from '../support/money.js';
 import { place } from '../support/placed.js';
+import { execute, runProcess } from '../support/process.js';
 import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
@@ -286,17 +284,17 @@ describe('the command line', () => {
   it('runs as a program, with its own exit code and streams', async () => {
     const bin = fileURLToPath(new URL('../../bin/order-saga.js', import.meta.url));
 
-    const { stdout, stderr } = await promisify(execFile)(bin, ['list', '--json'], {
+    const { stdout, stderr } = await execute(bin, ['list', '--json'], {
       env: { PATH: process.env['PATH'], ...env },
     });
-    const rejected = await promisify(execFile)(bin, ['status', 'nope'], {
+    const rejected = await runProcess(bin, ['status', 'nope'], {
       env: { PATH: process.env['PATH'], ...env },
-    }).catch((error: unknown) => error as { code: number; stdout: string; stderr: string });
+    });
 
     assert.ok('orders' in (JSON.parse(stdout) as object));
     assert.match(stderr, /Using the stack on /);
     assert.doesNotMatch(stdout + stderr, COLOUR);
-    assert.deepEqual(['code' in rejected ? rejected.code : 0, rejected.stdout], [3, '']);
+    assert.deepEqual([rejected.exitCode, rejected.stdout], [3, '']);
   });
 
   it('calls the API that ORDER_SAGA_URL names, with the token that is set', async () => {
@@ -324,19 +322,15 @@ describe('the command line', () => {
 
   it('exits with 4 and says that nothing is lost if the API is down or returns 503', async () => {
     const down = `http://127.0.0.1:${await freePort()}`;
-    const busy = createServer((_request, response) => {
+    const busy = await startServer((_request, response) => {
       const problem = { type: '/problems/overloaded', title: 'Too much to do', status: 503 };
       response.writeHead(503, { 'content-type': 'application/problem+json' });
       response.end(JSON.stringify({ ...problem, detail: 'Repeat it with the same key.' }));
     });
-    await new Promise<void>((resolve) => busy.listen(0, '127.0.0.1', resolve));
-    const { port } = busy.address() as AddressInfo;
 
     const gone = await command({ ORDER_SAGA_URL: down, ORDER_SAGA_TOKEN: 't' }, SUBMIT);
-    const url = `http://127.0.0.1:${port}`;
-    const rejected = await command({ ORDER_SAGA_URL: url, ORDER_SAGA_TOKEN: 't' }, SUBMIT);
+    const rejected = await command({ ORDER_SAGA_URL: busy.url, ORDER_SAGA_TOKEN: 't' }, SUBMIT);
     busy.close();
-    busy.closeAllConnections();
 
     assert.deepEqual([gone.exitCode, rejected.exitCode], [4, 4]);
     assert.match(gone.err, /can not be reached\.\nNothing is lost/);

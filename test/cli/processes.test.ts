@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
 import { built, ROOT } from '../support/build.js';
-import { launchProgram } from '../support/launched-stack.js';
+import { startProcess } from '../support/process.js';
 import { launchPayment } from './lone-service.js';
 
 describe('order-saga, as a process,', () => {
@@ -47,7 +47,7 @@ describe('order-saga, as a process,', () => {
   it('prefers the environment to an --env-file', async () => {
     const ran = start('list --env-file a.env', { DATA_DIR: 'from-shell' });
 
-    await ran.says('No stack runs on from-shell.');
+    await ran.prints('No stack runs on from-shell.');
   });
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -56,7 +56,7 @@ describe('order-saga, as a process,', () => {
 
       process.kill(npm.pid, signal);
 
-      await npm.says('"stopped"');
+      await npm.prints('"stopped"');
       assert.equal(await npm.exitCode, 0);
     });
   }
@@ -71,7 +71,7 @@ describe('order-saga, as a process,', () => {
   });
 
   const start = (line: string, env: Record<string, string> = {}) =>
-    launchProgram(join(ROOT, 'bin/order-saga.js'), line.split(' '), {
+    startProcess(join(ROOT, 'bin/order-saga.js'), line.split(' '), {
       cwd,
       env: { PATH: process.env['PATH'], ...env },
     });

@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { startServer } from '../support/local-server.js';
+import type { LocalServer } from '../support/local-server.js';
 import { command, jsonOf } from './command.js';
 import type { Terminal } from './command.js';
 
@@ -12,7 +10,7 @@ const RETRY = ['ops', 'retry', '--all', 'payment', '--who', 'ada', '--why', 'fix
 const PAGES = [['a', 'b', 'refused'], ['gone'], ['c']];
 
 describe('ops retry --all', () => {
-  let api: Server;
+  let api: LocalServer;
   let url: string;
   /** The requests that the API received, in order. */
   let asked: string[];
@@ -20,7 +18,7 @@ describe('ops retry --all', () => {
   let first: (readonly [status: number, slug: string])[];
 
   before(async () => {
-    api = createServer((request, response) => {
+    api = await startServer((request, response) => {
       const { pathname, searchParams } = new URL(`http://api${request.url ?? ''}`);
       const [, , orderId = ''] = pathname.split('/');
       const [status, body] = respondTo(orderId, searchParams);
@@ -28,8 +26,7 @@ describe('ops retry --all', () => {
       response.writeHead(status, { 'content-type': 'application/json', 'retry-after': '0.01' });
       response.end(JSON.stringify(body));
     });
-    await once(api.listen(0, '127.0.0.1'), 'listening');
-    url = `http://127.0.0.1:${(api.address() as AddressInfo).port}`;
+    url = api.url;
   });
   beforeEach(() => {
     asked = [];
@@ -37,7 +34,6 @@ describe('ops retry --all', () => {
   });
   after(() => {
     api.close();
-    api.closeAllConnections();
   });
 
   const run = (args: readonly string[] = [], terminal?: Terminal) =>

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { ROOT } from '../support/build.js';
 import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
+import { startProcess } from '../support/process.js';
 
 describe('order-saga stripe-check', () => {
   let stripe: FakeStripe;
@@ -15,16 +14,13 @@ describe('order-saga stripe-check', () => {
   async function check(key: string, ...args: string[]) {
     const env = { STRIPE_API_URL: stripe.url, STRIPE_SECRET_KEY: key };
     const command = ['--import=tsx', 'src/cli/main.ts', 'stripe-check', ...args];
-    const child = spawn(process.execPath, command, { cwd: ROOT, env });
-    let output = '';
+    const { child, exitCode, output } = startProcess(process.execPath, command, { cwd: ROOT, env });
     for (const stream of [child.stdout, child.stderr]) {
-      stream.setEncoding('utf8').on('data', (text: string) => {
-        output += text;
+      stream.on('data', (text: string) => {
         if (/press Enter/i.test(text)) child.stdin.write('\n');
       });
     }
-    const [code] = (await once(child, 'close')) as [number];
-    return { code, output };
+    return { code: await exitCode, output: output() };
   }
 
   it('passes on a sandbox that behaves as documented, and leaves no money', async () => {

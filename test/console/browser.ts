@@ -1,12 +1,11 @@
-import { execFile } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { chromium } from 'playwright-core';
 import type { Browser } from 'playwright-core';
+import { execute } from '../support/process.js';
 
 /** The headless shell comes first: it renders the same pages with half the work. */
 const NAMES = [
@@ -53,15 +52,11 @@ async function startPackaged(): Promise<Browser> {
   // Unpacking takes about two seconds. It is not cached, because a killed run could leave an incomplete copy.
   const folder = await mkdtemp(join(tmpdir(), 'order-saga-chromium-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  const { stdout } = await promisify(execFile)(
-    process.execPath,
-    ['--input-type=module', '--eval', UNPACK],
-    {
-      cwd: fileURLToPath(new URL('../..', import.meta.url)),
-      // On AWS Lambda, the package also unpacks the shared libraries that a bare machine lacks.
-      env: { ...process.env, TMPDIR: folder, AWS_EXECUTION_ENV: 'AWS_Lambda_nodejs20.x' },
-    },
-  );
+  const { stdout } = await execute(process.execPath, ['--input-type=module', '--eval', UNPACK], {
+    cwd: fileURLToPath(new URL('../..', import.meta.url)),
+    // On AWS Lambda, the package also unpacks the shared libraries that a bare machine lacks.
+    env: { ...process.env, TMPDIR: folder, AWS_EXECUTION_ENV: 'AWS_Lambda_nodejs20.x' },
+  });
   // The package's fonts.conf always looks in /tmp. Without fonts, no text is drawn.
   const fonts = join(folder, 'fonts');
   const fontConfig = `<fontconfig><dir>${fonts}</dir><cachedir>${fonts}/cache</cachedir></fontconfig>`;

@@ -8,6 +8,7 @@ import { ended } from '../support/money.js';
 import { sharedStack } from '../support/stack.js';
 import type { RunningStack, WireAnswer } from '../support/stack.js';
 import { until } from '../support/until.js';
+import { metricsAt } from '../support/wire.js';
 
 /** A valid card number that is not a published test number, so any match comes from this test. */
 const CARD = '4539578763621486';
@@ -246,9 +247,7 @@ async function everyPlace(
   assert.ok(logs.length >= 4, logs.join());
   for (const log of logs) places.set(log, await readFile(join(folder, log), 'utf8'));
   for (const port of ['PORT', 'PAYMENT_PORT', 'INVENTORY_PORT']) {
-    const response = await fetch(`http://127.0.0.1:${stack.env[port] ?? ''}/metrics`);
-    assert.equal(response.status, 200);
-    places.set(`metrics of ${port}`, await response.text());
+    places.set(`metrics of ${port}`, await metricsAt(stack.env[port]));
   }
   return places;
 }

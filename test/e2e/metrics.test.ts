@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
+import { metricsAt } from '../support/wire.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
@@ -103,9 +104,9 @@ describe('guarantee: metrics and logs report what happened', () => {
 
   /** Returns a process's metrics, keyed by name and labels. */
   async function metrics(portVariable: string): Promise<Metrics> {
-    const response = await fetch(`http://127.0.0.1:${stack.env[portVariable] ?? ''}/metrics`);
-    assert.equal(response.status, 200);
-    const lines = (await response.text()).split('\n').filter((line) => /^[a-z]/.test(line));
+    const lines = (await metricsAt(stack.env[portVariable]))
+      .split('\n')
+      .filter((line) => /^[a-z]/.test(line));
     return new Map(
       lines.map((line) => {
         const gap = line.lastIndexOf(' ');

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { promisify } from 'node:util';
 import { heal } from '../support/heal.js';
 import { ended } from '../support/money.js';
+import { execute, runProcess } from '../support/process.js';
 import { sharedStack } from '../support/stack.js';
 import type { RunningStack, WireAnswer } from '../support/stack.js';
 import { until } from '../support/until.js';
@@ -21,11 +20,9 @@ describe('guarantee: tenants', () => {
   /** Runs `npm run clients` against the stack. @returns its output. */
   const clients = async (...args: string[]): Promise<string> => {
     const { PATH = '', DATA_DIR = '' } = stack.env;
-    const { stdout } = await promisify(execFile)(
-      process.execPath,
-      ['dist/clients/main.js', ...args],
-      { env: { PATH, DATA_DIR } },
-    );
+    const { stdout } = await execute(process.execPath, ['dist/clients/main.js', ...args], {
+      env: { PATH, DATA_DIR },
+    });
     return stdout.trim();
   };
 
@@ -50,13 +47,12 @@ describe('guarantee: tenants', () => {
   });
 
   it('the clients command explains an error, and exits with 1 or 2', async () => {
-    const failed = async (...args: string[]): Promise<[number, string]> => {
-      const error = await clients(...args).then(
-        () => assert.fail('the command succeeded'),
-        (thrown: unknown) => thrown as { code: number; stdout: string; stderr: string },
-      );
-      assert.equal(error.stdout, '');
-      return [error.code, error.stderr];
+    const failed = async (...args: string[]): Promise<[number | null, string]> => {
+      const { PATH, DATA_DIR } = stack.env;
+      const command = ['dist/clients/main.js', ...args];
+      const ran = await runProcess(process.execPath, command, { env: { PATH, DATA_DIR } });
+      assert.equal(ran.stdout, '');
+      return [ran.exitCode, ran.stderr];
     };
 
     const [unknown, what] = await failed('revoke', randomUUID());

@@ -51,7 +51,7 @@ for (const { what, splitRoles, api, worker } of [
 
     after(async () => {
       await stack.stop();
-      await collector.stop();
+      collector.stop();
     });
 
     /** Declares a test that does not depend on the process layout, so it runs only once. */

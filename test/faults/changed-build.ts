@@ -1,11 +1,8 @@
-import { execFile } from 'node:child_process';
 import { cp, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { ROOT } from '../support/build.js';
+import { execute } from '../support/process.js';
 import type { Rig } from './rig.js';
-
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Adds a pause before each step of `placeOrder`, with the required `patched()` call or without. */
 export type Change = 'patched' | 'unpatched';
@@ -30,7 +27,7 @@ export async function changedBuild(rig: Pick<Rig, 'folder'>, change: Change): Pr
   const imports = `import { patched as patchedAs, sleep as pause } from '@temporalio/workflow';\n`;
   await writeFile(file, imports + text.replaceAll(STEP, PAUSE[change]));
   await rm(join(folder, 'dist/workflow-bundle.js'));
-  await promisify(execFile)(process.execPath, ['--import=tsx', 'scripts/workflow-bundle.ts'], {
+  await execute(process.execPath, ['--import=tsx', 'scripts/workflow-bundle.ts'], {
     cwd: folder,
   });
   return folder;

@@ -67,7 +67,8 @@ describe('faults: a service’s response is corrupted, or a call is duplicated',
   });
   after(async () => {
     await Promise.all([api.kill(), shortDeadlineApi.kill(), worker.kill()]);
-    await Promise.all([payment.close(), inventory.close()]);
+    payment.close();
+    inventory.close();
   });
 
   const place = (body: object, { url } = api) => rig.post(body, { api: url, headers: WAIT });

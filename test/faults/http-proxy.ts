@@ -1,7 +1,5 @@
-import { once } from 'node:events';
-import { createServer } from 'node:http';
 import type { IncomingMessage } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { startServer } from '../support/local-server.js';
 
 export interface HttpResponse {
   readonly status: number;
@@ -20,11 +18,11 @@ export interface HttpProxy {
   readonly url: string;
   /** If undefined, calls and responses pass through unchanged. */
   intercept: ((call: HttpCall) => Promise<HttpResponse>) | undefined;
-  readonly close: () => Promise<void>;
+  readonly close: () => void;
 }
 
 export async function createHttpProxy(target: string): Promise<HttpProxy> {
-  const server = createServer((request, response) => {
+  const { url, close } = await startServer((request, response) => {
     const respond = async (): Promise<void> => {
       const body = await textOf(request);
       const { url: path = '/', method = 'GET', headers } = request;
@@ -51,17 +49,7 @@ export async function createHttpProxy(target: string): Promise<HttpProxy> {
     };
     respond().catch(() => response.destroy());
   });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const proxy: HttpProxy = {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    intercept: undefined,
-    close: async () => {
-      server.closeAllConnections();
-      server.close();
-      await once(server, 'close');
-    },
-  };
+  const proxy: HttpProxy = { url, intercept: undefined, close };
   return proxy;
 }
 

@@ -1,10 +1,7 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import type { TcpProxy } from '../../hammer/tcp-proxy.js';
+import { execute } from '../support/process.js';
 import { proxyTo } from '../support/proxy-to.js';
 import type { Rig } from './rig.js';
-
-const execute = promisify(execFile);
 
 /** A network link that can be cut silently. */
 export interface SilentLink {

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import { promisify } from 'node:util';
 import { ended, held } from '../support/money.js';
+import { execute } from '../support/process.js';
 import { resetToStart } from '../support/reset.js';
 import { until } from '../support/until.js';
 import { retried } from '../support/wire.js';
@@ -196,5 +195,5 @@ describe('faults: a backup is restored', () => {
 /** Preserves owners and modes, which Postgres requires. */
 async function copy(from: string, to: string): Promise<void> {
   await rm(to, { recursive: true, force: true });
-  await promisify(execFile)('cp', ['--archive', from, to]);
+  await execute('cp', ['--archive', from, to]);
 }

@@ -1,19 +1,18 @@
-import { execFile } from 'node:child_process';
 import { chmod, mkdtemp, realpath, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { Client, Connection } from '@temporalio/client';
 import type pg from 'pg';
 import type { TcpProxy } from '../../hammer/tcp-proxy.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { built, ROOT } from '../support/build.js';
 import { openPool } from '../support/postgres.js';
+import { execute } from '../support/process.js';
 import { proxyTo } from '../support/proxy-to.js';
 import { stopStack } from '../support/stack.js';
 import { until } from '../support/until.js';
-import { get, post, probe, send } from '../support/wire.js';
-import type { PostOptions, SendOptions, ServiceProbe, WireAnswer } from '../support/wire.js';
+import { apiClient, isUp, probe } from '../support/wire.js';
+import type { ApiClient, ServiceProbe } from '../support/wire.js';
 import { endLoads } from './load.js';
 import { createProgram } from './program.js';
 import type { Program } from './program.js';
@@ -43,7 +42,7 @@ type Environment = Readonly<Record<string, string>>;
  * The whole system, with a TCP proxy on every connection between two processes. There is no
  * supervisor: a killed process stays down until the test restarts it.
  */
-export interface Rig {
+export interface Rig extends ApiClient {
   readonly links: Readonly<Record<LinkName, TcpProxy>>;
   readonly roles: Readonly<Record<RoleName, Program>>;
   readonly databases: Readonly<Record<'orders' | 'payment' | 'inventory', DatabaseServer>>;
@@ -53,9 +52,6 @@ export interface Rig {
   readonly ordersPool: pg.Pool;
   readonly payment: ServiceProbe;
   readonly inventory: ServiceProbe;
-  readonly post: (body: object | string, options?: PostOptions) => Promise<WireAnswer>;
-  readonly send: (path: string, options?: SendOptions) => Promise<WireAnswer>;
-  readonly get: (path: string, token?: string) => Promise<WireAnswer>;
   /** Status of `/readyz`. */
   readonly readiness: () => Promise<number>;
   /** The base URL for clients. It goes through the API's proxy. */
@@ -197,11 +193,6 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
     ...options.env,
     ...environments[role],
   });
-  const isHealthyAt = (url: string) => (): Promise<boolean> =>
-    fetch(`${url}/healthz`).then(
-      ({ ok }) => ok,
-      () => false,
-    );
   const program = (
     role: RoleName,
     name: string,
@@ -215,7 +206,9 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
       env,
       logFile: join(folder, `${name}.log`),
       ready:
-        role === 'worker' ? (output) => output.includes('worker is running') : isHealthyAt(url),
+        role === 'worker'
+          ? (output) => output.includes('worker is running')
+          : () => isUp(`${url}/healthz`),
     });
   const urlOf = (role: RoleName): string =>
     role === 'worker' ? '' : `http://127.0.0.1:${ports[role]}`;
@@ -239,13 +232,11 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
     apiUrl,
     folder,
     environment,
-    post: (body, postOptions = {}) => post(postOptions.api ?? apiUrl, body, postOptions),
-    send: (path, sendOptions) => send(apiUrl, path, sendOptions),
-    get: (path, token) => get(apiUrl, path, token),
+    ...apiClient(apiUrl),
     readiness: async () => (await fetch(`${urlOf('api')}/readyz`)).status,
     migrate: async (cwd = ROOT) => {
       const env = { ...environment('payment'), ...environment('inventory'), ...environment('api') };
-      await promisify(execFile)(process.execPath, ['dist/postgres/run-migrations.js'], {
+      await execute(process.execPath, ['dist/postgres/run-migrations.js'], {
         cwd,
         env,
       });

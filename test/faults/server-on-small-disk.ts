@@ -1,16 +1,13 @@
 /** A process that runs one server with its data on a small tmpfs, in its own mount namespace. */
-import { execFile } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { promisify } from 'node:util';
+import { execute } from '../support/process.js';
 import { databaseServer, FAST, temporalServer } from './servers.js';
 import type { DatabaseServer, Server } from './servers.js';
 import type { Reply } from './small-disk.js';
 
 const [kind, folder = '', megabytes = ''] = process.argv.slice(2);
 
-await promisify(execFile)('mount', [
-  ...['-t', 'tmpfs', '-o', `size=${megabytes}m,mode=711`, 'tmpfs', folder],
-]);
+await execute('mount', [...['-t', 'tmpfs', '-o', `size=${megabytes}m,mode=711`, 'tmpfs', folder]]);
 const server: Server & Partial<DatabaseServer> =
   kind === 'temporal' ? await temporalServer(folder) : await databaseServer(folder, 'payment');
 

@@ -46,7 +46,7 @@ if (process.getuid?.() === 0) {
       await chmod(folderOf(env), 0o700);
       const launcher = launchStack(env);
 
-      await launcher.says(READY);
+      await launcher.prints(READY);
 
       const stack = await stackOf(env.DATA_DIR);
       assert.equal(stack.postgresFolder, elsewhere);
@@ -80,7 +80,7 @@ if (process.getuid?.() === 0) {
       const launcher = launchStack({ ...env, TEMPORAL_CLI_PATH: cli }, PLAIN_USER);
 
       if (mayEnter) {
-        await launcher.says(READY);
+        await launcher.prints(READY);
         const stack = await stackOf(env.DATA_DIR);
         assert.equal(stack.postgresFolder, join(env.DATA_DIR, 'postgres'));
         process.kill(launcher.pid, 'SIGTERM');

@@ -12,7 +12,7 @@ import {
   stackEnvironment,
   stackOf,
 } from '../support/launched-stack.js';
-import type { Launcher } from '../support/launched-stack.js';
+import type { TestProcess } from '../support/process.js';
 import { until } from '../support/until.js';
 
 const READY = 'Ctrl-c drains and stops everything';
@@ -21,12 +21,12 @@ const READY = 'Ctrl-c drains and stops everything';
 describe('the embedded stack', function () {
   this.timeout(180_000);
   let env: Awaited<ReturnType<typeof stackEnvironment>>;
-  let launcher: Launcher;
+  let launcher: TestProcess;
 
   before(async () => {
     env = await stackEnvironment();
     launcher = launchStack(env);
-    await launcher.says(READY);
+    await launcher.prints(READY);
   });
 
   after(async () => {
@@ -101,8 +101,8 @@ describe('the embedded stack', function () {
 
       process.kill(killed, 'SIGKILL');
 
-      await launcher.says(`${name} was ended by SIGKILL`);
-      await launcher.says(`${name} was restarted`);
+      await launcher.prints(`${name} was ended by SIGKILL`);
+      await launcher.prints(`${name} was restarted`);
       const fresh = (await stackOf(env.DATA_DIR)).roles[name]!.pid;
       assert.notEqual(fresh, killed);
       assert.deepEqual(await living([fresh]), [fresh]);
@@ -117,7 +117,7 @@ describe('the embedded stack', function () {
     assert.equal((await living(pidsOf(orphans))).length, 6);
 
     launcher = launchStack(env);
-    await launcher.says(READY);
+    await launcher.prints(READY);
 
     assert.deepEqual(await living(pidsOf(orphans)), []);
     const stack = await stackOf(env.DATA_DIR);

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { access, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,6 +7,7 @@ import { runningLauncher, releaseLock, takeLock } from '../../src/launcher/launc
 import { stopOrphans } from '../../src/launcher/orphans.js';
 import { stackFile, writeStack } from '../../src/launcher/stack-file.js';
 import { living } from '../support/launched-stack.js';
+import { startProcess } from '../support/process.js';
 
 describe('after a launcher was killed, the next one', () => {
   let dataDir: string;
@@ -83,15 +83,15 @@ describe('after a launcher was killed, the next one', () => {
   /** A process that runs until it is stopped, with an argument that it does not read. */
   async function sleeper(argument: string): Promise<number> {
     const script = 'process.stdout.write("up"); setInterval(() => {}, 1000)';
-    const child = spawn(process.execPath, ['-e', script, '--', argument]);
+    const { child, pid, prints } = startProcess(process.execPath, ['-e', script, '--', argument]);
     processes.push(child);
-    await new Promise((resolve) => child.stdout.once('data', resolve));
-    return child.pid!;
+    await prints('up');
+    return pid;
   }
 
   async function ended(): Promise<number> {
-    const child = spawn(process.execPath, ['-e', '']);
-    await new Promise((resolve) => child.once('close', resolve));
-    return child.pid!;
+    const { pid, exitCode } = startProcess(process.execPath, ['-e', '']);
+    await exitCode;
+    return pid;
   }
 });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeStaleLock } from '../../src/launcher/postgres-lock.js';
+import { startProcess } from '../support/process.js';
 
 describe('the lock file of a killed Postgres', () => {
   let folder: string;
@@ -16,12 +16,11 @@ describe('the lock file of a killed Postgres', () => {
 
   it('is removed if another process has reused its pid, but not while a server runs in the folder', async () => {
     await writeFile(join(folder, 'postmaster.pid'), `${process.pid}\n`);
-    const server = spawn('sleep', ['60'], { cwd: folder });
-    await once(server, 'spawn');
+    const server = startProcess('sleep', ['60'], { cwd: folder });
+    await once(server.child, 'spawn');
 
     const whileHeld = await removeStaleLock(folder);
-    server.kill();
-    await once(server, 'exit');
+    await server.stop();
     const afterwards = await removeStaleLock(folder);
 
     assert.deepEqual([whileHeld, afterwards], [false, true]);

@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { parseConfig } from '../../src/platform/config.js';
 import { SETTINGS } from '../../src/platform/settings/index.js';
 import { ALL_SERVERS } from '../../src/platform/settings/setting.js';
-import { ROOT } from '../e2e/cluster/deploy-step.js';
+import { ROOT } from '../support/build.js';
 
 interface Service {
   readonly image?: string;

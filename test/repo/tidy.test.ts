@@ -2,17 +2,16 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { ALL_PROBLEMS } from '../../src/api/problems.js';
+import { ROOT } from '../support/build.js';
 import { namedTests } from '../support/named-tests.js';
 import packageJson from '../../package.json' with { type: 'json' };
 
 /** The words are split, because this file is searched too. */
 const UNFINISHED = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'X' + 'XX'].join('|')})\\b`);
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
 const files = listFiles();
-const read = (file: string): string => readFileSync(join(root, file), 'utf8');
+const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 const readme = read('README.md');
 
 describe('the repository is tidy:', () => {
@@ -65,7 +64,7 @@ describe('the manual agrees with the repository:', () => {
   it('every test of a guarantee exists', () => {
     const named = namedTests();
     const missing = named.filter(
-      ({ file, title }) => !existsSync(join(root, file)) || !hasTest(read(file), title),
+      ({ file, title }) => !existsSync(join(ROOT, file)) || !hasTest(read(file), title),
     );
 
     assert.ok(named.length > 0);
@@ -109,7 +108,7 @@ describe('the manual agrees with the repository:', () => {
   it('the source layout lists exactly the folders of src', () => {
     const rows = read('docs/architecture.md').split('## Source layout')[1]?.split('\n## ')[0] ?? '';
     const named = namesIn(rows, /^\| `(src\/[a-z-]+)`/gm);
-    const sources = readdirSync(join(root, 'src'), { withFileTypes: true })
+    const sources = readdirSync(join(ROOT, 'src'), { withFileTypes: true })
       .filter((entry) => entry.isDirectory())
       .map(({ name }) => `src/${name}`);
 
@@ -121,15 +120,15 @@ describe('the manual agrees with the repository:', () => {
 /** The files under version control. Without git, as in an unpacked archive, all files. */
 function listFiles(): readonly string[] {
   try {
-    const listed = execFileSync('git', ['ls-files', '-z'], { cwd: root, encoding: 'utf8' });
+    const listed = execFileSync('git', ['ls-files', '-z'], { cwd: ROOT, encoding: 'utf8' });
     // Git also lists a file that was deleted from the work tree.
-    return listed.split('\0').filter((file) => file !== '' && existsSync(join(root, file)));
+    return listed.split('\0').filter((file) => file !== '' && existsSync(join(ROOT, file)));
   } catch {
     return ['src', 'scripts', 'test', 'bench', 'hammer', 'docs', 'migrations']
       .flatMap((folder) =>
-        readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
+        readdirSync(join(ROOT, folder), { recursive: true, withFileTypes: true })
           .filter((entry) => entry.isFile())
-          .map((entry) => join(entry.parentPath, entry.name).slice(root.length)),
+          .map((entry) => join(entry.parentPath, entry.name).slice(ROOT.length)),
       )
       .concat('README.md', 'CHANGELOG.md');
   }

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { Agent, createServer as createHttpServer, request } from 'node:http';
@@ -10,22 +9,15 @@ import { freePort } from '../../src/platform/http/free-port.js';
 import { built } from '../support/build.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
+import { startProcess } from '../support/process.js';
 import { until } from '../support/until.js';
 
 /** Starts a built service as a child process. */
 function start(name: 'payment' | 'inventory', env: Record<string, string>) {
-  const child = spawn(process.execPath, [`dist/services/${name}/server.js`], {
+  return startProcess(process.execPath, [`dist/services/${name}/server.js`], {
     env: { PATH: process.env['PATH'] ?? '', ...env },
-    stdio: ['ignore', 'pipe', 'pipe'],
   });
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding('utf8').on('data', (text: string) => (output += text));
-  }
-  return { child, output: () => output };
 }
-
-const exitOf = async (child: ChildProcess): Promise<unknown> => (await once(child, 'exit'))[0];
 
 describe('service processes', () => {
   const databases: TestDatabase[] = [];
@@ -60,7 +52,9 @@ describe('service processes', () => {
   });
 
   it('finish calls in flight and drop held calls on SIGTERM, even if it is sent twice', async () => {
-    const { url, port, child, database, output } = await startOn('payment', { FAULTS: 'on' });
+    const { url, port, child, exitCode, database, output } = await startOn('payment', {
+      FAULTS: 'on',
+    });
     await until(isReady(url));
     const faults = [
       { operation: 'charge', orderId: 'held', fault: 'hold' },
@@ -78,7 +72,7 @@ describe('service processes', () => {
     child.kill('SIGTERM');
     child.kill('SIGTERM');
 
-    assert.equal(await exitOf(child), 0, output());
+    assert.equal(await exitCode, 0, output());
     assert.deepEqual([await held, await late], ['socket hang up', 201]);
     const { rows } = await database.pool.query('select order_id from charges');
     assert.deepEqual(rows, [{ order_id: 'late' }]);
@@ -86,7 +80,7 @@ describe('service processes', () => {
   });
 
   it('have faults off by default, and require a token if one is set', async () => {
-    const { url, child } = await startOn('inventory', { INVENTORY_TOKEN: 'secret' });
+    const { url, child, exitCode } = await startOn('inventory', { INVENTORY_TOKEN: 'secret' });
     await until(isReady(url));
     const headers = { authorization: 'Bearer secret' };
 
@@ -95,7 +89,7 @@ describe('service processes', () => {
 
     assert.deepEqual([withoutToken.status, withToken.status], [401, 404]);
     child.kill('SIGINT');
-    assert.equal(await exitOf(child), 0);
+    assert.equal(await exitCode, 0);
   });
 
   it('take an approval without the token, notify the API even if it fails, and log no approval URL', async () => {
@@ -162,7 +156,7 @@ describe('service processes', () => {
     const inUse = await startOn('payment', { PAYMENT_PORT: String(port) });
     const noDatabase = start('payment', {});
     children.push(noDatabase.child);
-    const exits = await Promise.all([exitOf(inUse.child), exitOf(noDatabase.child)]);
+    const exits = await Promise.all([inUse.exitCode, noDatabase.exitCode]);
     taken.close();
 
     assert.deepEqual(exits, [1, 1]);

@@ -1,10 +1,9 @@
-import { execFile } from 'node:child_process';
 import { access, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { fileOfPackage } from './debian-package.js';
+import { runProcess } from './process.js';
 
 export const RULES_FILE = fileURLToPath(new URL('../../grafana/alerts.yaml', import.meta.url));
 
@@ -23,12 +22,7 @@ export async function alertRules(): Promise<readonly Rule[]> {
 
 /** The path of promtool. @throws Error if it is missing and cannot be downloaded. */
 export async function promtool(): Promise<string> {
-  const answers = promisify(execFile)('promtool', ['--version']);
-  const isOnPath = await answers.then(
-    () => true,
-    () => false,
-  );
-  if (isOnPath) return 'promtool';
+  if ((await runProcess('promtool', ['--version'])).exitCode === 0) return 'promtool';
   return fileOfPackage('prometheus', async (root) => {
     const path = join(root, 'usr/bin/promtool');
     return access(path).then(

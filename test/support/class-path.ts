@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { execute } from './process.js';
 
 /** Three attempts of half a minute fit into the test's timeout of three minutes. */
 const MAX_DOWNLOADS = 3;
@@ -22,12 +21,10 @@ export async function classPathOf(pom: string, folder: string): Promise<string> 
 async function download(args: readonly string[]): Promise<void> {
   for (let tries = 1; ; tries += 1) {
     try {
-      await promisify(execFile)('mvn', args);
+      await execute('mvn', args);
       return;
     } catch (error) {
-      // Maven tells its errors on standard output.
-      const { stdout, message } = error as Error & { readonly stdout?: string };
-      if (tries === MAX_DOWNLOADS) throw new Error(stdout || message, { cause: error });
+      if (tries === MAX_DOWNLOADS) throw error;
     }
   }
 }

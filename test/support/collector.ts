@@ -1,7 +1,5 @@
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { startServer } from './local-server.js';
 
 /** An OTLP span, with its attributes as a record and the name of its service. */
 export interface CollectedSpan {
@@ -20,7 +18,7 @@ export interface Collector {
   readonly spans: () => readonly CollectedSpan[];
   /** The raw request bodies. */
   readonly received: () => string;
-  readonly stop: () => Promise<void>;
+  readonly stop: () => void;
 }
 
 interface KeyValue {
@@ -47,23 +45,17 @@ interface Export {
 /** Collects spans over OTLP/HTTP in JSON, on a free port. */
 export async function startCollector(): Promise<Collector> {
   const bodies: string[] = [];
-  const server = createServer((request, response) => {
+  const { url, close } = await startServer((request, response) => {
     void text(request).then((body) => {
       if (request.url === '/v1/traces') bodies.push(body);
       response.writeHead(200, { 'content-type': 'application/json' }).end('{}');
     });
   });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
   return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    url,
     spans: () => bodies.flatMap((body) => spansOf(JSON.parse(body) as Export)),
     received: () => bodies.join('\n'),
-    stop: async () => {
-      server.closeAllConnections();
-      server.close();
-      await once(server, 'close');
-    },
+    stop: close,
   };
 }
 

@@ -1,10 +1,7 @@
-import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { cacheFolder } from '../../src/launcher/temporal-cli.js';
-
-const execute = promisify(execFile);
+import { execute } from './process.js';
 
 /**
  * Finds a file of a Debian package. A package that is not installed is unpacked into the cache, without root.

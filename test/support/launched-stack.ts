@@ -1,5 +1,3 @@
-import { spawn } from 'node:child_process';
-import type { SpawnOptionsWithoutStdio } from 'node:child_process';
 import { chmod, mkdtemp, readFile, realpath, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -8,16 +6,10 @@ import { freeStackPorts } from '../../src/launcher/ports.js';
 import { folderElsewhere } from '../../src/launcher/postgres-place.js';
 import { startOf } from '../../src/launcher/process-identity.js';
 import type { Stack } from '../../src/launcher/stack-file.js';
+import { ROOT } from './build.js';
+import { startProcess } from './process.js';
+import type { TestProcess } from './process.js';
 import { temporalCli } from './temporal.js';
-import { until } from './until.js';
-
-export interface Launcher {
-  readonly pid: number;
-  readonly output: () => string;
-  /** Waits for a line. */
-  readonly says: (text: string) => Promise<void>;
-  readonly exitCode: Promise<number | null>;
-}
 
 export interface LauncherOptions {
   readonly uid?: number;
@@ -28,42 +20,14 @@ export interface LauncherOptions {
 export function launchStack(
   env: Readonly<Record<string, string>>,
   options: LauncherOptions = {},
-): Launcher {
+): TestProcess {
   const script = fileURLToPath(new URL('./fake-stack.ts', import.meta.url));
-  const cwd = fileURLToPath(new URL('../..', import.meta.url));
-  return launchProgram(process.execPath, ['--import=tsx', script], { cwd, env, ...options });
-}
-
-/** Starts any program in the same way, and collects its output. */
-export function launchProgram(
-  program: string,
-  args: readonly string[],
-  options: SpawnOptionsWithoutStdio,
-): Launcher {
-  const child = spawn(program, args, {
-    ...options,
+  return startProcess(process.execPath, ['--import=tsx', script], {
+    cwd: ROOT,
+    env,
     detached: true,
-    stdio: ['ignore', 'pipe', 'pipe'],
+    ...options,
   });
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
-  }
-  const exitCode = new Promise<number | null>((resolve) => child.once('close', resolve));
-  let ended = false;
-  void exitCode.then(() => (ended = true));
-  return {
-    pid: child.pid!,
-    output: () => output,
-    exitCode,
-    says: (text) =>
-      until(() => {
-        if (!output.includes(text) && ended) throw new Error(`the launcher ended:\n${output}`);
-        return output.includes(text);
-      }).catch((error: unknown) => {
-        throw new Error(`"${text}" was not said: ${String(error)}\n${output}`);
-      }),
-  };
 }
 
 /** An environment of free ports and a data folder that does not exist yet. */

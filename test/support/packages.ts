@@ -1,12 +1,11 @@
 /** Packs and installs a package as a user does, outside the checkout. */
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { chmod, cp, mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { promisify } from 'node:util';
 import { ROOT } from './build.js';
+import { execute } from './process.js';
 
 /** PATH without the checkout's programs, so that a package cannot use our compiler. */
 export const USER_PATH = (process.env['PATH'] ?? '')
@@ -23,12 +22,7 @@ export interface Project {
 
 /** Runs a program. @returns its standard output. @throws Error with all of its output if it fails. */
 export async function runIn(cwd: string, program: string, ...args: string[]): Promise<string> {
-  const options = { cwd, env: { ...process.env, PATH: USER_PATH }, maxBuffer: 10_000_000 };
-  const { stdout } = await promisify(execFile)(program, args, options).catch((cause: unknown) => {
-    const { message, stdout: output = '' } = cause as Error & { stdout?: string };
-    throw new Error(`${message}\n${output}`, { cause });
-  });
-  return stdout;
+  return (await execute(program, args, { cwd, env: { ...process.env, PATH: USER_PATH } })).stdout;
 }
 
 /** An npm project without dependencies, in a temporary folder. */

@@ -1,5 +1,3 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { chmod, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -7,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { answers } from '../../src/launcher/ports.js';
 import { fileOfPackage } from './debian-package.js';
-import { until } from './until.js';
+import { startProcess } from './process.js';
 
 const LIBRARIES = { 'libc-ares2': 'libcares.so.2', 'libevent-2.1-7': 'libevent-2.1.so.7' };
 
@@ -37,19 +35,14 @@ export async function startPgBouncer(databaseUrl: string) {
   await writeFile(join(folder, 'pgbouncer.ini'), `${settings.join('\n')}\n`);
   const user = process.getuid?.() === 0 ? ['--user', 'nobody'] : [];
   const env = { LD_LIBRARY_PATH: libraries.map(dirname).join(':') };
-  const child = spawn(program, [...user, join(folder, 'pgbouncer.ini')], { env });
-  let log = '';
-  child.stderr.on('data', (text: Buffer) => (log += text.toString()));
-  await until(() => {
-    if (child.exitCode !== null) throw new Error(`PgBouncer ended:\n${log}`);
-    return answers(port);
-  });
+  const server = startProcess(program, [...user, join(folder, 'pgbouncer.ini')], { env });
+  await server.waitUntil(() => answers(port));
   url.port = String(port);
   return {
     url: url.href,
-    log: () => log,
+    log: server.output,
     stop: async () => {
-      if (child.kill('SIGKILL')) await once(child, 'exit');
+      await server.stop('SIGKILL');
       await rm(folder, { recursive: true });
     },
   };

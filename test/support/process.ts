@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcessWithoutNullStreams, SpawnOptionsWithoutStdio } from 'node:child_process';
 import { until } from './until.js';
+import type { Condition } from './until.js';
 
 export interface TestProcess {
   readonly child: ChildProcessWithoutNullStreams;
@@ -13,9 +14,9 @@ export interface TestProcess {
   /** Resolves once the process has exited and its streams have closed. Null after a signal or a failed spawn. */
   readonly exitCode: Promise<number | null>;
   /** Waits for a condition. @throws Error with the output, if the process ends first or the wait times out. */
-  readonly waitUntil: (condition: () => Promise<boolean> | boolean) => Promise<void>;
+  readonly waitUntil: (condition: Condition) => Promise<void>;
   /** Waits in the same way for a text in the output. */
-  readonly prints: (text: string) => Promise<void>;
+  readonly prints: (text: string, timeoutMs?: number) => Promise<void>;
   /** Signals the process unless it has exited, and waits for its exit. */
   readonly stop: (signal?: NodeJS.Signals) => Promise<void>;
 }
@@ -51,13 +52,13 @@ export function startProcess(
     });
   });
 
-  async function waitFor(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
+  async function waitFor(what: string, condition: Condition, timeoutMs?: number): Promise<void> {
     await until(async () => {
       const isLastChance = hasEnded;
       if (await condition()) return true;
       if (isLastChance) throw new Error(`It ended with ${child.exitCode ?? child.signalCode}.`);
       return false;
-    }).catch((cause: unknown) => {
+    }, timeoutMs).catch((cause: unknown) => {
       const line = [command, ...args].join(' ');
       throw new Error(`Waiting for ${what} from "${line}": ${String(cause)}\n${texts.output}`, {
         cause,
@@ -73,7 +74,7 @@ export function startProcess(
     stderr: () => texts.stderr,
     exitCode,
     waitUntil: (condition) => waitFor(condition.toString(), condition),
-    prints: (text) => waitFor(`"${text}"`, () => texts.output.includes(text)),
+    prints: (text, timeoutMs) => waitFor(`"${text}"`, () => texts.output.includes(text), timeoutMs),
     stop: async (signal = 'SIGTERM') => {
       // Not `exitCode`: a child of the process may keep its streams open.
       if (child.kill(signal)) await new Promise((resolve) => child.once('exit', resolve));
@@ -101,5 +102,7 @@ export async function execute(
   const finished = await runProcess(command, args, options);
   if (finished.exitCode === 0) return finished;
   const line = [command, ...args].join(' ');
-  throw new Error(`"${line}" ended with ${finished.exitCode ?? 'no exit code'}:\n${finished.output}`);
+  throw new Error(
+    `"${line}" ended with ${finished.exitCode ?? 'no exit code'}:\n${finished.output}`,
+  );
 }

@@ -1,5 +1,4 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+import { execute } from './process.js';
 
 /** The variables that replace the manual's ports 3000, 3001 and so on. */
 const PORTS = ['PORT', 'PAYMENT_PORT', 'INVENTORY_PORT', 'POINTS_PORT'] as const;
@@ -32,10 +31,9 @@ export function openShell(
     orderId: '',
     paste: async (block, { cwd } = {}) => {
       const script = `${moved(block, env)}\nprintf '\\nORDER_ID=%s' "$ORDER_ID"`;
-      const { stdout } = await promisify(execFile)('sh', ['-e', '-c', script], {
+      const { stdout } = await execute('sh', ['-e', '-c', script], {
         env: { ...base, ORDER_ID: shell.orderId },
-        maxBuffer: 10_000_000,
-        ...(cwd !== undefined && { cwd }),
+        cwd,
       });
       const end = stdout.lastIndexOf('\nORDER_ID=');
       shell.orderId = stdout.slice(end + '\nORDER_ID='.length);

@@ -1,7 +1,4 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
@@ -13,24 +10,21 @@ import { createNamespace } from '../e2e/cluster/namespace.js';
 import { built, ROOT } from './build.js';
 import { folderOf, pidsOf, stackEnvironment, stackOf } from './launched-stack.js';
 import { openPool } from './postgres.js';
+import { startProcess } from './process.js';
+import type { TestProcess } from './process.js';
 import { until } from './until.js';
-import { forgetDocument, get, post, probe, send } from './wire.js';
-import type { PostOptions, SendOptions, ServiceProbe, WireAnswer } from './wire.js';
+import { apiClient, forgetDocument, isUp, probe } from './wire.js';
+import type { ApiClient, ServiceProbe, WireAnswer } from './wire.js';
 
 export type { ServiceProbe, WireAnswer } from './wire.js';
 
-export interface RunningStack {
+export interface RunningStack extends ApiClient {
   readonly env: Readonly<Record<string, string>>;
   readonly payment: ServiceProbe;
   readonly inventory: ServiceProbe;
   readonly temporal: Client;
   /** The database of the API and the worker. */
   readonly ordersPool: pg.Pool;
-  /** `POST /orders`; a new key unless one is given. */
-  readonly post: (body: object | string, options?: PostOptions) => Promise<WireAnswer>;
-  /** Any other request, with a JSON body if one is given. */
-  readonly send: (path: string, options?: SendOptions) => Promise<WireAnswer>;
-  readonly get: (path: string, token?: string) => Promise<WireAnswer>;
   readonly pid: (name: RoleName) => Promise<number>;
   readonly log: (name: RoleName) => Promise<string>;
   /** Kills a process, and waits until the launcher has restarted it. */
@@ -52,7 +46,7 @@ export interface RunningStack {
   /** Starts one more worker beside the stack's, until it prints a text. @returns its output. */
   readonly startWorker: (
     settings: Readonly<Record<string, string>>,
-    says: string,
+    text: string,
     /** What to do then, before it is stopped. */
     act?: () => Promise<void>,
   ) => Promise<string>;
@@ -127,7 +121,7 @@ export async function startStack(
     ...settings,
   };
   const apiUrl = `http://127.0.0.1:${env['PORT'] ?? ''}`;
-  const extra: ChildProcess[] = [];
+  const extra: TestProcess[] = [];
   let launcher = await launch(env, apiUrl, root);
   const connection = Connection.lazy({
     address: env['TEMPORAL_ADDRESS'] ?? `127.0.0.1:${env['TEMPORAL_PORT'] ?? ''}`,
@@ -141,9 +135,7 @@ export async function startStack(
     payment: probe(`http://127.0.0.1:${env['PAYMENT_PORT'] ?? ''}`),
     inventory: probe(`http://127.0.0.1:${env['INVENTORY_PORT'] ?? ''}`),
     temporal: new Client({ connection, namespace: env['TEMPORAL_NAMESPACE'] ?? 'default' }),
-    post: (body, options = {}) => post(options.api ?? apiUrl, body, options),
-    send: (path, options) => send(apiUrl, path, options),
-    get: (path, token) => get(apiUrl, path, token),
+    ...apiClient(apiUrl),
     pid: async (name) => {
       const { roles } = await stackOf(base.DATA_DIR);
       const pid = roles[name]?.pid ?? (name === 'temporal' ? clusterPid() : undefined);
@@ -182,8 +174,7 @@ export async function startStack(
     killAll: async () => {
       // A set, because the API and the worker may be one process.
       const pids = new Set(pidsOf(await stackOf(base.DATA_DIR)));
-      const ended = once(launcher, 'exit');
-      launcher.kill('SIGKILL');
+      const ended = launcher.stop('SIGKILL');
       for (const pid of pids) process.kill(pid, 'SIGKILL');
       await ended;
     },
@@ -191,7 +182,7 @@ export async function startStack(
       launcher = await launch(env, apiUrl);
     },
     upgrade: async () => {
-      await end(launcher);
+      await launcher.stop();
       forgetDocument(apiUrl);
       await stack.startAgain();
     },
@@ -209,32 +200,28 @@ export async function startStack(
     startApi: async (others = {}) => {
       const port = String(await freePort());
       const joined = { ...base, ...(await stackOf(base.DATA_DIR)).env, ...others, PORT: port };
-      const { child } = run('dist/api/server.js', joined);
-      extra.push(child);
-      await ready(`http://127.0.0.1:${port}`, child);
+      const api = run('dist/api/server.js', joined);
+      extra.push(api);
+      await untilReady(api, `http://127.0.0.1:${port}`);
       return `http://127.0.0.1:${port}`;
     },
-    startWorker: async (others, says, act) => {
+    startWorker: async (others, text, act) => {
       const joined = { ...base, ...(await stackOf(base.DATA_DIR)).env, ...others };
-      const { child, output } = run('dist/worker.js', joined);
+      const worker = run('dist/worker.js', joined);
       try {
-        await until(() => {
-          if (child.exitCode !== null)
-            throw new Error(`it ended with ${child.exitCode}:\n${output()}`);
-          return output().includes(says);
-        });
+        await worker.prints(text);
         await act?.();
       } finally {
-        await end(child);
+        await worker.stop();
       }
-      return output();
+      return worker.output();
     },
     stop: async () => {
       if (running !== stack) return;
       running = sharedSettings = secondApi = undefined;
       await ordersPool.end();
       await connection.close();
-      await Promise.all([...extra, launcher].map(end));
+      await Promise.all([...extra, launcher].map(({ stop }) => stop()));
       await rm(folderOf(base), { recursive: true, force: true });
     },
   };
@@ -288,42 +275,14 @@ async function isServing(client: Client): Promise<boolean> {
   );
 }
 
-async function launch(
-  env: Record<string, string>,
-  apiUrl: string,
-  root = ROOT,
-): Promise<ChildProcess> {
-  const { child, output } = run('dist/embedded/start.js', env, root);
-  await ready(apiUrl, child).catch((cause: unknown) => {
-    throw new Error(`the stack did not start:\n${output()}`, { cause });
-  });
-  return child;
+function launch(env: Record<string, string>, apiUrl: string, cwd = ROOT): Promise<TestProcess> {
+  return untilReady(run('dist/embedded/start.js', env, cwd), apiUrl);
 }
 
-/** Runs a built program and reads what it writes: a process whose pipe is full stands still. */
-function run(script: string, env: Record<string, string>, cwd = ROOT) {
-  const child = spawn(process.execPath, [script], { cwd, env });
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
-  }
-  return { child, output: () => output };
-}
+const run = (script: string, env: Record<string, string>, cwd = ROOT): TestProcess =>
+  startProcess(process.execPath, [script], { cwd, env });
 
-/** Waits until an API says that it is ready; fails where its process ends first. */
-async function ready(url: string, child: ChildProcess): Promise<void> {
-  await until(async () => {
-    if (child.exitCode !== null) throw new Error(`it ended with ${child.exitCode}`);
-    return fetch(`${url}/readyz`).then(
-      ({ status }) => status === 200,
-      () => false,
-    );
-  });
-}
-
-async function end(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return;
-  const ended = once(child, 'exit');
-  child.kill('SIGTERM');
-  await ended;
+async function untilReady(started: TestProcess, apiUrl: string): Promise<TestProcess> {
+  await started.waitUntil(() => isUp(`${apiUrl}/readyz`));
+  return started;
 }

@@ -1,16 +1,12 @@
-import { execFile, spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { answers } from '../../src/launcher/ports.js';
 import { classPathOf } from './class-path.js';
-import { until } from './until.js';
-
-const execute = promisify(execFile);
+import { execute, startProcess } from './process.js';
 
 const MAIN_CLASS = 'io.temporal.testserver.TestServer';
 
@@ -55,12 +51,9 @@ export async function createTimeSkippingEnvironment(): Promise<TestWorkflowEnvir
  */
 async function joinServer(path: string): Promise<TestWorkflowEnvironment> {
   const port = await freePort();
-  const server = spawn(path, [String(port)], { stdio: 'ignore' });
+  const server = startProcess(path, [String(port)]);
   try {
-    await until(async () => {
-      if (server.exitCode !== null) throw new Error(`it ended with ${server.exitCode}`);
-      return answers(port);
-    });
+    await server.waitUntil(() => answers(port));
     const idle = { type: 'existing-path', path: '/bin/sleep' } as const;
     const environment = await TestWorkflowEnvironment.createTimeSkipping({
       server: { port, executable: idle },
@@ -68,11 +61,11 @@ async function joinServer(path: string): Promise<TestWorkflowEnvironment> {
     const teardown = environment.teardown.bind(environment);
     environment.teardown = async () => {
       await teardown();
-      server.kill();
+      await server.stop();
     };
     return environment;
   } catch (error) {
-    server.kill();
+    await server.stop();
     throw error;
   }
 }

@@ -5,11 +5,10 @@ const TIMEOUT_MS = 100_000;
 const FIRST_POLL_MS = 20;
 const SLOWEST_POLL_MS = 200;
 
+export type Condition = () => Promise<boolean> | boolean;
+
 /** Polls until a condition holds. */
-export async function until(
-  condition: () => Promise<boolean> | boolean,
-  timeoutMs = TIMEOUT_MS,
-): Promise<void> {
+export async function until(condition: Condition, timeoutMs = TIMEOUT_MS): Promise<void> {
   const deadline = Date.now() + timeoutMs;
   let waitMs = FIRST_POLL_MS;
   while (!(await condition())) {

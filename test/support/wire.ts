@@ -59,53 +59,41 @@ export interface ServiceProbe {
 
 export interface SendOptions {
   readonly token?: string;
-  readonly body?: object;
+  readonly body?: object | string;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** `POST /orders`; a new key unless one is given. */
-export async function post(
-  api: string,
-  body: object | string,
-  options: PostOptions,
-): Promise<WireAnswer> {
-  const { key = randomUUID(), token = 'demo-token', headers = {} } = options;
-  const response = await fetch(`${api}/orders`, {
-    method: 'POST',
-    headers: {
-      authorization: `Bearer ${token}`,
-      'content-type': 'application/json',
-      ...(key === '' ? {} : { 'idempotency-key': key }),
-      ...headers,
-    },
-    body: typeof body === 'string' ? body : JSON.stringify(body),
-  });
-  return toWireAnswer('POST', response);
+/** A client of the API. It checks every response against the OpenAPI document. */
+export interface ApiClient {
+  /** `POST /orders`, under a new key unless one is given. */
+  readonly post: (body: object | string, options?: PostOptions) => Promise<WireAnswer>;
+  /** Any other POST, with a JSON body if one is given. */
+  readonly send: (path: string, options?: SendOptions) => Promise<WireAnswer>;
+  readonly get: (path: string, token?: string) => Promise<WireAnswer>;
 }
 
-/** Any other request, with a JSON body if one is given. */
-export async function send(
-  api: string,
-  path: string,
-  { token = 'demo-token', body, headers }: SendOptions = {},
-): Promise<WireAnswer> {
-  const response = await fetch(`${api}${path}`, {
-    method: 'POST',
-    headers: {
-      authorization: `Bearer ${token}`,
-      ...(body === undefined ? {} : { 'content-type': 'application/json' }),
-      ...headers,
-    },
-    ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-  });
-  return toWireAnswer('POST', response);
+export function apiClient(url: string): ApiClient {
+  return {
+    post: (body, { api = url, key = randomUUID(), headers, ...options } = {}) =>
+      request('POST', `${api}/orders`, {
+        ...options,
+        body,
+        headers: { ...(key !== '' && { 'idempotency-key': key }), ...headers },
+      }),
+    send: (path, options = {}) => request('POST', url + path, options),
+    get: (path, token) => request('GET', url + path, token === undefined ? {} : { token }),
+  };
 }
 
-export async function get(api: string, path: string, token = 'demo-token'): Promise<WireAnswer> {
-  return toWireAnswer(
-    'GET',
-    await fetch(`${api}${path}`, { headers: { authorization: `Bearer ${token}` } }),
-  );
+/** Whether a URL responds with a success. */
+export const isUp = async (url: string): Promise<boolean> =>
+  (await unlessLost(fetch(url)))?.ok === true;
+
+/** The metrics of the process on a local port. */
+export async function metricsAt(port: string | number | undefined): Promise<string> {
+  const response = await fetch(`http://127.0.0.1:${port ?? ''}/metrics`);
+  assert.equal(response.status, 200);
+  return response.text();
 }
 
 /** Repeats a request as a client should: on 503 and on a lost connection, with the same key. */
@@ -132,7 +120,17 @@ export async function unlessLost<T>(response: Promise<T>): Promise<T | undefined
   }
 }
 
-async function toWireAnswer(method: string, response: Response): Promise<WireAnswer> {
+async function request(method: string, url: string, options: SendOptions): Promise<WireAnswer> {
+  const { token = 'demo-token', body, headers } = options;
+  const response = await fetch(url, {
+    method,
+    headers: {
+      authorization: `Bearer ${token}`,
+      ...(body !== undefined && { 'content-type': 'application/json' }),
+      ...headers,
+    },
+    ...(body !== undefined && { body: typeof body === 'string' ? body : JSON.stringify(body) }),
+  });
   const text = await response.text();
   const { origin, pathname, search } = new URL(response.url);
   (await conformance(origin))?.({

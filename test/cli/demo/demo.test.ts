@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import { built } from '../../support/build.js';
+import { execute } from '../../support/process.js';
 import { temporalCli } from '../../support/temporal.js';
 
 describe('npm run demo', function () {
@@ -22,7 +21,7 @@ describe('npm run demo', function () {
     };
 
     // Rejects unless the exit code is 0.
-    const { stdout, stderr } = await promisify(execFile)(process.execPath, [script], {
+    const { stdout, stderr } = await execute(process.execPath, [script], {
       env: { PATH: process.env['PATH'], TEMPORAL_CLI_PATH: path, ...payments },
     }).finally(() => stripe.close());
 

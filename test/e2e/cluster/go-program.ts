@@ -1,10 +1,10 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { promisify } from 'node:util';
 import { exists } from '../../../src/launcher/exists.js';
 import { cacheFolder } from '../../../src/launcher/temporal-cli.js';
+import { execute } from '../../support/process.js';
 
 /** A program that is built from a Go module, pinned to one version of it. */
 export interface GoProgram {
@@ -56,7 +56,7 @@ async function build(target: string, folder: string): Promise<void> {
 }
 
 async function requireGo(path: string): Promise<void> {
-  await promisify(execFile)('go', ['version']).catch((cause: unknown) => {
+  await execute('go', ['version']).catch((cause: unknown) => {
     throw new Error(`Go 1.26 or newer must be on PATH: ${path} is built from source.`, { cause });
   });
 }

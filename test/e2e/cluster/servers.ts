@@ -7,7 +7,8 @@ import { freePort } from '../../../src/platform/http/free-port.js';
 import { startChild } from '../../../src/launcher/child.js';
 import { answers } from '../../../src/launcher/ports.js';
 import { startPostgres } from '../../../src/launcher/postgres.js';
-import { ROOT, runStep } from './deploy-step.js';
+import { ROOT } from '../../support/build.js';
+import { runStep } from './deploy-step.js';
 import { goProgram } from './go-program.js';
 
 const SERVER_VERSION = 'v1.32.0';

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import type { Ran } from '../../cli/command.js';
 import { SOLD_OUT } from '../../faults/orders.js';
 import { heal } from '../../support/heal.js';
 import { ended } from '../../support/money.js';
 import { place } from '../../support/placed.js';
+import { runProcess } from '../../support/process.js';
 import { sharedStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { BUILD_TIMEOUT_MS, LIBRARY_RELEASES, releasedBuild } from '../upgrade/released-build.js';
@@ -26,19 +25,12 @@ for (const release of LIBRARY_RELEASES) {
     let stack: RunningStack;
     let main: string;
 
-    const run = (...args: string[]): Promise<Ran> =>
-      new Promise((resolve) => {
-        const env = { DATA_DIR: stack.env['DATA_DIR'], PATH: process.env['PATH'] };
-        execFile(process.execPath, [main, ...args], { env }, (error, out, err) =>
-          resolve({ exitCode: error === null ? 0 : Number(error.code ?? Number.NaN), out, err }),
-        );
-      });
-
     /** @returns what the command printed. */
     async function expect(exitCode: number, ...args: string[]): Promise<string> {
-      const { out, err, ...ran } = await run(...args);
-      assert.equal(ran.exitCode, exitCode, `${args.join(' ')}\n${out}${err}`);
-      return out;
+      const env = { DATA_DIR: stack.env['DATA_DIR'], PATH: process.env['PATH'] };
+      const ran = await runProcess(process.execPath, [main, ...args], { env });
+      assert.equal(ran.exitCode, exitCode, `${args.join(' ')}\n${ran.output}`);
+      return ran.stdout;
     }
 
     before(async function () {

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { brokenClauses } from '../../services/stripe/conformance.js';
 import { ROOT } from '../../support/build.js';
-import { launchProgram } from '../../support/launched-stack.js';
 import { createDatabase } from '../../support/postgres.js';
+import { startProcess } from '../../support/process.js';
 
 describe('examples/payment-adapter', () => {
   it('runs as a payment service that passes every conformance clause', async () => {
@@ -12,9 +12,9 @@ describe('examples/payment-adapter', () => {
     const port = String(await freePort());
     const env = { PAYMENT_DATABASE_URL: database.url, PAYMENT_PORT: port, PAYMENT_TOKEN: 'secret' };
     const script = join(ROOT, 'examples/payment-adapter/server.ts');
-    const service = launchProgram(process.execPath, ['--import=tsx', script], { cwd: ROOT, env });
+    const service = startProcess(process.execPath, ['--import=tsx', script], { cwd: ROOT, env });
     try {
-      await service.says('listening');
+      await service.prints('listening');
 
       assert.deepEqual(await brokenClauses(`http://127.0.0.1:${port}`, 'secret'), []);
     } finally {

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { alertRules, promtool, RULES_FILE } from '../../support/alerts.js';
+import { execute } from '../../support/process.js';
 
 /**
  * Series by name and labels, with one sample per minute, which is Prometheus's default interval.
@@ -226,7 +225,7 @@ describe('which alerts fire', () => {
       await writeFile(file, JSON.stringify(rulesTest({ ...HEALTHY, ...samples }, fired)));
 
       // On a mismatch, promtool prints the alerts that it found and fails.
-      await promisify(execFile)(tool, ['test', 'rules', file]);
+      await execute(tool, ['test', 'rules', file]);
     });
   }
 

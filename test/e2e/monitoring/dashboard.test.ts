@@ -12,6 +12,7 @@ import { ended } from '../../support/money.js';
 import { sharedStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
+import { metricsAt } from '../../support/wire.js';
 
 const ROOT = new URL('../../../', import.meta.url);
 const ORDER = { userId: 'u1', amount: 1_000 };
@@ -240,11 +241,7 @@ async function seriesOfEachKindOfOrder(stack: RunningStack): Promise<readonly Se
 
 async function scrape(stack: RunningStack): Promise<readonly Series[]> {
   const ports = ['PORT', 'PAYMENT_PORT', 'INVENTORY_PORT'];
-  const texts = await Promise.all(
-    ports.map(async (port) =>
-      (await fetch(`http://127.0.0.1:${stack.env[port] ?? ''}/metrics`)).text(),
-    ),
-  );
+  const texts = await Promise.all(ports.map(async (port) => metricsAt(stack.env[port])));
   return texts.flatMap(seriesOf);
 }
 

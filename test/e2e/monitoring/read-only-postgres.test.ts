@@ -9,6 +9,7 @@ import type { Series } from '../../support/promql.js';
 import { sharedStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
+import { metricsAt } from '../../support/wire.js';
 
 const TASK_QUEUE = 'standby';
 
@@ -28,8 +29,7 @@ describe('a worker whose Postgres is read-only', () => {
     const eager = { ...settings, RECONCILE_INTERVAL_SECONDS: '1' };
     await stack.startWorker(eager, 'worker is running', async () => {
       await until(async () => {
-        const metrics = await fetch(`http://127.0.0.1:${WORKER_PORT}/metrics`);
-        series = seriesOf(await metrics.text());
+        series = seriesOf(await metricsAt(WORKER_PORT));
         return isCounted('ReconcilerFails');
       });
       // Visibility lags behind the end of a workflow.

@@ -1,7 +1,4 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { cp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,6 +9,8 @@ import { createProject, lintTarball, runIn } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
+import { startProcess } from '../../support/process.js';
+import type { TestProcess } from '../../support/process.js';
 import { sharedTemporal } from '../../support/temporal.js';
 import { until } from '../../support/until.js';
 
@@ -22,8 +21,7 @@ describe('@order-saga/core, installed in the subscription example,', function ()
   let tarball: string;
   let database: TestDatabase;
   let env: Record<string, string>;
-  let server: ChildProcess | undefined;
-  let log = '';
+  let server: TestProcess | undefined;
 
   before(async () => {
     [project, database] = await Promise.all([createProject(), createDatabase('payment')]);
@@ -38,10 +36,10 @@ describe('@order-saga/core, installed in the subscription example,', function ()
     await project.install(tarball);
   });
   afterEach(function () {
-    if (this.currentTest?.state === 'failed') process.stderr.write(log);
+    if (this.currentTest?.state === 'failed') process.stderr.write(server?.output() ?? '');
   });
   after(async () => {
-    await stop('SIGKILL');
+    await server?.stop('SIGKILL');
     await Promise.all([project.remove(), database.drop()]);
   });
 
@@ -102,7 +100,7 @@ describe('@order-saga/core, installed in the subscription example,', function ()
 
   it('finishes a subscription after kill -9', async () => {
     const seats = await seatsLeft();
-    const id = await interrupt('killed', () => stop('SIGKILL'));
+    const id = await interrupt('killed', () => server!.stop('SIGKILL'));
     await start();
 
     assert.deepEqual(await post('killed'), { status: 201, id });
@@ -132,25 +130,14 @@ describe('@order-saga/core, installed in the subscription example,', function ()
     }
     await connection.close();
 
-    await stop('SIGINT');
+    await server?.stop('SIGINT');
 
-    assert.equal(server?.exitCode, 0);
+    assert.equal(server?.child.exitCode, 0);
   });
 
   async function start(): Promise<void> {
-    const child = spawn(process.execPath, ['dist/server.js'], { cwd: project.folder, env });
-    server = child;
-    log = '';
-    for (const stream of [child.stdout, child.stderr])
-      stream.on('data', (text: Buffer) => (log += text.toString()));
-    await until(() => {
-      assert.equal(child.exitCode, null);
-      return log.includes('Listening on');
-    });
-  }
-
-  async function stop(signal: NodeJS.Signals): Promise<void> {
-    if (server?.kill(signal)) await once(server, 'exit');
+    server = startProcess(process.execPath, ['dist/server.js'], { cwd: project.folder, env });
+    await server.prints('Listening on');
   }
 
   /** Holds a subscription in its third step while `act` runs. */

@@ -4,16 +4,17 @@ import { join } from 'node:path';
 import { freeStackPorts } from '../../../src/launcher/ports.js';
 import packageJson from '../../../package.json' with { type: 'json' };
 import { launchPayment } from '../../cli/lone-service.js';
-import { launchProgram, living, pidsOf, stackOf } from '../../support/launched-stack.js';
-import type { Launcher } from '../../support/launched-stack.js';
+import { living, pidsOf, stackOf } from '../../support/launched-stack.js';
 import { runIn, USER_PATH } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
+import { startProcess } from '../../support/process.js';
+import type { TestProcess } from '../../support/process.js';
 import { stopStack } from '../../support/stack.js';
 import { temporalCli } from '../../support/temporal.js';
 
 /** One user's session with the app that a `before` hook has installed into the project. */
 export function itRunsAsInstalled(project: () => Project): void {
-  let launcher: Launcher | undefined;
+  let launcher: TestProcess | undefined;
   let api: string;
   let installed: readonly string[];
 
@@ -47,8 +48,8 @@ export function itRunsAsInstalled(project: () => Project): void {
     const ports = await freeStackPorts();
     api = `http://127.0.0.1:${ports['PORT'] ?? ''}`;
     const env = { ...ports, PATH: USER_PATH, TEMPORAL_CLI_PATH: (await temporalCli()).path };
-    launcher = launchProgram(bin(), ['start'], { cwd: project().folder, env });
-    await launcher.says('Ctrl-c drains');
+    launcher = startProcess(bin(), ['start'], { cwd: project().folder, env });
+    await launcher.prints('Ctrl-c drains');
 
     const page = await (await fetch(`${api}/`)).text();
     const assets = page.match(/(?<=(?:src|href)=")[^"]+\.(?:js|css)/g) ?? [];
@@ -90,6 +91,6 @@ export function itRunsAsInstalled(project: () => Project): void {
 
     process.kill(launcher.pid, 'SIGTERM');
 
-    await launcher.says('"stopped"');
+    await launcher.prints('"stopped"');
   });
 }

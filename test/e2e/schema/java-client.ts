@@ -1,14 +1,12 @@
-import { execFile } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { classPathOf } from '../../support/class-path.js';
+import { execute } from '../../support/process.js';
 import { impatientStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 
-const execute = promisify(execFile);
 const SHOP = fileURLToPath(new URL('./java-client/', import.meta.url));
 
 // The strictest generator that was tried: its client throws on anything that the document omits.

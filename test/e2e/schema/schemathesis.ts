@@ -1,11 +1,10 @@
-import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cacheFolder } from '../../../src/launcher/temporal-cli.js';
+import { execute, runProcess } from '../../support/process.js';
 
 const FOLDER = fileURLToPath(new URL('.', import.meta.url));
 
@@ -41,15 +40,8 @@ export async function runSchemathesis(options: SchemathesisOptions): Promise<Sch
     ['--seed', String(seed), '--max-time', String(maxSeconds), '--no-color'],
     ['--report-ndjson-path', report, '--generation-database', 'none'],
   ];
-  const child = spawn(join(await installed(), 'bin', 'schemathesis'), args.flat(), {
-    cwd: FOLDER,
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
-  }
-  const [exitCode] = (await once(child, 'close')) as [number | null];
+  const program = join(await installed(), 'bin', 'schemathesis');
+  const { exitCode, output } = await runProcess(program, args.flat(), { cwd: FOLDER });
   return { exitCode, output, interactions: existsSync(report) ? await readReport(report) : [] };
 }
 
@@ -73,13 +65,9 @@ async function installed(): Promise<string> {
 }
 
 async function run(command: string, args: readonly string[]): Promise<void> {
-  const child = spawn(command, args, { stdio: ['ignore', 'inherit', 'inherit'] });
-  const [code] = (await once(child, 'close')) as [number | null];
-  if (code !== 0) {
-    throw new Error(
-      `${command} ${args.slice(0, 2).join(' ')} failed: Python 3.11 with pip is needed.`,
-    );
-  }
+  await execute(command, args).catch((cause: unknown) => {
+    throw new Error(`${command} failed. Python 3.11 with pip is needed.`, { cause });
+  });
 }
 
 interface Recorded {

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import type { ChildProcess } from 'node:child_process';
 import { chmodSync } from 'node:fs';
 import { mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -15,6 +14,7 @@ import { removeFolders, stackEnvironment } from '../../support/launched-stack.js
 import { DONE, taskFailureOf } from '../../support/order-runs.js';
 import { anInput, boundOrders, memoOf, PLAN } from '../../support/orders.js';
 import { commitCheckout } from '../../support/packages.js';
+import type { TestProcess } from '../../support/process.js';
 import { moved, openShell } from '../../support/shell.js';
 import type { Shell } from '../../support/shell.js';
 import { sharedTemporal } from '../../support/temporal.js';
@@ -28,7 +28,7 @@ import { openTerminal, openTutorial, stop } from './reader.js';
 describe('the last section of tutorial.md, pasted into a clone,', function () {
   this.timeout(240_000);
   this.bail(true);
-  const running: ChildProcess[] = [];
+  const running: TestProcess[] = [];
   let env: Record<string, string>;
   let folder: string;
   let directory: string;
@@ -68,10 +68,10 @@ describe('the last section of tutorial.md, pasted into a clone,', function () {
     await writeFile(join(directory, 'flawed.ts'), flawed.join('\n'));
     const port = String(await freePort());
     const broken = start('npx tsx flawed.ts', { POINTS_PORT: port, POINTS_LEDGER: 'flawed.jsonl' });
-    await broken.says('Listening on');
+    await broken.prints('Listening on');
     const report = await run(`${moved(check.trim(), { POINTS_PORT: port })} || true`);
     assert.match(report, /^BROKEN tombstone /m);
-    await stop(broken.child);
+    await stop(broken);
   });
 
   it('applies the patch, and still replays the histories of earlier orders', async () => {
@@ -205,11 +205,11 @@ describe('the last section of tutorial.md, pasted into a clone,', function () {
   }
 
   const begin = (expected: RegExp, says: string): Promise<void> =>
-    start(moved(take(expected), env)).says(says);
+    start(moved(take(expected), env)).prints(says);
 
   function start(command: string, more: Record<string, string> = {}) {
     const terminal = openTerminal(command, directory, { ...env, ...more });
-    running.push(terminal.child);
+    running.push(terminal);
     return terminal;
   }
 });

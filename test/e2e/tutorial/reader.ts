@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../../support/build.js';
+import { startProcess } from '../../support/process.js';
+import type { TestProcess } from '../../support/process.js';
 import { blocksOf } from '../../support/shell.js';
-import { until } from '../../support/until.js';
 
 /** The first `npm start` of a clone builds it. */
 const START_MS = 200_000;
@@ -31,29 +29,14 @@ export function openTutorial(part: 'new saga' | 'added step') {
 }
 
 /** Starts a command in its own process group, as a separate terminal would. */
-export function openTerminal(command: string, cwd: string, env: NodeJS.ProcessEnv) {
-  const child = spawn('sh', ['-c', command], {
-    cwd,
-    env,
-    detached: true,
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
-  }
-  const says = (text: string): Promise<void> =>
-    until(() => {
-      if (child.exitCode !== null) throw new Error(`${command} ended:\n${output}`);
-      return output.includes(text);
-    }, START_MS);
-  return { child, says };
+export function openTerminal(command: string, cwd: string, env: NodeJS.ProcessEnv): TestProcess {
+  const terminal = startProcess('sh', ['-c', command], { cwd, env, detached: true });
+  return { ...terminal, prints: (text) => terminal.prints(text, START_MS) };
 }
 
 /** Simulates Ctrl-C in the process's terminal. */
-export async function stop(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null || child.pid === undefined) return;
-  const ended = once(child, 'close');
-  process.kill(-child.pid, 'SIGINT');
-  await ended;
+export async function stop({ child, pid, exitCode }: TestProcess): Promise<void> {
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  process.kill(-pid, 'SIGINT');
+  await exitCode;
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import type { ChildProcess } from 'node:child_process';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { removeFolders, stackEnvironment } from '../../support/launched-stack.js';
 import { commitCheckout, createProject, USER_PATH } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
+import type { TestProcess } from '../../support/process.js';
 import { openShell } from '../../support/shell.js';
 import { openTerminal, openTutorial, stop } from './reader.js';
 
@@ -14,7 +14,7 @@ describe('tutorial.md, pasted into an empty folder,', function () {
   this.timeout(400_000);
   this.bail(true);
   const { take, left } = openTutorial('new saga');
-  const running: ChildProcess[] = [];
+  const running: TestProcess[] = [];
   let project: Project;
   let cwd: string;
   let env: NodeJS.ProcessEnv;
@@ -25,8 +25,8 @@ describe('tutorial.md, pasted into an empty folder,', function () {
 
   async function begin(expected: RegExp, says: string, more = {}): Promise<void> {
     const terminal = openTerminal(take(expected), cwd, { ...env, ...more });
-    running.unshift(terminal.child);
-    await terminal.says(says);
+    running.unshift(terminal);
+    await terminal.prints(says);
   }
 
   before(async () => {
@@ -47,7 +47,7 @@ describe('tutorial.md, pasted into an empty folder,', function () {
     port = String(await freePort());
   });
   after(async () => {
-    for (const child of running) await stop(child);
+    for (const terminal of running) await stop(terminal);
     await removeFolders({ DATA_DIR: join(project.folder, 'order-saga', '.data') });
     await project.remove();
   });

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { levelOf, NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
 import { ORDER, SOLD_OUT } from '../../faults/orders.js';
 import { createProgram } from '../../faults/program.js';
 import { stackOf } from '../../support/launched-stack.js';
+import { execute } from '../../support/process.js';
 import { unreplayable } from '../../support/replay.js';
 import { startStack } from '../../support/stack.js';
 import type { RunningStack, WireAnswer } from '../../support/stack.js';
-import { bytesOf, unlessLost } from '../../support/wire.js';
+import { bytesOf, isUp } from '../../support/wire.js';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
 import { scenariosOf, SETTINGS } from './scenarios.js';
 import { assertEndsCorrectly, inputVersionOf, stageOrders } from './staged-orders.js';
@@ -35,7 +34,7 @@ for (const release of RELEASES) {
       stack = await startStack({ ...SETTINGS, SPLIT_ROLES: 'off' }, root);
       const args = ['dist/clients/main.js', 'add', 'acme'];
       const options = { cwd: root, env: stack.env };
-      const added = await promisify(execFile)(process.execPath, args, options);
+      const added = await execute(process.execPath, args, options);
       clientRequest = { key: 'stored-client', token: added.stdout.trim() };
       clientResponse = await stack.post(ORDER, clientRequest);
       orders = await (release.level >= 2
@@ -115,7 +114,7 @@ async function withHoldApi<T>(
     args: [join(root, 'dist/api/server.js')],
     env: { ...env, ...(await stackOf(dataDir)).env, PORT, PAYMENT_CAPTURE: 'manual' },
     logFile: join(dataDir, 'logs/hold-api.log'),
-    ready: async () => (await unlessLost(fetch(`${url}/readyz`)))?.ok === true,
+    ready: () => isUp(`${url}/readyz`),
   });
   await api.start();
   return use(url).finally(api.stop);

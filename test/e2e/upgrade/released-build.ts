@@ -1,11 +1,9 @@
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { join, resolve } from 'node:path';
+import { cacheFolder } from '../../../src/launcher/temporal-cli.js';
 import { ROOT } from '../../support/build.js';
-
-const execute = promisify(execFile);
+import { execute } from '../../support/process.js';
 
 export interface Release {
   readonly commit: string;
@@ -25,13 +23,14 @@ export const LIBRARY_RELEASES = RELEASES.filter(({ level }) => level >= 2);
 export const BUILD_TIMEOUT_MS = 900_000;
 
 /**
- * Builds the release from git history with the packages of its own lockfile, and caches it.
+ * Builds the release from git history with the packages of its own lockfile, and keeps it in the user's cache
+ * folder, so that a new checkout need not build it again.
  *
  * @returns the folder of the build.
  */
 export async function releasedBuild(release: Release): Promise<string> {
   const commit = await fullHashOf(release);
-  const cache = join(ROOT, '.cache/releases');
+  const cache = resolve(await cacheFolder(process.env['XDG_CACHE_HOME'], '.cache'), 'releases');
   const folder = join(cache, commit);
   if (existsSync(folder)) return folder;
   await mkdir(cache, { recursive: true });
@@ -42,7 +41,10 @@ export async function releasedBuild(release: Release): Promise<string> {
     await execute('tar', ['-xf', 'source.tar'], { cwd });
     await execute('npm', ['ci', '--prefer-offline', '--no-audit', '--no-fund'], { cwd });
     await execute('npm', ['run', 'build'], { cwd });
-    await rename(cwd, folder);
+    await rename(cwd, folder).catch((error: unknown) => {
+      // Another test process may have built it meanwhile.
+      if (!existsSync(folder)) throw error;
+    });
   } finally {
     await rm(cwd, { recursive: true, force: true });
   }

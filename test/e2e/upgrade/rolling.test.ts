@@ -8,7 +8,7 @@ import type { Rig } from '../../faults/rig.js';
 import { ended } from '../../support/money.js';
 import { place } from '../../support/placed.js';
 import { unreplayable } from '../../support/replay.js';
-import { get, post, probe, send } from '../../support/wire.js';
+import { apiClient, probe } from '../../support/wire.js';
 import { assertOneOrderPerKey, assertOperatorActions } from './mixed-builds.js';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
 import { scenariosOf, SETTINGS } from './scenarios.js';
@@ -78,9 +78,7 @@ for (const release of RELEASES) {
         upgraded = {
           ...old,
           apiUrl,
-          post: (body, options = {}) => post(options.api ?? apiUrl, body, options),
-          send: (path, options) => send(apiUrl, path, options),
-          get: (path, token) => get(apiUrl, path, token),
+          ...apiClient(apiUrl),
           payment: probe(newServices.PAYMENT_URL),
           inventory: probe(newServices.INVENTORY_URL),
         };

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { createInterface } from 'node:readline';
+import { startProcess } from '../../support/process.js';
 
 /**
  * Runs in its own process, because `serve` takes over the signals. "localhost" has two addresses, as on most machines.
  */
-const ROLE = `
+const PROGRAM = `
   import dns from 'node:dns';
   const lookup = dns.lookup;
   dns.lookup = (name, options, done) =>
@@ -23,13 +21,11 @@ const ROLE = `
 
 describe('a server at "localhost"', () => {
   it('listens at only one address, because further ones would have no connection limits', async () => {
-    const role = spawn(
-      process.execPath,
-      ['--import', 'tsx', '--input-type', 'module', '--eval', ROLE],
-      { stdio: ['ignore', 'pipe', 'inherit'] },
-    );
+    const args = ['--import', 'tsx', '--input-type', 'module', '--eval', PROGRAM];
+    const server = startProcess(process.execPath, args);
     try {
-      const [line] = (await once(createInterface(role.stdout), 'line')) as [string];
+      await server.waitUntil(() => server.stdout().includes('\n'));
+      const [line = ''] = server.stdout().split('\n');
 
       const addresses = JSON.parse(line) as { address: string }[];
       assert.deepEqual(
@@ -37,8 +33,7 @@ describe('a server at "localhost"', () => {
         ['127.0.0.1'],
       );
     } finally {
-      role.kill('SIGTERM');
-      await once(role, 'exit');
+      await server.stop();
     }
   });
 });

@@ -1,9 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { parseConfig, processEnvironment } from '../../../src/platform/config.js';
 import { connectTemporal } from '../../../src/platform/temporal/connect.js';
 import type { Temporal } from '../../../src/platform/temporal/connect.js';
@@ -17,6 +13,7 @@ import { startApi } from '../../api/stack.js';
 import type { ApiStack } from '../../api/stack.js';
 import { built } from '../../support/build.js';
 import { cloudBefore } from '../../support/cloud.js';
+import { execute, runProcess } from '../../support/process.js';
 import { sharedTemporal, temporalCli } from '../../support/temporal.js';
 import { until } from '../../support/until.js';
 
@@ -52,7 +49,7 @@ describe('a server that denies access to its list of search attributes, as Tempo
   it('makes the worker, doctor and migrate report missing attributes, with the command to add them', async () => {
     const { address } = await sharedTemporal();
     const { path } = await temporalCli();
-    await promisify(execFile)(path, [
+    await execute(path, [
       ...['operator', 'namespace', 'create', '--namespace', BARE, '--address', address],
     ]);
     const { client } = temporal;
@@ -83,7 +80,7 @@ describe('a server that denies access to its list of search attributes, as Tempo
 
   async function migrate(namespace: string) {
     await built();
-    const child = spawn(process.execPath, [MIGRATE], {
+    const { exitCode, stderr } = await runProcess(process.execPath, [MIGRATE], {
       env: {
         PATH: processEnvironment()['PATH'],
         DATABASE_URL: api.database.url,
@@ -91,8 +88,6 @@ describe('a server that denies access to its list of search attributes, as Tempo
         TEMPORAL_NAMESPACE: namespace,
       },
     });
-    const output = text(child.stderr);
-    const [code] = (await once(child, 'exit')) as [number | null];
-    return { code, output: await output };
+    return { code: exitCode, output: stderr };
   }
 });

@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { freePort } from '../../../src/platform/http/free-port.js';
-import { built } from '../../support/build.js';
-
-const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
+import { built, ROOT } from '../../support/build.js';
+import { runProcess } from '../../support/process.js';
 
 /** Prints the loaded OpenTelemetry packages when the process exits. */
 const REPORT = `
@@ -53,15 +51,12 @@ describe('the OpenTelemetry packages that a process loads', () => {
 });
 
 /** Starts a process without a database URL, so that it loads its modules and then exits with an error. */
-function loadedBy(program: string, env: Record<string, string>): Promise<readonly string[]> {
+async function loadedBy(program: string, env: Record<string, string>): Promise<readonly string[]> {
   const report = `data:text/javascript,${encodeURIComponent(REPORT)}`;
   const script = fileURLToPath(new URL(`../../../dist/${program}.js`, import.meta.url));
-  return new Promise((resolve, reject) => {
-    execFile(process.execPath, ['--import', report, script], { env }, (error, stdout, stderr) => {
-      const line = /^LOADED (.*)$/m.exec(stdout)?.[1];
-      if (error?.code === 1 && /DATABASE_URL must be set/.test(stderr) && line !== undefined)
-        resolve(JSON.parse(line) as string[]);
-      else reject(new Error(`${program} did not end as expected:\n${stdout}${stderr}`));
-    });
-  });
+  const ran = await runProcess(process.execPath, ['--import', report, script], { env });
+  const line = /^LOADED (.*)$/m.exec(ran.stdout)?.[1];
+  assert.match(ran.stderr, /DATABASE_URL must be set/);
+  assert.ok(ran.exitCode === 1 && line !== undefined, ran.output);
+  return JSON.parse(line) as string[];
 }

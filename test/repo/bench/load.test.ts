@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { anOrder, drive } from '../../../bench/load.js';
 import type { LoadResult } from '../../../bench/load.js';
+import { startServer } from '../../support/local-server.js';
+import type { LocalServer } from '../../support/local-server.js';
 
 describe("the benchmark's clients:", () => {
-  let server: Server;
+  let server: LocalServer;
   let keys: unknown[];
 
   /** @param nextStatus gives no status to leave the request hanging. */
@@ -16,13 +15,12 @@ describe("the benchmark's clients:", () => {
     signal = new AbortController().signal,
   ): Promise<LoadResult> {
     keys = [];
-    server = createServer((request, response) => {
+    server = await startServer((request, response) => {
       if (request.method === 'POST') keys.push(request.headers['idempotency-key']);
       const status = request.method === 'POST' ? nextStatus() : 200;
       if (status !== undefined) response.writeHead(status).end('{}');
     });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const url = server.url;
     return drive(
       { url, token: 't' },
       { inFlight: 1, seconds: 600, maxRequests: 1, next: anOrder, signal },
@@ -30,7 +28,6 @@ describe("the benchmark's clients:", () => {
   }
 
   afterEach(() => {
-    server.closeAllConnections();
     server.close();
   });
 

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { ENTRY_POINTS } from '../../../scripts/entry-points.js';
+import { ROOT } from '../../support/build.js';
 
 /** Keeps pages with pictures fast on a slow connection. */
 const MAX_PICTURE_BYTES = 160_000;
 
-const root = fileURLToPath(new URL('../../..', import.meta.url));
-const read = (file: string): string => readFileSync(join(root, file), 'utf8');
+const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 const DOCUMENTS = namesIn('docs', '.md');
 const PAGES = ['README.md', 'CHANGELOG.md', ...DOCUMENTS];
 
@@ -39,14 +38,14 @@ describe('the documents:', () => {
   it('every link points to an existing file', () => {
     assert.ok(links.length > 50);
     assert.deepEqual(
-      links.filter(({ file }) => !existsSync(join(root, file))),
+      links.filter(({ file }) => !existsSync(join(ROOT, file))),
       [],
     );
   });
 
   it('every link to a heading points to an existing one', () => {
     const toHeadings = links.filter(
-      ({ file, heading }) => heading !== undefined && existsSync(join(root, file)),
+      ({ file, heading }) => heading !== undefined && existsSync(join(ROOT, file)),
     );
 
     assert.ok(toHeadings.length > 5);
@@ -63,7 +62,7 @@ describe('the documents:', () => {
     assert.deepEqual(
       mentions.filter(
         ({ file, heading }) =>
-          !existsSync(join(root, file)) ||
+          !existsSync(join(ROOT, file)) ||
           (heading !== undefined && !headingsOf(file).includes(heading)),
       ),
       [],
@@ -105,7 +104,7 @@ describe('the documents:', () => {
     assert.deepEqual(
       programs.filter(
         (file) =>
-          !(file in ENTRY_POINTS) && !existsSync(join(root, 'src', file.replace(/js$/, 'ts'))),
+          !(file in ENTRY_POINTS) && !existsSync(join(ROOT, 'src', file.replace(/js$/, 'ts'))),
       ),
       [],
     );
@@ -113,7 +112,7 @@ describe('the documents:', () => {
 
   it(`no picture has more than ${MAX_PICTURE_BYTES} bytes`, () => {
     const large = namesIn('docs/pictures', '.png').filter(
-      (file) => statSync(join(root, file)).size > MAX_PICTURE_BYTES,
+      (file) => statSync(join(ROOT, file)).size > MAX_PICTURE_BYTES,
     );
 
     assert.deepEqual(large, []);
@@ -121,7 +120,7 @@ describe('the documents:', () => {
 });
 
 function namesIn(folder: string, end: string): readonly string[] {
-  return readdirSync(join(root, folder))
+  return readdirSync(join(ROOT, folder))
     .filter((name) => name.endsWith(end))
     .map((name) => `${folder}/${name}`);
 }
@@ -144,8 +143,8 @@ function linksOf(from: string): readonly Link[] {
 
 /** The file itself, or all files below a folder. An example may have been installed and built in place. */
 function filesAt(path: string): readonly string[] {
-  if (!statSync(join(root, path)).isDirectory()) return [path];
-  return readdirSync(join(root, path))
+  if (!statSync(join(ROOT, path)).isDirectory()) return [path];
+  return readdirSync(join(ROOT, path))
     .filter((name) => name !== 'node_modules' && name !== 'dist')
     .flatMap((name) => filesAt(`${path}/${name}`));
 }

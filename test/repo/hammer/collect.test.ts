@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { devNull } from 'node:os';
 import type { Clients } from '../../../hammer/clients.js';
 import { collectFinalState } from '../../../hammer/collect.js';
@@ -8,6 +6,7 @@ import { openJournal } from '../../../hammer/journal.js';
 import type { Journal } from '../../../hammer/journal.js';
 import { SKUS } from '../../../hammer/plan.js';
 import type { Product } from '../../../hammer/product.js';
+import { startServer } from '../../support/local-server.js';
 
 describe('the ledgers that the hammer collects', () => {
   it('include the stock of every SKU, even if a service fails at first', async () => {
@@ -34,20 +33,18 @@ describe('the ledgers that the hammer collects', () => {
 
 /** Collects from a fake service, which returns 503 if the callback returns undefined. */
 async function collectFrom(respond: (url: string) => string | undefined): Promise<Journal> {
-  const service = createServer(({ url = '' }, response) => {
+  const service = await startServer(({ url = '' }, response) => {
     const body = respond(url);
     response.statusCode = body === undefined ? 503 : 200;
     response.end(body);
   });
-  await new Promise<void>((resolve) => service.listen(0, '127.0.0.1', resolve));
-  const url = `http://127.0.0.1:${(service.address() as AddressInfo).port}`;
+  const url = service.url;
   const product = { payment: url, inventory: url } as Product;
   const journal = openJournal(devNull);
   try {
     await collectFinalState(product, { orders: [] } as unknown as Clients, journal);
     return journal.entries;
   } finally {
-    service.closeAllConnections();
     service.close();
     await journal.close();
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ROOT } from '../../support/build.js';
-import { launchProgram } from '../../support/launched-stack.js';
+import { startProcess } from '../../support/process.js';
 
 /** Runs `order-saga conformance` with all capabilities. @returns the clauses that the service does not pass. */
 export async function brokenClauses(
@@ -10,7 +10,7 @@ export async function brokenClauses(
 ): Promise<readonly unknown[]> {
   const command = ['--import=tsx', 'src/cli/main.ts', 'conformance', 'payment', '--json'];
   const args = [...command, '--url', url, '--capabilities', 'pending,capture,refunds', ...options];
-  const program = launchProgram(process.execPath, args, {
+  const program = startProcess(process.execPath, args, {
     cwd: ROOT,
     env: { PAYMENT_TOKEN: token },
   });

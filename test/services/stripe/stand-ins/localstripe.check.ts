@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { ROOT } from '../../../support/build.js';
-import { launchProgram, removeFolders, stackEnvironment } from '../../../support/launched-stack.js';
+import { removeFolders, stackEnvironment } from '../../../support/launched-stack.js';
 import { createDatabase } from '../../../support/postgres.js';
 import type { TestDatabase } from '../../../support/postgres.js';
+import { startProcess } from '../../../support/process.js';
 import { until } from '../../../support/until.js';
 import { brokenClauses } from '../conformance.js';
 import { backUp, newOrder, startStripeService, TOKEN } from '../service.js';
@@ -104,7 +105,7 @@ describe('against localstripe', () => {
     const secret = 'whsec_localstripe';
     const env = await stackEnvironment();
     const api = `http://127.0.0.1:${env['PORT']!}`;
-    const stack = launchProgram(process.execPath, ['bin/order-saga.js', 'start'], {
+    const stack = startProcess(process.execPath, ['bin/order-saga.js', 'start'], {
       cwd: ROOT,
       env: {
         ...env,
@@ -126,7 +127,7 @@ describe('against localstripe', () => {
     const acceptedWebhooks = async (): Promise<boolean> =>
       /route="\/stripe\/webhook",status="200"/.test(await (await fetch(`${api}/metrics`)).text());
     try {
-      await stack.says(api);
+      await stack.prints(api);
       await until(() =>
         fetch(`${api}/readyz`).then(
           ({ ok }) => ok,

@@ -1,14 +1,12 @@
 /** Installs stripe-mock and localstripe into .cache, and runs them on loopback. They need Go and Python. */
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { promisify } from 'node:util';
 import { freePort } from '../../../../src/platform/http/free-port.js';
 import { ROOT } from '../../../support/build.js';
-import { launchProgram } from '../../../support/launched-stack.js';
 import { startServer } from '../../../support/local-server.js';
+import { execute, startProcess } from '../../../support/process.js';
 import { until } from '../../../support/until.js';
 
 export interface StandIn {
@@ -18,13 +16,12 @@ export interface StandIn {
 }
 
 const CACHE = join(ROOT, '.cache/stripe');
-const run = promisify(execFile);
 
 export async function startStripeMock(): Promise<StandIn> {
   const program = join(CACHE, 'bin/stripe-mock');
   if (!existsSync(program)) {
     const env = { ...process.env, GOBIN: join(CACHE, 'bin') };
-    await run('go', ['install', 'github.com/stripe/stripe-mock@v0.203.0'], { env });
+    await execute('go', ['install', 'github.com/stripe/stripe-mock@v0.203.0'], { env });
   }
   const port = await freePort();
   return start(port, program, ['-http-addr', `127.0.0.1:${port}`, '-https-addr', '127.0.0.1:0']);
@@ -34,8 +31,8 @@ export async function startStripeMock(): Promise<StandIn> {
 export async function startLocalstripe(): Promise<StandIn> {
   const venv = join(CACHE, 'venv');
   if (!existsSync(join(venv, 'bin/localstripe'))) {
-    await run('python3', ['-m', 'venv', venv]);
-    await run(join(venv, 'bin/pip'), ['install', 'localstripe==1.15.10']);
+    await execute('python3', ['-m', 'venv', venv]);
+    await execute(join(venv, 'bin/pip'), ['install', 'localstripe==1.15.10']);
   }
   const port = await freePort();
   // Its own command listens on all interfaces, and keeps its data in /tmp.
@@ -65,7 +62,7 @@ export async function startLocalstripe(): Promise<StandIn> {
 
 async function start(port: number, program: string, args: readonly string[]): Promise<StandIn> {
   const url = `http://127.0.0.1:${port}`;
-  const { pid, exitCode } = launchProgram(program, args, {});
+  const { pid, exitCode } = startProcess(program, args, {});
   const stop = async (): Promise<void> => {
     process.kill(pid, 'SIGKILL');
     await exitCode;
