@@ -1,9 +1,9 @@
 import { writeIfChanged } from './write-if-changed.js';
 
-const runCli = (args: string): string =>
-  `import { runProcess } from '../cli/process.js';\nawait runProcess([${args}]);`;
+const entryPoint = (args: string): string =>
+  `import { runCli } from '../cli/process.js';\nawait runCli([${args}]);`;
 
-const runCommand = (name: string): string => runCli(`'${name}', ...process.argv.slice(2)`);
+const runCommand = (name: string): string => entryPoint(`'${name}', ...process.argv.slice(2)`);
 
 /** Released paths under `dist/` that have no source file, and the code of each. */
 export const ENTRY_POINTS: Readonly<Record<string, string>> = {
@@ -13,7 +13,7 @@ export const ENTRY_POINTS: Readonly<Record<string, string>> = {
   'demo/main.js': runCommand('demo'),
   'embedded/start.js': "import '../launcher/start.js';",
   // It was released as a script that ignores its arguments.
-  'postgres/run-migrations.js': runCli("'migrate'"),
+  'postgres/run-migrations.js': entryPoint("'migrate'"),
 };
 
 export async function writeEntryPoints(): Promise<void> {

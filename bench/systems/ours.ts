@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 import { freeStackPorts } from '../../src/launcher/ports.js';
 import { readStack } from '../../src/launcher/stack-file.js';
-import type { RoleName } from '../../src/launcher/stack-file.js';
+import type { ProcessName } from '../../src/launcher/stack-file.js';
 import { metricsUrlIn } from '../actions.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
 import type { SystemContext, System } from './system.js';
@@ -86,7 +86,7 @@ async function launch(
   });
   const stack = await readStack(dataDir);
   if (stack === undefined) throw new Error(`There is no stack in ${dataDir}.`);
-  const pidsOf = (...roles: RoleName[]): number[] =>
+  const pidsOf = (...roles: ProcessName[]): number[] =>
     roles.flatMap((role) => stack.roles[role]?.pid ?? []);
   const parts = {
     temporal: servers === undefined ? pidsOf('temporal') : [servers.temporal],

@@ -15,7 +15,7 @@ import {
 } from '../platform/downstream/meaning.js';
 import type { Facts } from '../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../platform/downstream/response.js';
-import { addFacts, inSpan, traceHeaders } from '../platform/tracing/tracing.js';
+import { addAttributes, inSpan, traceHeaders } from '../platform/tracing/tracing.js';
 import { pending } from '../saga/model/index.js';
 import type { Pending, StepAttempt } from '../saga/model/index.js';
 
@@ -93,7 +93,7 @@ function post(
   return inSpan(`POST ${path}`, { isCall: true }, async () => {
     const call = { method: 'POST', path, key, body, headers: traceHeaders() } as const;
     const response = await callService(service, call, signal);
-    addFacts({ 'http.request.method': 'POST', 'http.response.status_code': response.status });
+    addAttributes({ 'http.request.method': 'POST', 'http.response.status_code': response.status });
     return response;
   });
 }

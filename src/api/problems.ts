@@ -107,6 +107,6 @@ export const ALL_PROBLEMS: ReadonlyMap<string, ProblemType> = new Map(
 
 export function toProblem({ type, id, ...options }: StartProblem): Problem {
   const problemType = { ...PROTOCOL_PROBLEMS, ...API_PROBLEMS }[type];
-  const members = id && { [isOrderId(id) ? 'orderId' : 'refundId']: id };
-  return new Problem(problemType, { ...options, ...(members && { members }) });
+  const fields = id && { [isOrderId(id) ? 'orderId' : 'refundId']: id };
+  return new Problem(problemType, { ...options, ...(fields && { fields }) });
 }

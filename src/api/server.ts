@@ -1,5 +1,5 @@
 /** Process: the API. */
-import { runRole } from '../platform/run-process.js';
+import { runProcess } from '../platform/run-process.js';
 import { serveApi } from './serve-api.js';
 
-await runRole('api', serveApi);
+await runProcess('api', serveApi);

@@ -1,5 +1,5 @@
 import { call, CallError, slugOf } from '../client/http.js';
-import type { Answer, Call } from '../client/http.js';
+import type { ApiResponse, Call } from '../client/http.js';
 import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import { credentialOf, findDeployment } from './deployment.js';
@@ -52,7 +52,7 @@ export async function callApi(
   { base, token, interrupted }: Api,
   path: string,
   options: CallOptions = {},
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const { waitSeconds = 0, repeatHint, ...rest } = options;
   const timeout = AbortSignal.timeout(RESPONSE_TIMEOUT_MS + waitSeconds * 1_000);
   try {
@@ -75,7 +75,9 @@ export async function callApi(
 }
 
 /** Like `callApi`, but also throws for an error response. */
-export async function requireSuccess(...args: Parameters<typeof callApi>): Promise<Answer['json']> {
+export async function requireSuccess(
+  ...args: Parameters<typeof callApi>
+): Promise<ApiResponse['json']> {
   const response = await callApi(...args);
   if (response.status >= 400) throw failureOf(args[0], response);
   return response.json;
@@ -95,7 +97,7 @@ export async function requireOperator(api: Api): Promise<void> {
 /** Turns an error response into a failure with the problem's title and what to do. */
 export function failureOf(
   { base }: Pick<Api, 'base'>,
-  { status, json }: Answer,
+  { status, json }: ApiResponse,
   subject = 'order',
 ): CommandFailure {
   const { title, detail, type } = json;

@@ -1,6 +1,6 @@
 import { parseConfig } from '../platform/config.js';
 import type { Config, Credential, Environment } from '../platform/config.js';
-import { roleEnvironment } from '../launcher/environment.js';
+import { childEnvironment } from '../launcher/environment.js';
 import { findStack } from '../launcher/stack-file.js';
 import { usageError } from './exit-codes.js';
 
@@ -47,7 +47,7 @@ export async function findLocalStack(env: Environment): Promise<Deployment | und
   const api = stack?.roles.api?.url;
   if (stack === undefined || api === undefined) return undefined;
   if (orderSagaUrl !== undefined && canonical(orderSagaUrl) !== canonical(api)) return undefined;
-  const joined = roleEnvironment(env, stack.env);
+  const joined = childEnvironment(env, stack.env);
   // Its own address, not ORDER_SAGA_URL: "localhost" may resolve to another server, which must not get its tokens.
   return { config: parseConfig(joined), env: joined, api, stackFolder: stack.dataDir };
 }

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { Answer } from '../client/http.js';
+import type { ApiResponse } from '../client/http.js';
 import { callApi } from './api.js';
 import type { Api } from './api.js';
 import type { Terminal } from './terminal.js';
@@ -11,7 +11,7 @@ export interface KeyedOptions {
   readonly wait: number;
 }
 
-export interface KeyedResponse extends Answer {
+export interface KeyedResponse extends ApiResponse {
   readonly key: string;
   readonly isReplayed: boolean;
 }

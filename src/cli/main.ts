@@ -1,4 +1,4 @@
 /** Process: `order-saga`. */
-import { runProcess } from './process.js';
+import { runCli } from './process.js';
 
-await runProcess(process.argv.slice(2));
+await runCli(process.argv.slice(2));

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { StepName } from '../workflows/order-saga.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
 import { slugOf } from '../client/http.js';
-import type { Answer } from '../client/http.js';
+import type { ApiResponse } from '../client/http.js';
 import { apiFor, callApi, requireOperator, orderPath, failureOf } from './api.js';
 import type { Api, OperatorAction } from './api.js';
 import type { Context } from './command.js';
@@ -73,7 +73,7 @@ async function retryAll(
   const api = await apiFor(context, 'operator');
   await requireOperator(api);
   const retried: string[] = [];
-  const failed: { readonly orderId: string; readonly error: Answer['json'] }[] = [];
+  const failed: { readonly orderId: string; readonly error: ApiResponse['json'] }[] = [];
   let exitCode: ExitCode = EXIT.done;
   try {
     for await (const orderId of stuckOrders(api, terminal, step, options.user)) {
@@ -127,8 +127,8 @@ async function* stuckOrders(
 async function withinRateLimit(
   { interrupted }: Api,
   terminal: Terminal,
-  call: () => Promise<Answer>,
-): Promise<Answer> {
+  call: () => Promise<ApiResponse>,
+): Promise<ApiResponse> {
   for (;;) {
     const response = await call();
     if (response.status !== 429) return response;
@@ -144,7 +144,7 @@ const sendAction = (
   orderId: string,
   step: StepName,
   { who, why }: OperatorAction,
-): Promise<Answer> =>
+): Promise<ApiResponse> =>
   callApi(api, `${orderPath(orderId)}/undo/${action}`, {
     method: 'POST',
     body: { step, why, ...(who !== undefined && { who }) },

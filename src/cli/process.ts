@@ -7,7 +7,7 @@ const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 const SHELL_CHECK_INTERVAL_MS = 200;
 
 /** Runs a command line with this process's environment, streams and signals, and sets its exit code. */
-export async function runProcess(args: readonly string[]): Promise<void> {
+export async function runCli(args: readonly string[]): Promise<void> {
   const { stdout, stderr } = process;
   const env = processEnvironment();
   const interrupted = new AbortController();

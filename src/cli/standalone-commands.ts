@@ -1,7 +1,7 @@
 import { Argument } from 'commander';
 import type { Command } from 'commander';
-import type { ServedRole } from '../launcher/launch-options.js';
-import { ROLE_SCRIPTS, scriptUrl } from '../launcher/programs.js';
+import type { AppProcess } from '../launcher/launch-options.js';
+import { PROCESS_SCRIPTS, scriptUrl } from '../launcher/programs.js';
 import { seconds } from './arguments.js';
 import { addClientsCommand } from './clients/command.js';
 import { withJson } from './command.js';
@@ -17,7 +17,9 @@ export function addStandaloneCommands(program: Command, run: Run): void {
     .command('start')
     .description('Run the whole stack on this machine, or one process of it.')
     .addArgument(
-      new Argument('[process]', 'app is API and worker in one').choices(Object.keys(ROLE_SCRIPTS)),
+      new Argument('[process]', 'app is API and worker in one').choices(
+        Object.keys(PROCESS_SCRIPTS),
+      ),
     )
     .addHelpText(
       'after',
@@ -31,10 +33,10 @@ Examples:
 
 Exit codes: 0 stopped by a signal, 1 could not start, 2 usage error.`,
     )
-    .action((role: ServedRole | undefined) =>
+    .action((role: AppProcess | undefined) =>
       run({}, async () => {
         // Importing the script runs it in this process.
-        await import(scriptUrl(role === undefined ? 'launcher/start' : ROLE_SCRIPTS[role]).href);
+        await import(scriptUrl(role === undefined ? 'launcher/start' : PROCESS_SCRIPTS[role]).href);
         return EXIT.done;
       }),
     );

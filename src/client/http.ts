@@ -1,5 +1,5 @@
 /** A response of the API, with any status. */
-export interface Answer {
+export interface ApiResponse {
   readonly status: number;
   readonly headers: Headers;
   readonly json: Readonly<Record<string, unknown>>;
@@ -27,7 +27,7 @@ export class CallError extends Error {
 }
 
 /** Calls the API. @throws CallError only if no response comes. */
-export async function call(path: string, options: Call): Promise<Answer> {
+export async function call(path: string, options: Call): Promise<ApiResponse> {
   const { base, method = 'GET', token, body, headers = {}, signal } = options;
   let response: Response;
   let text: string;
@@ -64,11 +64,11 @@ export async function need<T>(path: string, options: Call): Promise<T> {
 }
 
 /** The slug of a problem document, or an empty string for any other body. */
-export const slugOf = ({ type }: Answer['json']): string =>
+export const slugOf = ({ type }: ApiResponse['json']): string =>
   typeof type === 'string' ? type.replace(/^\/problems\//, '') : '';
 
 /** "Title. What to do next." */
-export function problemText({ status, json }: Answer): string {
+export function problemText({ status, json }: ApiResponse): string {
   const { title, detail } = json;
   if (typeof title !== 'string') return `The API returned ${status}.`;
   return typeof detail === 'string' ? `${title}. ${detail}` : title;

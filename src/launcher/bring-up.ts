@@ -2,13 +2,13 @@ import { freePort } from '../platform/http/free-port.js';
 import { bringUpDatabases } from './bring-up-databases.js';
 import { bringUpTemporal } from './bring-up-temporal.js';
 import { logFile, writeTemporalProfile } from './data-folder.js';
-import { joiningEnvironment, roleEnvironment } from './environment.js';
+import { joiningEnvironment, childEnvironment } from './environment.js';
 import type { StackSettings } from './environment.js';
 import type { Addresses } from './greeting.js';
-import type { LaunchOptions, ServedRole } from './launch-options.js';
+import type { LaunchOptions, AppProcess } from './launch-options.js';
 import { READY_TIMEOUT_MS, waitForUrl } from './readiness.js';
 import { startAppProcess } from './server-process.js';
-import type { RoleName } from './stack-file.js';
+import type { ProcessName } from './stack-file.js';
 import type { OpenStack } from './stack.js';
 
 /**
@@ -42,10 +42,10 @@ export async function bringUp(
   };
   // WORKER_PORT stays out of stack.json, because a worker that joins later needs another port.
   const environment = {
-    ...roleEnvironment(settings.env, joining),
+    ...childEnvironment(settings.env, joining),
     WORKER_PORT: String(workerPort),
   };
-  const start = (name: ServedRole): Promise<void> =>
+  const start = (name: AppProcess): Promise<void> =>
     bringUpProcess(stack, name, urls[name], environment, settings, options);
   const before = config.splitRoles ? [start('worker')] : [];
   await allOrFirstError([start('payment'), start('inventory'), ...before]);
@@ -65,7 +65,7 @@ export async function bringUp(
 
 async function bringUpProcess(
   stack: OpenStack,
-  name: ServedRole,
+  name: AppProcess,
   url: string | undefined,
   env: Readonly<Record<string, string>>,
   { config, dataDir }: StackSettings,
@@ -92,7 +92,7 @@ async function bringUpProcess(
 }
 
 /** The entries of a process in `stack.json`. */
-function entriesOf(name: ServedRole): readonly RoleName[] {
+function entriesOf(name: AppProcess): readonly ProcessName[] {
   return name === 'app' ? ['api', 'worker'] : [name];
 }
 

@@ -1,7 +1,7 @@
 import { copyFile, mkdir, realpath, rename, stat, truncate, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { StackSettings } from './environment.js';
-import type { RoleName } from './stack-file.js';
+import type { ProcessName } from './stack-file.js';
 
 /** Holds weeks of an idle stack, and any editor can open it. One older file is kept. */
 const MAX_LOG_BYTES = 10_000_000;
@@ -25,7 +25,7 @@ export function temporalDatabase(dataDir: string): string {
 }
 
 /** Returns the path of a process's log, after rotating the log if it is too large. */
-export async function logFile(dataDir: string, program: RoleName | 'app'): Promise<string> {
+export async function logFile(dataDir: string, program: ProcessName | 'app'): Promise<string> {
   const folder = join(dataDir, 'logs');
   await mkdir(folder, { recursive: true });
   const path = join(folder, `${program}.log`);

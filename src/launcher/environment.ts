@@ -129,7 +129,7 @@ export function joiningEnvironment(
 }
 
 /** The whole environment of a process: the user's variables except Temporal's, plus those that join the stack. */
-export function roleEnvironment(
+export function childEnvironment(
   env: Environment,
   joining: Readonly<Record<string, string>>,
 ): Record<string, string> {

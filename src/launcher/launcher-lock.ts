@@ -1,6 +1,6 @@
 import { link, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startOf } from './process-identity.js';
+import { startTimeOf } from './process-identity.js';
 
 interface Holder {
   readonly pid: number;
@@ -12,7 +12,7 @@ interface Holder {
 export async function runningLauncher(dataDir: string): Promise<number | undefined> {
   const holder = await readHolder(lockFile(dataDir));
   if (holder?.dataDir !== dataDir) return undefined;
-  return (await startOf(holder.pid)) === holder.started ? holder.pid : undefined;
+  return (await startTimeOf(holder.pid)) === holder.started ? holder.pid : undefined;
 }
 
 /**
@@ -25,7 +25,7 @@ export async function takeLock(dataDir: string): Promise<boolean> {
   const mine = `${path}.${process.pid}`;
   const holder: Holder = {
     pid: process.pid,
-    started: (await startOf(process.pid)) ?? '',
+    started: (await startTimeOf(process.pid)) ?? '',
     dataDir,
   };
   await writeFile(mine, JSON.stringify(holder));
@@ -51,7 +51,7 @@ async function replaceDead(dataDir: string, mine: string): Promise<boolean> {
   await rename(path, taken).catch(() => undefined);
   try {
     const holder = await readHolder(taken);
-    const alive = holder?.dataDir === dataDir && (await startOf(holder.pid)) === holder.started;
+    const alive = holder?.dataDir === dataDir && (await startTimeOf(holder.pid)) === holder.started;
     if (!alive) return await linked(mine, path);
     await linked(taken, path);
     return false;

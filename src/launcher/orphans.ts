@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { temporalDatabase } from './data-folder.js';
-import { hasArguments, startOf } from './process-identity.js';
+import { hasArguments, startTimeOf } from './process-identity.js';
 import { readStack, removeStack, PROCESSES } from './stack-file.js';
-import type { RoleName, Stack } from './stack-file.js';
+import type { ProcessName, Stack } from './stack-file.js';
 
 /** How long an orphan may drain before it is killed. */
 const GRACE_MS = 20_000;
@@ -11,7 +11,7 @@ const GRACE_MS = 20_000;
 const POLL_INTERVAL_MS = 50;
 
 /** The arguments that identify a process as part of this data folder's stack. Older releases used the same ones. */
-function markerOf(name: RoleName, dataDir: string, postgresFolder: string): readonly string[] {
+function markerOf(name: ProcessName, dataDir: string, postgresFolder: string): readonly string[] {
   if (name === 'temporal') return ['--db-filename', temporalDatabase(dataDir)];
   if (name === 'postgres') return ['-D', join(postgresFolder, 'data')];
   return [`--data-dir=${dataDir}`];
@@ -30,20 +30,20 @@ export async function stopOrphans(dataDir: string, say: (line: string) => void):
 
 async function stopOrphan(
   stack: Stack,
-  name: RoleName,
+  name: ProcessName,
   say: (line: string) => void,
 ): Promise<void> {
   const pid = stack.roles[name]?.pid;
   if (pid === undefined) return;
   const marker = markerOf(name, stack.dataDir, stack.postgresFolder ?? '');
-  const started = await startOf(pid);
+  const started = await startTimeOf(pid);
   if (started === undefined || !(await hasArguments(pid, marker))) return;
   say(`Stopping ${name} (pid ${pid}), left over by a launcher that was killed.`);
   // SIGINT is Postgres' fast shutdown; its SIGTERM waits for every client to leave.
   kill(pid, name === 'postgres' ? 'SIGINT' : 'SIGTERM');
   const deadline = Date.now() + GRACE_MS;
   // Watch the start time, because a process loses its arguments shortly before it exits.
-  while ((await startOf(pid)) === started) {
+  while ((await startTimeOf(pid)) === started) {
     if (Date.now() > deadline) kill(pid, 'SIGKILL');
     await sleep(POLL_INTERVAL_MS);
   }

@@ -43,14 +43,14 @@ export async function portProblems(wanted: readonly WantedPort[]): Promise<reado
 
 async function whyUnavailable(host: string, port: number): Promise<string | undefined> {
   // Connect first, because some systems allow a listener on a port that another server has bound on all addresses.
-  if (await answers(port)) return 'is in use';
+  if (await acceptsConnections(port)) return 'is in use';
   const code = await listenError(host, port);
   if (code === undefined) return undefined;
   return code === 'EADDRINUSE' ? 'is in use' : `cannot be opened (${code})`;
 }
 
 /** Whether a server accepts connections on this port. */
-export function answers(port: number): Promise<boolean> {
+export function acceptsConnections(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(port, '127.0.0.1');
     socket.once('connect', () => {

@@ -40,7 +40,7 @@ interface Staging {
 }
 
 /** The folder of a cluster that cannot be in `DATA_DIR`. Each data folder always gets the same one. */
-export function folderElsewhere(dataDir: string): string {
+export function outsideFolder(dataDir: string): string {
   return join(OUTSIDE_ROOT, createHash('sha256').update(dataDir).digest('hex').slice(0, 32));
 }
 
@@ -59,7 +59,7 @@ export async function placeCluster(dataDir: string, say: (line: string) => void)
   const account = await postgresAccount();
   const installed = installedPostgres();
   const inside = join(dataDir, 'postgres');
-  const elsewhere = folderElsewhere(dataDir);
+  const elsewhere = outsideFolder(dataDir);
   const reachable =
     (await canReach(account, dataDir)) &&
     !(account !== undefined && (await exists(join(elsewhere, 'data'))));

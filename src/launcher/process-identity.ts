@@ -5,7 +5,7 @@ import { execute } from './program.js';
  * A process's start time, in the system's own unit. Pids are reused, but a pid and a start time identify one process.
  * Undefined if the process does not exist or is a zombie.
  */
-export async function startOf(pid: number): Promise<string | undefined> {
+export async function startTimeOf(pid: number): Promise<string | undefined> {
   if (process.platform === 'linux') {
     const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined);
     // The name may contain spaces and brackets, so count the fields after it. In proc(5), state is 3 and starttime 22.

@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
-import type { ServedRole } from './launch-options.js';
+import type { AppProcess } from './launch-options.js';
 import type { Program } from './server-process.js';
 
-export const ROLE_SCRIPTS: Readonly<Record<ServedRole, string>> = {
+export const PROCESS_SCRIPTS: Readonly<Record<AppProcess, string>> = {
   app: 'app',
   api: 'api/server',
   worker: 'worker/main',
@@ -20,10 +20,10 @@ const extension = import.meta.url.slice(-3);
 export const scriptUrl = (name: string): URL => new URL(`../${name}${extension}`, import.meta.url);
 
 /** The script and Node options of a process. All but `app` inherit the launcher's own options. */
-export function programOf(name: ServedRole): Program {
+export function programOf(name: AppProcess): Program {
   const isService = name === 'payment' || name === 'inventory';
   return {
-    script: fileURLToPath(scriptUrl(ROLE_SCRIPTS[name])),
+    script: fileURLToPath(scriptUrl(PROCESS_SCRIPTS[name])),
     nodeOptions: name === 'app' ? [] : [...process.execArgv, ...(isService ? SMALL_HEAP : [])],
   };
 }

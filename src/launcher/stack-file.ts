@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 
 /** In shutdown order: a caller stops before the process that it calls. */
 export const PROCESSES = ['api', 'worker', 'payment', 'inventory', 'temporal', 'postgres'] as const;
-export type RoleName = (typeof PROCESSES)[number];
+export type ProcessName = (typeof PROCESSES)[number];
 
 export interface ProcessEntry {
   readonly pid: number;
@@ -17,7 +17,7 @@ export interface Stack {
   readonly dataDir: string;
   /** The folder of the embedded Postgres cluster, which may be outside the data folder. */
   readonly postgresFolder?: string;
-  readonly roles: Readonly<Partial<Record<RoleName, ProcessEntry>>>;
+  readonly roles: Readonly<Partial<Record<ProcessName, ProcessEntry>>>;
   /** The variables that another process, such as `npm run start:worker`, needs to join the stack. */
   readonly env: Readonly<Record<string, string>>;
 }

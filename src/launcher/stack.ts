@@ -1,11 +1,11 @@
 import type { StackSettings } from './environment.js';
 import { PROCESSES, writeStack } from './stack-file.js';
-import type { ProcessEntry, RoleName } from './stack-file.js';
+import type { ProcessEntry, ProcessName } from './stack-file.js';
 import { supervise } from './supervisor.js';
 import type { ProcessSpec, Supervised } from './supervisor.js';
 
 /** The processes of a group stop together. Callers stop first, so that their in-flight calls can finish. */
-const STOP_ORDER: readonly (readonly RoleName[])[] = [
+const STOP_ORDER: readonly (readonly ProcessName[])[] = [
   ['api', 'worker'],
   ['payment', 'inventory'],
   ['temporal'],
@@ -29,8 +29,8 @@ export function openStack(
   signal: AbortSignal,
   say: (line: string) => void,
 ): OpenStack {
-  const supervised = new Map<RoleName, Supervised>();
-  const entries = new Map<RoleName, ProcessEntry>();
+  const supervised = new Map<ProcessName, Supervised>();
+  const entries = new Map<ProcessName, ProcessEntry>();
   let env: Record<string, string> = {};
   let postgresFolder: string | undefined;
   let writing: Promise<void> = Promise.resolve();

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf } from '../util/reason-of.js';
 import type { Child, Exit } from './child.js';
 import { exitReason } from './exit-reason.js';
-import type { RoleName } from './stack-file.js';
+import type { ProcessName } from './stack-file.js';
 
 /** Short enough for a quick recovery, and long enough that a crash loop uses little CPU. */
 const RESTART_DELAY_MS = 1_000;
@@ -22,7 +22,7 @@ export const SERVER_STOP_GRACE_MS = 20_000;
 export interface ProcessSpec {
   readonly name: string;
   /** Its entries in `stack.json`. `app` has two: `api` and `worker`. */
-  readonly entries: readonly RoleName[];
+  readonly entries: readonly ProcessName[];
   /** Starts the process and waits until it listens. Calls `onChild` as soon as the process exists. */
   readonly start: (onChild: (child: Child) => Promise<void>, signal: AbortSignal) => Promise<void>;
   /** The signal for a clean shutdown. */

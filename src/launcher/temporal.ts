@@ -3,7 +3,7 @@ import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../domain/order.js';
 import { startChild } from './child.js';
 import type { Child } from './child.js';
 import { exists } from './exists.js';
-import { answers } from './ports.js';
+import { acceptsConnections } from './ports.js';
 import { startFailure, waitForStart } from './readiness.js';
 import { hasServerFlag, versionsOf } from './temporal-cli-version.js';
 import {
@@ -143,7 +143,7 @@ async function databaseAdvice(path: string | undefined): Promise<string> {
 async function untilServing(child: Child, options: TemporalOptions): Promise<void> {
   const { port, signal, dbFilename } = options;
   const isServing = async (): Promise<boolean> =>
-    /^Temporal Server:/m.test(await child.output()) && (await answers(port));
+    /^Temporal Server:/m.test(await child.output()) && (await acceptsConnections(port));
   if (await waitForStart(child, isServing, signal)) return;
   throw new Error(
     (await startFailure('The Temporal server', child)) + (await databaseAdvice(dbFilename)),

@@ -8,7 +8,7 @@ import type { Order } from '../domain/order.js';
 import { limitsOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
 import { levelCheck, LEVELS } from '../platform/postgres/upgrade-level.js';
-import { addFacts, inSpan, ORDER_ID_FACT } from '../platform/tracing/tracing.js';
+import { addAttributes, inSpan, ORDER_ID_SPAN_ATTRIBUTE } from '../platform/tracing/tracing.js';
 import { bindSaga } from '../saga/client/index.js';
 import type { BoundSaga } from '../saga/client/index.js';
 import { sagaStore } from '../saga/postgres/index.js';
@@ -16,7 +16,13 @@ import type { StoreListener } from '../saga/postgres/index.js';
 import { ORDERS_TABLE } from './store/order-rows.js';
 import { orderSaga } from '../workflows/order-saga.js';
 import { version1Workflows } from './legacy/input.js';
-import { attentionOrders, claims, orderSeconds, ordersEnded, requestLabel } from './metrics.js';
+import {
+  attentionOrders,
+  keyedRequests,
+  orderSeconds,
+  ordersEnded,
+  requestLabel,
+} from './metrics.js';
 import { pendingResponse, responseOf } from './responses.js';
 
 export type Orders = BoundSaga<Order>;
@@ -45,10 +51,10 @@ export function bindOrders(
     legacy: version1Workflows(pool, logger),
     aroundRecord: (write) => inSpan('claim the key', {}, write),
     onRequest: (kind, orderId) => {
-      claims.inc({ kind: requestLabel(kind) });
-      addFacts({
+      keyedRequests.inc({ kind: requestLabel(kind) });
+      addAttributes({
         'order_saga.claim': requestLabel(kind),
-        ...(orderId && { [ORDER_ID_FACT]: orderId }),
+        ...(orderId && { [ORDER_ID_SPAN_ATTRIBUTE]: orderId }),
       });
     },
   });

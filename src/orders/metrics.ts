@@ -8,7 +8,7 @@ import { OUTCOME_PROBLEMS } from './responses.js';
 export const requestLabel = (kind: RequestKind): string =>
   kind === 'resumed' ? 'driven-on' : kind;
 
-export const claims = new Counter({
+export const keyedRequests = new Counter({
   name: 'order_saga_claims_total',
   help: 'Requests with an idempotency key, by the state of its record.',
   labelNames: ['kind'],
@@ -53,7 +53,7 @@ export const refundsEnded = new Counter({
 
 // Start each series at 0, because a rate needs a sample before the first event.
 for (const outcome of ['succeeded', 'failed', 'failed-later']) refundsEnded.inc({ outcome }, 0);
-for (const kind of REQUEST_KINDS) claims.inc({ kind: requestLabel(kind) }, 0);
+for (const kind of REQUEST_KINDS) keyedRequests.inc({ kind: requestLabel(kind) }, 0);
 ordersEnded.inc({ outcome: 'confirmed', reason: 'none' }, 0);
 for (const reason of Object.keys(OUTCOME_PROBLEMS)) {
   ordersEnded.inc({ outcome: 'cancelled', reason }, 0);

@@ -9,7 +9,7 @@ import { startTracing } from './tracing/start.js';
  * Sets up configuration, logging and tracing, and runs a process's main function. An error exits with one line and no
  * stack trace, because its cause is usually in the environment.
  */
-export async function runRole(
+export async function runProcess(
   name: string,
   run: (config: Config, logger: FastifyBaseLogger) => Promise<void>,
 ): Promise<void> {

@@ -4,7 +4,7 @@ import type { HttpApp } from '../platform/http/app.js';
 import { readIdempotencyKey } from '../platform/http/idempotency-key.js';
 import { Problem } from '../platform/http/problem.js';
 import { serviceCalls } from '../platform/metrics/services.js';
-import { addFacts, inSpan, ORDER_ID_FACT } from '../platform/tracing/tracing.js';
+import { addAttributes, inSpan, ORDER_ID_SPAN_ATTRIBUTE } from '../platform/tracing/tracing.js';
 import type { SpanOptions } from '../platform/tracing/tracing.js';
 import type { Call, CallLog } from './call-log.js';
 import type { AppliedFault, Faults, Operation } from './faults.js';
@@ -66,7 +66,7 @@ export function createKeyedCalls(
       inSpan(`ledger: ${operation}`, spanOf(orderId), async () => {
         const effect = await run(key);
         call.effect = effect.effect;
-        addFacts({ 'order_saga.effect': effect.effect });
+        addAttributes({ 'order_saga.effect': effect.effect });
         return effect;
       });
     if (faults === undefined || fault === undefined) return send(reply, await takeEffect());
@@ -102,8 +102,8 @@ async function runWithFault(
 
 /** The span of the ledger write. A rejection does not mark it as failed. */
 const spanOf = (orderId: string): SpanOptions => ({
-  facts: { [ORDER_ID_FACT]: orderId },
-  isRefusal: (error) => error instanceof Problem && error.type.status < 500,
+  facts: { [ORDER_ID_SPAN_ATTRIBUTE]: orderId },
+  isRejection: (error) => error instanceof Problem && error.type.status < 500,
 });
 
 function send(reply: FastifyReply, { status, body }: Effect): FastifyReply {

@@ -6,7 +6,7 @@ import type { HttpApp } from '../platform/http/app.js';
 import { isLoopback } from '../platform/http/local-host.js';
 import { serve } from '../platform/http/serve.js';
 import { createPool } from '../platform/postgres/pool.js';
-import { runRole } from '../platform/run-process.js';
+import { runProcess } from '../platform/run-process.js';
 import type { ServiceDeps } from './service-app.js';
 
 /** A call holds a connection for a few milliseconds, so this allows thousands of calls per second. */
@@ -26,7 +26,7 @@ export function runService(
   buildApp: (deps: ServiceDeps) => HttpApp,
   settingsOf: (config: Config) => ServiceSettings,
 ): Promise<void> {
-  return runRole(name, async (config, logger) => {
+  return runProcess(name, async (config, logger) => {
     const { databaseUrl, port, portVariable, token } = settingsOf(config);
     const { host, metricsToken, faults } = config;
     if (token === undefined && !isLoopback(host))

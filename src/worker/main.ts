@@ -1,11 +1,11 @@
 /** Runs the worker as its own process. */
 import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.js';
-import { runRole } from '../platform/run-process.js';
+import { runProcess } from '../platform/run-process.js';
 import { buildWorkerApp } from './probes.js';
-import { createWorkerRole } from './worker.js';
+import { createOrderWorker } from './worker.js';
 
-await runRole('worker', async (config, logger) => {
-  const worker = createWorkerRole(config, logger);
+await runProcess('worker', async (config, logger) => {
+  const worker = createOrderWorker(config, logger);
   await serve(buildWorkerApp(logger, worker, config.metricsToken), {
     host: config.host,
     port: config.workerPort,

@@ -3,12 +3,12 @@ import { createHttpApp, unavailable } from '../platform/http/app.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { sendProblem } from '../platform/http/problem.js';
 import { addMetricsRoute } from '../platform/metrics/route.js';
-import type { WorkerRole } from './worker.js';
+import type { OrderWorker } from './worker.js';
 
 /** The liveness, readiness and metrics routes of a worker that runs in its own process. */
 export function buildWorkerApp(
   logger: FastifyBaseLogger,
-  worker: Pick<WorkerRole, 'isRunning' | 'metrics'>,
+  worker: Pick<OrderWorker, 'isRunning' | 'metrics'>,
   metricsToken: string | undefined,
 ): HttpApp {
   return createHttpApp(logger, (app) => {

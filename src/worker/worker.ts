@@ -72,7 +72,7 @@ const FINALIZE_TIMEOUT_MS = 2_000;
 
 const CONNECT_RETRY_MS = 2_000;
 
-export interface WorkerRole {
+export interface OrderWorker {
   /** Runs until `stop`. It waits for Temporal if that is down. */
   readonly run: () => Promise<void>;
   /** For eager workflow start. Undefined unless the worker runs. */
@@ -88,7 +88,7 @@ export interface WorkerRole {
 }
 
 /** Creates this process's worker. Call it once, because the SDK has one runtime per process. */
-export function createWorkerRole(config: Config, logger: FastifyBaseLogger): WorkerRole {
+export function createOrderWorker(config: Config, logger: FastifyBaseLogger): OrderWorker {
   const temporal = temporalConfig(processEnvironment());
   const { client, namespace, close: closeClient } = connectTemporal(temporal);
   const stopping = new AbortController();
@@ -107,7 +107,7 @@ export function createWorkerRole(config: Config, logger: FastifyBaseLogger): Wor
   const webhooks = createWebhookWorker(config, logger, pool, client);
   /** Undefined until Temporal is reached. A stop may come before that. */
   let worker: Worker | undefined;
-  let eagerClient: WorkerRole['eagerClient'] | undefined;
+  let eagerClient: OrderWorker['eagerClient'] | undefined;
   let metrics: MetricsSource | undefined;
   let running: Promise<void> | undefined;
   let upkeep: Promise<unknown> | undefined;

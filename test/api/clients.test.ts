@@ -5,7 +5,7 @@ import type { Client, ClientStore } from '../../src/platform/client-store.js';
 import { digestOfToken, mintToken } from '../../src/platform/tokens.js';
 import { until } from '../support/until.js';
 import { startApi } from './stack.js';
-import type { ApiAnswer, ApiStack } from './stack.js';
+import type { ApiResponse, ApiStack } from './stack.js';
 
 const UNDO = { step: 'payment', who: 'ada', why: 'repaired' };
 const NOWHERE = '/orders/ORD-0123456789abcdef0123456789abcdef';
@@ -28,7 +28,7 @@ describe('clients whose tokens are in Postgres', () => {
     return token;
   };
   const aTenant = (): Client => ({ kind: 'tenant', name: `t-${randomUUID()}` });
-  const undo = (token: string): Promise<ApiAnswer> =>
+  const undo = (token: string): Promise<ApiResponse> =>
     api.post({ url: `${NOWHERE}/undo/retry`, body: UNDO, token });
 
   it('can place orders as soon as they are added, and see only their own', async () => {

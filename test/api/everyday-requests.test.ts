@@ -6,13 +6,13 @@ import { createOrderReader } from '../../src/orders/store/orders.js';
 import { LIMITS } from '../support/orders.js';
 import { openPool } from '../support/postgres.js';
 import { A_BODY, startApi } from './stack.js';
-import type { ApiAnswer, ApiStack, Post } from './stack.js';
+import type { ApiResponse, ApiStack, Post } from './stack.js';
 
 const ITEMS = [{ sku: 'BOOK', quantity: 10 }];
 const CLEAN = { userId: 'u1', amount: 1_999, currency: 'USD', items: ITEMS };
 const TEXT = JSON.stringify(CLEAN);
 
-const idOf = ({ json }: ApiAnswer): string => String(json['orderId']);
+const idOf = ({ json }: ApiResponse): string => String(json['orderId']);
 const typed = (type: string): Post => ({ headers: { 'content-type': type } });
 
 describe('requests as real clients send them', () => {
@@ -26,7 +26,7 @@ describe('requests as real clients send them', () => {
 
   describe('a variant is the same request as its clean form:', () => {
     const key = randomUUID();
-    let first: ApiAnswer;
+    let first: ApiResponse;
 
     before(async () => {
       first = await api.post({ key, body: { ...CLEAN, currency: 'usd', paymentMethod: null } });

@@ -9,7 +9,7 @@ import type { ListFilter } from '../../src/orders/store/order-lists.js';
 import { LIMITS } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import { startApi } from './stack.js';
-import type { ApiAnswer, ApiStack } from './stack.js';
+import type { ApiResponse, ApiStack } from './stack.js';
 
 interface Stored {
   readonly userId?: string;
@@ -304,10 +304,10 @@ describe('GET /orders', () => {
     return orderId;
   }
 
-  const list = (query: Readonly<Record<string, string>>, token = 'token-a'): Promise<ApiAnswer> =>
+  const list = (query: Readonly<Record<string, string>>, token = 'token-a'): Promise<ApiResponse> =>
     api.get(`/orders?${new URLSearchParams(query).toString()}`, token);
 
-  const idsOf = (json: ApiAnswer['json']): readonly string[] =>
+  const idsOf = (json: ApiResponse['json']): readonly string[] =>
     (json['orders'] as { orderId: string }[]).map(({ orderId }) => orderId);
 
   const ids = async (query: Readonly<Record<string, string>>, token?: string) =>

@@ -16,7 +16,7 @@ import { until } from '../support/until.js';
 import { as, BODIES, operationsOf, schemesOf, validRequest } from './openapi-requests.js';
 import type { Operation } from './openapi-requests.js';
 import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
-import type { ApiAnswer, ApiStack } from './stack.js';
+import type { ApiResponse, ApiStack } from './stack.js';
 
 /** Any request can get these from Node's parser or from a bug. test/platform/http covers them. */
 const OF_ANY_REQUEST = [
@@ -26,7 +26,7 @@ const OF_ANY_REQUEST = [
   'internal-error',
 ];
 
-type Provoke = () => Promise<ApiAnswer>;
+type Provoke = () => Promise<ApiResponse>;
 
 describe('/openapi.json', () => {
   let temporal: TcpProxy;
@@ -199,13 +199,13 @@ describe('/openapi.json', () => {
     const send = (
       id: string,
       { headers = {}, path = order, ...change }: InjectOptions & { path?: string } = {},
-    ): Promise<ApiAnswer> => {
+    ): Promise<ApiResponse> => {
       const request = valid(id, path);
       return api.inject({ ...request, ...change, headers: { ...request.headers, ...headers } });
     };
-    const sendBody = (id: string, body: object, headers = {}): Promise<ApiAnswer> =>
+    const sendBody = (id: string, body: object, headers = {}): Promise<ApiResponse> =>
       send(id, { payload: JSON.stringify(body), headers });
-    const withoutPostgres = async (id: string): Promise<ApiAnswer> => {
+    const withoutPostgres = async (id: string): Promise<ApiResponse> => {
       await postgres.close();
       const response = await send(id);
       await postgres.heal();
@@ -213,7 +213,7 @@ describe('/openapi.json', () => {
     };
 
     /** The problems that are provoked in the same way for every operation. */
-    const common: Readonly<Record<string, (id: string) => Promise<ApiAnswer>>> = {
+    const common: Readonly<Record<string, (id: string) => Promise<ApiResponse>>> = {
       'validation-failed': (id) => send(id, { url: `${valid(id).url}?unknown=1` }),
       unauthorized: (id) => send(id, { headers: { authorization: 'Bearer nobody' } }),
       forbidden: (id) =>
@@ -233,11 +233,11 @@ describe('/openapi.json', () => {
 
     const ACTIONS = ['retryUndo', 'resolveUndo', 'retryRefund', 'resolveRefund'];
     const keptKey = { 'idempotency-key': randomUUID() };
-    let duringOutage: Promise<Record<string, ApiAnswer>> | undefined;
+    let duringOutage: Promise<Record<string, ApiResponse>> | undefined;
     /**
      * The responses of the operations that call Temporal, while it is down. They run in parallel, because each waits.
      */
-    const withoutTemporal = (): Promise<Record<string, ApiAnswer>> => {
+    const withoutTemporal = (): Promise<Record<string, ApiResponse>> => {
       duringOutage ??= (async () => {
         const [retried, resolved] = [await stuckOrder(), await stuckOrder()];
         const refunds = [await stuckRefund(), await stuckRefund()] as const;
@@ -274,7 +274,7 @@ describe('/openapi.json', () => {
       return duringOutage;
     };
 
-    const outcome = (change: object): Promise<ApiAnswer> =>
+    const outcome = (change: object): Promise<ApiResponse> =>
       sendBody('placeOrder', { ...A_BODY, ...change });
     const compensationProblems = (id: string): Record<string, Provoke> => ({
       'card-data-refused': () => sendBody(id, { ...undo, why: '4242 4242 4242 4242' }),
@@ -294,7 +294,7 @@ describe('/openapi.json', () => {
     /** Sends a request to an API with other payment settings. */
     const withPayments = async (
       env: Record<string, string>,
-      act: (other: ApiStack) => Promise<ApiAnswer>,
+      act: (other: ApiStack) => Promise<ApiResponse>,
     ) => {
       const other = await startApi({ config: { payments: parseConfig(env).payments } });
       await other.startWorker();

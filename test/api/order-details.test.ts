@@ -7,7 +7,7 @@ import { DEADLINE_ERROR } from '../../src/saga/common/index.js';
 import { eventsOf } from '../support/order-runs.js';
 import { until } from '../support/until.js';
 import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
-import type { ApiAnswer, ApiStack } from './stack.js';
+import type { ApiResponse, ApiStack } from './stack.js';
 
 const SECRET = 'whsec_test';
 const FULL = {
@@ -30,8 +30,8 @@ describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
   });
   after(() => api.stop());
 
-  const pathOf = ({ headers }: ApiAnswer): string => headers['location']!;
-  const read = async (order: ApiAnswer) => (await api.get(pathOf(order))).json as OrderDocument;
+  const pathOf = ({ headers }: ApiResponse): string => headers['location']!;
+  const read = async (order: ApiResponse) => (await api.get(pathOf(order))).json as OrderDocument;
 
   it('keeps metadata and reference out of Temporal and the log, and in the fingerprint', async () => {
     const own = { reference: '4242424242424242', metadata: { note: '<b>canary</b>', empty: '' } };

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { claims } from '../../src/orders/metrics.js';
+import { keyedRequests } from '../../src/orders/metrics.js';
 import { randomUUID } from 'node:crypto';
 import type { TcpProxy } from '../../hammer/tcp-proxy.js';
 import { digestOf } from '../../src/saga/client/index.js';
@@ -8,7 +8,7 @@ import { proxyTo } from '../support/proxy-to.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
 import { A_BODY, startApi } from './stack.js';
-import type { ApiAnswer, ApiStack } from './stack.js';
+import type { ApiResponse, ApiStack } from './stack.js';
 
 /** 100 requests call Temporal at once, 100 more get a slot when those time out, and the rest get none in time. */
 const CROWD = 250;
@@ -44,7 +44,7 @@ describe('while Temporal is down', () => {
     assert.equal(other.json['type'], '/problems/idempotency-key-reused');
 
     await line.heal();
-    let back: ApiAnswer = await api.post({ key });
+    let back: ApiResponse = await api.post({ key });
     await until(async () => (back = await api.post({ key })).status === 201);
     assert.equal(back.json['orderId'], unavailable.json['orderId']);
   });
@@ -65,7 +65,7 @@ describe('while Temporal is down', () => {
     it(`replays, rejects other bodies and shows orders from Postgres alone, if the key expires in ${expiresIn}`, async () => {
       await line.heal();
       const key = randomUUID();
-      let first: ApiAnswer = await api.post({ key });
+      let first: ApiResponse = await api.post({ key });
       await until(async () => (first = await api.post({ key })).status === 201);
       await api.database.pool.query(
         'update claims set expires_at = now() + $1::interval where key_digest = $2',
@@ -88,7 +88,7 @@ describe('while Temporal is down', () => {
   it('names no order and accepts no cancel if a purged key may still belong to its earlier order', async () => {
     await line.heal();
     const key = randomUUID();
-    let first: ApiAnswer = await api.post({ key });
+    let first: ApiResponse = await api.post({ key });
     await until(async () => (first = await api.post({ key })).status === 201);
     // As the purge does, days before Temporal forgets the order.
     await api.database.pool.query('delete from claims where key_digest = $1', [digestOf(key)]);
@@ -108,7 +108,7 @@ describe('while Temporal is down', () => {
       [503, '/problems/engine-unavailable'],
     );
     await line.heal();
-    let back: ApiAnswer = cancelled;
+    let back: ApiResponse = cancelled;
     await until(async () => (back = await api.post({ key })).status !== 503);
     assert.equal(back.body, first.body);
   });
@@ -155,7 +155,7 @@ describe('when Temporal goes down while a request waits', () => {
     });
     try {
       const counted = async () =>
-        (await claims.get()).values.reduce((sum, { value }) => sum + value, 0);
+        (await keyedRequests.get()).values.reduce((sum, { value }) => sum + value, 0);
       const before = await counted();
       const waiting = api.post();
       // Temporal has the workflow before the API has its response. The API counts the request after that.

@@ -7,7 +7,7 @@ import type { KeyedRequest, OutcomeFeed, Records } from '../../src/saga/postgres
 import type { Notice } from '../../src/saga/postgres/outcome-feed.js';
 import { openPool } from '../support/postgres.js';
 import { startApi } from './stack.js';
-import type { ApiAnswer, ApiStack } from './stack.js';
+import type { ApiResponse, ApiStack } from './stack.js';
 
 const CLIENTS = 100;
 const CONNECTIONS = 5;
@@ -39,7 +39,7 @@ describe('more requests than connections to Postgres', () => {
     }
     // A client that retries after a 503 gets the key's one order.
     const unfinished = keys.filter((_, index) => responses[index]?.status !== 201);
-    const again: ApiAnswer[] = [];
+    const again: ApiResponse[] = [];
     while (unfinished.length > 0) {
       const some = unfinished.splice(0, CONNECTIONS);
       const headers = { prefer: 'wait=60' };
@@ -129,7 +129,7 @@ describe('requests that wait for their orders', () => {
   });
 });
 
-function assertOverloaded(response: ApiAnswer): void {
+function assertOverloaded(response: ApiResponse): void {
   assert.equal(response.json['type'], '/problems/overloaded');
   assert.match(response.headers['retry-after'] ?? '', /^[1-9][0-9]*$/);
 }

@@ -2,19 +2,19 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { until } from '../support/until.js';
 import { A_BODY, startApi } from './stack.js';
-import type { ApiAnswer, ApiStack } from './stack.js';
+import type { ApiResponse, ApiStack } from './stack.js';
 
 const LOCATION = /^\/orders\/ORD-[0-9a-f]{32}$/;
 
 /** The part of a response that a replay repeats. */
-const replayed = ({ status, body, headers }: ApiAnswer) => ({
+const replayed = ({ status, body, headers }: ApiResponse) => ({
   status,
   body,
   location: headers['location'],
   contentType: headers['content-type'],
 });
 
-function assertProblem(response: ApiAnswer, status: number, slug: string): void {
+function assertProblem(response: ApiResponse, status: number, slug: string): void {
   assert.equal(response.json['type'], `/problems/${slug}`, response.body);
   assert.equal(response.status, status);
   assert.equal(response.json['status'], status);
@@ -146,7 +146,7 @@ describe('POST /orders without a worker', () => {
   });
   after(() => api.stop());
 
-  function assertProcessing(response: ApiAnswer): void {
+  function assertProcessing(response: ApiResponse): void {
     const { orderId, sagaId } = response.json;
     assert.equal(response.status, 202, response.body);
     assert.deepEqual(response.json, { orderId, sagaId, status: 'processing' });

@@ -6,7 +6,7 @@ import { createClientStore } from '../../src/platform/client-store.js';
 import { digestOfToken, mintToken } from '../../src/platform/tokens.js';
 import { until } from '../support/until.js';
 import { A_BODY, startApi } from './stack.js';
-import type { ApiAnswer, ApiStack } from './stack.js';
+import type { ApiResponse, ApiStack } from './stack.js';
 
 const PER_MINUTE = 5;
 const NOWHERE = '/orders/ORD-0123456789abcdef0123456789abcdef';
@@ -190,7 +190,7 @@ describe('a client’s address without a trusted proxy', () => {
   });
 });
 
-function assertLimited(response: ApiAnswer): void {
+function assertLimited(response: ApiResponse): void {
   assert.equal(response.status, 429);
   assert.equal(response.json['type'], '/problems/rate-limited');
   assert.equal(response.headers['content-type'], 'application/problem+json; charset=utf-8');

@@ -10,7 +10,7 @@ import { resetToStart } from '../support/reset.js';
 import { whileRowIsLocked } from '../support/row-lock.js';
 import { until } from '../support/until.js';
 import { A_BODY, startApi } from './stack.js';
-import type { ApiAnswer, ApiStack } from './stack.js';
+import type { ApiResponse, ApiStack } from './stack.js';
 
 const OTHER_BODY = { ...A_BODY, amount: 2000 };
 const ASYNC = { prefer: 'respond-async' };
@@ -19,7 +19,7 @@ const workflowIdOf = (key: string): string =>
   workflowIdFor('order-', { tenant: 'tenant-a', scope: 'POST:/orders', key });
 
 /** What a client sees of a final response. */
-const seen = ({ status, body, headers }: ApiAnswer) => ({
+const seen = ({ status, body, headers }: ApiResponse) => ({
   status,
   body,
   location: headers['location'],
@@ -139,7 +139,7 @@ describe('recovery of an idempotency record', () => {
 
   it('gives only one first response if a retry overtakes the first request', async () => {
     const key = randomUUID();
-    let repeated: ApiAnswer | undefined;
+    let repeated: ApiResponse | undefined;
     meanwhile = async () => {
       repeated = await api.post({ key });
     };

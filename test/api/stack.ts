@@ -27,7 +27,7 @@ import type { TestDatabase } from '../support/postgres.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { startWorkflowWorker } from '../support/workflow-worker.js';
 
-export interface ApiAnswer {
+export interface ApiResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | undefined>>;
   readonly body: string;
@@ -204,7 +204,7 @@ function fakeServices(): Activities {
   /* eslint-enable @typescript-eslint/require-await */
 }
 
-function postOrder(app: HttpApp, post: Post, check: Conformance): Promise<ApiAnswer> {
+function postOrder(app: HttpApp, post: Post, check: Conformance): Promise<ApiResponse> {
   const { key = randomUUID(), body = A_BODY, token = 'token-a', url = '/orders' } = post;
   const headers = {
     authorization: `Bearer ${token}`,
@@ -221,7 +221,7 @@ async function inject(
   app: HttpApp,
   request: InjectOptions,
   check: Conformance,
-): Promise<ApiAnswer> {
+): Promise<ApiResponse> {
   const { statusCode: status, headers, body } = await app.inject(request);
   const { method = 'GET', url } = request;
   assert.ok(typeof url === 'string');
@@ -232,8 +232,8 @@ async function inject(
     header: (name) => headers[name.toLowerCase()]?.toString(),
     body,
   });
-  const json = body.startsWith('{') ? (JSON.parse(body) as ApiAnswer['json']) : {};
-  return { status, headers: headers as ApiAnswer['headers'], body, json };
+  const json = body.startsWith('{') ? (JSON.parse(body) as ApiResponse['json']) : {};
+  return { status, headers: headers as ApiResponse['headers'], body, json };
 }
 
 /** Counts through visibility, which lags. Poll it, or call it at the end of a test. */

@@ -1,7 +1,7 @@
 import type { Environment } from '../../src/platform/config.js';
 
 /** A command's output and exit code. */
-export interface Ran {
+export interface CommandResult {
   readonly exitCode: number;
   readonly out: string;
   readonly err: string;
@@ -21,7 +21,7 @@ export async function command(
   env: Environment,
   args: readonly string[],
   { hasColors, interrupted, onOut }: Terminal = {},
-): Promise<Ran> {
+): Promise<CommandResult> {
   // Mocha loads static imports with `require`, but the CLI loads some commands with `import()`. Mixing the two would
   // load the error classes twice, and break `instanceof`.
   const { runCommandLine } = await import('../../src/cli/run.js');
@@ -45,5 +45,5 @@ export async function command(
 }
 
 /** What `--json` wrote. */
-export const jsonOf = ({ out }: Ran): Record<string, unknown> =>
+export const jsonOf = ({ out }: CommandResult): Record<string, unknown> =>
   JSON.parse(out) as Record<string, unknown>;

@@ -9,13 +9,13 @@ import { heal } from '../support/heal.js';
 import { stackOf } from '../support/launched-stack.js';
 import { startServer } from '../support/local-server.js';
 import { ended } from '../support/money.js';
-import { ask, place } from '../support/placed.js';
+import { resend, place } from '../support/placed.js';
 import { resetToStart } from '../support/reset.js';
 import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
 import { command, jsonOf } from './command.js';
-import type { Ran } from './command.js';
+import type { CommandResult } from './command.js';
 
 const ORDER = { userId: 'cli', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
@@ -31,7 +31,7 @@ interface Explained {
 describe('explain and doctor', () => {
   let stack: RunningStack;
   let env: Record<string, string>;
-  const run = (...args: string[]): Promise<Ran> => command(env, args);
+  const run = (...args: string[]): Promise<CommandResult> => command(env, args);
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
@@ -109,7 +109,7 @@ describe('explain and doctor', () => {
     await until(async () => (await stack.payment.kinds(placed.orderId)).length > 0);
     await stack.temporal.workflow.getHandle(placed.sagaId).terminate('test');
     await heal(stack);
-    await until(async () => (await ask(stack, placed, 'wait=60')).status === 422);
+    await until(async () => (await resend(stack, placed, 'wait=60')).status === 422);
 
     await agrees(placed.orderId, { ...NONE, charges: 1, refunds: 1 });
     const { out } = await run('explain', placed.orderId);
@@ -227,7 +227,7 @@ describe('explain and doctor', () => {
   it('does not report a worker as dead if the local clock is ahead', async () => {
     const { now } = Date;
     Date.now = () => now() + 200_000;
-    let ran: Ran;
+    let ran: CommandResult;
     try {
       ran = await run('doctor');
     } finally {

@@ -11,7 +11,7 @@ import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
 import { command, jsonOf } from './command.js';
-import type { Ran, Terminal } from './command.js';
+import type { CommandResult, Terminal } from './command.js';
 
 const ORDER = { userId: 'cli', amount: 1_000 };
 const SUBMIT = ['submit', '--user', 'cli', '--amount', '1000'];
@@ -24,9 +24,9 @@ describe('the command line', () => {
   /** An environment with only DATA_DIR. */
   let env: Record<string, string>;
 
-  const run = (args: readonly string[], terminal?: Terminal): Promise<Ran> =>
+  const run = (args: readonly string[], terminal?: Terminal): Promise<CommandResult> =>
     command(env, args, terminal);
-  const orderIdOf = ({ out }: Ran): string => /ORD-[0-9a-f]{32}/.exec(out)?.[0] ?? '';
+  const orderIdOf = ({ out }: CommandResult): string => /ORD-[0-9a-f]{32}/.exec(out)?.[0] ?? '';
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine

@@ -7,16 +7,16 @@ import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
 import { command, jsonOf } from './command.js';
-import type { Ran } from './command.js';
+import type { CommandResult } from './command.js';
 
 const SUBMIT = ['submit', '--user', 'cli', '--amount', '1000'];
 
-const orderIdOf = ({ out }: Ran): string => /ORD-[0-9a-f]{32}/.exec(out)?.[0] ?? '';
+const orderIdOf = ({ out }: CommandResult): string => /ORD-[0-9a-f]{32}/.exec(out)?.[0] ?? '';
 
 describe('the command line, after the order', () => {
   let stack: RunningStack;
   let env: Record<string, string>;
-  const run = (...args: string[]): Promise<Ran> => command(env, args);
+  const run = (...args: string[]): Promise<CommandResult> => command(env, args);
   const confirmed = async (): Promise<string> => orderIdOf(await run(...SUBMIT));
   const refundsOf = async (orderId: string) =>
     jsonOf(await run('list-refunds', orderId, '--json'))['refunds'] as RefundDocument[];

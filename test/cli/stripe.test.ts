@@ -6,16 +6,16 @@ import { ended } from '../support/money.js';
 import { startStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { command } from './command.js';
-import type { Ran } from './command.js';
+import type { CommandResult } from './command.js';
 
-const orderIdOf = ({ out }: Ran): string => /ORD-[0-9a-f]{32}/.exec(out)?.[0] ?? '';
+const orderIdOf = ({ out }: CommandResult): string => /ORD-[0-9a-f]{32}/.exec(out)?.[0] ?? '';
 
 describe('the command line, with Stripe and manual capture', () => {
   let stripe: FakeStripe;
   let stack: RunningStack;
-  const run = (...args: string[]): Promise<Ran> =>
+  const run = (...args: string[]): Promise<CommandResult> =>
     command({ DATA_DIR: stack.env['DATA_DIR'] }, args);
-  const submit = (method: string, sku = 'DEFAULT', ...more: string[]): Promise<Ran> =>
+  const submit = (method: string, sku = 'DEFAULT', ...more: string[]): Promise<CommandResult> =>
     run(
       'submit',
       '-u',

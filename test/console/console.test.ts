@@ -6,7 +6,7 @@ import type { Browser, BrowserContextOptions, Locator, Page, Request } from 'pla
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
 import { heal } from '../support/heal.js';
 import { startServer } from '../support/local-server.js';
-import { impatientStack } from '../support/stack.js';
+import { shortTimeoutStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
 import { startBrowser } from './browser.js';
@@ -30,7 +30,7 @@ describe('support console', function () {
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    [stack, browser] = await Promise.all([impatientStack(), startBrowser()]);
+    [stack, browser] = await Promise.all([shortTimeoutStack(), startBrowser()]);
   });
   beforeEach(() => newPage());
   afterEach(async function () {
@@ -341,7 +341,7 @@ describe('support console', function () {
     await open(await place());
     await moneyIs('Charged $45.00');
 
-    await stack.whileGone('api', () => sees(main(), 'may be out of date', 'unknown'));
+    await stack.whileDown('api', () => sees(main(), 'may be out of date', 'unknown'));
 
     await page.getByText('may be out of date').waitFor({ state: 'detached' });
     errors = errors.filter((text) => !/net::ERR_|503/.test(text));

@@ -6,7 +6,7 @@ import { newKey } from '../support/corpus/corpus.js';
 import { DATABASES, query } from '../support/databases.js';
 import { ended } from '../support/money.js';
 import { sharedStack } from '../support/stack.js';
-import type { RunningStack, WireAnswer } from '../support/stack.js';
+import type { RunningStack, WireResponse } from '../support/stack.js';
 import { until } from '../support/until.js';
 import { metricsAt } from '../support/wire.js';
 
@@ -86,7 +86,7 @@ describe('guarantee: nothing leaks', () => {
     accept: `text/${MARKERS.header}`,
   };
 
-  const expectStatus = (response: WireAnswer, ...statuses: readonly number[]): WireAnswer => {
+  const expectStatus = (response: WireResponse, ...statuses: readonly number[]): WireResponse => {
     assert.ok(statuses.includes(response.status), `${response.status} ${response.text}`);
     if (response.status >= 400)
       rejections.push(JSON.stringify([...response.headers]) + response.text);
@@ -180,7 +180,7 @@ describe('guarantee: nothing leaks', () => {
       const path = `/orders/${String(json['orderId'])}`;
       await until(async () => (await stack.get(path)).json['status'] === 'needs_attention');
       const body = { step: 'payment', who: MARKERS.who, why: MARKERS.why };
-      const resolve = (token: string, change: object): Promise<WireAnswer> =>
+      const resolve = (token: string, change: object): Promise<WireResponse> =>
         stack.send(`${path}/undo/resolve`, { token, body: { ...body, ...change } });
       expectStatus(await resolve('ops-token', { why: `${CARD} 12/27` }), 400);
       expectStatus(await resolve('ops-token', { who: SPACED_CARD }), 400);
@@ -220,7 +220,7 @@ describe('guarantee: nothing leaks', () => {
     token: string,
     path: string,
     sent: Readonly<Record<string, string>>,
-  ): Promise<WireAnswer> {
+  ): Promise<WireResponse> {
     const response = await fetch(base + path, {
       method: path.endsWith('/cancel') ? 'POST' : 'GET',
       headers: { ...sent, authorization: `Bearer ${token}` },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { heal } from '../support/heal.js';
 import { ended, held } from '../support/money.js';
-import { impatientStack } from '../support/stack.js';
+import { shortTimeoutStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
 
@@ -27,7 +27,7 @@ describe('guarantee: an order can be cancelled, and an operator can end a stuck 
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
   });
   afterEach(() => heal(stack));
 
@@ -69,7 +69,9 @@ describe('guarantee: an order can be cancelled, and an operator can end a stuck 
     const accepted = await stack.post(ORDER, { headers: ASYNC });
     const orderId = String(accepted.json['orderId']);
     await until(async () => (await stack.payment.calls(orderId)).length > 0);
-    const taken = await stack.whileTemporalStands(() => stack.send(`/orders/${orderId}/cancel`));
+    const taken = await stack.whileTemporalIsSuspended(() =>
+      stack.send(`/orders/${orderId}/cancel`),
+    );
     assert.equal(taken.status, 202);
 
     assert.equal(await ended(stack, orderId), 'cancelled');

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { newKey } from '../support/corpus/corpus.js';
 import { sharedStack } from '../support/stack.js';
-import type { RunningStack, WireAnswer } from '../support/stack.js';
+import type { RunningStack, WireResponse } from '../support/stack.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 
@@ -60,9 +60,9 @@ describe('guarantee: many concurrent requests', () => {
 
 /** Retries a request after its Retry-After, as a client must, until the response is final. */
 async function untilFinal(
-  post: () => Promise<WireAnswer>,
+  post: () => Promise<WireResponse>,
   seen: Map<string, number>,
-): Promise<WireAnswer> {
+): Promise<WireResponse> {
   for (;;) {
     const response = await post();
     const type = response.json['type'];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { takeFaultsBack } from '../support/heal.js';
+import { clearFaults } from '../support/heal.js';
 import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
@@ -16,7 +16,7 @@ describe('guarantee: a failed order is compensated exactly', () => {
     stack = await sharedStack();
   });
 
-  afterEach(() => takeFaultsBack(stack));
+  afterEach(() => clearFaults(stack));
 
   it('refunds the charge once when the items are sold out', async () => {
     const key = randomUUID();

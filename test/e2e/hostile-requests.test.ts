@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import pLimit from 'p-limit';
 import {
-  answerOf,
+  rejectionOf,
   BODY_CASES,
   bytesOf,
   expand,
@@ -13,7 +13,7 @@ import {
 import type { RequestCase } from '../support/corpus/corpus.js';
 import { query } from '../support/databases.js';
 import { exchange } from '../support/raw-http.js';
-import type { RawAnswer } from '../support/raw-http.js';
+import type { RawResponse } from '../support/raw-http.js';
 import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
@@ -112,7 +112,7 @@ describe('guarantee: hostile requests', () => {
       refused === undefined
         ? []
         : [
-            exchangeOf(`key: ${what}`, [onTheWire ?? answerOf(refused)], {
+            exchangeOf(`key: ${what}`, [onTheWire ?? rejectionOf(refused)], {
               headers: { 'idempotency-key': null },
               more: values.map((value) => `Idempotency-Key: ${value}`),
             }),
@@ -121,7 +121,7 @@ describe('guarantee: hostile requests', () => {
     const bodyCases = BODY_CASES.flatMap((body) =>
       body.refused === undefined
         ? []
-        : [exchangeOf(`body: ${body.what}`, [answerOf(body.refused)], { body: bytesOf(body) })],
+        : [exchangeOf(`body: ${body.what}`, [rejectionOf(body.refused)], { body: bytesOf(body) })],
     );
     const requestCases = REQUEST_CASES.filter(({ accepted }) => accepted !== true).map((request) =>
       exchangeOf(request.what, request.answers, request),
@@ -192,7 +192,7 @@ describe('guarantee: hostile requests', () => {
 });
 
 /** Returns the status, plus the slug of a valid problem or the defect of an invalid one. */
-function nameOf({ status, headers, body }: RawAnswer): string {
+function nameOf({ status, headers, body }: RawResponse): string {
   if (status < 400) return String(status);
   if (!UUID.test(headers['x-request-id'] ?? '')) return `${status} without X-Request-Id`;
   if (!/^application\/problem\+json(?:;|$)/.test(headers['content-type'] ?? ''))

@@ -9,7 +9,7 @@ import { startPgBouncer } from '../support/pgbouncer.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { startStack } from '../support/stack.js';
-import type { RunningStack, WireAnswer } from '../support/stack.js';
+import type { RunningStack, WireResponse } from '../support/stack.js';
 import { until } from '../support/until.js';
 
 const TOKEN = 'pm_ok';
@@ -21,7 +21,7 @@ describe('a stack with one database behind PgBouncer and with encrypted payloads
   let order: { orderId: string; sagaId: string };
 
   const cli = (...args: string[]) => command({ DATA_DIR: stack.env['DATA_DIR'] }, args);
-  const idsOf = ({ json }: WireAnswer) => json as typeof order;
+  const idsOf = ({ json }: WireResponse) => json as typeof order;
 
   before(async () => {
     database = await createDatabase('orders');
@@ -123,7 +123,7 @@ describe('a stack with one database behind PgBouncer and with encrypted payloads
   });
 
   it('logs only JSON, also from the SDK’s native code', async () => {
-    await stack.whileGone('temporal', () =>
+    await stack.whileDown('temporal', () =>
       until(async () => (await stack.log('worker')).includes('"sdkComponent":"core"')),
     );
 

@@ -4,7 +4,7 @@ import { heal } from '../support/heal.js';
 import { ended } from '../support/money.js';
 import { execute, runProcess } from '../support/process.js';
 import { sharedStack } from '../support/stack.js';
-import type { RunningStack, WireAnswer } from '../support/stack.js';
+import type { RunningStack, WireResponse } from '../support/stack.js';
 import { until } from '../support/until.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
@@ -94,7 +94,7 @@ describe('guarantee: tenants', () => {
 });
 
 /** Returns a response without its date and request ID. */
-function comparable({ status, text, headers, json }: WireAnswer) {
+function comparable({ status, text, headers, json }: WireResponse) {
   const requestId = String(json['requestId']);
   const all = Object.fromEntries(headers);
   delete all['date'];

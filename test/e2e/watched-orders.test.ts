@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { openEvents } from '../support/event-stream.js';
 import type { ReceivedStream } from '../support/event-stream.js';
-import { impatientStack } from '../support/stack.js';
+import { shortTimeoutStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
 
@@ -12,7 +12,7 @@ describe('guarantee: an order can be watched to its end', () => {
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
   });
   afterEach(() => stack.payment.faults([]));
 

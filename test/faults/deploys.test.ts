@@ -107,7 +107,7 @@ describe('faults: a deploy in the middle of orders', () => {
     await next.start();
     await until(async () => {
       const pollers = await pollersOf(rig.temporal, 'default', 'orders');
-      return pollers.some(({ isGivenOrders }) => !isGivenOrders);
+      return pollers.some(({ getsNewOrders }) => !getsNewOrders);
     });
 
     const { status, json } = await rig.post(ORDER, { api: next.url });

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { retried } from '../support/wire.js';
-import type { WireAnswer } from '../support/wire.js';
+import type { WireResponse } from '../support/wire.js';
 import { ORDER, WAIT } from './orders.js';
 import type { Rig } from './rig.js';
 
@@ -8,7 +8,7 @@ import type { Rig } from './rig.js';
 export interface Load {
   /** Every status received, including those of retried requests. */
   readonly statuses: ReadonlySet<number>;
-  readonly responses: readonly WireAnswer[];
+  readonly responses: readonly WireResponse[];
   /** Waits for the clients to finish. @returns the IDs of the placed orders. */
   readonly stop: () => Promise<readonly string[]>;
 }
@@ -22,7 +22,7 @@ export function endLoads(): void {
 
 export function load(rig: Rig, clients: number): Load {
   const statuses = new Set<number>();
-  const responses: WireAnswer[] = [];
+  const responses: WireResponse[] = [];
   let isRunning = true;
   const leave = (): void => {
     isRunning = false;

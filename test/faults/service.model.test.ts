@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { ended } from '../support/money.js';
 import { SEED } from '../support/seed.js';
 import { retried } from '../support/wire.js';
-import type { WireAnswer } from '../support/wire.js';
+import type { WireResponse } from '../support/wire.js';
 import { assertHolds, ASYNC, ORDER, SOLD_OUT } from './orders.js';
 import { sharedRig } from './rig.js';
 import type { Rig, RoleName } from './rig.js';
@@ -226,12 +226,12 @@ function post(
   key: number,
   body: BodyName,
   headers: Readonly<Record<string, string>>,
-): Promise<WireAnswer> {
+): Promise<WireResponse> {
   return retried(() => rig.post(BODIES[body].body, { key: keys[key]!, headers }));
 }
 
 /** Asserts that the model allows this response for the key. */
-function accept(known: KeyModel, body: BodyName, { status, json, text }: WireAnswer): void {
+function accept(known: KeyModel, body: BodyName, { status, json, text }: WireResponse): void {
   if (body !== known.body) {
     assert.deepEqual([status, json['type']], [409, '/problems/idempotency-key-reused']);
     return;
@@ -246,7 +246,7 @@ function accept(known: KeyModel, body: BodyName, { status, json, text }: WireAns
   assert.equal(`${status} ${text}`, known.final, 'the final response never changes');
 }
 
-function noteOrder({ orderIds }: Real, key: number, { json }: WireAnswer): void {
+function noteOrder({ orderIds }: Real, key: number, { json }: WireResponse): void {
   const orderId = String(json['orderId']);
   assert.equal(orderIds.get(key) ?? orderId, orderId, 'one order per key');
   orderIds.set(key, orderId);

@@ -3,7 +3,7 @@ import { access, chmod, chown, copyFile, mkdir, writeFile } from 'node:fs/promis
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { canReach } from '../../src/launcher/postgres-account.js';
-import { folderElsewhere, placeCluster } from '../../src/launcher/postgres-place.js';
+import { outsideFolder, placeCluster } from '../../src/launcher/postgres-place.js';
 import {
   folderOf,
   launchStack,
@@ -42,7 +42,7 @@ if (process.getuid?.() === 0) {
 
     it('puts Postgres outside a data folder that only root can enter, and prints where', async () => {
       const env = await stackEnvironment();
-      const elsewhere = folderElsewhere(env.DATA_DIR);
+      const elsewhere = outsideFolder(env.DATA_DIR);
       await chmod(folderOf(env), 0o700);
       const launcher = launchStack(env);
 

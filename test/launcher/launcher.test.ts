@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { access, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import pg from 'pg';
-import type { RoleName, Stack } from '../../src/launcher/stack-file.js';
+import type { ProcessName, Stack } from '../../src/launcher/stack-file.js';
 import {
   folderOf,
   launchStack,
@@ -142,7 +142,7 @@ describe('the embedded stack', function () {
     assert.match(await logOf('postgres'), /database system is shut down\n$/);
   });
 
-  function logOf(name: RoleName | 'app'): Promise<string> {
+  function logOf(name: ProcessName | 'app'): Promise<string> {
     return readFile(join(env.DATA_DIR, 'logs', `${name}.log`), 'utf8');
   }
 });

@@ -153,8 +153,8 @@ const INTRUSIONS: {
     },
   },
   evidence: {
-    claimsOf: async ({ evidence }, { owned }) => {
-      assert.deepEqual(await evidence.claimsOf(INTRUDER, owned.orderId), []);
+    recordsOf: async ({ evidence }, { owned }) => {
+      assert.deepEqual(await evidence.recordsOf(INTRUDER, owned.orderId), []);
     },
     ordersOf: async ({ evidence }, { workflowId }) => {
       assert.deepEqual(await evidence.ordersOf(INTRUDER, workflowId), []);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import type { WireAnswer } from './wire.js';
+import type { WireResponse } from './wire.js';
 
 /** Does what the customer does on the demo service's approval page. @returns the page's status. */
 export async function settlePayment(
-  { json }: WireAnswer,
+  { json }: WireResponse,
   result: 'approve' | 'decline',
 ): Promise<number> {
   const action = json['nextAction'] as { type: string; url: string };

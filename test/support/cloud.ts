@@ -12,7 +12,7 @@ const REJECTION = {
 };
 
 /** Stands in for Temporal Cloud: a proxy to a real server that rejects calls of the operator service. */
-export async function cloudBefore(address: string) {
+export async function startCloudProxy(address: string) {
   const upstream = connect(`http://${address}`);
   const sessions = new Set<ServerHttp2Session>();
   const server = createServer();

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freeStackPorts } from '../../src/launcher/ports.js';
-import { folderElsewhere } from '../../src/launcher/postgres-place.js';
-import { startOf } from '../../src/launcher/process-identity.js';
+import { outsideFolder } from '../../src/launcher/postgres-place.js';
+import { startTimeOf } from '../../src/launcher/process-identity.js';
 import type { Stack } from '../../src/launcher/stack-file.js';
 import { ROOT } from './build.js';
 import { startProcess } from './process.js';
@@ -52,7 +52,7 @@ export function folderOf(env: { readonly DATA_DIR: string }): string {
 
 /** Removes the stack's folders, including a Postgres cluster outside the data folder. */
 export async function removeFolders(env: { readonly DATA_DIR: string }): Promise<void> {
-  for (const folder of [folderOf(env), folderElsewhere(env.DATA_DIR)]) {
+  for (const folder of [folderOf(env), outsideFolder(env.DATA_DIR)]) {
     await rm(folder, { recursive: true, force: true });
   }
 }
@@ -66,6 +66,6 @@ export function pidsOf(stack: Stack): readonly number[] {
 }
 
 export async function living(pids: readonly number[]): Promise<readonly number[]> {
-  const starts = await Promise.all(pids.map(startOf));
+  const starts = await Promise.all(pids.map(startTimeOf));
   return pids.filter((_pid, index) => starts[index] !== undefined);
 }

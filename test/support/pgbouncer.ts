@@ -3,7 +3,7 @@ import { chmod, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { answers } from '../../src/launcher/ports.js';
+import { acceptsConnections } from '../../src/launcher/ports.js';
 import { fileOfPackage } from './debian-package.js';
 import { startProcess } from './process.js';
 
@@ -36,7 +36,7 @@ export async function startPgBouncer(databaseUrl: string) {
   const user = process.getuid?.() === 0 ? ['--user', 'nobody'] : [];
   const env = { LD_LIBRARY_PATH: libraries.map(dirname).join(':') };
   const server = startProcess(program, [...user, join(folder, 'pgbouncer.ini')], { env });
-  await server.waitUntil(() => answers(port));
+  await server.waitUntil(() => acceptsConnections(port));
   url.port = String(port);
   return {
     url: url.href,

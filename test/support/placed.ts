@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { RunningStack, WireAnswer } from './stack.js';
+import type { RunningStack, WireResponse } from './stack.js';
 import { retried } from './wire.js';
 
 /** What a client needs to repeat an order's request. */
@@ -23,6 +23,6 @@ export async function place(stack: Api, body: object): Promise<Placed> {
 }
 
 /** Repeats the request of an order. */
-export function ask(stack: Api, { key, body }: Placed, prefer: string): Promise<WireAnswer> {
+export function resend(stack: Api, { key, body }: Placed, prefer: string): Promise<WireResponse> {
   return stack.post(body, { key, headers: { prefer } });
 }

@@ -70,7 +70,7 @@ export function seriesOf(text: string): readonly Series[] {
 }
 
 /** Whether a selector matches a series. */
-export function takes({ metric, matchers }: Selector, series: Series): boolean {
+export function selects({ metric, matchers }: Selector, series: Series): boolean {
   return (
     metric === series.metric &&
     matchers.every(({ label, op, value }) => {

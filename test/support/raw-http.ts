@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 
 /** A response read from a raw socket. */
-export interface RawAnswer {
+export interface RawResponse {
   readonly status: number;
   /** By lower-case name. */
   readonly headers: Readonly<Record<string, string>>;
@@ -29,7 +29,7 @@ const STILL_IN_STEP = 'GET /healthz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n
 
 export interface Exchanged {
   /** The final responses. If the valid request was sent, its response is last. */
-  readonly answers: readonly RawAnswer[];
+  readonly answers: readonly RawResponse[];
   /** Whether the valid request was sent. */
   readonly stayedOpen: boolean;
   /** Whether the server has closed the connection, as it was asked to. */
@@ -77,8 +77,8 @@ export function exchange(
 }
 
 /** Parses the complete responses, without interim ones such as `100 Continue`. */
-function parse(received: string): readonly RawAnswer[] {
-  const answers: RawAnswer[] = [];
+function parse(received: string): readonly RawResponse[] {
+  const answers: RawResponse[] = [];
   let rest = received;
   for (;;) {
     const match = /^HTTP\/1\.1 (\d{3})[^\r\n]*\r\n((?:[^\r\n]+\r\n)*)\r\n/.exec(rest);

@@ -5,7 +5,7 @@ import { Client, Connection } from '@temporalio/client';
 import type pg from 'pg';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { isUnknownToTemporal } from '../../src/saga/client/index.js';
-import type { RoleName } from '../../src/launcher/stack-file.js';
+import type { ProcessName } from '../../src/launcher/stack-file.js';
 import { createNamespace } from '../e2e/cluster/namespace.js';
 import { built, ROOT } from './build.js';
 import { folderOf, pidsOf, stackEnvironment, stackOf } from './launched-stack.js';
@@ -14,9 +14,9 @@ import { startProcess } from './process.js';
 import type { TestProcess } from './process.js';
 import { until } from './until.js';
 import { apiClient, forgetDocument, isUp, probe } from './wire.js';
-import type { ApiClient, ServiceProbe, WireAnswer } from './wire.js';
+import type { ApiClient, ServiceProbe, WireResponse } from './wire.js';
 
-export type { ServiceProbe, WireAnswer } from './wire.js';
+export type { ServiceProbe, WireResponse } from './wire.js';
 
 export interface RunningStack extends ApiClient {
   readonly env: Readonly<Record<string, string>>;
@@ -25,14 +25,14 @@ export interface RunningStack extends ApiClient {
   readonly temporal: Client;
   /** The database of the API and the worker. */
   readonly ordersPool: pg.Pool;
-  readonly pid: (name: RoleName) => Promise<number>;
-  readonly log: (name: RoleName) => Promise<string>;
+  readonly pid: (name: ProcessName) => Promise<number>;
+  readonly log: (name: ProcessName) => Promise<string>;
   /** Kills a process, and waits until the launcher has restarted it. */
-  readonly kill: (name: RoleName) => Promise<void>;
+  readonly kill: (name: ProcessName) => Promise<void>;
   /** Kills a process, and acts before the launcher restarts it. */
-  readonly whileGone: <T>(name: RoleName, act: () => Promise<T>) => Promise<T>;
+  readonly whileDown: <T>(name: ProcessName, act: () => Promise<T>) => Promise<T>;
   /** Acts while the Temporal server is paused. Its port accepts connections, but nothing responds. */
-  readonly whileTemporalStands: <T>(act: () => Promise<T>) => Promise<T>;
+  readonly whileTemporalIsSuspended: <T>(act: () => Promise<T>) => Promise<T>;
   /** Kills the launcher and everything it started, at once. */
   readonly killAll: () => Promise<void>;
   /** Starts what was killed or stopped again, on the same data. */
@@ -80,7 +80,7 @@ export const sharedStack = (): Promise<RunningStack> => share(SHARED);
  * A stack that retries a call after a second, asks for an operator after five, and reconciles each second. Its
  * processes may be killed, as they come back. Its step deadline is long, so a slow machine cancels no order.
  */
-export const impatientStack = (): Promise<RunningStack> => share(SHORT_TIMEOUTS);
+export const shortTimeoutStack = (): Promise<RunningStack> => share(SHORT_TIMEOUTS);
 
 async function share(settings: Readonly<Record<string, string>>): Promise<RunningStack> {
   if (running !== undefined && sharedSettings === settings) return running;
@@ -90,7 +90,9 @@ async function share(settings: Readonly<Record<string, string>>): Promise<Runnin
 }
 
 /** A second API for that stack, whose orders give up on a step after five seconds. */
-export async function hastyEntrance(stack: RunningStack): Promise<Pick<RunningStack, 'post'>> {
+export async function shortDeadlineClient(
+  stack: RunningStack,
+): Promise<Pick<RunningStack, 'post'>> {
   secondApi ??= stack.startApi({ ...SHORT_TIMEOUTS, STEP_DEADLINE_MS: '5000' });
   const api = await secondApi;
   return { post: (body, options = {}) => stack.post(body, { ...options, api }) };
@@ -151,7 +153,7 @@ export async function startStack(
       process.kill(pid, 'SIGKILL');
       await until(async () => (await stack.pid(name)) !== pid);
     },
-    whileGone: async (name, act) => {
+    whileDown: async (name, act) => {
       const pid = await stack.pid(name);
       const { launcher: parent } = await stackOf(base.DATA_DIR);
       process.kill(parent.pid, 'SIGSTOP');
@@ -162,7 +164,7 @@ export async function startStack(
         process.kill(parent.pid, 'SIGCONT');
       }
     },
-    whileTemporalStands: async (act) => {
+    whileTemporalIsSuspended: async (act) => {
       const temporal = await stack.pid('temporal');
       process.kill(temporal, 'SIGSTOP');
       try {
@@ -189,7 +191,7 @@ export async function startStack(
     loseTemporal: async () => {
       if (clusterPid() !== undefined) return forgetEverything(stack.temporal);
       const pid = await stack.pid('temporal');
-      await stack.whileGone('temporal', async () => {
+      await stack.whileDown('temporal', async () => {
         for (const end of ['', '-wal', '-shm']) {
           await rm(join(base.DATA_DIR, `temporal.db${end}`), { force: true });
         }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { answers } from '../../src/launcher/ports.js';
+import { acceptsConnections } from '../../src/launcher/ports.js';
 import { classPathOf } from './class-path.js';
 import { execute, startProcess } from './process.js';
 
@@ -53,7 +53,7 @@ async function joinServer(path: string): Promise<TestWorkflowEnvironment> {
   const port = await freePort();
   const server = startProcess(path, [String(port)]);
   try {
-    await server.waitUntil(() => answers(port));
+    await server.waitUntil(() => acceptsConnections(port));
     const idle = { type: 'existing-path', path: '/bin/sleep' } as const;
     const environment = await TestWorkflowEnvironment.createTimeSkipping({
       server: { port, executable: idle },

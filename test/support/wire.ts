@@ -6,7 +6,7 @@ import type { Conformance } from './conformance.js';
 import { until } from './until.js';
 
 /** An HTTP response with its body read. */
-export interface WireAnswer {
+export interface WireResponse {
   readonly status: number;
   readonly headers: Headers;
   readonly text: string;
@@ -14,7 +14,7 @@ export interface WireAnswer {
 }
 
 /** The parts that a replay must repeat. */
-export const bytesOf = ({ status, text, headers }: WireAnswer) => [
+export const bytesOf = ({ status, text, headers }: WireResponse) => [
   status,
   text,
   headers.get('location'),
@@ -66,10 +66,10 @@ export interface SendOptions {
 /** A client of the API. It checks every response against the OpenAPI document. */
 export interface ApiClient {
   /** `POST /orders`, under a new key unless one is given. */
-  readonly post: (body: object | string, options?: PostOptions) => Promise<WireAnswer>;
+  readonly post: (body: object | string, options?: PostOptions) => Promise<WireResponse>;
   /** Any other POST, with a JSON body if one is given. */
-  readonly send: (path: string, options?: SendOptions) => Promise<WireAnswer>;
-  readonly get: (path: string, token?: string) => Promise<WireAnswer>;
+  readonly send: (path: string, options?: SendOptions) => Promise<WireResponse>;
+  readonly get: (path: string, token?: string) => Promise<WireResponse>;
 }
 
 export function apiClient(url: string): ApiClient {
@@ -97,8 +97,8 @@ export async function metricsAt(port: string | number | undefined): Promise<stri
 }
 
 /** Repeats a request as a client should: on 503 and on a lost connection, with the same key. */
-export async function retried(request: () => Promise<WireAnswer>): Promise<WireAnswer> {
-  let response: WireAnswer | undefined;
+export async function retried(request: () => Promise<WireResponse>): Promise<WireResponse> {
+  let response: WireResponse | undefined;
   await until(async () => {
     response = await unlessLost(request());
     return response !== undefined && response.status !== 503;
@@ -120,7 +120,7 @@ export async function unlessLost<T>(response: Promise<T>): Promise<T | undefined
   }
 }
 
-async function request(method: string, url: string, options: SendOptions): Promise<WireAnswer> {
+async function request(method: string, url: string, options: SendOptions): Promise<WireResponse> {
   const { token = 'demo-token', body, headers } = options;
   const response = await fetch(url, {
     method,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Delivery } from '../../src/webhooks/deliveries.js';
 import { EVENT_TYPES } from '../../src/webhooks/endpoints.js';
 import { startApi } from '../api/stack.js';
-import type { ApiAnswer, ApiStack } from '../api/stack.js';
+import type { ApiResponse, ApiStack } from '../api/stack.js';
 import { insertOrder, startReceiver } from './support.js';
 import type { Receiver } from './support.js';
 
@@ -14,11 +14,11 @@ describe('the webhook routes', () => {
     api.post({ url, body, token });
   const register = (body: object = {}) =>
     post('/webhook-endpoints', { url: receiver.url, ...body });
-  const pathOf = ({ json }: ApiAnswer) => `/webhook-endpoints/${String(json['id'])}`;
+  const pathOf = ({ json }: ApiResponse) => `/webhook-endpoints/${String(json['id'])}`;
   const remove = async (url: string, token = 'token-a') =>
     (await api.app.inject({ method: 'DELETE', url, headers: { authorization: `Bearer ${token}` } }))
       .statusCode;
-  const deliveriesIn = ({ json }: ApiAnswer) => json['deliveries'] as Delivery[];
+  const deliveriesIn = ({ json }: ApiResponse) => json['deliveries'] as Delivery[];
   const order = () => insertOrder(api.database.pool, 'tenant-a');
 
   before(async () => {

@@ -66,12 +66,12 @@ function exampleOf(type: ProblemType): string {
     };
     return refundResponseOf(cancelledOutcome(type.slug), refund).body;
   }
-  const members = {
+  const fields = {
     ...(WITH_ORDER.includes(type.slug) && { orderId: EXAMPLE_ORDER_ID }),
     ...(type.slug === 'refund-exceeds-charge' && { refundable: 100 }),
     ...(type.slug === 'not-ready' && { checks: [EXAMPLE_CHECK] }),
   };
-  return problemBody(new Problem(type, { members }), EXAMPLE_REQUEST_ID);
+  return problemBody(new Problem(type, { fields }), EXAMPLE_REQUEST_ID);
 }
 
 export const isOutcome = (slug: string): boolean => slug in OUTCOME_PROBLEMS;

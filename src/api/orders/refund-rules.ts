@@ -21,18 +21,18 @@ export function whyNotRefundable(
   others: readonly RefundRow[],
   { isSupported, isUpgraded }: Readonly<Record<'isSupported' | 'isUpgraded', boolean>>,
 ): Problem | undefined {
-  const members = { orderId };
+  const fields = { orderId };
   const unsupported = API_PROBLEMS['refunds-not-supported'];
-  if (!isSupported) return new Problem(unsupported, { members });
+  if (!isSupported) return new Problem(unsupported, { fields });
   if (!isUpgraded)
-    return new Problem(unsupported, { members, detail: `Refunds are off ${UNTIL_UPGRADE}` });
+    return new Problem(unsupported, { fields, detail: `Refunds are off ${UNTIL_UPGRADE}` });
   if (order.status !== 'confirmed')
-    return new Problem(API_PROBLEMS['order-not-refundable'], { members });
+    return new Problem(API_PROBLEMS['order-not-refundable'], { fields });
 
   const refundable = remainderOf(order, others);
   if (refundable === 0 || amountMinor === 0 || amountMinor > refundable) {
     return new Problem(API_PROBLEMS['refund-exceeds-charge'], {
-      members: { orderId, refundable },
+      fields: { orderId, refundable },
       detail: `body/amount is more than remains: ${refundable} of ${order.input.amountMinor} can be refunded, counting pending refunds.`,
     });
   }

@@ -129,7 +129,7 @@ async function checkWorker(
   isRecent: (stampMs: number) => boolean,
 ): Promise<string> {
   const pollers = await callTemporal(client, () => pollersOf(client, namespace, taskQueue));
-  const given = pollers.filter(({ isGivenOrders }) => isGivenOrders);
+  const given = pollers.filter(({ getsNewOrders }) => getsNewOrders);
   if (!isRecent(Math.max(...given.map(({ polledAtMs }) => polledAtMs)))) {
     const isNone = given.length === 0 && pollers.length > 0;
     throw new CheckFailed(

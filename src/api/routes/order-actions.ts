@@ -143,7 +143,7 @@ export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void 
         const operator = authentication.operatorOf(request) ?? '';
         const { step, why, who = operator } = request.body;
         const isStuck = await orders.signalOperator(row, action, { step, who, operator, why });
-        if (!isStuck) throw new Problem(API_PROBLEMS['undo-not-stuck'], { members: { orderId } });
+        if (!isStuck) throw new Problem(API_PROBLEMS['undo-not-stuck'], { fields: { orderId } });
         return reply.code(202).send(stateOf(row));
       },
     );
@@ -169,7 +169,7 @@ async function cancel(
   const row = await store.read(tenant, orderId);
   if (row === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
   if (row.status === 'confirmed') {
-    throw new Problem(API_PROBLEMS['order-not-cancellable'], { members: { orderId } });
+    throw new Problem(API_PROBLEMS['order-not-cancellable'], { fields: { orderId } });
   }
   return reply
     .code(202)
@@ -180,7 +180,7 @@ async function cancel(
 const unknownOrder = (orderId: string, cause: unknown): Problem =>
   new Problem(API_PROBLEMS['engine-unavailable'], {
     detail: SHARED_KEY_DETAIL,
-    members: { orderId },
+    fields: { orderId },
     headers: { location: `/orders/${orderId}`, 'retry-after': String(RETRY_AFTER_SECONDS) },
     cause,
   });

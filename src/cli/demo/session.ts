@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ServiceCall } from '../../platform/downstream/client.js';
 import { call } from '../../client/http.js';
-import type { Answer } from '../../client/http.js';
+import type { ApiResponse } from '../../client/http.js';
 import type { OrderDocument } from '../../client/order.js';
 import { isFinal } from '../../saga/model/index.js';
 import { countsInWords, countsOf } from '../explain/counts.js';
@@ -19,9 +19,9 @@ import type { DemoStack } from './stack.js';
 export interface DemoSession {
   readonly title: (text: string) => void;
   readonly say: (text: string) => void;
-  readonly post: (body: object, key: string, prefer?: string) => Promise<Answer>;
+  readonly post: (body: object, key: string, prefer?: string) => Promise<ApiResponse>;
   /** Posts with the operator's token to an `/undo/` route, and otherwise with the tenant's. */
-  readonly send: (path: string, body?: object) => Promise<Answer>;
+  readonly send: (path: string, body?: object) => Promise<ApiResponse>;
   /** Prints a result. If it is not the expected one, the demo continues and fails at the end. */
   readonly expect: (what: string, found: unknown, expected: unknown) => void;
   /** Prints an order's ledger entries, and compares them with the expected counts and with its other records. */

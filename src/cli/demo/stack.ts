@@ -9,7 +9,7 @@ import { launch } from '../../launcher/launcher.js';
 import { freeStackPorts } from '../../launcher/ports.js';
 import { programOf } from '../../launcher/programs.js';
 import { readStack } from '../../launcher/stack-file.js';
-import type { RoleName } from '../../launcher/stack-file.js';
+import type { ProcessName } from '../../launcher/stack-file.js';
 import { demoSettings, mayMoveMoney } from './settings.js';
 
 /** Each wait of a scenario normally takes a few seconds. */
@@ -21,7 +21,7 @@ const POLL_INTERVAL_MS = 50;
 export interface DemoStack {
   readonly deployment: Deployment;
   /** Kills a process with SIGKILL. @returns its pid. */
-  readonly kill: (role: RoleName) => Promise<number>;
+  readonly kill: (role: ProcessName) => Promise<number>;
   /** Stops the stack and removes its temporary folder. @returns the launcher's exit code. */
   readonly close: () => Promise<number>;
 }

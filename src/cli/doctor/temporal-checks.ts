@@ -48,7 +48,7 @@ export function temporalChecks(
     check('worker', UNREACHABLE, async () => {
       const pollers = await withTimeout(() => pollersOf(client, namespace, taskQueue));
       const recent = pollers.filter(({ polledAtMs }) => Date.now() - polledAtMs <= POLLER_AGE_MS);
-      const given = recent.filter(({ isGivenOrders }) => isGivenOrders);
+      const given = recent.filter(({ getsNewOrders }) => getsNewOrders);
       if (given.length > 0)
         return ok(`${given.length} polled ${taskQueue} within ${POLLER_AGE_MS / 1_000} s`);
       if (recent.length > 0)

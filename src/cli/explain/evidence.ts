@@ -3,7 +3,7 @@ import type { Client } from '@temporalio/client';
 import type { OrderItem } from '../../domain/order.js';
 import type { Service } from '../../platform/config.js';
 import { withinTimeLimit } from '../../saga/client/index.js';
-import type { ClaimEvidence } from '../../orders/store/order-evidence.js';
+import type { RecordEvidence } from '../../orders/store/order-evidence.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
 import { CALL_TIMEOUT_MS, callForJson } from '../service-json.js';
@@ -84,7 +84,7 @@ export interface Evidence {
   readonly order: OrderRow;
   /** Other orders of the same key, newest first. */
   readonly others: readonly OrderRow[];
-  readonly claims: readonly ClaimEvidence[];
+  readonly claims: readonly RecordEvidence[];
   /** Undefined if the workflow has not started yet, or was deleted. */
   readonly workflow: WorkflowEvidence | undefined;
   readonly repair: WorkflowEvidence | undefined;

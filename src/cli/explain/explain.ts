@@ -126,7 +126,7 @@ export async function investigate(
     const charge = await readChargeEvidence(config.payment, orderId);
     const [orders, claims, workflow, repair, payment, inventory] = await Promise.all([
       readFrom('Postgres', store.ordersOf(tenant, order.workflowId)),
-      readFrom('Postgres', store.claimsOf(tenant, orderId)),
+      readFrom('Postgres', store.recordsOf(tenant, orderId)),
       readFrom('Temporal', readWorkflow(temporal.client, order.workflowId)),
       readFrom('Temporal', readWorkflow(temporal.client, repairWorkflowId(orderId))),
       readFrom('payment', readService(config.payment, orderId)),

@@ -5,7 +5,7 @@ import { orderColumns, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
 
 /** An idempotency record as it is stored, for `order-saga explain`. */
-export interface ClaimEvidence {
+export interface RecordEvidence {
   readonly tenant: string;
   readonly scope: string;
   readonly keyDigest: string;
@@ -29,8 +29,8 @@ export type OrderEvidence = ReturnType<typeof createOrderEvidence>;
 export function createOrderEvidence(pool: pg.Pool, limits: Limits) {
   return {
     /** An order's idempotency records: one, or none after the purge. More than one is a contradiction. */
-    async claimsOf(tenant: string, orderId: string): Promise<readonly ClaimEvidence[]> {
-      const { rows } = await pool.query<ClaimEvidence>(RECORDS_OF_ORDER, [tenant, orderId]);
+    async recordsOf(tenant: string, orderId: string): Promise<readonly RecordEvidence[]> {
+      const { rows } = await pool.query<RecordEvidence>(RECORDS_OF_ORDER, [tenant, orderId]);
       return rows;
     },
 

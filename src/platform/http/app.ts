@@ -237,8 +237,8 @@ function toProblem(error: unknown, request: FastifyRequest): Problem {
 export function unavailable(
   slug: 'store-unavailable' | 'overloaded' | 'not-ready',
   cause?: unknown,
-  members: Readonly<Record<string, unknown>> = {},
+  fields: Readonly<Record<string, unknown>> = {},
 ): Problem {
   const headers = { 'retry-after': String(RETRY_AFTER_SECONDS) };
-  return new Problem(PROTOCOL_PROBLEMS[slug], { headers, cause, members });
+  return new Problem(PROTOCOL_PROBLEMS[slug], { headers, cause, fields });
 }

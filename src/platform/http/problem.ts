@@ -13,7 +13,7 @@ export interface ProblemType {
 export interface ProblemOptions {
   readonly detail?: string;
   /** More fields for the document, such as `orderId`. */
-  readonly members?: Readonly<Record<string, unknown>>;
+  readonly fields?: Readonly<Record<string, unknown>>;
   /** Lower-case names. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly cause?: unknown;
@@ -23,7 +23,7 @@ export interface ProblemOptions {
 export class Problem extends Error {
   readonly type: ProblemType;
   readonly detail: string;
-  readonly members: Readonly<Record<string, unknown>>;
+  readonly fields: Readonly<Record<string, unknown>>;
   readonly headers: Readonly<Record<string, string>>;
 
   constructor(type: ProblemType, options: ProblemOptions = {}) {
@@ -31,7 +31,7 @@ export class Problem extends Error {
     this.name = 'Problem';
     this.type = type;
     this.detail = options.detail ?? type.detail;
-    this.members = options.members ?? {};
+    this.fields = options.fields ?? {};
     this.headers = options.headers ?? {};
   }
 }
@@ -47,7 +47,7 @@ export function problemBody(problem: Problem, requestId: string): string {
     status,
     detail: problem.detail,
     requestId,
-    ...problem.members,
+    ...problem.fields,
   });
 }
 

@@ -11,7 +11,7 @@ export interface Poller {
   /** Milliseconds since 1970, by Temporal's clock. */
   readonly polledAtMs: number;
   /** False if the worker's build is neither current nor ramping. Such a worker polls, but gets no new orders. */
-  readonly isGivenOrders: boolean;
+  readonly getsNewOrders: boolean;
 }
 
 /** Lists the workers that have recently polled a task queue for workflow tasks. */
@@ -31,7 +31,7 @@ export async function pollersOf(
   const given = [current, isRamping ? next : undefined];
   return pollers.map(({ lastAccessTime, deploymentOptions: own }) => ({
     polledAtMs: Number(lastAccessTime?.seconds ?? 0) * 1_000,
-    isGivenOrders:
+    getsNewOrders:
       own?.workerVersioningMode === VERSIONED
         ? given.some(
             (build) =>

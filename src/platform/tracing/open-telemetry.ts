@@ -67,7 +67,7 @@ export function createTracing(processName: string, logger: FastifyBaseLogger): T
             .catch((error: unknown) => rethrow(span, error, options))
             .finally(() => span.end()),
       ),
-    addFacts: (facts) => void trace.getActiveSpan()?.setAttributes(facts),
+    addAttributes: (facts) => void trace.getActiveSpan()?.setAttributes(facts),
     headers: () => {
       const headers: Record<string, string> = {};
       propagation.inject(context.active(), headers);
@@ -83,8 +83,8 @@ export function createTracing(processName: string, logger: FastifyBaseLogger): T
 }
 
 /** Records only the error's name. Its message may quote a client's input, and is in the log anyway. */
-function rethrow(span: Span, error: unknown, { isRefusal }: SpanOptions): never {
-  if (isRefusal?.(error) !== true) fail(span, error instanceof Error ? error.name : 'unknown');
+function rethrow(span: Span, error: unknown, { isRejection }: SpanOptions): never {
+  if (isRejection?.(error) !== true) fail(span, error instanceof Error ? error.name : 'unknown');
   throw error;
 }
 

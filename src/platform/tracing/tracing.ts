@@ -5,14 +5,14 @@ import type { WorkerOptions } from '@temporalio/worker';
 export type Facts = Readonly<Record<string, string | number | boolean>>;
 
 /** The attribute by which users search for a trace. */
-export const ORDER_ID_FACT = 'order_saga.order_id';
+export const ORDER_ID_SPAN_ATTRIBUTE = 'order_saga.order_id';
 
 export interface SpanOptions {
   /** Whether the span is a call to another process. */
   readonly isCall?: boolean;
   readonly facts?: Facts;
   /** Identifies a business rejection, which does not mark the span as failed. */
-  readonly isRefusal?: (error: unknown) => boolean;
+  readonly isRejection?: (error: unknown) => boolean;
 }
 
 /** The span of an in-flight request. */
@@ -34,7 +34,7 @@ export interface Tracing {
   /** @param traceparent the caller's header. A malformed one starts a new trace. */
   readonly startRequest: (name: string, facts: Facts, traceparent: unknown) => RequestSpan;
   readonly inSpan: <T>(name: string, options: SpanOptions, act: () => Promise<T>) => Promise<T>;
-  readonly addFacts: (facts: Facts) => void;
+  readonly addAttributes: (facts: Facts) => void;
   readonly headers: () => Readonly<Record<string, string>>;
   readonly ids: () => TraceIds;
   readonly temporal: {
@@ -60,8 +60,8 @@ export function inSpan<T>(name: string, options: SpanOptions, act: () => Promise
 }
 
 /** Adds attributes to the active span. */
-export function addFacts(facts: Facts): void {
-  tracing?.addFacts(facts);
+export function addAttributes(facts: Facts): void {
+  tracing?.addAttributes(facts);
 }
 
 /** The W3C Trace Context headers that propagate the trace to a service. */

@@ -73,7 +73,7 @@ export function createInventoryLedger(pool: pg.Pool) {
         return { reservation: toReservation(result.row), first: result.isFirst };
       const { 'out-of-stock': rejected, 'reservation-voided': voided } = INVENTORY_PROBLEMS;
       const type = { rejected, voided, 'key-reused': KEY_REUSED }[result.status];
-      throw new Problem(type, { members: { skus } });
+      throw new Problem(type, { fields: { skus } });
     },
 
     /** Releases a reservation once, or blocks it if it has not arrived. */

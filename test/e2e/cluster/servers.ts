@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseEnv } from 'node:util';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { startChild } from '../../../src/launcher/child.js';
-import { answers } from '../../../src/launcher/ports.js';
+import { acceptsConnections } from '../../../src/launcher/ports.js';
 import { startPostgres } from '../../../src/launcher/postgres.js';
 import { ROOT } from '../../support/build.js';
 import { runStep } from './deploy-step.js';
@@ -176,7 +176,7 @@ async function startTemporalServer(
     await child.stop('SIGTERM', STOP_GRACE_MS);
   });
   say('starting the Temporal server …');
-  while (!(await answers(Number(env['FRONTEND_GRPC_PORT'])))) {
+  while (!(await acceptsConnections(Number(env['FRONTEND_GRPC_PORT'])))) {
     if (!child.running()) {
       throw new Error(`The Temporal server ended:\n${await child.output()}`);
     }

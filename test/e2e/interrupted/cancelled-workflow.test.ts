@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { takeFaultsBack } from '../../support/heal.js';
+import { clearFaults } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
-import { impatientStack } from '../../support/stack.js';
-import type { RunningStack, WireAnswer } from '../../support/stack.js';
+import { shortTimeoutStack } from '../../support/stack.js';
+import type { RunningStack, WireResponse } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
@@ -12,9 +12,9 @@ describe('guarantee: a cancelled workflow is either fully compensated or confirm
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
   });
-  afterEach(() => takeFaultsBack(stack));
+  afterEach(() => clearFaults(stack));
 
   for (const operation of ['charge', 'reserve'] as const) {
     it(`compensates an order that is cancelled while its ${operation} is in flight, and blocks the late call`, async () => {
@@ -42,7 +42,7 @@ describe('guarantee: a cancelled workflow is either fully compensated or confirm
     const orderId = String(accepted.json['orderId']);
     await until(async () => (await stack.inventory.calls(orderId)).length > 0);
 
-    await stack.whileGone('worker', () => cancel(accepted));
+    await stack.whileDown('worker', () => cancel(accepted));
     const status = await ended(stack, orderId);
     await stack.inventory.release();
 
@@ -62,7 +62,7 @@ describe('guarantee: a cancelled workflow is either fully compensated or confirm
 
     await stack.send(`/orders/${orderId}/cancel`);
     await stack.send(`/orders/${orderId}/cancel`);
-    await takeFaultsBack(stack);
+    await clearFaults(stack);
 
     assert.equal(await ended(stack, orderId), 'cancelled');
     // The workflow itself must complete. If it abandoned the compensation, a repair would hide
@@ -71,6 +71,6 @@ describe('guarantee: a cancelled workflow is either fully compensated or confirm
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
   });
 
-  const cancel = ({ json }: WireAnswer) =>
+  const cancel = ({ json }: WireResponse) =>
     stack.temporal.workflow.getHandle(String(json['sagaId'])).cancel();
 });

@@ -5,9 +5,9 @@ import { lookUp } from '../../../src/saga/client/engine.js';
 import { NOTHING, ORDER, SOLD_OUT } from '../../faults/orders.js';
 import { heal } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
-import { ask, place } from '../../support/placed.js';
+import { resend, place } from '../../support/placed.js';
 import { resetToStart } from '../../support/reset.js';
-import { impatientStack } from '../../support/stack.js';
+import { shortTimeoutStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 import { bytesOf } from '../../support/wire.js';
@@ -23,7 +23,7 @@ describe('guarantee: an operator cannot lose or double a refund', () => {
   let stack: RunningStack;
 
   before(async () => {
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
   });
   afterEach(() => heal(stack));
 
@@ -41,7 +41,7 @@ describe('guarantee: an operator cannot lose or double a refund', () => {
         assert.equal(await ended(stack, orderId), 'cancelled');
         assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
         assert.deepEqual(await held(stack, orderId), NOTHING);
-        assert.equal((await ask(stack, order, 'wait=60')).status, 422);
+        assert.equal((await resend(stack, order, 'wait=60')).status, 422);
       });
     }
   }
@@ -49,13 +49,13 @@ describe('guarantee: an operator cannot lose or double a refund', () => {
   it('replays finished orders whose workflows were deleted', async () => {
     const replays = async (body: object, kinds: string[]) => {
       const order = await place(stack, body);
-      const first = await ask(stack, order, 'wait=60');
+      const first = await resend(stack, order, 'wait=60');
       await stack.temporal.workflow.result(order.sagaId);
 
       await deleteWorkflow(stack.temporal, order.sagaId);
       await until(async () => (await lookUp(stack.temporal, order.sagaId)).kind === 'unknown');
 
-      assert.deepEqual(bytesOf(await ask(stack, order, 'wait=60')), bytesOf(first));
+      assert.deepEqual(bytesOf(await resend(stack, order, 'wait=60')), bytesOf(first));
       assert.deepEqual(await stack.payment.kinds(order.orderId), kinds);
     };
     await Promise.all([replays(ORDER, ['charge']), replays(SOLD_OUT, ['charge', 'refund'])]);

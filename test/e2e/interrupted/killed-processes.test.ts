@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { takeFaultsBack } from '../../support/heal.js';
+import { clearFaults } from '../../support/heal.js';
 import { ended } from '../../support/money.js';
-import { impatientStack, startStack } from '../../support/stack.js';
+import { shortTimeoutStack, startStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 import { retried } from '../../support/wire.js';
@@ -16,7 +16,7 @@ describe('guarantee: a 2xx response means that the order has started', () => {
 
   before(async function () {
     this.timeout(180_000);
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
   });
 
   it('returns 503 while Temporal is down, keeps the idempotency record, and starts the order on the next request', async () => {
@@ -24,7 +24,7 @@ describe('guarantee: a 2xx response means that the order has started', () => {
   }).timeout(180_000);
 
   it('returns 503 while Postgres is down, and accepts the order when it is back', async () => {
-    const { key, rejected } = await stack.whileGone('postgres', async () => {
+    const { key, rejected } = await stack.whileDown('postgres', async () => {
       for (;;) {
         const options = { key: randomUUID(), headers: { prefer: 'respond-async' } };
         const response = await stack.post(ORDER, options);
@@ -51,7 +51,7 @@ describe('guarantee: a process can be killed at any point', () => {
     stack = await startStack({ SPLIT_ROLES: 'off' });
   });
   after(() => stack.stop());
-  afterEach(() => takeFaultsBack(stack));
+  afterEach(() => clearFaults(stack));
 
   it('charges once when the worker dies while the response to a charge is delayed', async () => {
     await stack.payment.faults([{ operation: 'charge', fault: 'delay-after', delayMs: 60_000 }]);
@@ -60,7 +60,7 @@ describe('guarantee: a process can be killed at any point', () => {
     const response = retried(() => stack.post(ORDER, { key, headers: WAIT }));
     await until(isCharging);
 
-    await stack.whileGone('worker', () => takeFaultsBack(stack));
+    await stack.whileDown('worker', () => clearFaults(stack));
 
     const { status, headers, json } = await response;
     assert.equal(status, 201);
@@ -128,7 +128,7 @@ describe('guarantee: a process can be killed at any point', () => {
 
 async function assertUnavailableThenStarts(stack: RunningStack): Promise<void> {
   const key = randomUUID();
-  const rejected = await stack.whileTemporalStands(() => stack.post(ORDER, { key }));
+  const rejected = await stack.whileTemporalIsSuspended(() => stack.post(ORDER, { key }));
 
   assert.equal(rejected.status, 503);
   assert.equal(rejected.json['type'], '/problems/engine-unavailable');

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { heal, takeFaultsBack } from '../../support/heal.js';
+import { heal, clearFaults } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
-import { ask, place } from '../../support/placed.js';
+import { resend, place } from '../../support/placed.js';
 import type { Placed } from '../../support/placed.js';
-import { hastyEntrance, impatientStack } from '../../support/stack.js';
+import { shortDeadlineClient, shortTimeoutStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 
@@ -17,14 +17,14 @@ describe('guarantee: workers can be down for longer than every timeout', () => {
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
   });
   afterEach(() => heal(stack));
 
   it('ends every order correctly when the worker is down past the step, compensation and client deadlines', async () => {
     // Hold every attempt, so that none succeeds before the worker is suspended.
     const hold = { fault: 'hold' };
-    const shortDeadlineApi = await hastyEntrance(stack);
+    const shortDeadlineApi = await shortDeadlineClient(stack);
     await stack.inventory.faults([{ operation: 'reserve', ...hold }]);
     const atReserve = await place(shortDeadlineApi, ORDER);
     await until(async () => (await stack.inventory.calls(atReserve.orderId)).length >= 2);
@@ -46,9 +46,9 @@ describe('guarantee: workers can be down for longer than every timeout', () => {
     process.kill(worker, 'SIGSTOP');
     const whileSuspended = async () => {
       const notBegun = await place(stack, ORDER);
-      const pending = await ask(stack, notBegun, 'wait=1');
+      const pending = await resend(stack, notBegun, 'wait=1');
       for (const order of [atReserve, atCharge, atRefund]) await until(() => isPastDeadline(order));
-      await takeFaultsBack(stack);
+      await clearFaults(stack);
       return { notBegun, pending };
     };
     const { notBegun, pending } = await whileSuspended().finally(() => stack.kill('worker'));
@@ -59,7 +59,7 @@ describe('guarantee: workers can be down for longer than every timeout', () => {
 
     assert.equal(pending.status, 202);
     assert.deepEqual(ends, ['cancelled', 'cancelled', 'cancelled', 'confirmed']);
-    const responses = await Promise.all(open.map((order) => ask(stack, order, 'wait=60')));
+    const responses = await Promise.all(open.map((order) => resend(stack, order, 'wait=60')));
     assert.deepEqual(
       responses.map(({ json }) => json['type'] ?? json['status']),
       [

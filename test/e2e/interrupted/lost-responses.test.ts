@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { takeFaultsBack } from '../../support/heal.js';
-import { hastyEntrance, impatientStack } from '../../support/stack.js';
+import { clearFaults } from '../../support/heal.js';
+import { shortDeadlineClient, shortTimeoutStack } from '../../support/stack.js';
 import type { RunningStack, ServiceProbe } from '../../support/stack.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
@@ -13,11 +13,11 @@ describe('guarantee: a call has one effect, even if its responses are lost', () 
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    stack = await impatientStack();
-    shortDeadlineApi = await hastyEntrance(stack);
+    stack = await shortTimeoutStack();
+    shortDeadlineApi = await shortDeadlineClient(stack);
   });
 
-  afterEach(() => takeFaultsBack(stack));
+  afterEach(() => clearFaults(stack));
 
   for (const operation of ['charge', 'reserve', 'refund', 'release'] as const) {
     for (const fault of ['error-before', 'drop-before', 'drop-after', 'delay-after'] as const) {

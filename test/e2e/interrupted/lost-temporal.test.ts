@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { heal } from '../../support/heal.js';
 import { held } from '../../support/money.js';
-import { ask, place } from '../../support/placed.js';
-import { impatientStack } from '../../support/stack.js';
+import { resend, place } from '../../support/placed.js';
+import { shortTimeoutStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 import { bytesOf } from '../../support/wire.js';
@@ -18,14 +18,14 @@ describe('guarantee: orders end even if Temporal loses their workflows', () => {
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
   });
   afterEach(() => heal(stack));
 
   it('ends every order correctly, with the same keys, when Temporal loses its data', async () => {
     const bought = await place(stack, ORDER);
     const soldOut = await place(stack, SOLD_OUT);
-    const responses = [await ask(stack, bought, WAIT), await ask(stack, soldOut, WAIT)];
+    const responses = [await resend(stack, bought, WAIT), await resend(stack, soldOut, WAIT)];
     const failing = { operation: 'refund', fault: 'error-before', status: 503 };
     await stack.payment.faults([failing]);
     const atRefund = await place(stack, SOLD_OUT);
@@ -44,9 +44,9 @@ describe('guarantee: orders end even if Temporal loses their workflows', () => {
     // No client retries. The reconciler's Schedule was lost too, so the worker must recreate it.
     const open = [atCharge, atReserve, atRefund];
     for (const { orderId } of open) await until(() => hasEnded(orderId));
-    const again = [await ask(stack, bought, WAIT), await ask(stack, soldOut, WAIT)];
+    const again = [await resend(stack, bought, WAIT), await resend(stack, soldOut, WAIT)];
     assert.deepEqual(again.map(bytesOf), responses.map(bytesOf));
-    const ends = await Promise.all(open.map((order) => ask(stack, order, WAIT)));
+    const ends = await Promise.all(open.map((order) => resend(stack, order, WAIT)));
     assert.deepEqual(
       ends.map(({ status }) => status),
       [201, 201, 422],

@@ -3,7 +3,7 @@ import type { OrderDocument } from '../../../src/orders/documents.js';
 import { command } from '../../cli/command.js';
 import { settlePayment } from '../../support/approval.js';
 import { ended, held } from '../../support/money.js';
-import { impatientStack } from '../../support/stack.js';
+import { shortTimeoutStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 
 const LIMITS = { STEP_DEADLINE_MS: '5000', PAYMENT_ACTION_TIMEOUT_SECONDS: '10' };
@@ -11,7 +11,7 @@ const LIMITS = { STEP_DEADLINE_MS: '5000', PAYMENT_ACTION_TIMEOUT_SECONDS: '10' 
 describe('guarantee: nothing hangs unnoticed', () => {
   it('reports a paid order whose workflow task keeps failing during its wait', async function () {
     this.timeout(240_000);
-    const stack = await impatientStack();
+    const stack = await shortTimeoutStack();
     const api = await stack.startApi(LIMITS);
     const pending = await stack.post(
       { userId: 'u1', amount: 1_000, paymentMethod: 'pm_requires_action' },

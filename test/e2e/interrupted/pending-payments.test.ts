@@ -6,14 +6,14 @@ import { settlePayment } from '../../support/approval.js';
 import { heal } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
 import { replay } from '../../support/replay.js';
-import { impatientStack } from '../../support/stack.js';
-import type { RunningStack, WireAnswer } from '../../support/stack.js';
+import { shortTimeoutStack } from '../../support/stack.js';
+import type { RunningStack, WireResponse } from '../../support/stack.js';
 
 const ORDER = { userId: 'u1', amount: 1_000, paymentMethod: 'pm_requires_action' };
 const NOTHING = { money: 0, reservations: 0 };
 const ALL = { money: 1_000, reservations: 1 };
 
-const idOf = ({ json }: WireAnswer): string => String(json['orderId']);
+const idOf = ({ json }: WireResponse): string => String(json['orderId']);
 
 describe('guarantee: a payment that needs the customer', () => {
   let stack: RunningStack;
@@ -22,14 +22,14 @@ describe('guarantee: a payment that needs the customer', () => {
 
   before(async function () {
     this.timeout(180_000);
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
     api = await stack.startApi({ PAYMENT_CAPTURE: 'manual', PAYMENT_ACTION_TIMEOUT_SECONDS: '4' });
   });
   afterEach(() => heal(stack));
 
-  const read = async (order: WireAnswer, token?: string) =>
+  const read = async (order: WireResponse, token?: string) =>
     (await stack.get(`/orders/${idOf(order)}`, token)).json as OrderDocument;
-  const workflowOf = ({ json }: WireAnswer) =>
+  const workflowOf = ({ json }: WireResponse) =>
     stack.temporal.workflow.getHandle(String(json['sagaId']));
 
   it('returns 202 with the action, waits through a crash, and is confirmed after the approval', async () => {
@@ -97,8 +97,8 @@ describe('guarantee: a payment that needs the customer', () => {
 
   it('ends paid and confirmed, or unpaid and cancelled, if the approval races a cancel or a terminate', async () => {
     const interruptions = [
-      (order: WireAnswer) => stack.send(`/orders/${idOf(order)}/cancel`),
-      (order: WireAnswer) => workflowOf(order).terminate(),
+      (order: WireResponse) => stack.send(`/orders/${idOf(order)}/cancel`),
+      (order: WireResponse) => workflowOf(order).terminate(),
     ];
     await Promise.all(
       [...interruptions, ...interruptions].map(async (interrupt, index) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { heal } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
-import { impatientStack } from '../../support/stack.js';
+import { shortTimeoutStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 import { bytesOf } from '../../support/wire.js';
@@ -20,7 +20,7 @@ describe('guarantee: a key expires after its TTL, but never while its order is o
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
     api = await stack.startApi({ IDEMPOTENCY_TTL_SECONDS: '1' });
   });
   afterEach(() => heal(stack));

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { ORDER, WAIT } from '../../faults/orders.js';
-import { takeFaultsBack } from '../../support/heal.js';
+import { clearFaults } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
-import { hastyEntrance, impatientStack, startStack } from '../../support/stack.js';
-import type { RunningStack, WireAnswer } from '../../support/stack.js';
+import { shortDeadlineClient, shortTimeoutStack, startStack } from '../../support/stack.js';
+import type { RunningStack, WireResponse } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 import { retried } from '../../support/wire.js';
 
@@ -15,9 +15,9 @@ describe('guarantee: a cancel can race any step', () => {
   let stack: RunningStack;
 
   before(async () => {
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
   });
-  afterEach(() => takeFaultsBack(stack));
+  afterEach(() => clearFaults(stack));
 
   it('keeps money, stock and status consistent whenever the cancel arrives', async () => {
     // Delayed responses slow the orders down, so that cancels hit every stage.
@@ -51,7 +51,7 @@ describe('guarantee: a cancel can race any step', () => {
     );
 
     // The first cancel above is always early enough. Add one that is always too late.
-    await takeFaultsBack(stack);
+    await clearFaults(stack);
     const confirmed = await stack.post(ORDER, { headers: { prefer: 'wait=60' } });
     await cancel(confirmed);
     seen.add(await ended(stack, String(confirmed.json['orderId'])));
@@ -62,7 +62,7 @@ describe('guarantee: a cancel can race any step', () => {
    * Cancels directly in Temporal, as an operator would. A cancel that comes too late is not an
    * error.
    */
-  async function cancel({ json }: WireAnswer): Promise<void> {
+  async function cancel({ json }: WireResponse): Promise<void> {
     const handle = stack.temporal.workflow.getHandle(String(json['sagaId']));
     await handle.cancel().catch((error: unknown) => {
       assert.match(String(error), /already completed|not found/i);
@@ -75,9 +75,9 @@ describe('guarantee: the calls of a killed worker are compensated if the order t
 
   before(async function () {
     this.timeout(180_000);
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
   });
-  afterEach(() => takeFaultsBack(stack));
+  afterEach(() => clearFaults(stack));
 
   /** What happens after the worker dies and before the order resumes. */
   const FAILURES = {
@@ -94,7 +94,7 @@ describe('guarantee: the calls of a killed worker are compensated if the order t
       await stack.inventory.faults([
         { operation: 'reserve', fault: 'delay-after', delayMs: 60_000 },
       ]);
-      const shortDeadlineApi = await hastyEntrance(stack);
+      const shortDeadlineApi = await shortDeadlineClient(stack);
       const accepted = await shortDeadlineApi.post(ORDER, { headers: { prefer: 'respond-async' } });
       const orderId = String(accepted.json['orderId']);
       await until(async () => (await stack.inventory.calls(orderId)).some(({ effect }) => effect));

@@ -6,8 +6,8 @@ import { lookUp } from '../../../src/saga/client/engine.js';
 import { heal } from '../../support/heal.js';
 import { held } from '../../support/money.js';
 import { resetToStart } from '../../support/reset.js';
-import { impatientStack } from '../../support/stack.js';
-import type { RunningStack, WireAnswer } from '../../support/stack.js';
+import { shortTimeoutStack } from '../../support/stack.js';
+import type { RunningStack, WireResponse } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 import { bytesOf } from '../../support/wire.js';
 
@@ -17,12 +17,12 @@ const WAIT = { prefer: 'wait=60' };
 describe('guarantee: a refund happens once', () => {
   let stack: RunningStack;
   let orderId: string;
-  let placed: WireAnswer;
+  let placed: WireResponse;
   let orderKey: string;
 
   before(async function () {
     this.timeout(180_000);
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
   });
   beforeEach(async () => {
     orderKey = randomUUID();
@@ -45,7 +45,7 @@ describe('guarantee: a refund happens once', () => {
   const refunds = async () =>
     (await stack.get(`/orders/${orderId}/refunds`)).json['refunds'] as RefundDocument[];
   const money = async () => (await held(stack, orderId)).money;
-  const workflowIdOf = async ({ json }: WireAnswer): Promise<string> => {
+  const workflowIdOf = async ({ json }: WireResponse): Promise<string> => {
     const { rows } = await stack.ordersPool.query<{ id: string }>(
       'select workflow_id as id from order_refunds where refund_id = $1',
       [json['refundId']],
@@ -61,7 +61,7 @@ describe('guarantee: a refund happens once', () => {
     );
 
   /** A refund whose call the payment service holds. */
-  async function heldRefund(key: string): Promise<WireAnswer> {
+  async function heldRefund(key: string): Promise<WireResponse> {
     await stack.payment.faults([{ operation: 'refund', fault: 'hold' }]);
     const accepted = await refund({ amount: 300 }, key, { prefer: 'respond-async' });
     assert.deepEqual([accepted.status, accepted.json['status']], [202, 'pending']);
@@ -124,7 +124,7 @@ describe('guarantee: a refund happens once', () => {
 
   it('refunds the new remainder if another refund gets the lock first', async () => {
     const waiters = `select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`;
-    const responses: Promise<WireAnswer>[] = [];
+    const responses: Promise<WireResponse>[] = [];
     const holder = await stack.ordersPool.connect();
     try {
       await holder.query('begin');

@@ -7,8 +7,8 @@ import { heal } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
 import { resetTo, resetToStart } from '../../support/reset.js';
 import { whileRowIsLocked } from '../../support/row-lock.js';
-import { impatientStack } from '../../support/stack.js';
-import type { RunningStack, WireAnswer } from '../../support/stack.js';
+import { shortTimeoutStack } from '../../support/stack.js';
+import type { RunningStack, WireResponse } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
@@ -21,7 +21,7 @@ describe('guarantee: no order stays half done', () => {
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
   });
   afterEach(() => heal(stack));
 
@@ -35,7 +35,7 @@ describe('guarantee: no order stays half done', () => {
     return { accepted, orderId, key, service };
   }
 
-  const workflowOf = ({ json }: WireAnswer) =>
+  const workflowOf = ({ json }: WireResponse) =>
     stack.temporal.workflow.getHandle(String(json['sagaId']));
 
   for (const operation of ['charge', 'reserve'] as const) {
@@ -170,7 +170,7 @@ describe('guarantee: no order stays half done', () => {
 
   it('starts an order that has an idempotency record but no workflow', async () => {
     const key = randomUUID();
-    const rejected = await stack.whileTemporalStands(() => stack.post(ORDER, { key }));
+    const rejected = await stack.whileTemporalIsSuspended(() => stack.post(ORDER, { key }));
     assert.equal(rejected.status, 503);
 
     const orderId = String(rejected.json['orderId']);
@@ -284,7 +284,7 @@ describe('guarantee: no order stays half done', () => {
       }),
     );
     await stack.inventory.faults([]);
-    const unstarted = await stack.whileTemporalStands(() =>
+    const unstarted = await stack.whileTemporalIsSuspended(() =>
       Promise.all(Array.from({ length: 3 }, () => recordOnly())),
     );
     const orders = [...unstarted, ...terminated];
@@ -303,7 +303,7 @@ describe('guarantee: no order stays half done', () => {
       await stack.payment.faults([]);
       await stack.payment.release();
     };
-    const responseTo = async ({ key }: { readonly key: string }): Promise<WireAnswer> => {
+    const responseTo = async ({ key }: { readonly key: string }): Promise<WireResponse> => {
       for (;;) {
         const rounds = [1, 2].map(() =>
           stack.temporal.workflow.execute('reconcileOrders', {

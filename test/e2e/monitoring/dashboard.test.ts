@@ -6,7 +6,7 @@ import { registry } from '../../../src/platform/metrics/registry.js';
 import '../../../src/services/payment/adapter/alerts.js';
 import { alertRules } from '../../support/alerts.js';
 import type { Rule } from '../../support/alerts.js';
-import { parseQuery, seriesOf, takes } from '../../support/promql.js';
+import { parseQuery, seriesOf, selects } from '../../support/promql.js';
 import type { Selector, Series } from '../../support/promql.js';
 import { ended } from '../../support/money.js';
 import { sharedStack } from '../../support/stack.js';
@@ -67,7 +67,7 @@ describe('dashboard and alerts', () => {
     const without = shown.flatMap(({ title, targets = [] }) =>
       targets.flatMap(({ expr }) =>
         parseQuery(expr)
-          .selectors.filter((selector) => !series.some((one) => takes(selector, one)))
+          .selectors.filter((selector) => !series.some((one) => selects(selector, one)))
           .map(({ metric }) => `${title}: ${metric}`),
       ),
     );
@@ -98,7 +98,7 @@ describe('dashboard and alerts', () => {
       .map(({ metric, labels }) => ({ metric, labels: { ...labels, task_queue: 'theirs' } }));
     const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
     const counting = queries.filter((expr) =>
-      parseQuery(expr).selectors.some((selector) => foreign.some((one) => takes(selector, one))),
+      parseQuery(expr).selectors.some((selector) => foreign.some((one) => selects(selector, one))),
     );
 
     assert.ok(foreign.length > 0);
@@ -122,7 +122,7 @@ describe('dashboard and alerts', () => {
     assert.ok(typeof query === 'object');
     const [, selector = '', label = ''] = /^label_values\((.+), (\w+)\)$/.exec(query.query) ?? [];
     const [asked] = parseQuery(selector).selectors;
-    const offered = series.filter((one) => takes(asked!, one)).map(({ labels }) => labels[label]);
+    const offered = series.filter((one) => selects(asked!, one)).map(({ labels }) => labels[label]);
 
     assert.deepEqual([...new Set(offered)], [current.value]);
   });
@@ -148,7 +148,7 @@ describe('dashboard and alerts', () => {
         // No request has returned a 5xx here.
         const matchers = selector.matchers.filter(({ value }) => value !== '5..');
         assert.ok(
-          series.some((one) => takes({ ...selector, matchers }, one)),
+          series.some((one) => selects({ ...selector, matchers }, one)),
           message,
         );
         assert.ok(
@@ -226,7 +226,7 @@ async function seriesOfEachKindOfOrder(stack: RunningStack): Promise<readonly Se
         'temporal_workflow_completed_total{workflow_type="reconcileOrders"}',
       ].every((wanted) =>
         parseQuery(wanted).selectors.every((selector) =>
-          scraped.some((one) => takes(selector, one)),
+          scraped.some((one) => selects(selector, one)),
         ),
       );
     });

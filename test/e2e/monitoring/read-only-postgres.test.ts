@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { command } from '../../cli/command.js';
-import type { Ran } from '../../cli/command.js';
+import type { CommandResult } from '../../cli/command.js';
 import { alertRules } from '../../support/alerts.js';
 import { stackOf } from '../../support/launched-stack.js';
-import { parseQuery, seriesOf, takes } from '../../support/promql.js';
+import { parseQuery, seriesOf, selects } from '../../support/promql.js';
 import type { Series } from '../../support/promql.js';
 import { sharedStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
@@ -16,7 +16,7 @@ const TASK_QUEUE = 'standby';
 describe('a worker whose Postgres is read-only', () => {
   let stack: RunningStack;
   let series: readonly Series[] = [];
-  let doctor: Ran;
+  let doctor: CommandResult;
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
@@ -63,6 +63,6 @@ describe('a worker whose Postgres is read-only', () => {
   async function isCounted(name: string): Promise<boolean> {
     const { expr } = (await alertRules()).find(({ alert }) => alert === name)!;
     const { selectors } = parseQuery(expr);
-    return selectors.every((selector) => series.some((one) => takes(selector, one)));
+    return selectors.every((selector) => series.some((one) => selects(selector, one)));
   }
 });

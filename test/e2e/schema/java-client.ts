@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { classPathOf } from '../../support/class-path.js';
 import { execute } from '../../support/process.js';
-import { impatientStack } from '../../support/stack.js';
+import { shortTimeoutStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 
 const SHOP = fileURLToPath(new URL('./java-client/', import.meta.url));
@@ -17,7 +17,7 @@ describe('a Java client from openapi-generator', () => {
   before(async function () {
     this.timeout(180_000);
     folder = await mkdtemp(join(tmpdir(), 'order-saga-java-client-'));
-    stack = await impatientStack();
+    stack = await shortTimeoutStack();
   });
   after(async () => {
     await stack.payment.faults([]);

@@ -8,7 +8,7 @@ import { stackOf } from '../../support/launched-stack.js';
 import { execute } from '../../support/process.js';
 import { unreplayable } from '../../support/replay.js';
 import { startStack } from '../../support/stack.js';
-import type { RunningStack, WireAnswer } from '../../support/stack.js';
+import type { RunningStack, WireResponse } from '../../support/stack.js';
 import { bytesOf, isUp } from '../../support/wire.js';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
 import { scenariosOf, SETTINGS } from './scenarios.js';
@@ -26,7 +26,7 @@ for (const release of RELEASES) {
     let refunds: StagedRefunds;
     let webhooks: StagedWebhooks | undefined;
     let clientRequest: { key: string; token: string };
-    let clientResponse: WireAnswer;
+    let clientResponse: WireResponse;
 
     before(async function () {
       this.timeout(BUILD_TIMEOUT_MS);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { ORDER, SOLD_OUT } from '../../faults/orders.js';
 import { ended } from '../../support/money.js';
-import { ask, place } from '../../support/placed.js';
+import { resend, place } from '../../support/placed.js';
 import { bytesOf, retried } from '../../support/wire.js';
 import { PENDING, REJECTED_REFUND } from './scenarios.js';
 import { actAsCustomer, compensationOf } from './staged-orders.js';
@@ -21,7 +21,7 @@ export async function assertOneOrderPerKey(apis: readonly System[]): Promise<voi
     ] as const) {
       const order = await place(starter, body);
       const responses = await Promise.all(
-        apis.map((api) => retried(() => ask(api, order, 'wait=60'))),
+        apis.map((api) => retried(() => resend(api, order, 'wait=60'))),
       );
 
       for (const response of responses) {

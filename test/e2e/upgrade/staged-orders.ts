@@ -4,11 +4,11 @@ import type { ServiceFault } from '../../../hammer/downstream.js';
 import { inputOf } from '../../../src/saga/client/history.js';
 import { settlePayment } from '../../support/approval.js';
 import { ended } from '../../support/money.js';
-import { ask, place } from '../../support/placed.js';
+import { resend, place } from '../../support/placed.js';
 import type { Placed } from '../../support/placed.js';
 import { until } from '../../support/until.js';
 import { bytesOf } from '../../support/wire.js';
-import type { WireAnswer } from '../../support/wire.js';
+import type { WireResponse } from '../../support/wire.js';
 import type { Release } from './released-build.js';
 import { REJECTED_REFUND, scenariosOf } from './scenarios.js';
 import type { Scenario } from './scenarios.js';
@@ -19,7 +19,7 @@ import type { System } from './system.js';
 
 export interface StagedOrder extends Placed {
   /** The released build's final response; undefined for an open order. */
-  readonly response: WireAnswer | undefined;
+  readonly response: WireResponse | undefined;
   /** What operators did before the upgrade. */
   readonly audit: Audit;
 }
@@ -66,7 +66,7 @@ export async function stageOrders(
       ? await retryUnsuccessfully(system, compensationOf(orderId), rejection, earlierRetries)
       : [];
     const isOpen = faults.length > 0 || customerAction !== undefined;
-    const response = isOpen ? undefined : await ask(system, order, 'wait=60');
+    const response = isOpen ? undefined : await resend(system, order, 'wait=60');
     staged.set(scenario, { ...order, response, audit });
   }
   return staged;

@@ -5,7 +5,7 @@ import { ended } from '../../support/money.js';
 import { place } from '../../support/placed.js';
 import { until } from '../../support/until.js';
 import { bytesOf } from '../../support/wire.js';
-import type { WireAnswer } from '../../support/wire.js';
+import type { WireResponse } from '../../support/wire.js';
 import type { Release } from './released-build.js';
 import { REJECTED_REFUND } from './scenarios.js';
 import { assertSettles, readCall, retryUnsuccessfully } from './stuck-calls.js';
@@ -33,7 +33,7 @@ interface StagedRefund {
   readonly orderId: string;
   readonly path: string;
   /** The released build's final response; undefined for an open refund. */
-  readonly response: WireAnswer | undefined;
+  readonly response: WireResponse | undefined;
   readonly audit: Audit;
 }
 
@@ -83,7 +83,7 @@ export const requestRefund = (
   orderId: string,
   body: object,
   prefer: string,
-): Promise<WireAnswer> =>
+): Promise<WireResponse> =>
   system.send(`/orders/${orderId}/refunds`, { body, headers: { 'idempotency-key': 'k', prefer } });
 
 export async function confirmedOrder(system: System): Promise<string> {

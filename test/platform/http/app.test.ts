@@ -35,7 +35,7 @@ describe('HTTP app', () => {
       routes.get('/refused', () => {
         throw new Problem(
           { slug: 'refused', status: 402, title: 'Refused', detail: 'No.' },
-          { members: { orderId: 'o' }, headers: { location: '/orders/o' } },
+          { fields: { orderId: 'o' }, headers: { location: '/orders/o' } },
         );
       });
       routes.get('/database-down', () => {

@@ -12,7 +12,7 @@ import { temporalChecks } from '../../../src/cli/doctor/temporal-checks.js';
 import { startApi } from '../../api/stack.js';
 import type { ApiStack } from '../../api/stack.js';
 import { built } from '../../support/build.js';
-import { cloudBefore } from '../../support/cloud.js';
+import { startCloudProxy } from '../../support/cloud.js';
 import { execute, runProcess } from '../../support/process.js';
 import { sharedTemporal, temporalCli } from '../../support/temporal.js';
 import { until } from '../../support/until.js';
@@ -26,12 +26,12 @@ const BARE = 'bare';
 const BY_HAND = /tcld namespace search-attributes add --namespace bare --search-attribute \w+=/;
 
 describe('a server that denies access to its list of search attributes, as Temporal Cloud does', () => {
-  let cloud: Awaited<ReturnType<typeof cloudBefore>>;
+  let cloud: Awaited<ReturnType<typeof startCloudProxy>>;
   let temporal: Temporal;
   let api: ApiStack;
 
   before(async () => {
-    cloud = await cloudBefore((await sharedTemporal()).address);
+    cloud = await startCloudProxy((await sharedTemporal()).address);
     temporal = connectTemporal({ connectionOptions: { address: cloud.address } });
     api = await startApi({ temporalAddress: cloud.address });
     await api.startWorker();

@@ -6,7 +6,7 @@ import type { Page, PageScreenshotOptions } from 'playwright-core';
 import { startBrowser } from '../../console/browser.js';
 import { heal } from '../../support/heal.js';
 import { startStack } from '../../support/stack.js';
-import type { WireAnswer } from '../../support/stack.js';
+import type { WireResponse } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 
 type Clip = NonNullable<PageScreenshotOptions['clip']>;
@@ -78,7 +78,7 @@ async function takeConsole(page: Page): Promise<void> {
   await picture(page, 'order-desk', { ...CONSOLE_VIEWPORT, x: 0, y: 0 });
 }
 
-function orderIdOf({ json }: WireAnswer): string {
+function orderIdOf({ json }: WireResponse): string {
   return String(json['orderId']);
 }
 

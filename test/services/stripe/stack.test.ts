@@ -4,7 +4,7 @@ import type { OrderDocument } from '../../../src/orders/documents.js';
 import { settlePayment } from '../../support/approval.js';
 import { ended } from '../../support/money.js';
 import { startStack } from '../../support/stack.js';
-import type { RunningStack, WireAnswer } from '../../support/stack.js';
+import type { RunningStack, WireResponse } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
@@ -19,7 +19,7 @@ const ORDER = {
 const NOTHING = { charges: 0, charged: 0, refunded: 0, held: 0, open: 0 };
 const PAID = { ...NOTHING, charges: 1, charged: 4_500 };
 
-const idOf = ({ json }: WireAnswer): string => String(json['orderId']);
+const idOf = ({ json }: WireResponse): string => String(json['orderId']);
 
 describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
   let stripe: FakeStripe;
@@ -33,14 +33,14 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
     });
   const pay = (paymentMethod: string, change = {}) =>
     stack.post({ ...ORDER, paymentMethod, ...change });
-  const read = async (order: WireAnswer) =>
+  const read = async (order: WireResponse) =>
     (await stack.get(`/orders/${idOf(order)}`)).json as OrderDocument;
-  const refund = (order: WireAnswer, body: object) =>
+  const refund = (order: WireResponse, body: object) =>
     stack.send(`/orders/${idOf(order)}/refunds`, {
       body,
       headers: { 'idempotency-key': randomUUID() },
     });
-  const signalsOf = async ({ json }: WireAnswer) => {
+  const signalsOf = async ({ json }: WireResponse) => {
     const handle = stack.temporal.workflow.getHandle(String(json['sagaId']));
     await handle.result();
     return (await handle.fetchHistory()).events?.filter(

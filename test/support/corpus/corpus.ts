@@ -69,7 +69,7 @@ export const REQUEST_CASES: readonly RequestCase[] = requests;
 const STATUSES: Readonly<Record<string, number>> = { 'body-too-large': 413 };
 
 /** The response to a rejected key or body. */
-export const answerOf = (slug: string): string => `${STATUSES[slug] ?? 400} ${slug}`;
+export const rejectionOf = (slug: string): string => `${STATUSES[slug] ?? 400} ${slug}`;
 
 /** 36 letters: digits would pass for a card number now and then. */
 export const newKey = (): string =>

@@ -133,7 +133,7 @@ function requireLive(row: PaymentRow): PaymentRow {
 
 const declined = ({ declineCode, paymentId }: PaymentRow): Problem =>
   new Problem(PAYMENT_PROBLEMS['payment-declined'], {
-    members: { declineCode: declineCode ?? undefined, paymentId: paymentId ?? undefined },
+    fields: { declineCode: declineCode ?? undefined, paymentId: paymentId ?? undefined },
   });
 
 function toCharge(row: PaymentRow): Charge {

@@ -79,6 +79,6 @@ function needsOperator(row: CreatedRow, remainder: number, failureCode: string):
   const { paymentId, amount } = row;
   return new Problem(PAYMENT_PROBLEMS['refund-needs-operator'], {
     detail: `${remainder} of ${amount} could not be refunded (${failureCode}). Check ${paymentId} at the provider.`,
-    members: { paymentId, failureCode },
+    fields: { paymentId, failureCode },
   });
 }

@@ -138,7 +138,7 @@ function requireSame(row: RefundRow | undefined, request: RefundRequest): Refund
 
 const failed = ({ failureCode }: RefundRow): Problem =>
   new Problem(PAYMENT_PROBLEMS['refund-failed'], {
-    members: { failureCode: failureCode ?? undefined },
+    fields: { failureCode: failureCode ?? undefined },
   });
 
 export function toRefund({ refundKey, amount, status, failureCode }: RefundRow): Refund {

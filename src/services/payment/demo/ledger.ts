@@ -83,7 +83,7 @@ export function createDemoLedger(pool: pg.Pool): Payments {
         return storeRefund(tx, key, request, whyNotRefundable(stored, amount));
       });
       if (failureCode !== null) {
-        throw new Problem(PAYMENT_PROBLEMS['refund-failed'], { members: { failureCode } });
+        throw new Problem(PAYMENT_PROBLEMS['refund-failed'], { fields: { failureCode } });
       }
       return { refund: { refundKey: key, amount, status: 'succeeded' }, isFirst };
     },
@@ -165,7 +165,7 @@ const voided = (): Problem => new Problem(PAYMENT_PROBLEMS['charge-voided']);
 
 const declined = (paymentMethod: string | null): Problem =>
   new Problem(PAYMENT_PROBLEMS['payment-declined'], {
-    members: { declineCode: declineCodeOf(paymentMethod) },
+    fields: { declineCode: declineCodeOf(paymentMethod) },
   });
 
 function toCharge({ chargeKey, orderId, amount, currency, createdAt }: StoredCharge): Charge {
