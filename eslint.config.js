@@ -87,7 +87,7 @@ export default tseslint.config(
       parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname },
     },
     rules: {
-      // A forgotten await loses an undo.
+      // A forgotten await loses a compensation.
       '@typescript-eslint/no-floating-promises': 'error',
       '@typescript-eslint/consistent-type-imports': 'error',
       '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
@@ -144,7 +144,7 @@ export default tseslint.config(
     'This code runs in a browser, and reaches the API over HTTP.',
   ),
   {
-    // Types neither: a type that is wrong in both would hide what it is to find.
+    // Not even types: a type that is wrong in both would hide a bug.
     files: ['hammer/**'],
     rules: {
       '@typescript-eslint/no-restricted-imports': [
@@ -161,8 +161,7 @@ export default tseslint.config(
     },
   },
   {
-    // it() callbacks of mocha and fixtures may be async without being awaited by us.
-    files: ['test/**'],
+    files: ['test/**', 'hammer/fake-stripe/**'],
     rules: {
       '@typescript-eslint/no-non-null-assertion': 'off',
       // Activities are functions in an object literal, not methods.

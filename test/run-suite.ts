@@ -9,6 +9,7 @@ import pLimit from 'p-limit';
 import { groupsOf } from './suites.js';
 import { built, ROOT } from './support/build.js';
 import { startProcess } from './support/process.js';
+import { temporalCli } from './support/temporal-cli.js';
 
 interface Result {
   readonly passing: number;
@@ -24,7 +25,8 @@ if (!Number.isInteger(JOBS) || JOBS < 1) throw new Error('TEST_JOBS must be a po
 
 const [suite = '', ...options] = process.argv.slice(2);
 const groups = groupsOf(suite);
-await built();
+// Once for all groups.
+await Promise.all([built(), temporalCli()]);
 const env = { ...process.env, TESTS_BUILT: ROOT };
 
 if (options.length > 0 || groups.length === 1) {

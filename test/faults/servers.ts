@@ -9,7 +9,7 @@ import { createDatabases, startPostgres } from '../../src/launcher/postgres.js';
 import type { PostgresServer } from '../../src/launcher/postgres.js';
 import { startTemporal } from '../../src/launcher/temporal.js';
 import type { TemporalServer } from '../../src/launcher/temporal.js';
-import { temporalCli } from '../support/temporal.js';
+import { temporalCli } from '../support/temporal-cli.js';
 import { until } from '../support/until.js';
 
 /** A server that a test can stop and restart with the same port and data. */

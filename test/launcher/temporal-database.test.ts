@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { startTemporal } from '../../src/launcher/temporal.js';
-import { temporalCli } from '../support/temporal.js';
+import { temporalCli } from '../support/temporal-cli.js';
 
 describe("the database of Temporal's server", () => {
   let folder: string;

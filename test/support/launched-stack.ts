@@ -9,7 +9,7 @@ import type { Stack } from '../../src/launcher/stack-file.js';
 import { ROOT } from './build.js';
 import { startProcess } from './process.js';
 import type { TestProcess } from './process.js';
-import { temporalCli } from './temporal.js';
+import { temporalCli } from './temporal-cli.js';
 
 export interface LauncherOptions {
   readonly uid?: number;

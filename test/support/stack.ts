@@ -14,7 +14,7 @@ import { startProcess } from './process.js';
 import type { TestProcess } from './process.js';
 import { until } from './until.js';
 import { apiClient, forgetDocument, isUp, probe } from './wire.js';
-import type { ApiClient, ServiceProbe, WireResponse } from './wire.js';
+import type { ApiClient, ServiceProbe } from './wire.js';
 
 export type { ServiceProbe, WireResponse } from './wire.js';
 

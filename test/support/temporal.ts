@@ -3,10 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/worker';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { cacheFolder, findTemporalCli } from '../../src/launcher/temporal-cli.js';
-import type { TemporalCli } from '../../src/launcher/temporal-cli.js';
 import { startTemporal } from '../../src/launcher/temporal.js';
 import type { TemporalServer } from '../../src/launcher/temporal.js';
+import { temporalCli } from './temporal-cli.js';
 
 /** Makes the dev server skip time, for the workflows that are started with it: see `time-skipping.ts`. */
 const TIME_SKIPPING = [
@@ -29,23 +28,8 @@ Runtime.install({
   },
 });
 
-let cli: Promise<TemporalCli> | undefined;
 let starting: Promise<TemporalServer> | undefined;
 let folder: string | undefined;
-
-/** The CLI that all Temporal servers of this test run are started from. */
-export function temporalCli(): Promise<TemporalCli> {
-  cli ??= cacheFolder(process.env['XDG_CACHE_HOME'], '.cache').then((cacheDir) =>
-    findTemporalCli({
-      cliPath: process.env['TEMPORAL_CLI_PATH'],
-      oldestServer: { version: '1.32.0', why: 'which the tests need to skip time' },
-      env: process.env,
-      cacheDir,
-      say: (line) => process.stderr.write(`${line}\n`),
-    }),
-  );
-  return cli;
-}
 
 /**
  * The one Temporal dev server of this test run, in memory, started at the first call. It is real: search

@@ -27,7 +27,10 @@ export interface WorkflowWorker {
 }
 
 /** The options of a worker that runs both workflow versions with the product's plugin and store. */
-export async function workerOptions(orders: Orders, { activities, interceptor }: WorkerDependencies) {
+export async function workerOptions(
+  orders: Orders,
+  { activities, interceptor }: WorkerDependencies,
+) {
   const { store, client, taskQueue } = orders.options;
   const sagas = [orders, boundRefunds(store.pool, client, taskQueue)] as const;
   return {

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import { built } from '../../support/build.js';
 import { execute } from '../../support/process.js';
-import { temporalCli } from '../../support/temporal.js';
+import { temporalCli } from '../../support/temporal-cli.js';
 
 describe('npm run demo', function () {
   this.timeout(180_000); // builds, and starts a whole stack on a busy machine

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { dirname, delimiter } from 'node:path';
-import { temporalCli } from '../../support/temporal.js';
+import { temporalCli } from '../../support/temporal-cli.js';
 import { runStep } from './deploy-step.js';
 
 /** The value in docker-compose.yml: three days, while a stored response lasts one. */

@@ -10,7 +10,7 @@ import type { Project } from '../../support/packages.js';
 import { startProcess } from '../../support/process.js';
 import type { TestProcess } from '../../support/process.js';
 import { stopStack } from '../../support/stack.js';
-import { temporalCli } from '../../support/temporal.js';
+import { temporalCli } from '../../support/temporal-cli.js';
 
 /** One user's session with the app that a `before` hook has installed into the project. */
 export function itRunsAsInstalled(project: () => Project): void {

@@ -14,7 +14,8 @@ import type { ApiStack } from '../../api/stack.js';
 import { built } from '../../support/build.js';
 import { startCloudProxy } from '../../support/cloud.js';
 import { execute, runProcess } from '../../support/process.js';
-import { sharedTemporal, temporalCli } from '../../support/temporal.js';
+import { temporalCli } from '../../support/temporal-cli.js';
+import { sharedTemporal } from '../../support/temporal.js';
 import { until } from '../../support/until.js';
 
 const MIGRATE = fileURLToPath(new URL('../../../dist/postgres/run-migrations.js', import.meta.url));

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { anOrder, drive } from '../../../bench/load.js';
 import type { LoadResult } from '../../../bench/load.js';
 import { startServer } from '../../support/local-server.js';
