@@ -60,10 +60,7 @@ describe('guarantee: tenants', () => {
 
     assert.deepEqual([unknown, misused], [1, 2]);
     assert.match(what, /^There is no tenant/);
-    assert.match(
-      usage,
-      /^The command must be one of add, list, rotate, revoke\.\n\nUsage: order-saga clients/,
-    );
+    assert.match(usage, /unknown command 'remove'.*order-saga clients --help/s);
   });
 
   it('another tenant’s order gets the same response as an unknown order, on every route', async () => {

@@ -37,7 +37,7 @@ describe('the repository is tidy:', () => {
     const visit = (file: string, path: readonly string[]): void => {
       assert.ok(!path.includes(file), [...path, file].join(' → '));
       if (finished.has(file)) return;
-      for (const target of namesIn(read(file), /from '(\.[^']*)\.js'/g)) {
+      for (const target of namesIn(read(file), /from '(\.[^']*)\.js';$/gm)) {
         const name = join(dirname(file), target);
         visit(files.includes(`${name}.tsx`) ? `${name}.tsx` : `${name}.ts`, [...path, file]);
       }
@@ -74,7 +74,7 @@ describe('the manual agrees with the repository:', () => {
   it('every metric has a row', () => {
     const rows = namesIn(read('docs/operations.md'), /^\| `(order_saga_[a-z_]+)`/gm);
     const metrics = within('src/')
-      .filter((file) => /metrics|alerts/.test(file))
+      .filter((file) => read(file).includes("from 'prom-client'"))
       .flatMap((file) => namesIn(read(file), /'(order_saga_[a-z_]+)'/g));
 
     assert.ok(rows.length > 10);

@@ -102,8 +102,8 @@ async function startServer(): Promise<Server> {
     port: await freePort(),
     logFile: join(folder, 'postgres.log'),
     say: () => undefined,
-    // Many test files keep pools open.
-    settings: ['max_connections=300'],
+    // Many test files keep pools open. No test crashes this server, so it need not wait for the disk.
+    settings: ['max_connections=300', 'fsync=off', 'full_page_writes=off'],
   });
   return {
     url,
