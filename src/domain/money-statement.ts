@@ -71,17 +71,28 @@ export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[
   return `Payment of ${amount} ${isWaiting ? 'pending' : 'in progress'}`;
 }
 
-/** The input of `moneyStatement`, from a saga's own records instead of an order document. */
-export const moneyOfSaga = (
+/** The same statement from a saga's own steps, for the Web UI and the log. */
+export function sagaMoneyStatement(
   { amountMinor: amount, currency }: Pick<Order, 'amountMinor' | 'currency'>,
-  status: SagaStatus,
-  steps: readonly StepRecord[],
-): OrderMoney => ({
-  status,
-  amount,
-  currency,
-  steps: steps.map((step) => ({ ...step, compensationOutcome: compensationOutcomeOf(step) })),
-});
+  records: readonly StepRecord[],
+): string {
+  const payment = records.find(({ name }) => name === 'payment');
+  // Unlike a row's steps, these do not lag.
+  if (payment?.state === 'pending' && payment.compensationState === 'none') return 'Not charged';
+  const steps = records.map((step): Step => {
+    // A declined call is compensated only if an earlier attempt may still arrive.
+    const isUnsure =
+      step === payment &&
+      step.state === 'refused' &&
+      !['none', 'done'].includes(step.compensationState);
+    return {
+      ...step,
+      state: isUnsure ? 'unknown' : step.state,
+      compensationOutcome: compensationOutcomeOf(step),
+    };
+  });
+  return moneyStatement({ status: 'processing', amount, currency, steps });
+}
 
 /** `refunded`, `released` or `voided`, also if the service reported a repeated call. */
 export const compensationOutcomeOf = ({ details }: StepRecord): string | undefined =>

@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { moneyOfSaga, moneyStatement } from '../domain/money-statement.js';
+import { sagaMoneyStatement } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { mintOrderId } from '../domain/order-id.js';
 import type { Order } from '../domain/order.js';
@@ -68,7 +68,7 @@ function orderListener(logger: FastifyBaseLogger): StoreListener<Order> {
       const reason = outcome.status === 'cancelled' ? outcome.reason : undefined;
       ordersEnded.inc({ outcome: outcome.status, reason: reason ?? 'none' });
       orderSeconds.observe({ outcome: outcome.status }, seconds);
-      const money = (): string => moneyStatement(moneyOfSaga(order, outcome.status, steps));
+      const money = (): string => sagaMoneyStatement(order, steps);
       const hadOperator = steps.some(({ interventions }) => interventions?.length);
       const entry = {
         orderId,

@@ -1,6 +1,6 @@
 import type { Activities } from '../activities/index.js';
 import { FAILURES } from '../domain/failures.js';
-import { isOnlyHeld, moneyOfSaga, moneyStatement } from '../domain/money-statement.js';
+import { isOnlyHeld, sagaMoneyStatement } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { itemsInWords, ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../domain/order.js';
 import type { Order } from '../domain/order.js';
@@ -58,8 +58,7 @@ export const orderSaga = defineSaga<Order, Activities>()({
   idField: 'orderId',
   searchAttributes: { id: ORDER_ID_ATTRIBUTE, status: ORDER_STATUS_ATTRIBUTE },
   atStake: ({ amountMinor, currency }) => ({ amountAtRiskMinor: amountMinor, currency }),
-  // The workflow's steps are always current, so they decide the text whatever the status is.
-  describe: (order, steps) => moneyStatement(moneyOfSaga(order, 'processing', steps)),
+  describe: sagaMoneyStatement,
 });
 
 export type StepName = keyof (typeof orderSaga)['steps'];

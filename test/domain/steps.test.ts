@@ -52,8 +52,12 @@ describe('the text about an order’s money', () => {
       ({ compensationState: 'done', details: { outcome } }) as const;
 
     for (const [payment, statement] of [
-      [{ state: 'pending' }, 'Payment of ¥1,000 in progress'],
       [{ state: 'refused' }, 'Never charged'],
+      [
+        { state: 'refused', compensationState: 'stuck' },
+        'May have been charged ¥1,000, refund needs an operator',
+      ],
+      [{ state: 'pending' }, 'Not charged'],
       [{ state: 'running' }, 'Payment of ¥1,000 in progress'],
       [{ state: 'unknown' }, 'May have been charged ¥1,000'],
       [{ state: 'done' }, 'Charged ¥1,000'],

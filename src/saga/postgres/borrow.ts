@@ -42,7 +42,8 @@ const BEGIN =
 /**
  * Runs `work` in one read-committed transaction. It commits if `work` resolves, and rolls back if it throws.
  *
- * @param work must await its queries, and must not call other services. Postgres ends the transaction after 5 idle seconds.
+ * @param work must await its queries, and must not call other services. Postgres ends the transaction after 5 idle
+ *   seconds. It must not swallow a query's error either, because Postgres then turns the commit into a rollback.
  * @throws what `work` or Postgres threw. If the connection is lost during the commit, the outcome is unknown.
  * @example
  * const result = await inTransaction(pool, (tx) => ledger.compensateOnce(tx, call));
