@@ -4,13 +4,14 @@ import { readdirSync } from 'node:fs';
  * Which test file runs when; docs/testing.md explains the tiers. An entry is a file without `.test.ts`, or a folder.
  * A file belongs to its most specific entry, and to the entry '' if it has none.
  *
- * A suite is a list of groups, the slowest first. Groups run side by side, each in one process with its own servers.
+ * A suite is a list of groups, with the slowest and the least CPU-bound first. Groups run side by side, each in one process with its own servers.
  * Within a group, entries run in order.
  */
 const SUITES = {
   quick: [
-    ['workflows/', 'saga/'],
-    ['', 'e2e/compatibility/rules', 'e2e/smoke'],
+    ['workflows/'],
+    ['api/', 'orders/', 'webhooks/'],
+    ['saga/', '', 'e2e/compatibility/rules', 'e2e/smoke'],
   ],
 
   integration: [
@@ -18,22 +19,6 @@ const SUITES = {
     ['e2e/cancel-and-operator', 'e2e/watched-orders', 'e2e/interrupted/'],
     // These compile, pack and install. They may rebuild `dist`, so they must not overlap each other.
     ['cli/processes', 'e2e/compatibility/library', 'e2e/packages/', 'saga/test-kit'],
-    // Each of these starts its own stack.
-    ['e2e/interrupted/killed-processes', 'services/stripe/stack', 'e2e/upgrade/data-folder'],
-    // These share the stack of `npm start`.
-    [
-      'e2e/compatibility/releases',
-      'e2e/compatibility/released-cli',
-      'e2e/',
-      'cli/explain',
-      'cli/orders',
-      'cli/refunds',
-      'cli/stock',
-      'e2e/monitoring/dashboard',
-      'console/smoke',
-      'webhooks/end-to-end',
-      'e2e/readme',
-    ],
     // No stack, but they wait for a real timeout, start processes, put load on the API, or may need Java.
     [
       'workflows/time-skipping-server',
@@ -50,6 +35,22 @@ const SUITES = {
       'e2e/examples/',
       'webhooks/delivery',
       'services/stripe/',
+    ],
+    // Each of these starts its own stack.
+    ['e2e/interrupted/killed-processes', 'services/stripe/stack', 'e2e/upgrade/data-folder'],
+    // These share the stack of `npm start`.
+    [
+      'e2e/compatibility/releases',
+      'e2e/compatibility/released-cli',
+      'e2e/',
+      'cli/explain',
+      'cli/orders',
+      'cli/refunds',
+      'cli/stock',
+      'e2e/monitoring/dashboard',
+      'console/smoke',
+      'webhooks/end-to-end',
+      'e2e/readme',
     ],
   ],
 

@@ -1,5 +1,6 @@
 import type { Client } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
+import { globalHandlers } from '@temporalio/worker/lib/workflow/vm-shared';
 import { replayFailures } from '../../hammer/replay.js';
 import type { ReplayFailure } from '../../hammer/replay.js';
 // Silences the SDK's warning about each history that ends in the middle of a call.
@@ -19,9 +20,11 @@ export async function replayAll(
   const options = { workflowBundle: await workflowBundle(bundle), sinks: SINKS };
   const given = Object.entries(histories).map(([workflowId, history]) => ({ workflowId, history }));
   const results = new Map<string, Error | undefined>();
-  for await (const { workflowId, error } of Worker.runReplayHistories(options, given)) {
-    results.set(workflowId, error);
-  }
+  await thenRemoveHooks(async () => {
+    for await (const { workflowId, error } of Worker.runReplayHistories(options, given)) {
+      results.set(workflowId, error);
+    }
+  });
   return results;
 }
 
@@ -33,7 +36,21 @@ export async function replay(bundle: BundleName, history: unknown): Promise<void
 
 /** The runs on a server that a worker of the current build could not take over. */
 export async function unreplayable(client: Client): Promise<readonly ReplayFailure[]> {
-  return replayFailures(client, (await workflowBundle()).codePath);
+  const { codePath } = await workflowBundle();
+  return thenRemoveHooks(() => replayFailures(client, codePath));
+}
+
+let replays = 0;
+
+/** A replay runs in this thread, and the SDK leaves its promise hook installed. That slows every later test. */
+async function thenRemoveHooks<T>(replaying: () => Promise<T>): Promise<T> {
+  replays += 1;
+  try {
+    return await replaying();
+  } finally {
+    replays -= 1;
+    if (replays === 0) globalHandlers.uninstall();
+  }
 }
 
 /** Discards the spans of a replay. */

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { ApplicationFailure, defaultPayloadConverter } from '@temporalio/common';
-import { Worker } from '@temporalio/worker';
 import { anInput } from '../support/orders.js';
 import { DONE, endOf, eventsOf, SOLD_OUT, startOrderRuns } from '../support/order-runs.js';
 import type { OrderHandle, OrderRuns } from '../support/order-runs.js';
+import { replayAll } from '../support/replay.js';
 import { until } from '../support/until.js';
-import { workflowBundle } from '../support/workflow-bundle.js';
 import { BEHAVIOURS, countOf, effectsHeld, operationsOf } from '../support/world.js';
 import type { Call } from '../support/world.js';
 
@@ -178,12 +177,10 @@ describe('local steps', () => {
 
   it('replay', async () => {
     const histories = await Promise.all(
-      ended.map(async (one) => ({ workflowId: one.workflowId, history: await one.fetchHistory() })),
+      ended.map(async (one) => [one.workflowId, await one.fetchHistory()] as const),
     );
-    const options = { workflowBundle: await workflowBundle() };
-    const errors = [];
 
-    for await (const { error } of Worker.runReplayHistories(options, histories)) errors.push(error);
+    const errors = [...(await replayAll('untraced', Object.fromEntries(histories))).values()];
 
     assert.ok(errors.length > 0);
     assert.deepEqual(errors.filter(Boolean), []);
