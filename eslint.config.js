@@ -17,11 +17,12 @@ const LAYERS = {
   'saga/model': ['saga/common'],
   'saga/workflow': ['saga/common'],
   'saga/postgres': ['saga/common'],
-  'saga/participant': ['saga/postgres'],
+  'saga/participant': ['saga/common', 'saga/postgres'],
   'saga/client': ['saga/common', 'saga/postgres'],
   'saga/fastify': ['saga/common', 'saga/postgres', 'saga/client'],
+  'saga/http': ['saga/common', 'saga/client'],
   'saga/worker': ['saga/common', 'saga/postgres', 'saga/client'],
-  'saga/testing': ['saga/common', 'saga/worker'],
+  'saga/testing': ['saga/common', 'saga/participant', 'saga/worker'],
   domain: ['saga/model'],
   platform: ['saga/model', 'saga/postgres', 'saga/client', 'domain'],
   services: ['saga/postgres', 'saga/participant', 'domain', 'platform'],
@@ -57,9 +58,15 @@ const restrictedTo = (zones) => ({
   'import-x/no-restricted-paths': ['error', { basePath: import.meta.dirname, zones }],
 });
 
+const EXAMPLE_PROJECTS = ['examples/subscription', 'examples/trip'];
+
 const ZONES = [
   ...Object.entries(LAYERS).map(([folder, allowed]) => zoneOf(folder, allowed)),
-  { target: 'examples/subscription', from: 'src', message: 'Import the package instead.' },
+  ...EXAMPLE_PROJECTS.map((target) => ({
+    target,
+    from: 'src',
+    message: 'Import the package instead.',
+  })),
   {
     target: 'src/workflows/!(index).ts',
     from: 'src/workflows/legacy',
@@ -96,8 +103,11 @@ export default tseslint.config(
       'no-console': 'error',
     },
   },
-  // The example has its own tsconfig.json, and its packages are not installed here. `npm run typecheck` covers it.
-  { files: ['**/*.js', 'examples/subscription/**'], ...tseslint.configs.disableTypeChecked },
+  // These have their own tsconfig.json, and the library is not installed here. `npm run typecheck` covers them.
+  {
+    files: ['**/*.js', ...EXAMPLE_PROJECTS.map((folder) => `${folder}/**`)],
+    ...tseslint.configs.disableTypeChecked,
+  },
   {
     // Plain JavaScript: the packages of the bench's peers are not installed where this is checked.
     files: ['deploy/**', 'bin/**', 'bench/peers/**'],

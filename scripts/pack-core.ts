@@ -50,7 +50,10 @@ function manifestOf({ version, license, engines, ...app }: Manifest): object {
     typesVersions: { '*': Object.fromEntries(SUBPATHS.map((name) => [name, [entry(name).types]])) },
     dependencies: ranges(DEPENDENCIES),
     peerDependencies: ranges([...TEMPORAL.map((name) => `@temporalio/${name}`), 'fastify', 'pg']),
-    peerDependenciesMeta: { '@temporalio/testing': { optional: true } },
+    peerDependenciesMeta: {
+      '@temporalio/testing': { optional: true },
+      fastify: { optional: true },
+    },
   };
 }
 

@@ -33,6 +33,7 @@ const SUITES = {
       'platform/tracing/loaded',
       'launcher/temporal-cli',
       'e2e/examples/',
+      'saga/test-kit-features',
       'webhooks/delivery',
       'services/stripe/',
     ],

@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { IncomingMessage, ServerResponse } from 'node:http';
-import { Socket } from 'node:net';
-import { createWaiting } from '../../src/saga/fastify/waiting.js';
+import { createWaiting } from '../../src/saga/client/waiting.js';
 import type { KeyedRequest, OutcomeFeed, Records } from '../../src/saga/postgres/index.js';
 import type { Notice } from '../../src/saga/postgres/outcome-feed.js';
 import { openPool } from '../support/postgres.js';
@@ -52,7 +50,6 @@ describe('more requests than connections to Postgres', () => {
 
 describe('requests that wait for their orders', () => {
   const intent = { workflowId: 'w' } as KeyedRequest;
-  const response = (): ServerResponse => new ServerResponse(new IncomingMessage(new Socket()));
 
   /** A fake record store that counts reads. Each read lasts until the test ends it. */
   function world(maxWaits: number) {
@@ -79,8 +76,8 @@ describe('requests that wait for their orders', () => {
   it('return at once if too many are already waiting', async () => {
     const { state, wakes, waiting } = world(1);
 
-    const first = waiting(intent, 'run', 60, response());
-    assert.equal(await waiting(intent, 'run', 60, response()), undefined);
+    const first = waiting(intent, 'run', 60, undefined);
+    assert.equal(await waiting(intent, 'run', 60, undefined), undefined);
     for (const wake of wakes) wake({ workflowId: 'w' });
     state.end();
 
@@ -94,8 +91,8 @@ describe('requests that wait for their orders', () => {
       said: { runId, answer: { status: 402, headers: {}, body: runId } },
     });
 
-    const first = waiting(intent, 'run', 60, response());
-    const second = waiting(intent, undefined, 60, response());
+    const first = waiting(intent, 'run', 60, undefined);
+    const second = waiting(intent, undefined, 60, undefined);
     for (const wake of wakes) wake(noticeFrom('another run'));
     await new Promise((resolve) => setImmediate(resolve));
     assert.equal(state.looks, 2);
@@ -109,7 +106,7 @@ describe('requests that wait for their orders', () => {
   it('find their response even without a notification', async () => {
     const { state, waiting } = world(1);
 
-    const waited = waiting(intent, 'run', 10, response());
+    const waited = waiting(intent, 'run', 10, undefined);
     state.end();
 
     assert.equal((await waited)?.status, 201);
@@ -118,7 +115,7 @@ describe('requests that wait for their orders', () => {
   it('read their rows in the same tick, so that the reads share a statement', async () => {
     const { state, wakes, waiting } = world(1_000);
 
-    const all = Array.from({ length: 500 }, () => waiting(intent, 'run', 60, response()));
+    const all = Array.from({ length: 500 }, () => waiting(intent, 'run', 60, undefined));
     for (const wake of wakes) wake({ workflowId: 'w' });
     await new Promise((resolve) => setImmediate(resolve));
     assert.equal(state.looks, 500);

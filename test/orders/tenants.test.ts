@@ -110,7 +110,16 @@ const INTRUSIONS: {
     },
     restore: ({ sagas }, { wanted, request }) => sagas.restore(anInput(wanted), request),
     deleteUnused: ({ sagas }, { owned }) => sagas.deleteUnused(INTRUDER, owned.orderId),
+    list: async ({ sagas }, { owned }) => {
+      const listed = await sagas.list({ tenant: INTRUDER, limit: PAGE });
+      assert.ok(listed.every(({ id }) => id !== owned.orderId));
+    },
     // For all tenants: operators and the reconciler. See below.
+    finished: () => Promise.resolve(),
+    deleteFinished: () => Promise.resolve(),
+    // These two make no statement on these tables.
+    resultOf: () => Promise.resolve(),
+    afterCommitListener: () => Promise.resolve(),
     needingAttention: () => Promise.resolve(),
     takeUntouched: () => Promise.resolve(),
     withoutRow: () => Promise.resolve(),
@@ -167,6 +176,10 @@ const OF_ALL_TENANTS = [
   'readOfAnyTenant',
   'needingAttention',
   'takeUntouched',
+  'finished',
+  'deleteFinished',
+  'resultOf',
+  'afterCommitListener',
   'purge',
   'countByStatus',
   'countByAttention',

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { stepOf } from '../../src/saga/common/index.js';
+import { warnOfMisspeltDetails } from '../../src/saga/worker/setup-checks.js';
 import { defineForwardSaga, defineSaga, forwardWorkflow } from '../../src/saga/workflow/index.js';
 import type { Saga } from '../../src/saga/workflow/index.js';
 import { tripSaga } from '../support/trip-workflows.js';
@@ -69,6 +71,77 @@ describe('defineSaga', () => {
       /"second" of bookTrip cannot have `rejections`/,
     );
     assert.throws(() => forwardWorkflow(tripSaga), /needs a saga from defineForwardSaga/);
+  });
+
+  for (const [steps, more, mistake] of [
+    [
+      { hotel: { ...flight, key: 'hotel', limits: { stepTimeoutMs: 0 } } },
+      {},
+      /`limits.stepTimeoutMs`/,
+    ],
+    [
+      { hotel: { run: 'book', compensatedBy: 'flight', optional: true } },
+      {},
+      /its own `compensate`/,
+    ],
+    [
+      { hotel: { run: 'book', compensate: false, compensateRejected: true } },
+      {},
+      /needs a compensation/,
+    ],
+    [
+      { flight: { ...flight, each: () => [] }, hotel: { ...flight, key: 'flight#a' } },
+      {},
+      /has the key "flight#a"/,
+    ],
+    [
+      {},
+      { afterCommit: { flight: { run: 'book', input: () => ({}) } } },
+      /both in `steps` and in `afterCommit`/,
+    ],
+    [
+      {},
+      { afterCommit: { mail: { run: 'book' } } },
+      /"mail" of bookTrip needs the function `input`/,
+    ],
+  ] as const) {
+    it(`rejects a declaration: ${mistake.source}`, () => {
+      assert.throws(
+        () => define({ ...NAMES, ...more, steps: { flight, ...steps } } as never),
+        mistake,
+      );
+    });
+  }
+
+  for (const [step, warning] of [
+    [
+      { rejection: {} },
+      /"flight" of bookTrip ignores the unknown option `rejection`. Did you mean `rejections`/,
+    ],
+    [
+      { retry: { maximumAttempts: 1 } },
+      /`retry`. A call is retried until its deadline. Set `limits`/,
+    ],
+    [{ wait: { pollSecond: 1 } }, /`wait` in the step "flight".*Did you mean `pollSeconds`/],
+  ] as const) {
+    it(`warns of an unknown option, and still runs: ${Object.keys(step).join()}`, async () => {
+      const warned = once(process, 'warning');
+
+      define({ ...NAMES, steps: { flight: { ...flight, ...step } } } as never);
+
+      assert.match(((await warned) as Error[])[0]!.message, warning);
+    });
+  }
+
+  it('warns of a misspelt detail when a result has a similar field', async () => {
+    const warned = once(process, 'warning');
+
+    warnOfMisspeltDetails(tripSaga, 'hotel', { twon: 'Bern' });
+
+    assert.match(
+      ((await warned) as Error[])[0]!.message,
+      /lists `town` in `details`. Did you mean `twon`/,
+    );
   });
 
   it('rejects a name that JavaScript would move to the front', () => {

@@ -16,10 +16,12 @@ describe('a user’s saga', () => {
   const MISTAKES = {
     repeated: /"first" is repeated or out of order/,
     'out of order': /"first" is repeated or out of order/,
-    parallel: /called step\("second"\) while the saga's phase is "in a step"/,
+    parallel:
+      /called step\("second"\) while the step "first" was still running.*parallel, use saga\.all/,
     unknown: /has no step "third"/,
-    uncommitted: /called compensate\(\) while the saga's phase is "running"/,
-    'swallowed failure': /called commit\(\) while the saga's phase is "failed"/,
+    uncommitted: /called compensate\(\) without commit\(\)/,
+    'after the commit': /called step\("second"\) after the commit.*`afterCommit`/,
+    'swallowed failure': /called commit\(\) after it had caught the failure of the step "first"/,
     bug: /our own bug/,
   };
   const note = (call: string, result?: unknown) =>

@@ -40,6 +40,18 @@ export async function createProject(): Promise<Project> {
   };
 }
 
+/** Copies a folder of `examples` into a project, and installs the packed library there. @returns the tarball's path. */
+export async function installExample({ folder, install }: Project, name: string): Promise<string> {
+  const output = await runIn(ROOT, 'npm', 'run', 'pack:core', '--', folder);
+  const tarball = output.trim().split('\n').at(-1) ?? '';
+  const example = join(ROOT, 'examples', name);
+  for (const file of (await runIn(example, 'git', 'ls-files')).trim().split('\n')) {
+    await cp(join(example, file), join(folder, file));
+  }
+  await install(tarball);
+  return tarball;
+}
+
 /** `npm pack` of the checkout into a folder. @returns the tarball's path. */
 export async function packApp(destination: string): Promise<string> {
   const output = await runIn(ROOT, 'npm', 'pack', '--pack-destination', destination);

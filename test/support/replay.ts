@@ -1,5 +1,6 @@
 import type { Client } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
+import type { WorkflowBundle } from '@temporalio/worker';
 import { globalHandlers } from '@temporalio/worker/lib/workflow/vm-shared';
 import { replayFailures } from '../../hammer/replay.js';
 import type { ReplayFailure } from '../../hammer/replay.js';
@@ -14,10 +15,11 @@ import type { BundleName } from './workflow-bundle.js';
  * @returns each history's error by name, or undefined if it replays.
  */
 export async function replayAll(
-  bundle: BundleName,
+  bundle: BundleName | WorkflowBundle,
   histories: Readonly<Record<string, unknown>>,
 ): Promise<ReadonlyMap<string, Error | undefined>> {
-  const options = { workflowBundle: await workflowBundle(bundle), sinks: SINKS };
+  const code = typeof bundle === 'string' ? await workflowBundle(bundle) : bundle;
+  const options = { workflowBundle: code, sinks: SINKS };
   const given = Object.entries(histories).map(([workflowId, history]) => ({ workflowId, history }));
   const results = new Map<string, Error | undefined>();
   await thenRemoveHooks(async () => {
@@ -29,7 +31,7 @@ export async function replayAll(
 }
 
 /** Replays one history. @throws its replay error. */
-export async function replay(bundle: BundleName, history: unknown): Promise<void> {
+export async function replay(bundle: BundleName | WorkflowBundle, history: unknown): Promise<void> {
   const error = (await replayAll(bundle, { replayed: history })).get('replayed');
   if (error !== undefined) throw error;
 }

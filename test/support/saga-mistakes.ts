@@ -37,6 +37,7 @@ const BODIES: Record<
   parallel: (saga) => Promise.all([saga.step('first', ONE), saga.step('second', ONE)]),
   unknown: (saga) => saga.step('third' as 'first', ONE),
   uncommitted: (saga) => saga.step('first', ONE),
+  'after the commit': (saga) => saga.commit().then(() => saga.step('second', ONE)),
   'swallowed failure': async (saga) => {
     await saga.step('first', { value: -1 }).catch(() => undefined);
     await saga.commit();

@@ -88,3 +88,11 @@ export async function halve({ value, pauseMs }: { value: number; pauseMs?: numbe
   if (value % 2 !== 0) throw ApplicationFailure.nonRetryable(`${value} is odd`);
   return value / 2;
 }
+
+export {
+  bookTour,
+  bookTourAfterCommit,
+  payOut,
+  repairPayout,
+  repairTour,
+} from './tour-workflows.js';

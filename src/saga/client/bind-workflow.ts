@@ -10,6 +10,7 @@ import type { StartResult } from './idempotent-start.js';
 import { startOptionsOf, toStored } from './options.js';
 import type { HttpResponse, Ids, StartOptions, WithDefaults } from './options.js';
 import type { Recovered } from './recovery.js';
+import { createSubmit } from './submit.js';
 
 export interface WorkflowOptions<Input, Result> extends StartOptions<Input> {
   /** Default: 201 `{id, result}`. */
@@ -41,12 +42,12 @@ export function bindWorkflow<Input, Result = unknown>(
   const { client, store, taskQueue, limits } = options;
   const startOrRecover = createStart(options, recover);
 
-  return {
+  const bound = {
     definition,
     options,
     recover,
 
-    /** Starts the workflow of a key at most once, or says what became of it. `reply.startOnce` calls it. */
+    /** Starts the workflow of a key at most once, or says what became of it. `submit` calls it. */
     start(request: KeyedRequest, inputOf: (id: string) => Input): Promise<StartResult> {
       const { tenant, workflowId } = request;
       const instance = (id: string, input = inputOf(id)) => ({
@@ -82,6 +83,7 @@ export function bindWorkflow<Input, Result = unknown>(
       if (row !== undefined) await recover(row);
     },
   };
+  return { ...bound, ...createSubmit<Input>(bound) };
 
   function workflowOf({ id, input }: SagaInstance<Input>, record: RecordRef): WorkflowStart {
     const { tenant, scope, keyDigest, requestHash } = record;

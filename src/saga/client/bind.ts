@@ -1,27 +1,14 @@
-import { planFor, repairWorkflowId, STEP_EXECUTIONS } from '../common/index.js';
-import type { SagaDefinition, SagaInstance } from '../common/index.js';
-import type { Admit, Columns, KeyedRequest } from '../postgres/index.js';
-import { lookUp } from './engine.js';
-import { createStart } from './idempotent-start.js';
-import type { Operation, StartResult } from './idempotent-start.js';
-import { createOperatorActions } from './operator.js';
-import { defaultResponse, startOptionsOf } from './options.js';
+import { afterCommitId, findStep } from '../common/index.js';
+import type { SagaDefinition } from '../common/index.js';
+import { bindAfterCommit } from './after-commit.js';
+import { sagaOptionsOf } from './options.js';
 import type { SagaOptions, WithDefaults } from './options.js';
-import { createOutcomes } from './outcomes.js';
-import { createRecall } from './recall.js';
-import { createRecovery } from './recovery.js';
-import { createSignals } from './signals.js';
-import { workflowOptions } from './workflow-options.js';
-
-export interface RowOptions {
-  /** Values for the saga's row that stay out of the workflow. */
-  readonly columns?: Columns;
-  /** Enforces a rule across sagas, such as a cap on a sum. A repeated request does not run it. */
-  readonly admit?: Admit;
-}
+import { createRuntime } from './runtime.js';
+import { createSubmit } from './submit.js';
+import { createViews } from './views.js';
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- invariant in Input, so a list of different sagas needs any
-export type BoundSaga<Input = any> = ReturnType<typeof bindSaga<Input>>;
+export type BoundSaga<Input = any, Result = unknown> = ReturnType<typeof bindSaga<Input, Result>>;
 
 /**
  * Connects a saga's definition to Temporal, Postgres and its HTTP responses. The API and the worker both need one.
@@ -30,83 +17,37 @@ export type BoundSaga<Input = any> = ReturnType<typeof bindSaga<Input>>;
  * const trips = bindSaga(tripSaga, { client, pool, taskQueue: 'trips' });
  * const trip = await trips.read(tenant, id);
  */
-export function bindSaga<Input>(
-  definition: SagaDefinition<Input>,
-  given: WithDefaults<SagaOptions<NoInfer<Input>>>,
+export function bindSaga<Input, Result = unknown>(
+  definition: SagaDefinition<Input> & { readonly result?: Result },
+  given: WithDefaults<SagaOptions<NoInfer<Input>, NoInfer<Result>>>,
 ) {
-  const options: SagaOptions<Input> = {
-    response: defaultResponse,
-    ...startOptionsOf<Input>(definition, given),
+  const options = sagaOptionsOf<Input>(definition, given);
+  const afterCommit = bindAfterCommit<Input>(definition, options);
+  const runtime = createRuntime<Input>(definition, options, afterCommit?.insert);
+  const after = afterCommit?.runtime;
+
+  /** A confirmed saga has no stuck call of its own, so the action is for the work after its commit. */
+  const signalOperator: typeof runtime.signalOperator = async (saga, action, command) => {
+    if (after === undefined) return runtime.signalOperator(saga, action, command);
+    const isAfter =
+      command.step === undefined
+        ? (await options.store.read(saga.tenant, saga.id))?.decision === 'keep'
+        : findStep(after.definition, command.step) !== undefined;
+    return isAfter
+      ? after.signalOperator({ tenant: saga.tenant, id: afterCommitId(saga.id) }, action, command)
+      : runtime.signalOperator(saga, action, command);
   };
-  const { client, store, legacy, stepExecution = 'regular' } = options;
-  if (!STEP_EXECUTIONS.includes(stepExecution)) {
-    throw new TypeError(`stepExecution must be "regular" or "local", not "${stepExecution}".`);
-  }
-  const histories = createRecall(definition, options);
-  const signals = createSignals(definition, options);
-  const outcomes = createOutcomes(definition, options, histories);
-  const recover = createRecovery(definition, options, outcomes, histories, signals);
-  const startOrRecover = createStart(options, recover);
 
   return {
-    definition,
-    options,
-    ...outcomes,
-    ...createOperatorActions(definition, options, recover, histories, signals),
-    recover,
-    recall: histories.recall,
-    plannedSteps: histories.plannedSteps,
-    releaseOtherRuns: signals.releaseOtherRuns,
-    releaseIfWaiting: signals.releaseIfWaiting,
-
-    /** Starts the saga of a key at most once, or says what became of it. `reply.startOnce` calls it. */
-    async start(
-      request: KeyedRequest,
-      inputOf: (id: string) => Input,
-      row: RowOptions = {},
-    ): Promise<StartResult> {
-      const { tenant, workflowId } = request;
-      const isLegacy = await legacy?.isRequired();
-      const requested = (id: string): SagaInstance<Input> => {
-        const input = inputOf(id);
-        return {
-          tenant,
-          id,
-          workflowId,
-          input,
-          plan: isLegacy ? null : planFor(definition, input),
-        };
-      };
-      return startOrRecover(request, operationOf(request, requested, row));
-    },
+    ...runtime,
+    ...createSubmit<Input>(runtime),
+    ...createViews<Input, Result>(runtime, after),
+    signalOperator,
+    afterCommit,
   };
-
-  function operationOf(
-    request: KeyedRequest,
-    requested: (id: string) => SagaInstance<Input>,
-    { columns, admit }: RowOptions,
-  ): Operation {
-    const derivedId = options.deriveId?.(request);
-    return {
-      mintId: () => derivedId ?? options.mintId(),
-      isIdDerived: derivedId !== undefined,
-      rows: { ...store.rowWrites(request, requested, columns), admit },
-      // A stored saga keeps its input and its plan, whatever this build would choose now.
-      workflowOf: async (id, isNew) => {
-        const isFirstStart = isNew && derivedId === undefined;
-        const row = isFirstStart ? undefined : await store.read(request.tenant, id);
-        if (row?.decision) return undefined;
-        // Temporal has forgotten the workflow, but its repair goes on.
-        if (!isNew && (await lookUp(client, repairWorkflowId(id))).kind !== 'unknown')
-          return undefined;
-        const flags = { isFirstStart, isCancelled: Boolean(row?.cancelRequestedAt) };
-        return workflowOptions(definition, options, row ?? requested(id), request, flags);
-      },
-      saveResult: (run) => outcomes.saveResult(request.workflowId, run),
-      rowsOfRun: async ({ runId }) => {
-        const saga = await outcomes.sagaOfRun(request.workflowId, runId);
-        return store.rowWrites(request, () => saga, columns);
-      },
-    };
-  }
 }
+
+/** A saga, and the one that follows its commit. */
+export const withAfterCommit = <Saga extends object>(
+  saga: Saga & Partial<Pick<BoundSaga, 'afterCommit'>>,
+) => (saga.afterCommit === undefined ? [saga] : [saga, saga.afterCommit.runtime]);

@@ -1,15 +1,18 @@
 /** A restore of Postgres leaves a row behind its run, and an outage of Temporal leaves a run behind its row. */
-import { isSettled, isWaiting, persistentFieldOf } from '../common/index.js';
+import { isSettled, isWaiting, persistentFieldOf, WORKFLOW_NOTE } from '../common/index.js';
 import type { SagaDefinition, StepRecord } from '../common/index.js';
 import type { SagaRow } from '../postgres/index.js';
 import { isIdle } from './engine.js';
 import type { RunningRun } from './engine.js';
+import type { SagaOptions } from './options.js';
 import type { Recall } from './recall.js';
 import type { Signals } from './signals.js';
+import { workflowErrorOf } from './stuck-workflow.js';
 
 /** Makes the function with which the reconciler brings a running saga and its row together. */
-export function createCatchUp(
+export function createCatchUp<Input>(
   definition: SagaDefinition,
+  { client, store }: SagaOptions<Input>,
   { recall }: Recall,
   { sendActions, releaseIfWaiting }: Signals,
 ): (saga: SagaRow, workflowId: string, run: RunningRun) => Promise<void> {
@@ -18,6 +21,12 @@ export function createCatchUp(
     step[field] === 'stuck' && !step.interventions?.some(({ action }) => action === 'resolve');
 
   return async (saga, workflowId, run) => {
+    const lastError = await workflowErrorOf(client, workflowId, run);
+    if (lastError !== (saga.stepNotes?.[WORKFLOW_NOTE]?.lastError ?? '')) {
+      const notes = { [WORKFLOW_NOTE]: { lastError } };
+      await store.writeNotes([{ tenant: saga.tenant, id: saga.id, notes }]);
+    }
+
     const { activities = [], searchAttributes = {} } = run;
     const steps = saga.steps ?? [];
     const waits = steps.some((step) => isWaiting(step) && step.state === 'running');

@@ -1,6 +1,8 @@
 import type { Client } from '@temporalio/client';
 import { explainMissingTable } from '../postgres/index.js';
 import type {
+  Admit,
+  Columns,
   KeyedRequest,
   OpenSaga,
   Records,
@@ -13,6 +15,13 @@ import type { CompletedRun, Found, LookUp, Started, WorkflowStart } from './engi
 import { EngineUnavailable, isEngineUnavailable } from './errors.js';
 import type { RequestKind, StartHooks, StartOptions } from './options.js';
 import type { Recovered } from './recovery.js';
+
+export interface RowOptions {
+  /** Values for the saga's row that stay out of the workflow. */
+  readonly columns?: Columns;
+  /** Enforces a rule across sagas, such as a cap on a sum. A repeated request does not run it. */
+  readonly admit?: Admit;
+}
 
 /** What a keyed request creates. */
 export interface Operation {

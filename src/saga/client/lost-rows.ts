@@ -2,9 +2,9 @@
 import type { Client } from '@temporalio/client';
 import { repairWorkflowId } from '../common/index.js';
 import type { SagaRef } from '../common/index.js';
-import type { BoundSaga } from './bind.js';
 import { withinTimeLimit } from './engine.js';
 import { decodePayload } from './history.js';
+import type { SagaRuntime } from './runtime.js';
 
 const PAGE_SIZE = 500;
 const PAGE_TIMEOUT_MS = 30_000;
@@ -46,7 +46,7 @@ interface Listed extends LostSaga {
  * @returns the open workflows that it has seen.
  */
 export async function restoreLostRows(
-  { definition, options }: Pick<BoundSaga, 'definition' | 'options'>,
+  { definition, options }: Pick<SagaRuntime, 'definition' | 'options'>,
   checkIn: (() => void) | undefined,
   restore: (lost: LostSaga[]) => Promise<void>,
 ): Promise<SagaRef[]> {

@@ -3,10 +3,12 @@ import type { SagaRef, SagaStatus } from '../common/index.js';
 import { Overloaded } from '../postgres/index.js';
 import type { OpenSaga } from '../postgres/index.js';
 import type { BoundWorkflow } from './bind-workflow.js';
+import { withAfterCommit } from './bind.js';
 import type { BoundSaga } from './bind.js';
 import { isDamaged, isEngineUnavailable } from './errors.js';
 import { restoreLostRows } from './lost-rows.js';
 import type { LostSaga } from './lost-rows.js';
+import type { SagaRuntime } from './runtime.js';
 
 /** A few seconds of work, so that a round ends before the next one is due. */
 const MAX_SAGAS = 500;
@@ -14,10 +16,7 @@ const MAX_SAGAS = 500;
 /** A backlog must not crowd out new requests. */
 const IN_FLIGHT = 20;
 
-/** Small enough not to hold up requests, which write the same table. */
-const PURGE_BATCH = 1_000;
-
-type Bound = BoundSaga | BoundWorkflow;
+type Bound = SagaRuntime | BoundWorkflow;
 type Log = (message: string, fields: Record<string, unknown>) => void;
 
 export interface MaintenanceOptions {
@@ -42,12 +41,12 @@ export interface MaintenanceOptions {
  * await reconcileOnce([trips], { untouchedSeconds: 0 }); // { repairing: 1, running: 4 }
  */
 export async function reconcileOnce(
-  sagas: readonly Bound[],
+  sagas: readonly (BoundSaga | BoundWorkflow)[],
   options: MaintenanceOptions = {},
 ): Promise<Record<string, number>> {
   const { untouchedSeconds = 20, onRecovered, isStoreDown, log = console, checkIn } = options;
   const counts: Record<string, number> = {};
-  for (const saga of sagas) {
+  for (const saga of sagas.flatMap<Bound>(withAfterCommit)) {
     const rows = await saga.options.store.takeUntouched(
       untouchedSeconds,
       MAX_SAGAS,
@@ -91,7 +90,7 @@ export async function reconcileOnce(
   }
 
   /** A reset can take the workflow of an ended saga back to where it waits for an operator, who can no longer act. */
-  async function releaseEnded(saga: BoundSaga, open: readonly SagaRef[]): Promise<void> {
+  async function releaseEnded(saga: SagaRuntime, open: readonly SagaRef[]): Promise<void> {
     if (open.length === 0) return;
     // A committed saga has had no stuck call, and its workflow may have more to do.
     const statuses: SagaStatus[] = saga.definition.isForwardOnly
@@ -115,7 +114,7 @@ export async function reconcileOnce(
   }
 
   /** @throws only if a server is down. One unreadable workflow does not hold up the others. */
-  async function restoreOne(saga: BoundSaga, { workflowId, id }: LostSaga): Promise<string> {
+  async function restoreOne(saga: SagaRuntime, { workflowId, id }: LostSaga): Promise<string> {
     const ids = id === undefined ? { workflowId } : { [saga.definition.idField]: id };
     try {
       await saga.restoreRows(workflowId);
@@ -128,19 +127,4 @@ export async function reconcileOnce(
       return 'failed';
     }
   }
-}
-
-/** Deletes expired idempotency records. `sagaPlugin` schedules it for you. @returns how many. */
-export async function purgeOnce(
-  sagas: readonly Bound[],
-  { checkIn }: Pick<MaintenanceOptions, 'checkIn'> = {},
-): Promise<number> {
-  let purged = 0;
-  for (const { options } of sagas) {
-    for (let batch = PURGE_BATCH; batch === PURGE_BATCH; purged += batch) {
-      checkIn?.();
-      batch = await options.store.records.purge(PURGE_BATCH);
-    }
-  }
-  return purged;
 }

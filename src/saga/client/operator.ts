@@ -4,19 +4,11 @@ import {
   isFinal,
   isWaiting,
   OPERATOR_SIGNALS,
-  pendingSteps,
   readOperatorCommand,
   stepOf,
   WAKE_SIGNAL,
-  withNotes,
 } from '../common/index.js';
-import type {
-  Intervention,
-  OperatorCommand,
-  SagaDefinition,
-  SagaProgress,
-  SagaStatus,
-} from '../common/index.js';
+import type { Intervention, OperatorCommand, SagaDefinition, SagaStatus } from '../common/index.js';
 import type { OpenSaga, SagaRow } from '../postgres/index.js';
 import { callEngine } from './engine.js';
 import { isEngineUnavailable } from './errors.js';
@@ -28,17 +20,7 @@ import type { Signals } from './signals.js';
 /** An operator's action does not depend on Temporal, so it does not wait long for it. */
 const TEMPORAL_WAIT_MS = 3_000;
 
-/** A saga as its client or an operator sees it. */
-export interface SagaView<Input> extends SagaProgress {
-  readonly id: string;
-  readonly tenant: string;
-  readonly workflowId: string;
-  readonly input: Input;
-  /** Why it is compensated. Null otherwise. */
-  readonly reason: string | null;
-}
-
-/** Reads and cancels sagas, and takes operators' actions. */
+/** Cancels and wakes sagas, and takes operators' actions. */
 export function createOperatorActions<Input>(
   definition: SagaDefinition<Input>,
   { client, store }: SagaOptions<Input>,
@@ -47,12 +29,6 @@ export function createOperatorActions<Input>(
   { sendActions }: Signals,
 ) {
   return {
-    /** @returns undefined for an unknown id, and for another tenant's. */
-    async read(tenant: string, id: string): Promise<SagaView<Input> | undefined> {
-      const row = await store.read(tenant, id);
-      return row && viewOf(row);
-    },
-
     /**
      * Cancels a saga unless it has committed. The request is stored, and the reconciler delivers it after an outage.
      *
@@ -87,10 +63,6 @@ export function createOperatorActions<Input>(
     },
 
     waitingRow,
-
-    /** The sagas of all tenants that wait for an operator, oldest first. */
-    needingAttention: async (limit = 100): Promise<readonly SagaView<Input>[]> =>
-      (await store.needingAttention(limit)).map(viewOf),
 
     /**
      * Retries or resolves a stuck compensation, or a stuck step of a forward-only saga. The action is stored, and the
@@ -135,12 +107,6 @@ export function createOperatorActions<Input>(
   async function waitingRow(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
     const row = await store.read(tenant, id);
     return row?.decision === null && row.steps?.some(isWaiting) ? row : undefined;
-  }
-
-  function viewOf(row: SagaRow<Input>): SagaView<Input> {
-    const { id, tenant, workflowId, input, status, reason } = row;
-    const steps = withNotes(row.steps ?? pendingSteps(definition, id, row.plan ?? []), row);
-    return { id, tenant, workflowId, input, status, reason, steps };
   }
 }
 

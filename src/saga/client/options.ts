@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Client } from '@temporalio/client';
 import type pg from 'pg';
-import { limitsWith } from '../common/index.js';
+import { fieldsOf, limitsWith, STEP_EXECUTIONS, warnOfUnknown } from '../common/index.js';
 import type {
   Limits,
   RecordRef,
@@ -62,12 +62,12 @@ export interface StartOptions<Input> extends Omit<StartHooks, 'isForeign'> {
   pending(saga: WithInput<Input>): Pick<StoredResponse, 'headers'> & { readonly body: object };
 }
 
-export interface SagaOptions<Input> extends StartOptions<Input> {
+export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input> {
   /**
    * The final response. It must be pure: whoever ends the saga, also a repair, stores the same bytes.
-   * Default: 201 `{id, status}`, or 422 `{id, status, reason}`.
+   * Default: 201 `{id, status, result}`, or 422 `{id, status, reason}`.
    */
-  response(outcome: SagaOutcome, saga: WithInput<Input>): HttpResponse;
+  response(outcome: SagaOutcome<Result>, saga: WithInput<Input>): HttpResponse;
   /** In place of `mintId`: derives the id from the key, so that it outlives the key's record and its workflow. */
   deriveId?(record: RecordRef): string;
   /** `local` tries each forward step as a local activity first. Default `regular`. It applies to new workflows. */
@@ -81,7 +81,47 @@ export interface SagaOptions<Input> extends StartOptions<Input> {
    * waiting for a workflow. Default: false.
    */
   readonly isUpgraded?: () => boolean | Promise<boolean>;
+  /**
+   * Lets the purge delete a saga's row, with its input, this long after its end. The row stays for as long as its key
+   * replays the response or Temporal has its workflow. Default: rows are kept.
+   */
+  readonly retentionSeconds?: number;
   readonly legacy?: LegacyWorkflows<Input>;
+}
+
+const SAGA_OPTIONS = fieldsOf<SagaOptions<never> & { pool: never }>({
+  ...{ client: 1, pool: 1, store: 1, taskQueue: 1, limits: 1, workflowIdPrefix: 1, mintId: 1 },
+  ...{ deriveId: 1, response: 1, pending: 1, stepExecution: 1, describe: 1, searchAttributes: 1 },
+  ...{
+    isUpgraded: 1,
+    retentionSeconds: 1,
+    legacy: 1,
+    eagerClient: 1,
+    onRequest: 1,
+    aroundRecord: 1,
+  },
+});
+
+const LIMITS = fieldsOf<Limits>({
+  ...{ stepTimeoutMs: 1, stepDeadlineMs: 1, attentionAfterSeconds: 1 },
+  ...{ waitDeadlineSeconds: 1, recordTtlSeconds: 1 },
+});
+
+/** Fills in the defaults. @throws TypeError for an option that is missing or invalid. */
+export function sagaOptionsOf<Input>(
+  definition: SagaDefinition<Input>,
+  given: WithDefaults<SagaOptions<Input>>,
+): SagaOptions<Input> {
+  warnOfUnknown(`Binding ${definition.workflow}`, given, SAGA_OPTIONS);
+  warnOfUnknown(`\`limits\` of ${definition.workflow}`, given.limits, LIMITS);
+  const { stepExecution = 'regular', retentionSeconds = 1 } = given;
+  if (!STEP_EXECUTIONS.includes(stepExecution)) {
+    throw new TypeError(`stepExecution must be "regular" or "local", not "${stepExecution}".`);
+  }
+  if (!Number.isFinite(retentionSeconds) || retentionSeconds <= 0) {
+    throw new TypeError(`retentionSeconds must be a positive number, not ${retentionSeconds}.`);
+  }
+  return { response: defaultResponse, ...startOptionsOf<Input>(definition, given) };
 }
 
 /** Options as a caller gives them: a client, a task queue, a pool or a store, and any of the others. */
@@ -114,9 +154,9 @@ export function startOptionsOf<Input>(
   };
 }
 
-export const defaultResponse = (outcome: SagaOutcome, { id }: Ids): HttpResponse =>
+const defaultResponse = (outcome: SagaOutcome, { id }: Ids): HttpResponse =>
   outcome.status === 'confirmed'
-    ? { status: 201, body: { id, status: outcome.status } }
+    ? { status: 201, body: { id, status: outcome.status, result: outcome.result } }
     : { status: 422, body: { id, status: outcome.status, reason: outcome.reason } };
 
 export function toStored({ status, headers = {}, body }: HttpResponse): StoredResponse {

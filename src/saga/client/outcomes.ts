@@ -1,5 +1,10 @@
+import type pg from 'pg';
 import {
   cancelledOutcome,
+  confirmedOutcome,
+  hasOptionalSteps,
+  isOutcome,
+  mergeSteps,
   repairWorkflowId,
   RESOLVED_BY_OPERATOR,
   stepsAfter,
@@ -32,6 +37,13 @@ export interface Ending {
   readonly report?: Report;
 }
 
+/** Runs in the transaction that decides to keep a saga. */
+export type OnCommit<Input> = (
+  tx: pg.ClientBase,
+  saga: SagaInstance<Input>,
+  result: unknown,
+) => Promise<void>;
+
 export type Outcomes<Input> = ReturnType<typeof createOutcomes<Input>>;
 
 /** Stores outcomes, and copies them from Temporal if Postgres has lost them. */
@@ -39,6 +51,7 @@ export function createOutcomes<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
   { readHistories, recall }: Recall,
+  onCommit?: OnCommit<Input>,
 ) {
   const { client, store, limits, legacy } = options;
   const planOf = ({ plan }: SagaInstance<Input>): readonly string[] => plan ?? legacy?.plan ?? [];
@@ -47,31 +60,42 @@ export function createOutcomes<Input>(
   return { planOf, saveOutcome, saveResult, sagaOfRun, asStarted, restoreRows, readAfterReset };
 
   async function saveOutcome(saga: SagaInstance<Input>, ending: Ending): Promise<Decision> {
-    const { outcome } = ending;
+    const outcome = await withFirstResult(saga, ending.outcome);
     if (isIdDerived) await store.rewriteInput(saga);
     return store.saveOutcome(saga, {
       ...ending,
+      outcome,
+      onCommit:
+        onCommit && ((tx) => onCommit(tx, saga, 'result' in outcome ? outcome.result : undefined)),
       steps: ending.steps ?? stepsAfter(definition, saga.id, planOf(saga), outcome),
       ttlSeconds: ending.ttlSeconds ?? limits.recordTtlSeconds,
       response: toStored(options.response(outcome, saga)),
     });
   }
 
+  /** A reset run may commit another result. The response must have the one that was stored with the decision. */
+  async function withFirstResult(saga: SagaRef, outcome: SagaOutcome): Promise<SagaOutcome> {
+    const first = 'result' in outcome ? await store.resultOf(saga) : undefined;
+    return first === undefined ? outcome : confirmedOutcome(first);
+  }
+
   /** Stores the result of a completed run of the saga's workflow or of its repair. */
   async function saveResult(workflowId: string, run: CompletedRun): Promise<Decision> {
-    const outcome = run.result as SagaOutcome | undefined;
-    if (outcome?.answerVersion !== 1) {
+    const outcome = run.result;
+    if (!isOutcome(outcome)) {
       throw new Error(`This build cannot read the result of the workflow ${workflowId}.`);
     }
     const { tenant, resourceId } = run.memo;
     const row = isIdDerived ? undefined : await store.read(tenant, resourceId);
     const saga = row ?? (await sagaOfRun(workflowId, run.runId));
     const ending = { outcome, record: run.memo };
-    // A committed saga's steps follow from its outcome alone.
-    if (outcome.status === 'confirmed' && !definition.isForwardOnly)
-      return saveOutcome(saga, ending);
+    const isCommit = outcome.status === 'confirmed' && !definition.isForwardOnly;
+    // A committed saga's steps follow from its outcome alone, unless it could go on without one.
+    if (isCommit && !hasOptionalSteps(definition)) return saveOutcome(saga, ending);
     const report = await readHistories(saga);
-    return saveOutcome(saga, { ...ending, report, steps: stepsOfEnded(saga, outcome, report) });
+    const derived = stepsOfEnded(saga, outcome, report);
+    const steps = isCommit ? mergeSteps(derived, report.recalled) : derived;
+    return saveOutcome(saga, { ...ending, report, steps });
   }
 
   /** Derives the steps that the histories leave out. A legacy workflow's history lacks its local activities. */

@@ -1,7 +1,7 @@
 /** Brings a saga's row up to date with the histories of all its runs, which a restore of Postgres leaves behind. */
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import { mergeSteps, pendingSteps, repairWorkflowId } from '../common/index.js';
+import { findStep, mergeSteps, pendingSteps, repairWorkflowId } from '../common/index.js';
 import type { SagaDefinition, SagaInstance, StepRecord } from '../common/index.js';
 import type { Changed, Report, SagaRow } from '../postgres/index.js';
 import { callEngine } from './engine.js';
@@ -45,7 +45,7 @@ export function createRecall<Input>(
     pendingSteps(
       definition,
       id,
-      (plan ?? legacy?.plan ?? []).filter((name) => name in definition.steps),
+      (plan ?? legacy?.plan ?? []).filter((name) => findStep(definition, name)),
     );
   const leasedCalls = async (): Promise<'all' | []> => ((await isUpgraded?.()) ? 'all' : []);
   return { plannedSteps, leasedCalls, readHistories, recall, recallResolves };

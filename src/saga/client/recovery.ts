@@ -1,5 +1,5 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
-import { cancelledOutcome, CONFIRMED, isFinal, repairWorkflowId } from '../common/index.js';
+import { cancelledOutcome, confirmedOutcome, isFinal, repairWorkflowId } from '../common/index.js';
 import type { RecordRef, SagaDefinition, SagaOutcome } from '../common/index.js';
 import type { OpenSaga } from '../postgres/index.js';
 import { createCatchUp } from './catch-up.js';
@@ -39,7 +39,7 @@ export function createRecovery<Input>(
   signals: Signals,
 ) {
   const { client, store } = options;
-  const catchUp = createCatchUp(definition, histories, signals);
+  const catchUp = createCatchUp(definition, options, histories, signals);
 
   /** @param isRound whether the reconciler asks, which also catches up on a running saga. A request does not wait for that. */
   return async (saga: OpenSaga<Input>, isRound = false): Promise<Recovered> => {
@@ -84,7 +84,8 @@ export function createRecovery<Input>(
   async function restoreResponse(saga: OpenSaga<Input>): Promise<Recovered> {
     const { record, reason, steps } = saga;
     if (record === undefined || saga.hasResponse) return 'ended';
-    const outcome = reason === null ? CONFIRMED : cancelledOutcome(reason);
+    const outcome =
+      reason === null ? confirmedOutcome(await store.resultOf(saga)) : cancelledOutcome(reason);
     await outcomes.saveOutcome(saga, { outcome, record, steps });
     return 'saved';
   }

@@ -6,6 +6,7 @@ import {
   actionsIn,
   detailsOf,
   END_FIELDS,
+  findStep,
   isPending,
   isSettled,
   isStoredAction,
@@ -194,16 +195,16 @@ export async function readRunFacts(
 
   function onResult(call: Call, { before, result }: Partial<StepResult>, at: Date): void {
     const { name, field } = call;
-    const details = detailsOf(result, definition.steps[name]?.details);
+    const details = detailsOf(result, findStep(definition, name)?.details);
     if (isPending(result)) doubt(call);
     else update(name, before ?? { [field]: 'done', [END_FIELDS[field]]: at.toISOString() });
     if (details) update(name, { details });
   }
 
   async function onFailure(call: Call, type: string, payloads?: Payload[] | null): Promise<void> {
-    const step = definition.steps[call.name];
+    const step = findStep(definition, call.name);
     if (call.field !== 'state' || step?.rejections?.[type] === undefined) return;
-    reason ??= step.rejections[type];
+    if (!step.optional) reason ??= step.rejections[type];
     const details = detailsOf(await decode(payloads, call.activityId, 1), step.details);
     update(call.name, { state: 'refused', ...(details && { details }) });
   }

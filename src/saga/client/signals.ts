@@ -1,6 +1,7 @@
 /** Tells a saga's open runs about operator actions. The actions are stored, so a signal only saves a run from waiting. */
 import { WorkflowNotFoundError } from '@temporalio/client';
 import {
+  findStep,
   interventionOf,
   NO_ACTION,
   OPERATOR_SIGNALS,
@@ -86,7 +87,7 @@ export function createSignals<Input>(
     const { action, ...fields } = interventionOf(sent);
     const payload = { step: sent.step, ...fields, nth: sent.nth };
     // A run that follows a reset may still wait for the step, and ignores actions until the step is stuck.
-    const mayWait = definition.isForwardOnly && definition.steps[sent.step]?.wait !== undefined;
+    const mayWait = definition.isForwardOnly && findStep(definition, sent.step)?.wait !== undefined;
     for (const workflowId of workflowIds) {
       const handle = client.workflow.getHandle(workflowId);
       await callEngine(client, async () => {

@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { SAGA_FAILURES } from '../common/index.js';
+import { errorText, SAGA_FAILURES } from '../common/index.js';
 import { callEngine } from './engine.js';
 import type { RunningRun } from './engine.js';
 import { isDamaged } from './errors.js';
@@ -27,7 +27,34 @@ export async function isStuck(
   maxAttempts = MAX_TASK_ATTEMPTS,
 ): Promise<boolean> {
   if (taskAttempt <= maxAttempts) return false;
-  // Only the first attempt is in the history, among its last events.
+  const { events, failed } = await lastTaskFailure(client, workflowId, runId);
+  if (failed)
+    return failed.failure?.applicationFailureInfo?.type !== SAGA_FAILURES.payloadUnreadable;
+  // After a timeout, nothing records why the later attempts failed.
+  const isEncoded = events.some((event) => {
+    const { input } =
+      event.activityTaskScheduledEventAttributes ??
+      event.workflowExecutionStartedEventAttributes ??
+      {};
+    const encoding = input?.payloads?.[0]?.metadata?.['encoding'];
+    return encoding !== undefined && Buffer.from(encoding).toString() !== 'json/plain';
+  });
+  return taskAttempt > MAX_PATIENT_TASK_ATTEMPTS && !isEncoded;
+}
+
+/** Why a run's workflow task keeps failing. @returns '' if it does not, or only times out on a busy worker. */
+export async function workflowErrorOf(
+  client: Client,
+  workflowId: string,
+  { runId, taskAttempt }: RunningRun,
+): Promise<string> {
+  if (taskAttempt <= 1) return '';
+  const { failed } = await lastTaskFailure(client, workflowId, runId);
+  return errorText(failed?.failure?.message ?? '');
+}
+
+/** Only a task's first attempt is in the history, among its last events. */
+async function lastTaskFailure(client: Client, workflowId: string, runId: string) {
   const response = await callEngine(client, () =>
     client.workflowService.getWorkflowExecutionHistoryReverse({
       namespace: client.options.namespace,
@@ -41,16 +68,5 @@ export async function isStuck(
   const failed = events.find(
     (event) => event.workflowTaskFailedEventAttributes ?? event.workflowTaskTimedOutEventAttributes,
   )?.workflowTaskFailedEventAttributes;
-  if (failed)
-    return failed.failure?.applicationFailureInfo?.type !== SAGA_FAILURES.payloadUnreadable;
-  // After a timeout, nothing records why the later attempts failed.
-  const isEncoded = events.some((event) => {
-    const { input } =
-      event.activityTaskScheduledEventAttributes ??
-      event.workflowExecutionStartedEventAttributes ??
-      {};
-    const encoding = input?.payloads?.[0]?.metadata?.['encoding'];
-    return encoding !== undefined && Buffer.from(encoding).toString() !== 'json/plain';
-  });
-  return taskAttempt > MAX_PATIENT_TASK_ATTEMPTS && !isEncoded;
+  return { events, failed };
 }

@@ -1,5 +1,22 @@
-import { requireComplete } from './definition-checks.js';
 import type { StepRecord } from './state.js';
+
+/** A saga's timeouts. They travel in the workflow's input, because the workflow sandbox has no environment. */
+export interface Limits {
+  /** One attempt of a step or a compensation. */
+  readonly stepTimeoutMs: number;
+  /** All attempts of a step together. */
+  readonly stepDeadlineMs: number;
+  /** How long a compensation may fail before it needs an operator. */
+  readonly attentionAfterSeconds: number;
+  /** How long a step waits for an outside event. Default 1800. */
+  readonly waitDeadlineSeconds?: number;
+  /** How long the response is replayed after the saga has ended. */
+  readonly recordTtlSeconds: number;
+}
+
+/** The limits that a step can set for itself and its compensation. */
+export const STEP_LIMITS = ['stepTimeoutMs', 'stepDeadlineMs', 'attentionAfterSeconds'] as const;
+export type StepLimits = Partial<Pick<Limits, (typeof STEP_LIMITS)[number]>>;
 
 export interface StepWait {
   /** Default: the saga's `limits.waitDeadlineSeconds`. */
@@ -21,14 +38,24 @@ export interface StepDefinition<Input> {
   readonly run: string;
   /** The activity that compensates it. It must also block a forward call that arrives later. */
   readonly compensate?: string;
-  /** Depends only on the saga's input and the key, because a step that timed out has no result. */
-  compensationInput?(input: Input, stepKey: string): object;
+  /** Set for a step that was declared with `compensate: false`. */
+  readonly hasNoEffect?: boolean;
+  /** Depends only on the saga's input, the key and the item, because a step that timed out has no result. */
+  compensationInput?(input: Input, stepKey: string, item?: string): object;
+  /** Also compensates the step after its own rejection. Set it if a rejected call can leave an effect. */
+  readonly compensateRejected?: boolean;
   /** In place of `compensate`: an earlier step whose compensation also reverses and blocks this one. */
   readonly compensatedBy?: string;
   /** The activity's input, in a forward-only saga. */
-  input?(input: Input): object;
+  input?(input: Input, item?: string): object;
   /** Leaves the step out of the plan of a saga for which it returns false. */
   when?(input: Input): boolean;
+  /** Makes one step per item, each with its own keys and compensation. @returns the items' unique ids. */
+  each?(input: Input): readonly string[];
+  /** If the step fails, it is compensated at once and the saga goes on. Its result is then undefined. */
+  readonly optional?: boolean;
+  /** In place of the saga's limits. */
+  readonly limits?: StepLimits;
   /** Lets the activity return `pending()`. At the deadline the saga is cancelled with the reason `{step}-expired`. */
   readonly wait?: StepWait;
   /** Fields to copy into the step's record: from either activity's result, or from a rejection's first detail. */
@@ -43,6 +70,15 @@ export interface StepDefinition<Input> {
   subject?(input: Input): string;
 }
 
+/** Work that follows a commit. It is repeated under its key until it succeeds or an operator resolves it. */
+export interface AfterCommitStep<Input, Result = unknown> extends Partial<
+  Pick<StepDefinition<Input>, 'key' | 'limits' | 'labels'>
+> {
+  readonly run: string;
+  input(input: Input, result: Result): object;
+  when?(input: Input, result: Result): boolean;
+}
+
 /** What `defineSaga` and `defineForwardSaga` return. */
 export interface SagaDefinition<Input = unknown> {
   /** The types of the saga's workflow and of its repair workflow. */
@@ -50,6 +86,8 @@ export interface SagaDefinition<Input = unknown> {
   readonly repair: string;
   /** In the order in which the workflow runs them. */
   readonly steps: Readonly<Record<string, StepDefinition<Input>>>;
+  /** Runs in this order after the commit, in a workflow of its own. It never changes the outcome. */
+  readonly afterCommit?: Readonly<Record<string, AfterCommitStep<Input>>>;
   /** Set by `defineForwardSaga`. */
   readonly isForwardOnly?: boolean;
   /** The reason of a saga that was cancelled or terminated. */
@@ -66,140 +104,11 @@ export interface SagaDefinition<Input = unknown> {
   describe?(input: Input, steps: readonly StepRecord[]): string;
 }
 
-/** An activity's input without the `key` that the saga adds. */
-export type ActivityInput<F> = F extends (input: infer I, ...rest: never[]) => unknown
-  ? Omit<I, 'key'>
-  : never;
-
-/** What any step may declare. `key` defaults to the step's name, and `labels` to the activities' names. */
-export type StepOptions<Input> = Partial<
-  Omit<StepDefinition<Input>, 'run' | 'input' | `compensat${string}`>
->;
-
-type Compensation<Input, Activities> =
-  | { readonly compensatedBy: string; readonly compensate?: never }
-  | {
-      [Name in keyof Activities & string]: {
-        readonly compensate: Name;
-        compensationInput(input: Input, stepKey: string): ActivityInput<Activities[Name]>;
-      };
-    }[keyof Activities & string];
-
-/** Steps as `defineSaga` takes them. */
-export type TypedSteps<Input, Activities> = Readonly<
-  Record<
-    string,
-    StepOptions<Input> & { readonly run: keyof Activities & string } & Compensation<
-        Input,
-        Activities
-      >
-  >
->;
-
-export type TypedSaga<Input, Activities, Steps> = SagaDefinition<Input> & {
-  readonly steps: Steps;
-  /** Never set. It carries the activities' types to `openSaga`. */
-  readonly activities?: Activities;
-};
-
-type Defaults = 'cancelReason' | 'progressQuery' | 'idField';
-
-/** What any saga declares besides its steps. */
-export type SagaFields<Input> = Omit<SagaDefinition<Input>, Defaults | 'steps' | 'isForwardOnly'> &
-  Partial<Pick<SagaDefinition, Defaults>>;
-
-/**
- * Declares a saga's steps and their compensations, and checks them against the activities' types.
- *
- * @example
- * const trip = defineSaga<Trip, Activities>()({
- *   workflow: 'bookTrip',
- *   repair: 'repairTrip',
- *   steps: {
- *     hotel: {
- *       run: 'bookHotel',
- *       compensate: 'cancelHotel',
- *       compensationInput: (_trip, bookingKey) => ({ bookingKey }),
- *       rejections: { NoRoom: 'hotel-full' },
- *     },
- *   },
- * });
- */
-export function defineSaga<Input, Activities>() {
-  return <const Steps extends TypedSteps<Input, Activities>>(
-    options: SagaFields<Input> & { readonly steps: Steps },
-  ): TypedSaga<Input, Activities, Steps> =>
-    completeDefinition(options) as TypedSaga<Input, Activities, Steps>;
-}
-
-/** Fills in the defaults. @throws TypeError for a mistake in the declaration. */
-export function completeDefinition<Input>(
-  options: SagaFields<Input> &
-    Pick<SagaDefinition, 'isForwardOnly'> & {
-      readonly steps: Readonly<Record<string, Partial<StepDefinition<Input>> & { run: string }>>;
-    },
-): SagaDefinition<Input> {
-  const steps = Object.entries(options.steps).map(
-    ([name, step]): [string, StepDefinition<Input>] => {
-      const {
-        key = name,
-        run,
-        compensate,
-        labels = { run, ...(compensate && { compensate }) },
-      } = step;
-      return [name, { ...step, key, labels }];
-    },
-  );
-  const saga = {
-    cancelReason: 'cancelled',
-    progressQuery: 'sagaProgress',
-    idField: 'id',
-    ...options,
-    steps: Object.fromEntries(steps),
-  };
-  requireComplete(saga);
-  return saga;
-}
-
-/**
- * Returns a step's definition, with its defaults filled in.
- *
- * @throws TypeError if this build does not declare the step. In a workflow, that fails only the task.
- */
-export function stepOf<Input>(saga: SagaDefinition<Input>, name: string): StepDefinition<Input> {
-  const step = Object.hasOwn(saga.steps, name) ? saga.steps[name] : undefined;
-  if (step !== undefined) return step;
-  throw new TypeError(
-    `This build of ${saga.workflow} has no step "${name}". It has: ${Object.keys(saga.steps).join(', ')}.`,
-  );
-}
-
-/**
- * A step's idempotency keys. They depend on the saga's id alone, never on the run, the attempt or the clock:
- * a retry, a reset and a repair must all reach the service with the key of the first call.
- *
- * @throws TypeError if the saga has no such step.
- */
-export function stepKeys(
-  saga: SagaDefinition,
-  id: string,
-  name: string,
-): Pick<StepRecord, 'key' | 'compensationKey'> {
-  const { key } = stepOf(saga, name);
-  return { key: `${id}:${key}`, compensationKey: `${id}:comp:${key}` };
-}
-
 /** The cancel reason of a saga whose step had no definite result before its deadline. */
 export const unavailableReason = (step: string): string => `${step}-unavailable`;
 
 /** The cancel reason of a saga whose step was still pending at its deadline. */
 export const expiredReason = (step: string): string => `${step}-expired`;
-
-/** The names of the steps that a new saga with this input runs. */
-export const planFor = <Input>(
-  { steps }: Pick<SagaDefinition<Input>, 'steps'>,
-  input: Input,
-): string[] => Object.keys(steps).filter((name) => steps[name]?.when?.(input) ?? true);
 
 /** The ID of the workflow that repairs the saga with this id. That workflow exists only if a repair was needed. */
 export const repairWorkflowId = (id: string): string => `repair-${id}`;

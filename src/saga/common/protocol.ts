@@ -1,5 +1,6 @@
 /** What clients, workflows and workers send each other. Histories store it, so fields may only be added. */
-import type { Decision, Intervention, StepRecord } from './state.js';
+import type { Limits } from './definition.js';
+import type { Decision, Intervention, StepRecord, StepState } from './state.js';
 
 /** Identifies one saga. */
 export interface SagaRef {
@@ -23,20 +24,6 @@ export interface RecordRef {
   /** Hex SHA-256 of the key, and of the canonical request. */
   readonly keyDigest: string;
   readonly requestHash: string;
-}
-
-/** A saga's timeouts. They travel in the workflow's input, because the workflow sandbox has no environment. */
-export interface Limits {
-  /** One attempt of a step or a compensation. */
-  readonly stepTimeoutMs: number;
-  /** All attempts of a step together. */
-  readonly stepDeadlineMs: number;
-  /** How long a compensation may fail before it needs an operator. */
-  readonly attentionAfterSeconds: number;
-  /** How long a step waits for an outside event. Default 1800. */
-  readonly waitDeadlineSeconds?: number;
-  /** How long the response is replayed after the saga has ended. */
-  readonly recordTtlSeconds: number;
 }
 
 /** How the first attempt of a forward step runs: as a regular or a local activity. */
@@ -76,6 +63,10 @@ export interface StepContext extends RunContext {
   readonly canWait?: boolean;
   /** True for the step of a forward-only saga. Like a compensation, it is skipped once settled, and never aborted. */
   readonly isForwardOnly?: boolean;
+  /** For a compensation: what this run knows of the step's forward call. */
+  readonly stepState?: StepState;
+  /** True for the compensation of a failed optional step. It comes before the decision, and must not follow one. */
+  readonly isUndecided?: boolean;
   /** For a local activity: whether the workflow has seen a cancel. */
   readonly isCancelled?: boolean;
   /** Calls that a local activity made before this activity took over. */
@@ -107,6 +98,10 @@ export interface StepAttempt {
   readonly signal: AbortSignal;
   /** Fits a delay that the service asked for into the deadline. Use the result as `nextRetryDelay`. */
   readonly retryDelayMs: (requestedMs: number) => number | undefined;
+  /** The time until `signal` aborts. */
+  readonly timeoutMs?: number;
+  /** Whether the workflow knows of an earlier forward call: `pending` if there was none, `done` if one has succeeded. */
+  readonly stepState?: StepState;
 }
 
 /** The `ApplicationFailure` types that the library throws. */
@@ -130,7 +125,9 @@ export interface SagaWrite extends RunContext {
 
 /** The library's own activities. Each is one transaction in Postgres, and safe to repeat. */
 export interface StoreActivities {
-  commitSaga(write: SagaWrite & { readonly isCancelled: boolean }): Promise<Decision>;
+  commitSaga(
+    write: SagaWrite & { readonly isCancelled: boolean; readonly result?: unknown },
+  ): Promise<Decision>;
   abortSaga(
     write: SagaWrite & { readonly reason: string },
   ): Promise<Decision & { readonly isReset: boolean }>;

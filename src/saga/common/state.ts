@@ -70,11 +70,25 @@ export interface SagaProgress {
 }
 
 /** The workflow's result. The stored HTTP response is a pure function of it. */
-export type SagaOutcome =
-  | { readonly answerVersion: 1; readonly status: 'confirmed' }
+export type SagaOutcome<Result = unknown> =
+  | {
+      /** 2 if there is a result. A release that would drop it from the response then refuses the outcome. */
+      readonly answerVersion: 1 | 2;
+      readonly status: 'confirmed';
+      /** What the saga has committed. */
+      readonly result?: Result;
+    }
   | { readonly answerVersion: 1; readonly status: 'cancelled'; readonly reason: string };
 
 export const CONFIRMED: SagaOutcome = { answerVersion: 1, status: 'confirmed' };
+
+/** The outcome of a saga that has committed `result`, or nothing. */
+export const confirmedOutcome = (result: unknown): SagaOutcome =>
+  result === undefined ? CONFIRMED : { answerVersion: 2, status: 'confirmed', result };
+
+/** Whether this build can read a workflow's result. */
+export const isOutcome = (value: unknown): value is SagaOutcome =>
+  [1, 2].includes((Object(value) as SagaOutcome).answerVersion);
 
 /** The outcome of a saga that was cancelled for `reason`, as `bindSaga` passes it to `response`. */
 export const cancelledOutcome = (reason: string): SagaOutcome => ({
@@ -88,7 +102,7 @@ export const RESOLVED_BY_OPERATOR = 'resolved-by-operator';
 
 /** Made once per saga, by a compare-and-set in Postgres. Whoever comes second follows it. */
 export type Decision =
-  | { readonly decision: 'keep' }
+  | { readonly decision: 'keep'; readonly result?: unknown }
   | {
       readonly decision: 'undo';
       readonly reason: string;

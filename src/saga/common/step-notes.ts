@@ -9,6 +9,9 @@ import type { SagaStatus, StepRecord } from './state.js';
 /** By step name. */
 export type StepNotes = Readonly<Record<string, Partial<StepRecord>>>;
 
+/** In place of a step's name: the note whose `lastError` says why the saga's workflow task keeps failing. */
+export const WORKFLOW_NOTE = '#workflow';
+
 /** A note can only move a call forward from these states. */
 const NOTED_FROM: Readonly<Record<string, readonly string[]>> = {
   running: ['pending'],

@@ -1,5 +1,6 @@
-import { expiredReason, stepKeys, stepOf, unavailableReason } from './definition.js';
+import { expiredReason, unavailableReason } from './definition.js';
 import type { SagaDefinition } from './definition.js';
+import { partsOf, stepKeys, stepOf } from './plan.js';
 import { RESOLVED_BY_OPERATOR } from './state.js';
 import type { CompensationState, SagaOutcome, StepRecord, StepState } from './state.js';
 
@@ -30,12 +31,14 @@ export function stepsAfter(
   outcome: SagaOutcome,
 ): readonly StepRecord[] {
   const reason = outcome.status === 'cancelled' ? outcome.reason : '';
-  const rejected = plan.findIndex((name) =>
-    Object.values(stepOf(saga, name).rejections ?? {}).includes(reason),
-  );
-  const timedOut = plan.findIndex((name) =>
-    [unavailableReason(name), expiredReason(name)].includes(reason),
-  );
+  const rejected = plan.findIndex((name) => {
+    const { optional, rejections = {} } = stepOf(saga, name);
+    return !optional && Object.values(rejections).includes(reason);
+  });
+  const timedOut = plan.findIndex((name) => {
+    const { step } = partsOf(saga, name);
+    return [unavailableReason(step), expiredReason(step)].includes(reason);
+  });
   const failed = rejected >= 0 ? rejected : timedOut;
 
   function statesAt(index: number): States {
@@ -47,9 +50,11 @@ export function stepsAfter(
   }
 
   return pendingSteps(saga, id, plan).map((step, index) => {
-    const [state, compensationState] = statesAt(index);
-    const hasCompensation = stepOf(saga, step.name).compensate !== undefined;
-    if (!hasCompensation) return { ...step, state };
+    const { compensate, optional } = stepOf(saga, step.name);
+    const [derived, compensationState] = statesAt(index);
+    // A saga goes past an optional step whatever its result.
+    const state = optional && derived === 'done' ? 'unknown' : derived;
+    if (compensate === undefined) return { ...step, state };
     return {
       ...step,
       state,

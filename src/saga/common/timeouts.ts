@@ -1,5 +1,4 @@
-import type { StepWait } from './definition.js';
-import type { Limits } from './protocol.js';
+import type { Limits, StepLimits, StepWait } from './definition.js';
 
 /** Temporal retries an activity after this long without a heartbeat, sooner than after the step timeout. */
 export const HEARTBEAT_TIMEOUT_MS = 6_000;
@@ -56,6 +55,17 @@ export function pollDelayMs(wait: StepWait | undefined, waitedMs: number): numbe
   return Math.ceil(
     Math.max(Math.min(intervalMs, Math.max(FIRST_POLL_MS, waitedMs)), waitedMs / 20),
   );
+}
+
+/** A step's own timeout also extends the saga's deadlines, which would otherwise cut it short. */
+export function limitsOfStep(saga: Limits, own: StepLimits = {}): Required<StepLimits> {
+  const leastMs = own.stepTimeoutMs ?? 0;
+  return {
+    stepTimeoutMs: own.stepTimeoutMs ?? saga.stepTimeoutMs,
+    stepDeadlineMs: own.stepDeadlineMs ?? Math.max(saga.stepDeadlineMs, leastMs),
+    attentionAfterSeconds:
+      own.attentionAfterSeconds ?? Math.max(saga.attentionAfterSeconds, leastMs / 1_000),
+  };
 }
 
 const DEFAULT_LIMITS: Limits = {

@@ -3,3 +3,7 @@ export { participant } from './ledger.js';
 export type { Applied, Compensated, KeyedCall, LedgerTables } from './ledger.js';
 export { applyOnce, compensateOnce } from './once.js';
 export type { ApplyResult } from './once.js';
+export { innerFaults } from './inner-faults.js';
+export type { InnerFaults } from './inner-faults.js';
+export { remoteStep } from './remote-step.js';
+export type { RemoteCall, RemoteParty, RemoteStep } from './remote-step.js';

@@ -1,6 +1,7 @@
 /** The participant's rules on the library's own tables. */
 import type pg from 'pg';
 import { borrow, explainMissingTable } from '../postgres/index.js';
+import { withInnerFaults } from './inner-faults.js';
 import { participant } from './ledger.js';
 import type { Compensated, KeyedCall } from './ledger.js';
 
@@ -21,7 +22,8 @@ export type ApplyResult<Result> =
   | { readonly status: 'rejected' | 'voided' | 'key-reused' };
 
 /**
- * Applies an effect in your Postgres once per key, in one transaction with the key.
+ * Applies an effect in your Postgres once per key, in one transaction with the key. For a call to another service,
+ * which a rollback does not reverse, use `remoteStep`.
  *
  * @param db a pool, or a client in an open transaction that you then commit, also after a rejection.
  * @param apply returns JSON, which repeats and the compensation get too. `false` rejects, and rolls its writes back.
@@ -39,7 +41,7 @@ export function applyOnce<Result>(
 ): Promise<ApplyResult<Exclude<Result, false>>> {
   return atomically(db, call, async (tx) => {
     const applied = await ledger.applyOnce(tx, { ...call, columns: {} }, async () => {
-      const result = await apply(tx);
+      const result = await withInnerFaults(() => apply(tx), false);
       const sql = 'update saga_effects set result = $2 where key = $1';
       await tx.query(sql, [call.key, JSON.stringify(result)]);
       return result !== false;

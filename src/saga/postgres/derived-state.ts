@@ -105,11 +105,7 @@ function withCall(
   };
 }
 
-/**
- * A compensation that has begun proves the decision, so a row from a backup gets it back.
- *
- * @param isAborting whether the writer decides to compensate.
- */
+/** @param isAborting whether the writer decides to compensate, or knows that another has. */
 export function deriveStatus(
   { status, decision }: RowState,
   steps: readonly StepRecord[],
@@ -123,8 +119,7 @@ export function deriveStatus(
     return { status: isStuck ? 'needs_attention' : goesOn ? 'processing' : status, decision };
   }
   if (isStuck) return { status: 'needs_attention', decision: 'undo' };
-  const hasBegun = isAborting || steps.some((step) => step.compensationState !== 'none');
-  return hasBegun && decision === null
+  return isAborting && decision === null
     ? { status: 'compensating', decision: 'undo' }
     : { status, decision };
 }

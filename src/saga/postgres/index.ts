@@ -4,6 +4,7 @@ export type { AttemptEnd } from './calls.js';
 export type { Report } from './derived-state.js';
 export { isTransientPgError, Overloaded } from './errors.js';
 export type { Leases } from './leases.js';
+export type { ListFilter } from './lists.js';
 export {
   applyMigrations,
   explainMissingTable,
@@ -12,7 +13,7 @@ export {
   NotMigrated,
 } from './migrate.js';
 export type { Migrations } from './migrate.js';
-export { listenForOutcomes } from './outcome-feed.js';
+export { listenForOutcomes, outcomeFeedOf } from './outcome-feed.js';
 export type { OutcomeFeed } from './outcome-feed.js';
 export { isBehindPooler, prepared, statementName } from './prepared.js';
 export type {

@@ -82,11 +82,29 @@ function read(payload: string): Notice | undefined {
   }
 }
 
-/** Listens for stored outcomes on one connection, and reconnects when it is lost. */
+const poolFeeds = new WeakMap<pg.Pool, OutcomeFeed>();
+
+/** The feed of a pool, opened at its first use. It keeps no process alive, and closes soon after the pool. */
+export function outcomeFeedOf(pool: pg.Pool): OutcomeFeed {
+  const known = poolFeeds.get(pool);
+  if (known !== undefined) return known;
+  // Waiting requests poll while the connection is lost.
+  const feed = listenForOutcomes(pool.options, () => undefined, DEFAULT_NAME, { ref: false });
+  const watch = setInterval(() => {
+    if (!pool.ending) return;
+    clearInterval(watch);
+    void feed.close();
+  }, RECONNECT_MS).unref();
+  poolFeeds.set(pool, feed);
+  return feed;
+}
+
+/** Listens for stored outcomes on one connection, and reconnects when it is lost. With `ref` it keeps the process alive. */
 export function listenForOutcomes(
   connection: string | pg.ClientConfig,
   onError: (error: unknown) => void,
   applicationName: string = DEFAULT_NAME,
+  { ref = true } = {},
 ): OutcomeFeed {
   const config = typeof connection === 'string' ? { connectionString: connection } : connection;
   const waiting = new Map<string, Set<Wake>>();
@@ -115,12 +133,13 @@ export function listenForOutcomes(
       } catch (error) {
         onError(error);
       }
-      await sleep(RECONNECT_MS, undefined, { signal: closing.signal }).catch(() => undefined);
+      await sleep(RECONNECT_MS, undefined, { signal: closing.signal, ref }).catch(() => undefined);
     }
   };
 
   async function listenUntilLost(): Promise<void> {
     const socket = new Socket();
+    if (!ref) socket.unref();
     const one = new pg.Client({
       ...config,
       // A pool's options hide it from a spread.
@@ -147,7 +166,9 @@ export function listenForOutcomes(
       // Repeated as a ping, because a dead connection behind a proxy stays silent.
       while (!over.signal.aborted && !isDeaf) {
         await one.query(`listen ${OUTCOME_CHANNEL}`);
-        await sleep(PING_INTERVAL_MS, undefined, { signal: over.signal }).catch(() => undefined);
+        await sleep(PING_INTERVAL_MS, undefined, { signal: over.signal, ref }).catch(
+          () => undefined,
+        );
       }
     } finally {
       closing.signal.removeEventListener('abort', end);

@@ -5,7 +5,6 @@ import type {
   Decision,
   OperatorAction,
   RecordRef,
-  SagaDefinition,
   SagaInstance,
   SagaOutcome,
   SagaRef,
@@ -20,13 +19,14 @@ import { migrateIfMissing } from './migrate.js';
 import { announceOutcome, announceProgress } from './outcome-feed.js';
 import { prepared } from './prepared.js';
 import type { StoredResponse } from './records.js';
+import type { Results } from './results.js';
 import type { Statements } from './statements.js';
 import { CallInFlight, createStepWriter, stepsForRun } from './step-writer.js';
 import type { Change, Changed } from './step-writer.js';
 import { createStuckCalls } from './stuck-calls.js';
 import type { Amend } from './stuck-calls.js';
 import { supportOf } from './table.js';
-import type { SagaRow, SagaTable } from './table.js';
+import type { SagaRow, SagaTable, StoredSaga } from './table.js';
 
 export interface OutcomeWrite {
   readonly outcome: SagaOutcome;
@@ -38,6 +38,8 @@ export interface OutcomeWrite {
   readonly runId?: string | undefined;
   /** What the histories say besides the outcome. */
   readonly report?: Report | undefined;
+  /** Runs in the transaction that decides to keep the saga, and so at most once. */
+  readonly onCommit?: ((tx: pg.ClientBase) => Promise<void>) | undefined;
 }
 
 /** Each event is reported once, by the process that writes it. */
@@ -50,17 +52,18 @@ export interface StoreListener<Input> {
 
 interface StoreParts<Input> {
   readonly pool: pg.Pool;
-  readonly definition: Pick<SagaDefinition, 'workflow' | 'cancelReason' | 'isForwardOnly'>;
+  readonly definition: StoredSaga;
   readonly table: SagaTable<Input>;
   readonly sql: Statements;
   readonly listener: StoreListener<Input>;
+  readonly results: Results;
   /** The parameters that insert a saga's row. */
   readonly valuesOf: (saga: SagaInstance<Input>) => unknown[];
   readonly read: (tenant: string, id: string) => Promise<SagaRow<Input> | undefined>;
 }
 
 export function createStateWrites<Input>(parts: StoreParts<Input>) {
-  const { pool, definition, table, sql, listener, valuesOf, read } = parts;
+  const { pool, definition, table, sql, listener, results, valuesOf, read } = parts;
   const { cancelReason, isForwardOnly = false } = definition;
   const field = persistentFieldOf(definition);
   const onNotifyError = (error: unknown): void => listener.onNotifyError?.(error);
@@ -95,7 +98,8 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
         const row = await writer.lock(tx, saga, valuesOf(saga));
         return row && writer.write(tx, saga, row, change);
       });
-      return toDecision(changed && (await reported(saga, changed)));
+      const decision = toDecision(changed && (await reported(saga, changed)));
+      return decision.decision === 'keep' ? kept(await results.read(saga)) : decision;
     },
 
     /** Stores the steps of an undecided saga, and tells waiting requests. @param runBy its workflow, or its repair. */
@@ -142,16 +146,19 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
      * @throws CallInFlight as `recordStuck` does.
      */
     async saveOutcome(saga: SagaInstance<Input>, given: OutcomeWrite): Promise<Decision> {
-      // A committed saga has no compensation, so it needs no lock and only one statement.
-      const isCommit = given.outcome.status === 'confirmed' && !isForwardOnly;
-      const ended = await (isCommit ? end(pool, saga, given) : endAfterCalls(saga, given));
+      const { outcome } = given;
+      const isCommit = outcome.status === 'confirmed' && !isForwardOnly;
+      const ended = await (isCommit
+        ? commit(saga, given, outcome.result)
+        : endAfterCalls(saga, given));
       if (ended === undefined) throw new CallInFlight();
       const { row, write } = ended;
       if (row?.saved === true) {
         announceOutcome(pool, saga.workflowId, write.runId, write.response).catch(onNotifyError);
         if (row.ends) listener.onEnded?.(saga.input, write, row.seconds);
       }
-      return toDecision(row);
+      if (row?.decision !== 'keep' || isForwardOnly) return toDecision(row);
+      return kept(isCommit && row.ends ? outcome.result : await results.read(saga));
     },
   };
 
@@ -159,6 +166,19 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
     const row = changed.needsAttentionNow ? await read(tenant, id) : undefined;
     if (row !== undefined) listener.onNeedsAttention?.(row.input);
     return changed;
+  }
+
+  /** A committed saga has no compensation, so it needs no lock, and one statement unless more is stored with it. */
+  async function commit(saga: SagaInstance<Input>, write: OutcomeWrite, result: unknown) {
+    if (result === undefined && write.onCommit === undefined) return end(pool, saga, write);
+    await results.prepare();
+    return inTransaction(pool, async (tx) => {
+      const ended = await end(tx, saga, write);
+      if (ended.row?.decision !== 'keep' || !ended.row.ends) return ended;
+      if (result !== undefined) await results.insert(tx, saga, result);
+      await write.onCommit?.(tx);
+      return ended;
+    });
   }
 
   /** The record is locked before the row, as everywhere else. @returns undefined if a resolved call is in flight. */
@@ -203,6 +223,11 @@ interface EndedRow extends DecisionRow {
   readonly ends: boolean;
   readonly seconds: number;
 }
+
+const kept = (result: unknown): Decision => ({
+  decision: 'keep',
+  ...(result !== undefined && { result }),
+});
 
 function toDecision(row: DecisionRow | undefined): Decision {
   if (row?.decision === 'keep') return { decision: 'keep' };

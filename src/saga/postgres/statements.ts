@@ -47,10 +47,7 @@ export function statementsFor(table: SagaTable<unknown>) {
 
     read: `select ${withRecord} from ${name} o ${joinRecord} where o.tenant = k.tenant and o.${id} = k.id and ${only}`,
 
-    needingAttention: `
-      select ${withRecord} from ${name} o ${joinRecord}
-      where ${only} and o.status not in ('confirmed', 'cancelled') and (o.status = 'needs_attention') is true
-      order by o.created_at limit $1`,
+    selectAll: `select ${withRecord} from ${name} o ${joinRecord}`,
 
     lock: `select ${STATE} from ${name} o where tenant = $1 and ${id} = $2 and ${only} for no key update`,
 

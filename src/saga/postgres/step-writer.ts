@@ -4,18 +4,20 @@ import type pg from 'pg';
 import {
   actionsIn,
   countOf,
+  findStep,
   isFinal,
   isSettled,
   NO_ACTION,
   persistentFieldOf,
   withLatestActions,
 } from '../common/index.js';
-import type { OperatorAction, SagaDefinition, StateField, StepRecord } from '../common/index.js';
+import type { OperatorAction, StateField, StepRecord } from '../common/index.js';
 import type { CallFacts, Calls, Ref } from './calls.js';
 import { deriveStatus, deriveSteps, resolvedIn } from './derived-state.js';
 import type { Report, RowState } from './derived-state.js';
 import { prepared } from './prepared.js';
 import type { Statements } from './statements.js';
+import type { StoredSaga } from './table.js';
 
 export interface Change extends Report {
   /** Decides to compensate, unless the saga is decided. */
@@ -56,12 +58,10 @@ const NO_ROW: RowState = {
   ...{ steps: null, stepNotes: null },
 };
 
-export function createStepWriter(
-  definition: Pick<SagaDefinition, 'cancelReason' | 'isForwardOnly'>,
-  sql: Statements,
-  calls: Calls,
-) {
+export function createStepWriter(definition: StoredSaga, sql: Statements, calls: Calls) {
   const field = persistentFieldOf(definition);
+  const isOptional = (name: string): boolean =>
+    findStep({ steps: definition.steps ?? {} }, name)?.optional === true;
   return { lock, stepsWith, write };
 
   /** @param values of `insertRow`, to write the row again if it is lost. */
@@ -119,7 +119,13 @@ export function createStepWriter(
   ): Promise<Changed> {
     const before = row ?? NO_ROW;
     const steps = await stepsWith(tx, ref, row, change);
-    const { status, decision } = deriveStatus(before, steps, field, change.isAborting === true);
+    // A compensation that has begun proves the decision, so a row from a backup gets it back. That of an optional step does not.
+    const isAborting =
+      change.isAborting === true ||
+      steps.some(
+        ({ name, compensationState }) => compensationState !== 'none' && !isOptional(name),
+      );
+    const { status, decision } = deriveStatus(before, steps, field, isAborting);
     const reason =
       before.reason ?? (decision === 'undo' ? (change.reason ?? definition.cancelReason) : null);
     const isBlank = before.steps === null && steps.every(isUntouched) && status === before.status;

@@ -1,7 +1,7 @@
 import type pg from 'pg';
 import type {
+  Committed,
   RecordRef,
-  SagaDefinition,
   SagaInstance,
   SagaRef,
   SagaStatus,
@@ -10,14 +10,17 @@ import type {
 import { batchedRead } from './batched-read.js';
 import type { Ref } from './calls.js';
 import { createLeases } from './leases.js';
+import { listQuery, retentionStatements } from './lists.js';
+import type { ListOptions } from './lists.js';
 import { explainMissingTable, NotMigrated } from './migrate.js';
 import { createRecords } from './records.js';
 import type { RowWrites } from './records.js';
+import { createResults } from './results.js';
 import { createStateWrites } from './state-writes.js';
 import type { StoreListener } from './state-writes.js';
 import { statementsFor } from './statements.js';
 import { defaultTable, supportOf, toSagaRow } from './table.js';
-import type { Columns, SagaRow, SagaTable } from './table.js';
+import type { Columns, SagaRow, SagaTable, StoredSaga } from './table.js';
 
 /** A saga's row with what it takes to resume it. */
 export interface OpenSaga<Input = unknown> extends SagaRow<Input> {
@@ -45,11 +48,13 @@ export type SagaStore<Input = unknown> = ReturnType<typeof sagaStore<Input>>;
  */
 export function sagaStore<Input>(
   pool: pg.Pool,
-  definition: Pick<SagaDefinition<Input>, 'workflow' | 'cancelReason' | 'isForwardOnly'>,
+  definition: StoredSaga<Input>,
   table: SagaTable<Input> = defaultTable(definition.workflow),
   listener: StoreListener<Input> = {},
 ) {
   const sql = statementsFor(table);
+  const retention = retentionStatements(table);
+  const results = createResults(pool, definition.workflow);
   const { records, leases } = supportOf(table);
   const readRow = batchedRead<'tenant' | 'id', JoinedRow>(pool, ['tenant', 'id'], sql.read);
   const valuesOf = (saga: SagaInstance<Input>, extra?: Columns): unknown[] => {
@@ -61,7 +66,15 @@ export function sagaStore<Input>(
     pool,
     records: createRecords(pool, records),
     leases: createLeases(pool, leases),
-    ...createStateWrites({ pool, definition, table, sql, listener, valuesOf, read }),
+    ...createStateWrites({ pool, definition, table, sql, listener, results, valuesOf, read }),
+
+    /** What a saga has committed. Undefined if it has not, or has committed nothing. */
+    resultOf: results.read,
+
+    /** The events of the saga that follows this one's commit. */
+    afterCommitListener: {
+      onNeedsAttention: ({ input }) => listener.onNeedsAttention?.(input),
+    } as StoreListener<Committed<Input>>,
 
     /** @throws NotMigrated if the store needs the library's tables and they are missing. An outage is no error. */
     async requireTables(): Promise<void> {
@@ -89,11 +102,20 @@ export function sagaStore<Input>(
 
     read,
 
-    /** The sagas with a stuck call, oldest first. One whose input cannot be decoded is listed without it. */
-    async needingAttention(limit: number): Promise<readonly OpenSaga<Input>[]> {
-      const { rows } = await pool.query<JoinedRow>(sql.needingAttention, [limit]);
-      const withoutInput = { ...table, fromRow: () => undefined as Input };
-      return rows.flatMap((row) => decoded(row) ?? toOpenSaga(withoutInput, row));
+    list,
+
+    /** The sagas that need an operator, oldest first. */
+    needingAttention: (limit: number): Promise<readonly OpenSaga<Input>[]> =>
+      list({ attention: true, isOldestFirst: true, limit }),
+
+    /** Sagas that ended longer ago and have no idempotency record any more, oldest first. */
+    finished: async (seconds: number, limit: number, offset: number): Promise<SagaRef[]> =>
+      (await pool.query<SagaRef>(retention.finished, [seconds, limit, offset])).rows,
+
+    /** Deletes such sagas with their results, calls and operator actions. @returns how many. */
+    async deleteFinished(ids: readonly string[]): Promise<number> {
+      const text = retention.deleteFinished(await results.exists());
+      return (await pool.query(text, [ids, definition.workflow])).rowCount ?? 0;
     },
 
     /** Merges notes into the rows of open sagas. @returns the ids of the rows that were locked, to try again. */
@@ -150,8 +172,12 @@ export function sagaStore<Input>(
     },
 
     /** Writes whichever is lost of an open saga's row and idempotency record. */
-    async restore(saga: SagaInstance<Input>, record: RecordRef): Promise<void> {
-      await pool.query(
+    async restore(
+      saga: SagaInstance<Input>,
+      record: RecordRef,
+      db: Pick<pg.ClientBase, 'query'> = pool,
+    ): Promise<void> {
+      await db.query(
         `with restored as (
            insert into ${records} (tenant, resource_id, workflow_id, scope, key_digest, request_hash)
            values ($1, $2, $3, $5, $6, $7) on conflict do nothing
@@ -182,6 +208,13 @@ export function sagaStore<Input>(
   async function read(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
     const row = await readRow({ tenant, id });
     return row && toOpenSaga(table, row);
+  }
+
+  /** A saga whose input cannot be decoded is listed without it. */
+  async function list(options: ListOptions): Promise<readonly OpenSaga<Input>[]> {
+    const { rows } = await pool.query<JoinedRow>(listQuery(table, sql.selectAll, options));
+    const withoutInput = { ...table, fromRow: () => undefined as Input };
+    return rows.map((row) => decoded(row) ?? toOpenSaga(withoutInput, row));
   }
 
   async function idsAmong(

@@ -1,7 +1,20 @@
 import pg from 'pg';
-import type { SagaInstance, SagaStatus, StepNotes, StepRecord } from '../common/index.js';
+import type {
+  SagaDefinition,
+  SagaInstance,
+  SagaStatus,
+  StepNotes,
+  StepRecord,
+} from '../common/index.js';
 
 export type Columns = Readonly<Record<string, unknown>>;
+
+/** What a store needs of a definition. A plain workflow has no steps. */
+export type StoredSaga<Input = unknown> = Pick<
+  SagaDefinition<Input>,
+  'workflow' | 'cancelReason' | 'isForwardOnly'
+> &
+  Partial<Pick<SagaDefinition<Input>, 'steps'>>;
 
 /** Maps a saga's input onto its table. The table also needs the columns of `STATE_COLUMNS`. Names are trusted SQL. */
 export interface SagaTable<Input> {

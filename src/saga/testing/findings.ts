@@ -25,16 +25,17 @@ interface Evidence {
   readonly calls: readonly Call[];
   /** Whether the call that was held back has changed anything. */
   readonly hasLateEffect: boolean;
+  /** What the fault was injected into, if not into the activity. */
+  readonly inside: 'remote' | 'transaction' | undefined;
 }
 
 /** @param times the step's net effect, in multiples of the effect that it has when nothing fails. */
 export function judgeStep(
   point: FailurePoint,
   step: string,
-  times: number,
+  { times, expected }: Readonly<Record<'times' | 'expected', number>>,
   evidence: Evidence,
 ): Finding[] {
-  const expected = point.ends === 'confirmed' ? 1 : 0;
   if (times === expected) return [];
   const calls = evidence.calls.filter((call) => call.step === step);
   const [kind, what] = explain(times, expected, { ...evidence, calls });
@@ -45,7 +46,8 @@ export function judgeStep(
 }
 
 export function judgeWorkflow(point: FailurePoint, ending: Ending, trial: Trial): Finding[] {
-  const { calls, isReached, stuckStep: step } = trial;
+  const { calls, isReached } = trial;
+  const step = trial.stuck?.step;
   const found = (why: string): Finding[] => {
     const message = `${point.name}: ${why}. ${describeCalls(calls)}`;
     return [{ point: point.name, kind: 'workflow', message, ...(step !== undefined && { step }) }];
@@ -69,10 +71,17 @@ function describeCalls(calls: readonly Call[]): string {
   return `Calls: ${shown.join(' → ') || 'none'}.`;
 }
 
+const INNER_CAUSES = {
+  remote:
+    'the party does not behave as `find`, `keyTtlSeconds` or `compensate` of its remoteStep says',
+  transaction:
+    'the rollback of applyOnce does not reverse it. Call another service through remoteStep',
+};
+
 function explain(
   times: number,
   expected: number,
-  { calls, hasLateEffect }: Evidence,
+  { calls, hasLateEffect, inside }: Evidence,
 ): [Finding['kind'], string] {
   const arrived = calls.filter(({ hasArrived }) => hasArrived);
   const applied = arrived.filter(({ at }) => at === 'step').length;
@@ -83,7 +92,17 @@ function explain(
       : ['over-compensated', 'was compensated by more than its effect'];
   }
   if (times < expected) return ['missing', 'lost its effect'];
+  if (inside !== undefined) {
+    const kind = expected === 1 ? 'doubled' : 'leaked';
+    return [kind, `${kind} its effect: ${INNER_CAUSES[inside]}`];
+  }
   if (expected === 1) return ['doubled', 'doubled its effect: the step ignores its key'];
+  if (applied > 0 && applied === arrived.length) {
+    return [
+      'leaked',
+      'leaked its effect: it was not compensated. If a rejection can leave an effect, set `compensateRejected`',
+    ];
+  }
   if (!hasLateEffect || arrived.at(-1)?.at !== 'step') {
     return ['leaked', 'leaked its effect: the compensation did not reverse all of it'];
   }

@@ -1,24 +1,39 @@
-/** Cancels and terminates a workflow from within its activity, in ways that the time-skipping server survives. */
+/** Signals, cancels and terminates a workflow from within its activity, in ways that the time-skipping server survives. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { WorkflowHandle } from '@temporalio/client';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
 
 const POLL_MS = 20;
 
-/** Waits for the workflow to react. That server hangs if the activity ends during this workflow task. */
-export async function cancelAndWait(
-  { client }: TestWorkflowEnvironment,
-  workflowId: string,
+/** That server hangs if an activity ends during the workflow task that follows, so no activity does. */
+export async function sendAndWait(
+  handle: WorkflowHandle,
+  send: () => Promise<unknown>,
 ): Promise<void> {
-  const handle = client.workflow.getHandle(workflowId);
-  await handle.cancel();
+  await untilQuiet(handle);
+  await send();
+  await untilQuiet(handle);
+}
+
+/** Waits until the calling activity's parallel siblings have ended, and the workflow has seen all events. */
+async function untilQuiet(handle: WorkflowHandle, hasFailed = false): Promise<void> {
   for (;;) {
-    const events = (await handle.fetchHistory()).events ?? [];
-    const cancel = events.findIndex((one) => one.workflowExecutionCancelRequestedEventAttributes);
-    const isTaskEnd = (one: (typeof events)[number]): unknown =>
-      one.workflowTaskCompletedEventAttributes ?? one.workflowTaskFailedEventAttributes;
-    if (cancel >= 0 && events.slice(cancel).some(isTaskEnd)) return;
+    const { status, raw } = await handle.describe();
+    if (status.name !== 'RUNNING') return;
+    const [first, ...others] = raw.pendingActivities ?? [];
+    if (others.length === 0 && (!hasFailed || first?.lastFailure) && (await isIdle(handle))) return;
     await sleep(POLL_MS);
   }
+}
+
+async function isIdle(handle: WorkflowHandle): Promise<boolean> {
+  const events = (await handle.fetchHistory()).events ?? [];
+  const scheduled = events.findLastIndex((one) => one.workflowTaskScheduledEventAttributes);
+  return events.some(
+    (one, index) =>
+      one.workflowTaskFailedEventAttributes ??
+      (index > scheduled && one.workflowTaskCompletedEventAttributes),
+  );
 }
 
 /**
@@ -26,21 +41,17 @@ export async function cancelAndWait(
  * After a terminate during an activity, that server never skips time again.
  */
 export async function terminateBeforeRetry(
-  { client, connection, supportsTimeSkipping }: TestWorkflowEnvironment,
-  workflowId: string,
+  { connection, supportsTimeSkipping }: TestWorkflowEnvironment,
+  handle: WorkflowHandle,
 ): Promise<{ readonly terminated: Promise<void> }> {
+  await untilQuiet(handle);
   const clock = supportsTimeSkipping ? connection.testService : undefined;
   await clock?.lockTimeSkipping({});
   const terminate = async (): Promise<void> => {
     try {
-      const handle = client.workflow.getHandle(workflowId);
-      for (;;) {
-        await sleep(POLL_MS);
-        const { status, raw } = await handle.describe();
-        if (status.name !== 'RUNNING') return;
-        if (raw.pendingActivities?.some(({ lastFailure }) => lastFailure)) break;
-      }
-      await handle.terminate('Injected by the test kit');
+      await untilQuiet(handle, true);
+      if ((await handle.describe()).status.name === 'RUNNING')
+        await handle.terminate('Injected by the test kit');
     } finally {
       await clock?.unlockTimeSkipping({});
     }

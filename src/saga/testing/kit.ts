@@ -3,16 +3,17 @@ import { TestWorkflowEnvironment } from '@temporalio/testing';
 import type { WorkerOptions } from '@temporalio/worker';
 import pLimit from 'p-limit';
 import { reasonOf } from '../../util/reason-of.js';
-import { limitsWith, planFor } from '../common/index.js';
-import type { Limits, SagaDefinition, SagaStart, StepExecution } from '../common/index.js';
+import type { Limits, SagaDefinition, StepExecution } from '../common/index.js';
 import { failurePoints, NO_FAILURE } from './failure-points.js';
 import type { FailurePoint } from './failure-points.js';
-import { judgeStep, judgeWorkflow } from './findings.js';
+import { innerCallId } from './faulty-call.js';
 import type { Finding } from './findings.js';
-import { runTrial } from './run-trial.js';
-import { createTrial } from './trial.js';
-import type { Trial } from './trial.js';
+import { findingsOf, measure, requireMeasures } from './measure.js';
+import type { Measured } from './measure.js';
 import { createKitWorker, registerSearchAttributes } from './worker.js';
+import type { Started } from './worker.js';
+
+type Measure<Input> = (input: Input) => number | Promise<number>;
 
 export interface TestKitOptions<Input, Step extends string> extends Pick<
   WorkerOptions,
@@ -26,8 +27,14 @@ export interface TestKitOptions<Input, Step extends string> extends Pick<
   /**
    * For each step, a number that the step changes and its compensation changes back: a balance, a stock level or a
    * row count. The kit reads it before and after each saga, so nothing else may change it meanwhile.
+   * The steps in `afterCommit` need one too, and those with `compensate: false` need none.
    */
-  readonly effects: Readonly<Record<NoInfer<Step>, (input: Input) => number | Promise<number>>>;
+  readonly effects: Readonly<Partial<Record<NoInfer<Step>, Measure<Input>>>> &
+    Readonly<Record<string, Measure<Input>>>;
+  /** For a step with `wait`: makes its outside event happen, such as an approval. The kit then wakes the workflow. */
+  readonly events?: Readonly<
+    Partial<Record<NoInfer<Step>, (input: Input, item: string) => unknown>>
+  >;
   /** Default: Temporal's time-skipping test server, which the SDK downloads. The kit does not close yours. */
   readonly environment?: TestWorkflowEnvironment;
   readonly limits?: Partial<Limits>;
@@ -53,8 +60,11 @@ export class SagaCheckError extends Error {
   }
 }
 
-/** Short, because a server without time skipping waits for them if an activity keeps failing. */
-const LIMITS = { stepDeadlineMs: 20_000, attentionAfterSeconds: 20 };
+/** The faults that are also injected inside an activity, by what it calls. */
+const INNER_FAULTS = {
+  remote: ['lost request', 'lost response', 'late arrival', 'late duplicate'],
+  transaction: ['lost response', 'late duplicate'],
+};
 
 /**
  * Starts a worker that runs a saga through its failure points. It needs no Postgres of its own, and no test runner.
@@ -75,30 +85,39 @@ export async function createTestKit<Input, Step extends string>(
 ): Promise<TestKit> {
   const {
     saga,
-    input: inputOf,
+    input,
     effects,
+    events,
     environment: given,
     limits,
-    stepExecution = 'regular',
+    stepExecution,
     ...workerOptions
   } = options;
-  if (saga.isForwardOnly) throw new TypeError('The test kit cannot check a forward-only saga.');
-  const steps = Object.keys(saga.steps) as Step[];
-  const unmeasured = steps.find((step) => typeof effects[step] !== 'function');
-  if (unmeasured !== undefined) throw new TypeError(`The test kit needs effects.${unmeasured}.`);
+  requireMeasures(saga, effects);
   const environment = given ?? (await timeSkippingEnvironment());
   const teardown = async (): Promise<void> => (given ? undefined : environment.teardown());
   const { client, nativeConnection: connection } = environment;
   const taskQueue = `saga-test-${randomUUID()}`;
-  const trials = new Map<string, Trial>();
+  const started = new Map<string, Started>();
   const place = { connection, taskQueue, namespace: client.options.namespace };
   const worker = await registerSearchAttributes(saga, environment.connection, place.namespace)
-    .then(() => createKitWorker(saga, { ...workerOptions, ...place }, trials))
+    .then(() => createKitWorker(saga, { ...workerOptions, ...place }, started))
     .catch((error: unknown) => teardown().then(() => Promise.reject(error as Error)));
   const running = worker.run();
   const inTurn = pLimit(1);
-  /** By step, the change of its measure when nothing fails. */
-  let units: Promise<readonly number[]> | undefined;
+  const rig = {
+    saga,
+    input,
+    effects,
+    events,
+    limits,
+    stepExecution,
+    environment,
+    taskQueue,
+    started,
+  };
+  /** What happens when nothing fails. */
+  let calibrated: Promise<Measured> | undefined;
 
   return {
     check: async (point) => {
@@ -106,7 +125,7 @@ export async function createTestKit<Input, Step extends string>(
       if (findings.length > 0) throw new SagaCheckError(findings);
     },
     findAll: async () => {
-      const points = failurePoints(saga, await inputOf(randomUUID()));
+      const points = failurePoints(saga, await input(randomUUID()));
       return (await Promise.all(points.map(find))).flat();
     },
     close: async () => {
@@ -117,67 +136,31 @@ export async function createTestKit<Input, Step extends string>(
 
   function find(point: FailurePoint): Promise<readonly Finding[]> {
     return inTurn(async () => {
-      const unit = await (units ??= calibrate());
-      const { changes, problems, ...evidence } = await measure(point);
-      if (problems.length > 0) return problems;
-      return steps.flatMap((step, index) => {
-        const [change = 0, once = 0] = [changes[index], unit[index]];
-        // A step that this input skips has no unit, and any change is one too many.
-        if (once === 0)
-          return judgeStep({ ...point, ends: 'cancelled' }, step, Math.abs(change), evidence);
-        return judgeStep(point, step, Math.round((change / once) * 1e6) / 1e6, evidence);
-      });
+      const normal = await (calibrated ??= calibrate());
+      const findings = findingsOf(await measure(rig, point, false), normal);
+      const inside = normal.trial.innerCalls.get(innerCallId(point.at, point.step));
+      const goesInside = inside !== undefined && INNER_FAULTS[inside].includes(point.fault ?? '');
+      if (findings.length > 0 || !goesInside) return findings;
+      return findingsOf(await measure(rig, point, true), normal, inside);
     });
   }
 
-  async function calibrate(): Promise<readonly number[]> {
-    const { changes, calls, problems } = await measure(NO_FAILURE);
-    if (problems.length > 0) throw new SagaCheckError(problems);
-    const blind = steps.find(
-      (step, index) => changes[index] === 0 && calls.some((call) => call.step === step),
-    );
-    if (blind === undefined) return changes;
-    throw new TypeError(`effects.${blind} must measure what the step does, but it did not change.`);
-  }
-
-  async function measure(point: FailurePoint) {
-    const id = randomUUID();
-    const input = await inputOf(id);
-    const start: SagaStart<Input> = {
-      inputVersion: 2,
-      ...{ tenant: 'test', id, workflowId: `${saga.workflow}-${id}`, input },
-      plan: planFor(saga, input),
-      record: { tenant: 'test', scope: 'test', keyDigest: id, requestHash: id },
-      limits: limitsWith({ ...LIMITS, ...limits }),
-      isFirstStart: true,
-      isCancelled: false,
-      stepExecution,
-    };
-    const trial = createTrial(saga, start, point, environment);
-    trials.set(id, trial);
-    const before = await readEffects(input);
-    const ending = await runTrial(client, taskQueue, saga, start, trial);
-    const atEnd = await readEffects(input);
-    await trial.settle();
-    const after = await readEffects(input);
-    const changes = after.map((value, index) => value - (before[index] ?? 0));
-    const hasLateEffect = after.some((value, index) => value !== atEnd[index]);
-    return {
-      changes,
-      hasLateEffect,
-      calls: trial.calls,
-      problems: judgeWorkflow(point, ending, trial),
-    };
-  }
-
-  function readEffects(input: Input): Promise<number[]> {
-    return Promise.all(
-      steps.map(async (step) => {
-        const value = await effects[step](input);
-        if (Number.isFinite(value)) return value;
-        throw new TypeError(`effects.${step} must return a number, not ${JSON.stringify(value)}.`);
-      }),
-    );
+  async function calibrate(): Promise<Measured> {
+    const normal = await measure(rig, NO_FAILURE, false);
+    if (normal.problems.length > 0) throw new SagaCheckError(normal.problems);
+    const { calls, innerCalls } = normal.trial;
+    const blind = calls.find(({ step }) => normal.changes.get(step) === 0)?.step;
+    if (blind !== undefined) {
+      throw new TypeError(
+        `effects.${blind} must measure what the step does, but it did not change.`,
+      );
+    }
+    // No compensation has run, and that of a remoteStep calls the party too.
+    for (const { step } of calls) {
+      if (innerCalls.get(innerCallId('step', step)) === 'remote')
+        innerCalls.set(innerCallId('compensation', step), 'remote');
+    }
+    return normal;
   }
 }
 

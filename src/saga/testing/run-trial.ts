@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { WorkflowFailedError } from '@temporalio/client';
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import { rootCause, TerminatedFailure } from '@temporalio/common';
-import { repairWorkflowId } from '../common/index.js';
+import { isOutcome, repairWorkflowId } from '../common/index.js';
 import type { SagaDefinition, SagaOutcome, SagaStart } from '../common/index.js';
 import type { Trial } from './trial.js';
 
@@ -18,7 +18,7 @@ const FATAL_TASK_CAUSES: ReadonlySet<unknown> = new Set([14, 23, 24]);
 export type Ending =
   SagaOutcome | { readonly status: 'terminated' | 'broken'; readonly why: string };
 
-/** Runs the saga's workflow, and its repair after a terminate. */
+/** Runs the saga's workflow, and then its repair after a terminate, or itself again after a reset. */
 export async function runTrial(
   client: Client,
   taskQueue: string,
@@ -26,11 +26,12 @@ export async function runTrial(
   start: SagaStart,
   trial: Trial,
 ): Promise<Ending> {
-  let ending = await run(saga.workflow, start.workflowId, start);
-  if (ending.status === 'terminated') {
-    ending = await run(saga.repair, repairWorkflowId(start.id), { ...start, isFirstStart: false });
-  }
-  return ending;
+  const ending = await run(saga.workflow, start.workflowId, start);
+  if (ending.status !== 'terminated') return ending;
+  const again = { ...start, isFirstStart: false };
+  return trial.point.fault === 'reset'
+    ? run(saga.workflow, `reset-${start.id}`, again)
+    : run(saga.repair, repairWorkflowId(start.id), again);
 
   async function run(type: string, workflowId: string, input: SagaStart): Promise<Ending> {
     const handle = await client.workflow.start(type, { taskQueue, workflowId, args: [input] });
@@ -50,8 +51,8 @@ export async function runTrial(
 
 async function resultOf(handle: WorkflowHandle, type: string): Promise<Ending> {
   try {
-    const outcome = (await handle.result()) as SagaOutcome | undefined;
-    if (outcome?.answerVersion === 1) return outcome;
+    const outcome: unknown = await handle.result();
+    if (isOutcome(outcome)) return outcome;
     return { status: 'broken', why: `${type} must return saga.finish()` };
   } catch (error) {
     if (!(error instanceof WorkflowFailedError)) throw error;
@@ -70,9 +71,7 @@ async function troubleOf(
   const begunMs = performance.now();
   while (performance.now() - begunMs < TIMEOUT_MS) {
     await sleep(POLL_MS, undefined, { signal });
-    if (trial.stuckStep !== undefined) {
-      return `the compensation of step "${trial.stuckStep}" is stuck and needs an operator`;
-    }
+    if (trial.stuck !== undefined) return trial.stuck.why;
     const { events } = await handle.fetchHistory();
     const failed = events
       ?.map((event) => event.workflowTaskFailedEventAttributes)

@@ -1,15 +1,18 @@
-import { AsyncResource } from 'node:async_hooks';
+/** One saga with one failure point. It stands in for Postgres, and interrupts the workflow. */
 import { activityInfo } from '@temporalio/activity';
-import { ApplicationFailure } from '@temporalio/common';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
-import { reasonOf } from '../../util/reason-of.js';
-import { SAGA_FAILURES, stepKeys, stepOf } from '../common/index.js';
-import type { Decision, SagaDefinition, SagaStart } from '../common/index.js';
+import { isWaiting, partsOf, WAKE_SIGNAL } from '../common/index.js';
+import type { Decision, SagaDefinition, SagaWrite } from '../common/index.js';
+import { execution } from '../worker/index.js';
 import type { FailurePoint } from './failure-points.js';
-import { cancelAndWait, terminateBeforeRetry } from './interruptions.js';
+import { retryable } from './injected.js';
+import { sendAndWait, terminateBeforeRetry } from './interruptions.js';
+
+const TERMINATE_WITHIN_MS = 10_000;
 
 /** One call of an activity, as the service would see it. */
 export interface Call {
+  /** As declared, without an item. */
   readonly step: string;
   readonly at: 'step' | 'compensation';
   readonly activity: string;
@@ -18,84 +21,55 @@ export interface Call {
   readonly note: string;
 }
 
+export interface TrialOptions {
+  readonly saga: SagaDefinition;
+  readonly point: FailurePoint;
+  /** Whether the fault hits the call inside a `remoteStep` or an `applyOnce`, and not the activity. */
+  readonly isInside: boolean;
+  readonly environment: TestWorkflowEnvironment;
+  /** Makes the outside event of a step happen. @returns false if the test has none for it. */
+  readonly causeEvent: (step: string, item: string) => Promise<boolean>;
+}
+
 export type Trial = ReturnType<typeof createTrial>;
 
-/** One saga with one failure point. It injects the fault, records the calls, and holds the decision in memory. */
-export function createTrial(
-  saga: SagaDefinition,
-  start: SagaStart,
-  point: FailurePoint,
-  environment: TestWorkflowEnvironment,
-) {
-  const targets = new Map<string, Pick<Call, 'step' | 'at' | 'activity'>>();
-  for (const step of start.plan) {
-    const { key, compensationKey } = stepKeys(saga, start.id, step);
-    const { run, compensate } = stepOf(saga, step);
-    targets.set(key, { step, at: 'step', activity: run });
-    if (compensate)
-      targets.set(compensationKey, { step, at: 'compensation', activity: compensate });
-  }
-  let lateCall: (() => Promise<unknown>) | undefined;
+export function createTrial(options: TrialOptions) {
+  const { saga, point, environment, causeEvent } = options;
+  const handle = () => environment.client.workflow.getHandle(execution().workflowId);
   let terminated: Promise<void> | undefined;
   const trial = {
+    ...options,
     calls: [] as Call[],
+    /** The kinds of inner call that each activity has made, by `at` and step. */
+    innerCalls: new Map<string, 'remote' | 'transaction'>(),
     decision: undefined as Decision | undefined,
     cancelRequestedAt: null as Date | null,
     isReached: point.fault === undefined,
-    /** The step whose compensation would need an operator. */
-    stuckStep: undefined as string | undefined,
-    intercept,
+    /** The name in the plan of the step that the kit keeps pending. */
+    heldStep: undefined as string | undefined,
+    /** What was held back, to arrive after the saga's end. */
+    late: undefined as (() => Promise<unknown>) | undefined,
+    /** Which call would need an operator, and why. */
+    stuck: undefined as { readonly step: string; readonly why: string } | undefined,
     commit,
+    interrupt,
+    onProgress,
     abort: (reason: string): Decision =>
       (trial.decision ??= { decision: 'undo', reason, dealtWith: [] }),
-    /** Delivers the call that was held back. The service may well reject it. */
+    /** Delivers what was held back. The service may well reject it. */
+    async deliverLate(): Promise<void> {
+      const { late } = trial;
+      trial.late = undefined;
+      await late?.().catch(() => undefined);
+    },
     settle: async (): Promise<void> => {
       await terminated;
-      await lateCall?.().catch(() => undefined);
+      await trial.deliverLate();
     },
   };
   return trial;
 
-  async function intercept(key: string, run: () => Promise<unknown>): Promise<unknown> {
-    const target = targets.get(key);
-    if (target === undefined) return run();
-    const drop = (note: string, failure: ApplicationFailure): never => {
-      trial.calls.push({ ...target, hasArrived: false, note });
-      throw failure;
-    };
-    const deliver = async (note: string): Promise<unknown> => {
-      try {
-        const result = await run();
-        trial.calls.push({ ...target, hasArrived: true, note });
-        return result;
-      } catch (error) {
-        const threw = [note, `threw "${reasonOf(error)}"`].filter(Boolean).join(', ');
-        trial.calls.push({ ...target, hasArrived: true, note: threw });
-        throw error;
-      }
-    };
-    if (trial.isReached || target.at !== point.at || target.step !== point.step) return deliver('');
-    // Only the regular activity, which follows a failed local one, waits for a retry.
-    if (point.fault === 'terminate' && activityInfo().isLocal)
-      return drop('request lost', retryable());
-    trial.isReached = true;
-    if (point.fault === 'rejection') return drop('rejected', final(point.rejection ?? 'Rejected'));
-    if (point.fault === 'lost request') return drop('request lost', retryable());
-    if (point.fault === 'late arrival' || point.fault === 'late duplicate') {
-      // Bound, so that the activity still has its Temporal context.
-      lateCall = AsyncResource.bind(() => deliver('arrived late'));
-      if (point.fault === 'late arrival') return drop('delayed', final(SAGA_FAILURES.stepUnknown));
-      await deliver('response lost');
-      throw final(SAGA_FAILURES.stepUnknown);
-    }
-    const result = await deliver(
-      point.fault === 'lost response' ? 'response lost' : `then ${point.fault}`,
-    );
-    await interrupt();
-    return result;
-  }
-
-  async function commit(isCancelled: boolean): Promise<Decision> {
+  async function commit(isCancelled: boolean, result: unknown): Promise<Decision> {
     const isTarget = point.at === 'commit' && !trial.isReached;
     // A compensation runs only if the saga fails, and a cancel at the commit makes all of them run.
     if (
@@ -106,39 +80,50 @@ export function createTrial(
     ) {
       trial.abort(saga.cancelReason);
     }
-    const decision = (trial.decision ??= { decision: 'keep' });
+    const decision = (trial.decision ??= { decision: 'keep', result });
     if (!isTarget) return decision;
     // Only the regular activity, which follows a failed local one, waits for a retry.
-    if (point.fault === 'terminate' && activityInfo().isLocal) throw retryable();
+    if (isTerminating(point) && activityInfo().isLocal) throw retryable();
     trial.isReached = true;
-    await interrupt();
+    // The commit has recorded its cancel, as it does with one that comes through the store.
+    if (point.fault !== 'cancel') await interrupt();
     return decision;
   }
 
+  /** A wait has begun. Its event happens now, unless the failure point is in this wait. */
+  async function onProgress({ steps }: SagaWrite): Promise<void> {
+    const waiting = steps.find((step) => isWaiting(step) && step.state === 'running');
+    if (waiting === undefined) return;
+    const { step, item } = partsOf(saga, waiting.name);
+    const isHeld = waiting.name === trial.heldStep;
+    if (isHeld) trial.late = () => causeEvent(step, item);
+    if (isHeld && point.fault !== 'expiry') {
+      trial.heldStep = undefined;
+      // A forward-only saga goes on in its repair, and needs the event there.
+      if (saga.isForwardOnly) trial.late = undefined;
+      return interrupt();
+    }
+    const workflow = handle();
+    if (isHeld || (await causeEvent(step, item)))
+      await sendAndWait(workflow, () => workflow.signal(WAKE_SIGNAL));
+  }
+
+  /** Injects the fault after the calling activity has taken effect. */
   async function interrupt(): Promise<void> {
+    const workflow = handle();
     if (point.fault === 'lost response') throw retryable();
-    if (point.fault === 'terminate') {
-      ({ terminated } = await terminateBeforeRetry(environment, start.workflowId));
+    if (isTerminating(point)) {
+      ({ terminated } = await terminateBeforeRetry(environment, workflow));
       // `settle` reports a failure.
       terminated.catch(() => undefined);
       throw retryable(TERMINATE_WITHIN_MS);
     }
-    // The commit has recorded its cancel, as it does with one that comes through the store.
-    if (point.at !== 'step') return;
     // A workflow receives no cancel during a local activity. The next step finds it in the row.
     if (activityInfo().isLocal) trial.cancelRequestedAt = new Date();
-    else await cancelAndWait(environment, start.workflowId);
+    else await sendAndWait(workflow, () => workflow.cancel());
   }
 }
 
-const TERMINATE_WITHIN_MS = 10_000;
-
-const INJECTED = { message: 'Injected by the test kit', category: 'BENIGN' } as const;
-
-/** By default retried at once, also on a server that does not skip time. */
-const retryable = (nextRetryDelay = 1): ApplicationFailure =>
-  ApplicationFailure.create({ ...INJECTED, type: SAGA_FAILURES.stepUnknown, nextRetryDelay });
-
-/** To the workflow, a final `StepUnknown` is the same as retries that ran into the deadline. */
-const final = (type: string): ApplicationFailure =>
-  ApplicationFailure.create({ ...INJECTED, type, nonRetryable: true });
+/** The time-skipping server has no reset. The kit terminates the workflow and starts it again, as a reset does. */
+export const isTerminating = ({ fault }: FailurePoint): boolean =>
+  fault === 'terminate' || fault === 'reset';

@@ -1,41 +1,55 @@
 import type { Connection } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
 import type { ActivityInterceptorsFactory, WorkerOptions } from '@temporalio/worker';
-import type { SagaDefinition, SagaRef, StoreActivities } from '../common/index.js';
+import { afterCommitOf, pendingSteps, persistentFieldOf } from '../common/index.js';
+import type { SagaDefinition, SagaRef, SagaStart, StoreActivities } from '../common/index.js';
 import { requireActivities, stepInterceptor } from '../worker/index.js';
+import { callWithFault } from './faulty-call.js';
 import type { Trial } from './trial.js';
 
 /** `temporal.api.enums.v1.IndexedValueType` */
 const KEYWORD = 2;
 
+/** A saga that the kit has started. The one that follows a commit shares its trial, and has no decision of its own. */
+export interface Started {
+  readonly saga: SagaDefinition;
+  readonly start: SagaStart;
+  readonly trial: Trial;
+}
+
 /** A worker with the real step interceptor. The trials stand in for Postgres, and inject their faults. */
 export function createKitWorker(
   saga: SagaDefinition,
   options: WorkerOptions,
-  trials: ReadonlyMap<string, Trial>,
+  started: ReadonlyMap<string, Started>,
 ): Promise<Worker> {
   const { activities = {} } = options;
+  const after = afterCommitOf(saga);
   requireActivities(saga, activities);
-  const trialOf = ({ id }: Pick<SagaRef, 'id'>): Trial => {
-    const trial = trials.get(id);
-    if (trial === undefined) throw new Error(`The test kit did not start the saga ${id}.`);
-    return trial;
+  if (after !== undefined) requireActivities(after, activities);
+  const startedAs = ({ id }: Pick<SagaRef, 'id'>): Started => {
+    const one = started.get(id);
+    if (one === undefined) throw new Error(`The test kit did not start the saga ${id}.`);
+    return one;
   };
   const store: StoreActivities = {
-    commitSaga: (write) => trialOf(write).commit(write.isCancelled),
+    commitSaga: (write) => startedAs(write).trial.commit(write.isCancelled, write.result),
     abortSaga: (write) =>
-      Promise.resolve({ ...trialOf(write).abort(write.reason), isReset: false }),
-    finishSaga: (write) => Promise.resolve(trialOf(write).abort(write.reason)),
-    recordSagaProgress: () => Promise.resolve(),
+      Promise.resolve({ ...startedAs(write).trial.abort(write.reason), isReset: false }),
+    finishSaga: (write) => Promise.resolve(startedAs(write).trial.abort(write.reason)),
+    recordSagaProgress: (write) => startedAs(write).trial.onProgress(write),
     recordStuckCompensation: (write) => {
-      const stuck = write.steps.find(({ compensationState }) => compensationState === 'stuck');
-      trialOf(write).stuckStep = stuck?.name;
+      const { saga: own, trial } = startedAs(write);
+      const step = write.steps.find((one) => one[persistentFieldOf(own)] === 'stuck');
+      const call = own.isForwardOnly ? 'the step' : 'the compensation of step';
+      const why = `${call} "${step?.name}" is stuck and needs an operator`;
+      trial.stuck = step && { step: step.name, why };
       return Promise.resolve(write.steps);
     },
   };
   // Without stored steps, a repair repeats every compensation.
   const read = (ref: Pick<SagaRef, 'id'>) => {
-    const { decision, cancelRequestedAt } = trialOf(ref);
+    const { decision, cancelRequestedAt } = startedAs(ref).trial;
     return Promise.resolve({
       decision: decision?.decision ?? null,
       steps: null,
@@ -46,13 +60,21 @@ export function createKitWorker(
     inbound: {
       execute: (input, next) => {
         const { key = '' } = Object(input.args[0]) as { key?: string };
-        const trial = [...trials].find(([id]) => key.startsWith(`${id}:`))?.[1];
-        return trial === undefined ? next(input) : trial.intercept(key, () => next(input));
+        const one = started.get(key.split(':')[0] ?? '');
+        const step =
+          one &&
+          pendingSteps(one.saga, one.start.id, one.start.plan).find((planned) =>
+            [planned.key, planned.compensationKey].includes(key),
+          );
+        if (one === undefined || step === undefined) return next(input);
+        const at = step.key === key ? 'step' : 'compensation';
+        const target = { saga: one.saga, plan: one.start.plan, name: step.name, at } as const;
+        return callWithFault(one.trial, target, () => next(input));
       },
     },
   });
-  const steps = stepInterceptor(() => ({
-    definition: saga,
+  const steps = stepInterceptor((workflow) => ({
+    definition: workflow === after?.workflow ? after : saga,
     options: { store: { read: (_tenant, id) => read({ id }) } },
     readAfterReset: read,
   }));

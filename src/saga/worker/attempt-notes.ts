@@ -1,7 +1,7 @@
 /** What a worker notes about an attempt, in the fields of a step's record. */
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { detailsOf, errorText, isPending } from '../common/index.js';
+import { detailsOf, errorText, findStep, isPending } from '../common/index.js';
 import type { SagaDefinition, StepContext, StepRecord, StepResult } from '../common/index.js';
 
 type Note = Partial<StepRecord>;
@@ -16,12 +16,12 @@ export function noteOfStart({ direction }: StepContext): Note {
 
 export function noteOfResult(
   { direction, step }: StepContext,
-  { steps }: SagaDefinition,
+  definition: SagaDefinition,
   { result, attempts, before }: StepResult,
 ): Note | undefined {
   if (before !== undefined || isPending(result)) return undefined;
   const at = new Date().toISOString();
-  const details = detailsOf(result, steps[step]?.details);
+  const details = detailsOf(result, findStep(definition, step)?.details);
   return direction === 'forward'
     ? { state: 'done', endedAt: at, attempts, ...(details && { details }) }
     : { compensationState: 'done', compensationEndedAt: at, ...(details && { details }) };

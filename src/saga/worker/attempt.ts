@@ -42,7 +42,7 @@ export async function runAttempt<T>(
       limitMs = Math.min(timeoutMs, info.startToCloseTimeoutMs - REPORT_MARGIN_MS - elapsedMs());
       if (limitMs <= 0) throw new Error('no time was left for the call');
       timer = setTimeout(() => controller.abort(), limitMs);
-      return { signal: controller.signal, retryDelayMs };
+      return { signal: controller.signal, retryDelayMs, timeoutMs: limitMs };
     }, toFailure);
   } catch (error) {
     throw toFailure(error);

@@ -1,7 +1,7 @@
 /** The Temporal worker plugin that runs sagas. */
 import type { WorkerPlugin } from '@temporalio/worker';
-import { reconcileOnce, withinTimeLimit } from '../client/index.js';
-import type { BoundSaga, MaintenanceOptions } from '../client/index.js';
+import { reconcileOnce, withAfterCommit, withinTimeLimit } from '../client/index.js';
+import type { BoundSaga, MaintenanceOptions, SagaRuntime } from '../client/index.js';
 import { leaseCall, recallRow } from './leased-call.js';
 import { keepLeasedRounds } from './leased-rounds.js';
 import { createMaintenance } from './maintenance-activities.js';
@@ -39,6 +39,7 @@ export interface SagaPluginOptions extends Omit<MaintenanceOptions, 'checkIn'> {
   readonly reconcileSeconds?: number;
   /** Hourly by default: the purge, and the reconciler as a backstop. `false` turns off all reconciling and purging. */
   readonly schedules?: ScheduleSettings | false;
+  /** Reports each attempt of a step or a compensation. */
   readonly onAttempt?: AttemptListener;
 }
 
@@ -50,11 +51,12 @@ export interface SagaPluginOptions extends Omit<MaintenanceOptions, 'checkIn'> {
  * await Worker.create({ taskQueue, workflowsPath, activities, plugins: [sagaPlugin({ sagas: [trips] })] });
  */
 export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
-  const { sagas, schedules = HOURLY } = options;
+  const { schedules = HOURLY } = options;
+  const sagas = options.sagas.flatMap<SagaRuntime>(withAfterCommit);
   const notes = new Map(
     sagas.map((saga) => [saga.definition.workflow, createNoteWriter(saga.options.store)]),
   );
-  const sagaNamed = (name: string): BoundSaga => {
+  const sagaNamed = (name: string): SagaRuntime => {
     const saga = sagas.find(({ definition }) => definition.workflow === name);
     if (saga === undefined)
       throw new TypeError(`The saga ${name} is not among sagaPlugin's sagas.`);
@@ -76,7 +78,10 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
   return {
     name: 'order-saga',
     configureWorker: ({ activities = {}, interceptors, ...rest }) => {
-      const own = { ...createStoreActivities(sagaNamed), ...createMaintenance(sagas, options) };
+      const own = {
+        ...createStoreActivities(sagaNamed),
+        ...createMaintenance(options.sagas, options),
+      };
       requireFreeNames(activities, own);
       for (const saga of sagas) {
         requireActivities(saga.definition, activities);
@@ -93,7 +98,7 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
       };
     },
     runWorker: async (worker, next) => {
-      const { client, taskQueue } = sagas[0].options;
+      const { client, taskQueue } = options.sagas[0].options;
       const isRunning = (): boolean => ['INITIALIZED', 'RUNNING'].includes(worker.getState());
       const stopped = new AbortController();
       const keeping =
@@ -108,7 +113,7 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
       try {
         await Promise.all([
           running,
-          requireWorkflows(worker.options.workflowsPath, [...types, ...scheduled]),
+          requireWorkflows(worker.options.workflowsPath, [...new Set(types), ...scheduled]),
           ...sagas.map((saga) => saga.options.store.requireTables()),
         ]);
       } catch (error) {

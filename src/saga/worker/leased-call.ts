@@ -3,11 +3,12 @@ import { randomUUID } from 'node:crypto';
 import { activityInfo, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { within } from '../../util/within.js';
-import type { BoundSaga } from '../client/index.js';
+import type { SagaRuntime } from '../client/index.js';
 import {
   detailsOf,
   END_FIELDS,
   errorText,
+  findStep,
   isPending,
   isSettled,
   persistentFieldOf,
@@ -42,7 +43,11 @@ export type Leased =
 export type Row = (Pick<OpenSaga, 'decision' | 'steps'> & Partial<OpenSaga>) | undefined;
 
 /** @throws a retryable failure if the call is resolved, and another run's attempt is still in flight. */
-export async function leaseCall(saga: BoundSaga, context: StepContext, row: Row): Promise<Leased> {
+export async function leaseCall(
+  saga: SagaRuntime,
+  context: StepContext,
+  row: Row,
+): Promise<Leased> {
   const { store } = saga.options;
   const { id, step: name, timeoutMs } = context;
   const field = persistentFieldOf(context);
@@ -78,7 +83,7 @@ export async function leaseCall(saga: BoundSaga, context: StepContext, row: Row)
 }
 
 /** Postgres may come from a backup, while another run's history has a resolve. @returns the row with what they say. */
-export async function recallRow(saga: BoundSaga, context: StepContext, row: Row): Promise<Row> {
+export async function recallRow(saga: SagaRuntime, context: StepContext, row: Row): Promise<Row> {
   const { workflowId, runId } = execution();
   if (row === undefined) await saga.restoreRows(workflowId);
   else if (isLaterRun(context) || !context.isFirstStart) {
@@ -95,7 +100,7 @@ function attemptEndOf(
   { result, error, isCalled }: Ending,
 ): Omit<AttemptEnd, 'token'> {
   const field = persistentFieldOf(context);
-  const { details: fields, rejections } = definition.steps[context.step] ?? {};
+  const { details: fields, rejections } = findStep(definition, context.step) ?? {};
   const settled = (state: string, reported: unknown): Partial<StepRecord> => {
     const details = detailsOf(reported, fields);
     return {

@@ -1,6 +1,7 @@
-/** Finds mistakes in a worker's options at its start, which would otherwise show only in an incident. */
+/** Finds mistakes in a worker's options and sagas, which would otherwise show only in an incident. */
 import { pathToFileURL } from 'node:url';
-import type { BoundSaga } from '../client/index.js';
+import type { SagaRuntime } from '../client/index.js';
+import { findStep, similarTo, warn } from '../common/index.js';
 import type { SagaDefinition } from '../common/index.js';
 
 /** @throws TypeError if a step or a compensation has no activity. */
@@ -14,13 +15,30 @@ export function requireActivities(definition: SagaDefinition, activities: object
   }
 }
 
+const warned = new Set<string>();
+
+/** The types cannot check `details` that may come from a rejection. A result with a similar field shows the mistake. */
+export function warnOfMisspeltDetails(saga: SagaDefinition, name: string, result: unknown): void {
+  const { key, details = [] } = findStep(saga, name) ?? {};
+  const others = Object.keys(Object(result) as object).filter((one) => !details.includes(one));
+  for (const field of details.filter((one) => !(one in Object(result)))) {
+    const meant = similarTo(field, others);
+    const identity = `${saga.workflow}/${key}/${field}`;
+    if (meant === undefined || warned.has(identity)) continue;
+    warned.add(identity);
+    warn(
+      `The step "${name}" of ${saga.workflow} lists \`${field}\` in \`details\`. Did you mean \`${meant}\`?`,
+    );
+  }
+}
+
 export function requireFreeNames(activities: object, own: object): void {
   const taken = Object.keys(own).find((name) => name in activities);
   if (taken === undefined) return;
   throw new TypeError(`Rename your activity ${taken}: sagaPlugin needs that name.`);
 }
 
-export function requireTaskQueue({ definition, options }: BoundSaga, polled: string): void {
+export function requireTaskQueue({ definition, options }: SagaRuntime, polled: string): void {
   if (options.taskQueue === polled) return;
   throw new TypeError(
     `${definition.workflow} is bound to the task queue "${options.taskQueue}", but the worker polls "${polled}".`,

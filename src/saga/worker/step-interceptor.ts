@@ -20,11 +20,13 @@ import type {
   StepContext,
   StepRecord,
   StepResult,
+  StepState,
 } from '../common/index.js';
 import { noteOfError, noteOfResult, noteOfStart } from './attempt-notes.js';
 import { runAttempt } from './attempt.js';
 import { isReset } from './execution.js';
 import type { Ending, Leased, Row } from './leased-call.js';
+import { warnOfMisspeltDetails } from './setup-checks.js';
 
 export interface AttemptReport extends Pick<
   StepContext,
@@ -73,6 +75,7 @@ export function stepInterceptor(
         try {
           const saga = sagaNamed(context.saga);
           const result = await runStep(saga, context, call);
+          warnOfMisspeltDetails(saga.definition, context.step, result.result);
           note(noteOfResult(context, saga.definition, result));
           report({ result: result.result });
           return result;
@@ -102,7 +105,7 @@ function runStep(
 
   return runAttempt(context, async (begin, toFailure) => {
     const row = await readRow();
-    if (!isPersistent) rejectIfDecided(row);
+    if (!isPersistent || context.isUndecided) rejectIfDecided(row);
     if (context.isCancelled !== undefined && (context.isCancelled || row?.cancelRequestedAt)) {
       throw expected(SAGA_FAILURES.stepVoided, 'Not called: the saga was cancelled');
     }
@@ -129,12 +132,19 @@ function runStep(
       cancellationSignal().throwIfAborted();
       const stepAttempt = begin();
       isCalled = true;
-      const result = await call(stepAttempt);
+      const result = await call({ ...stepAttempt, stepState: stepState() });
       if (!isPending(result) || context.canWait) return { result, isCalled };
       throw new Error('The result is pending, and this call cannot wait');
     } catch (error) {
       return { error: toFailure(direction === 'forward' ? markRejection(error) : error), isCalled };
     }
+  }
+
+  /** Only the first run knows that the step was never called. */
+  function stepState(): StepState {
+    const known =
+      context.stepState ?? (direction === 'forward' && attempts === 1 ? 'pending' : 'unknown');
+    return isFirstRun || known === 'done' ? known : 'unknown';
   }
 
   /** A forward-only saga that is confirmed makes no further call, even if its row cannot say who made one. */

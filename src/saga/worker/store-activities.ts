@@ -1,7 +1,7 @@
 import { log } from '@temporalio/activity';
 import { within } from '../../util/within.js';
-import type { BoundSaga } from '../client/index.js';
-import { cancelledOutcome, CONFIRMED } from '../common/index.js';
+import type { BoundSaga, SagaRuntime } from '../client/index.js';
+import { cancelledOutcome, confirmedOutcome, hasOptionalSteps, stepOf } from '../common/index.js';
 import type { Decision, SagaOutcome, SagaWrite, StoreActivities } from '../common/index.js';
 import { execution, isLaterRun, isReset } from './execution.js';
 import { retryIfInFlight } from './leased-call.js';
@@ -9,12 +9,24 @@ import { retryIfInFlight } from './leased-call.js';
 /** Half the time of a local write. The signals go on after it. */
 const RELEASE_WAIT_MS = 1_000;
 
-export function createStoreActivities(sagaNamed: (name: string) => BoundSaga): StoreActivities {
+type Saga = SagaRuntime & Partial<Pick<BoundSaga, 'afterCommit'>>;
+
+export function createStoreActivities(sagaNamed: (name: string) => Saga): StoreActivities {
   return {
     async commitSaga(write) {
-      const { options } = await beforeDecision(write);
-      if (write.isCancelled) await options.store.requestCancel(write.tenant, write.id);
-      return save(write, CONFIRMED);
+      const saga = await beforeDecision(write);
+      if (write.isCancelled || (await hasDiverged(saga, write))) {
+        await saga.options.store.requestCancel(write.tenant, write.id);
+      }
+      const decision = await save(write, confirmedOutcome(write.result));
+      if (decision.decision === 'keep' && saga.afterCommit !== undefined) {
+        await within(RELEASE_WAIT_MS, saga.afterCommit.start(write)).catch((error: unknown) => {
+          log.warn('the work after a commit has not started yet; the reconciler starts it', {
+            error,
+          });
+        });
+      }
+      return decision;
     },
     async abortSaga(write) {
       const { store } = (await beforeDecision(write)).options;
@@ -44,7 +56,7 @@ export function createStoreActivities(sagaNamed: (name: string) => BoundSaga): S
     finishSaga: (write) => save(write, cancelledOutcome(write.reason)),
   };
 
-  async function beforeDecision(write: SagaWrite): Promise<BoundSaga> {
+  async function beforeDecision(write: SagaWrite): Promise<Saga> {
     const saga = sagaNamed(write.saga);
     if (isLaterRun(write)) await saga.readAfterReset(write);
     return saga;
@@ -66,4 +78,18 @@ export function createStoreActivities(sagaNamed: (name: string) => BoundSaga): S
     }
     return decision;
   }
+}
+
+/**
+ * Whether an optional step has had another result before a reset. The runs may then have taken different paths, and
+ * only compensating all steps leaves nothing behind.
+ */
+async function hasDiverged(saga: Saga, write: SagaWrite): Promise<boolean> {
+  if (!isReset(write) || !hasOptionalSteps(saga.definition)) return false;
+  const { steps = [] } = (await saga.recall(write.start)) ?? {};
+  return steps.some(({ name, state, compensationState }) => {
+    if (!stepOf(saga.definition, name).optional) return false;
+    const isKept = write.steps.some((own) => own.name === name && own.state === 'done');
+    return isKept ? compensationState !== 'none' : state === 'done';
+  });
 }

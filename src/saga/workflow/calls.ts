@@ -12,14 +12,22 @@ import {
   errorText,
   FIRST_BACKOFF_MS,
   HEARTBEAT_TIMEOUT_MS,
+  limitsOfStep,
   maxBackoffMs,
+  partsOf,
   REPORT_MARGIN_MS,
   RESTORED_AFTER_MS,
   ROW_CHECK_MS,
   SAGA_FAILURES,
   stepOf,
 } from '../common/index.js';
-import type { SagaDefinition, SagaStart, StepContext, StepResult } from '../common/index.js';
+import type {
+  SagaDefinition,
+  SagaStart,
+  StepContext,
+  StepLimits,
+  StepResult,
+} from '../common/index.js';
 import { ifShown, labelsOf, shorten } from './display.js';
 import { runLocally } from './local-step.js';
 import type { StepCall } from './local-step.js';
@@ -34,26 +42,40 @@ export type SagaCalls = ReturnType<typeof sagaCalls>;
 
 /** Schedules a saga's activities, with their timeouts, retry policies and summaries. */
 export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress: Progress) {
-  const { tenant, id, workflowId, input, limits } = start;
+  const { tenant, id, workflowId, input } = start;
   const { firstExecutionRunId: firstRunId, startTime } = workflowInfo();
   const context = { saga: definition.workflow, tenant, id, workflowId, firstRunId };
   const isFirstStart = start.isFirstStart && Date.now() - startTime.getTime() < RESTORED_AFTER_MS;
   return {
     runStep,
-    runPersistent,
+    runPersistent: (name: string, isStuck: boolean, isRepeat = false): Promise<StepResult> => {
+      const call = persistentCall(name, isStuck);
+      return schedule(isRepeat ? asPoll(call) : call);
+    },
+    /** Compensates an optional step while the saga is undecided. */
+    compensateEarly: (name: string): Promise<StepResult> =>
+      schedule(persistentCall(name, false, { isUndecided: true })),
     ...storeWrites(context, start, progress),
   };
 
-  /** @param isRepeat true for a waiting step's later calls. Their rejection is never that of the only call. */
-  function runStep(name: string, stepInput: object, isRepeat: boolean): Promise<StepResult> {
-    const { stepDeadlineMs } = limits;
+  function limitsOf(name: string): Required<StepLimits> {
+    return limitsOfStep(start.limits, stepOf(definition, name).limits);
+  }
+
+  /** `isRepeat` is true for a waiting step's later calls. Their rejection is never that of the only call. */
+  function runStep(
+    name: string,
+    stepInput: object,
+    { isRepeat, isParallel }: Readonly<Record<'isRepeat' | 'isParallel', boolean>>,
+  ): Promise<StepResult> {
+    const { stepTimeoutMs, stepDeadlineMs } = limitsOf(name);
     const callWithin = (deadlineMs: number, change?: Partial<StepContext>): StepCall =>
       callOf(name, 'forward', stepInput, deadlineMs, change);
     if (isRepeat) return schedule(asPoll(callWithin(stepDeadlineMs, { isFirstStart: false })));
-    if (start.stepExecution !== 'local') return schedule(callWithin(stepDeadlineMs));
+    if (start.stepExecution !== 'local' || isParallel) return schedule(callWithin(stepDeadlineMs));
     return runLocally(callWithin(stepDeadlineMs), stepDeadlineMs, (leftMs) =>
       schedule(
-        callWithin(Math.max(leftMs, Math.min(limits.stepTimeoutMs, stepDeadlineMs)), {
+        callWithin(Math.max(leftMs, Math.min(stepTimeoutMs, stepDeadlineMs)), {
           isFirstStart: false,
           earlierAttempts: 1,
         }),
@@ -61,25 +83,25 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
     ).then(toStepResult);
   }
 
-  /** Calls a compensation or a forward-only step until it would need an operator. A stuck one has no deadline. */
-  function runPersistent(name: string, isStuck: boolean, isRepeat = false): Promise<StepResult> {
+  /** A compensation or a forward-only step, retried until it would need an operator. A stuck one has no deadline. */
+  function persistentCall(name: string, isStuck: boolean, more?: Partial<StepContext>): StepCall {
     const step = stepOf(definition, name);
-    const deadlineMs = isStuck ? undefined : limits.attentionAfterSeconds * 1_000;
+    const { item } = partsOf(definition, name);
+    const deadlineMs = isStuck ? undefined : limitsOf(name).attentionAfterSeconds * 1_000;
     const direction = definition.isForwardOnly ? 'forward' : 'compensation';
     let activityInput: object | undefined;
     let change: Partial<StepContext> | undefined;
     try {
       activityInput = definition.isForwardOnly
-        ? step.input?.(input)
-        : step.compensationInput?.(input, progress.of(name).key);
+        ? step.input?.(input, item)
+        : step.compensationInput?.(input, progress.of(name).key, item);
     } catch (error) {
       // The activity is scheduled all the same, so that the history still replays after a fix.
       const thrower = definition.isForwardOnly ? 'input' : 'compensationInput';
       const message = `${thrower} of the step "${name}" threw: ${reasonOf(error)}`;
       change = { saga: '', inputError: { saga: context.saga, message: errorText(message) } };
     }
-    const call = callOf(name, direction, activityInput, deadlineMs, change);
-    return schedule(isRepeat ? asPoll(call) : call);
+    return callOf(name, direction, activityInput, deadlineMs, { ...more, ...change });
   }
 
   function callOf(
@@ -99,7 +121,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
     const key = isForward ? record.key : record.compensationKey;
     const action = `${label} ${ifShown(() => step.subject?.(input)) ?? name}`;
     const caveat = isForward || record.state === 'done' ? '' : ', if needed';
-    const timeoutMs = Math.min(limits.stepTimeoutMs, deadlineMs ?? Infinity);
+    const timeoutMs = Math.min(limitsOf(name).stepTimeoutMs, deadlineMs ?? Infinity);
     const attemptMs = ROW_CHECK_MS + timeoutMs + REPORT_MARGIN_MS;
     const sagaStep: StepContext = {
       ...context,
@@ -107,7 +129,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       direction,
       timeoutMs,
       isFirstStart,
-      ...(isForward && step.wait && { canWait: true }),
+      ...(isForward ? step.wait && { canWait: true } : { stepState: record.state }),
       ...(definition.isForwardOnly && { isForwardOnly: true }),
       ...change,
     };

@@ -1,6 +1,12 @@
 import { CancellationScope } from '@temporalio/workflow';
-import { cancelledOutcome, CONFIRMED, stepOf } from '../common/index.js';
-import type { SagaDefinition, SagaOutcome, SagaStart, StepResult } from '../common/index.js';
+import { afterCommitOf, cancelledOutcome, CONFIRMED, stepOf } from '../common/index.js';
+import type {
+  Committed,
+  SagaDefinition,
+  SagaOutcome,
+  SagaStart,
+  StepResult,
+} from '../common/index.js';
 import { sagaCalls } from './calls.js';
 import { rejectionOf } from './failures.js';
 import { openPersistentCalls } from './persistent-calls.js';
@@ -24,6 +30,20 @@ export function forwardWorkflow<Input>(
     );
   }
   return (start) => CancellationScope.nonCancellable(() => runForward(definition, start));
+}
+
+/**
+ * Makes the workflow that runs a saga's `afterCommit`. Export it under the saga's workflow type plus `AfterCommit`.
+ *
+ * @example
+ * export const bookTripAfterCommit = afterCommitWorkflow(tripSaga);
+ */
+export function afterCommitWorkflow<Input>(
+  definition: SagaDefinition<Input>,
+): (start: SagaStart<Committed<Input>>) => Promise<SagaOutcome> {
+  const after = afterCommitOf(definition);
+  if (after === undefined) throw new TypeError(`${definition.workflow} has no \`afterCommit\`.`);
+  return forwardWorkflow(after);
 }
 
 async function runForward(definition: SagaDefinition, start: SagaStart): Promise<SagaOutcome> {

@@ -96,15 +96,16 @@ export function trackProgress(definition: SagaDefinition, start: SagaStart): Pro
   }
 
   function show(): void {
-    const lines = steps().flatMap((step) => {
+    const all = steps();
+    const lines = all.flatMap((step) => {
       const { name, key, state, compensationKey, compensationState } = step;
-      const { run, compensate = '' } = labelsOf(definition, name, start.input, steps());
+      const { run, compensate = '' } = labelsOf(definition, name, start.input, all);
       const cause = compensationState === 'stuck' ? ` (${step.compensationLastError ?? ''})` : '';
       const compensation = `- ${compensate}: **${compensationState}**${cause}, key \`${compensationKey}\``;
       const forward = `- ${run}: **${isWaiting(step) ? 'waiting' : state}**, key \`${key}\``;
       return compensationState === 'none' ? [forward] : [forward, compensation];
     });
-    const description = ifShown(() => definition.describe?.(start.input, steps())) ?? '';
+    const description = ifShown(() => definition.describe?.(start.input, all)) ?? '';
     setCurrentDetails(`**${status}** · ${description}\n\n${lines.join('\n')}`);
   }
 }

@@ -2,173 +2,131 @@ import {
   ApplicationFailure,
   CancellationScope,
   CancelledFailure,
-  isCancellation,
+  patched,
   TemporalFailure,
 } from '@temporalio/workflow';
 import {
   cancelledOutcome,
-  CONFIRMED,
-  expiredReason,
+  confirmedOutcome,
+  errorText,
+  partsOf,
   RESOLVED_BY_OPERATOR,
-  SAGA_FAILURES,
   stepOf,
-  unavailableReason,
 } from '../common/index.js';
-import type {
-  ActivityInput,
-  Pending,
-  SagaDefinition,
-  SagaOutcome,
-  SagaStart,
-  TypedSaga,
-} from '../common/index.js';
+import type { SagaDefinition, SagaOutcome, SagaStart } from '../common/index.js';
 import { sagaCalls } from './calls.js';
-import { applicationFailureOf, rejectionOf } from './failures.js';
+import { misuse } from './misuse.js';
+import type { Phase } from './misuse.js';
 import { openPersistentCalls } from './persistent-calls.js';
-import { trackProgress } from './progress.js';
 import type { Progress } from './progress.js';
-import { openWaits } from './waits.js';
+import { openStepRuns } from './step-runs.js';
+import type { Call } from './step-runs.js';
 
-type ActivityOf<Activities, Step> = Step extends { readonly run: keyof Activities }
-  ? Activities[Step['run']]
-  : never;
-type ResultOf<F> = F extends (...args: never[]) => infer Result
-  ? Exclude<Awaited<Result>, Pending>
-  : never;
-
-export interface Saga<Activities, Steps> {
-  /**
-   * Runs a step as one activity under its idempotency key, with retries until the step deadline.
-   * Steps run one at a time, in their declared order, and at most once. A step with `wait` returns when its
-   * result is no longer pending.
-   *
-   * A saga whose plan lacks the step skips it, and the result is undefined.
-   */
-  step<Name extends keyof Steps & string>(
-    name: Name,
-    input: ActivityInput<ActivityOf<Activities, Steps[Name]>>,
-  ): Promise<ResultOf<ActivityOf<Activities, Steps[Name]>>>;
-  /** Keeps the steps' effects and stores the response. @throws CancelledFailure if a cancel came first. */
-  commit(): Promise<void>;
-  /** Notes why the saga failed. It rethrows a bug, which fails only the workflow task and compensates nothing. */
-  abort(error: unknown): void;
-  /** After `abort`, runs the compensations in reverse order, shielded from cancellation. Otherwise does nothing. */
-  compensate(): Promise<void>;
-  /** Stores the response of a compensated saga. @returns the workflow's result. */
-  finish(): Promise<SagaOutcome>;
-}
-
-/** Why a saga failed, and which steps may have taken effect if this is its only run. */
-interface Failure {
-  readonly reason: string;
-  readonly affected: readonly string[];
-}
-
-type Phase =
-  | { readonly is: 'running' | 'in a step' | 'committed' | 'broken' }
-  | ({ readonly is: 'failed' | 'aborted' | 'compensated' } & Failure);
-
-/** Opens a saga. Call it first in the workflow: it registers the query and the operator signals. */
-export function openSaga<Input, Activities, Steps>(
-  definition: TypedSaga<Input, Activities, Steps>,
-  start: SagaStart<Input>,
-): Saga<Activities, Steps> {
-  return runSaga(definition, start, trackProgress(definition, start)) as Saga<Activities, Steps>;
-}
-
-/**
- * Makes the workflow that compensates a saga whose own workflow was terminated or timed out.
- *
- * It need not know how far the saga got. Every compensation runs under its usual key, and one that finds nothing
- * leaves a tombstone. A saga that was committed stays committed.
- */
-export function repairWorkflow<Input>(
-  definition: SagaDefinition<Input>,
-): (start: SagaStart<Input>) => Promise<SagaOutcome> {
-  return async (start) => {
-    const progress = trackProgress(definition, start);
-    for (const name of start.plan) progress.update(name, { state: 'unknown' });
-    const saga = runSaga(definition, start, progress);
-    saga.abort(new CancelledFailure('The workflow closed without an outcome'));
-    await saga.compensate();
-    return saga.finish();
-  };
-}
-
-function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progress) {
+/** One run of a saga, without its types. `Saga` documents the methods. */
+export function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progress) {
+  const { workflow } = definition;
   const { plan } = start;
-  const isLocal = start.stepExecution === 'local';
   const calls = sagaCalls(definition, start, progress);
-  const untilDecided = openWaits(definition, start, progress, calls);
+  const runs = openStepRuns(definition, start, progress, calls);
   const compensateInTurn = openPersistentCalls(definition, start, progress, calls);
-  const cancellation: Failure = { reason: definition.cancelReason, affected: plan };
-  const isCancelled = (): boolean =>
-    start.isCancelled || CancellationScope.current().consideredCancelled;
   let phase: Phase = { is: 'running' };
   let lastStep = -1;
-  return { step, commit, abort, compensate, finish };
+  return { step, all, reject, commit, abort, compensate, finish };
 
-  async function step(name: string, input: object): Promise<unknown> {
-    if (phase.is !== 'running') throw misuse(`step("${name}")`);
-    stepOf(definition, name);
-    const index = plan.indexOf(name);
-    if (index < 0) return undefined;
-    if (index <= lastStep) throw new TypeError(`The step "${name}" is repeated or out of order.`);
-    // A local step's activity checks for a cancel itself, so that the result is recorded.
-    if (isLocal ? start.isCancelled : isCancelled())
-      throw new CancelledFailure('The saga was cancelled');
-    lastStep = index;
-    phase = { is: 'in a step' };
-    progress.update(name, { state: 'running' });
-    try {
-      const { result, attempts } = await untilDecided(name, (isRepeat) =>
-        calls.runStep(name, input, isRepeat),
-      );
-      progress.update(name, { state: 'done', attempts }, { reported: result });
-      if (progress.of(name).waitingSince) await calls.recordProgress(`Done waiting: ${name}`);
+  async function step(name: string, input: unknown): Promise<unknown> {
+    if (phase.is !== 'running') throw misuse(workflow, `step("${name}")`, phase);
+    for (const call of callsOf(name, input)) await run([call]);
+    return outputOf(name);
+  }
+
+  async function all(inputs: Record<string, unknown>): Promise<Record<string, unknown>> {
+    const names = Object.keys(inputs);
+    if (phase.is !== 'running') throw misuse(workflow, `all({ ${names.join(', ')} })`, phase);
+    const waiting = names.find((name) => stepOf(definition, name).wait);
+    if (waiting !== undefined) {
+      throw new TypeError(`The step "${waiting}" has \`wait\`, so it cannot run in saga.all.`);
+    }
+    const batch = names
+      .flatMap((name) => callsOf(name, inputs[name]))
+      .sort((a, b) => plan.indexOf(a.name) - plan.indexOf(b.name));
+    // A saga that has begun these steps one after another, under earlier code, goes on that way.
+    const first = partsOf(definition, batch[0]?.name ?? '').step;
+    if (batch.length > 1 && patched(`parallel:${first}`)) await run(batch);
+    else for (const call of batch) await run([call]);
+    return Object.fromEntries(names.map((name) => [name, outputOf(name)]));
+  }
+
+  /** None if the plan lacks the step, and one per item if it has `each`. */
+  function plannedAs(name: string): string[] {
+    return plan.filter((one) => partsOf(definition, one).step === name);
+  }
+
+  function callsOf(name: string, input: unknown): Call[] {
+    const isEach = stepOf(definition, name).each !== undefined;
+    const mistake = (what: string): TypeError =>
+      new TypeError(`The step "${name}" of ${workflow} ${what}.`);
+    if (isEach !== (typeof input === 'function')) {
+      throw mistake(isEach ? 'needs a function of the item as its input' : 'has no `each`');
+    }
+    if (isEach && plan.includes(name)) {
+      throw mistake('had no `each` when this saga began. Declare it under a new name');
+    }
+    return plannedAs(name).map((planned, index) => {
+      if (plan.indexOf(planned) <= lastStep) {
+        throw new TypeError(
+          `The step "${name}" is repeated or out of order. Run steps in their declared order, and use \`each\` for a loop.`,
+        );
+      }
+      const inputOf = (isEach ? input : () => input) as (item: string, index: number) => object;
+      return { name: planned, input: inputOf(partsOf(definition, planned).item, index) };
+    });
+  }
+
+  function outputOf(name: string): unknown {
+    const isEach = stepOf(definition, name).each !== undefined;
+    return isEach ? plannedAs(name).map(runs.resultOf) : runs.resultOf(name);
+  }
+
+  async function run(batch: readonly Call[]): Promise<void> {
+    const name = batch.at(-1)?.name ?? '';
+    lastStep = plan.indexOf(name);
+    phase = { is: 'in a step', step: name };
+    const failure = await runs.run(batch).catch((error: unknown) => {
       phase = { is: 'running' };
-      return result;
-    } catch (error) {
-      phase = { is: 'failed', ...recordStepFailure(name, error) };
       throw error;
-    }
+    });
+    phase = { is: 'running' };
+    if (failure === undefined) return;
+    const { reason, reached } = failure;
+    phase = { is: 'failed', step: partsOf(definition, failure.name).step, reason, reached };
+    throw failure.error;
   }
 
-  function recordStepFailure(name: string, error: unknown): Failure {
-    const rejection = rejectionOf(stepOf(definition, name), error);
-    const state = rejection === undefined ? 'unknown' : 'refused';
-    progress.update(name, { state }, { error, reported: rejection?.reported });
-    if (rejection !== undefined) {
-      // With local steps, a lost workflow task may have gone further than this one.
-      const unsure = isLocal ? plan.length : lastStep + 1;
-      const end = rejection.calledOnce === true ? lastStep : unsure;
-      return { reason: rejection.reason, affected: plan.slice(0, end) };
+  function reject(reason: string): never {
+    if (phase.is !== 'running' && phase.is !== 'failed') throw misuse(workflow, 'reject()', phase);
+    if (typeof reason !== 'string' || errorText(reason) === '') {
+      throw new TypeError(`${workflow} called reject() without a reason, such as "over-budget".`);
     }
-    if (error instanceof ApplicationFailure && error.type === SAGA_FAILURES.waitExpired) {
-      // If the step is still pending, no run can have gone past it.
-      const end = error.details?.[0] === true ? lastStep + 1 : plan.length;
-      return { reason: expiredReason(name), affected: plan.slice(0, end) };
-    }
-    const isVoided = applicationFailureOf(error)?.type === SAGA_FAILURES.stepVoided;
-    if (isVoided || isCancellation(error) || isCancelled()) return cancellation;
-    return { reason: unavailableReason(name), affected: plan };
+    const { reached } = phase.is === 'failed' ? phase : runs.cancellation;
+    phase = { is: 'failed', reason: errorText(reason), reached };
+    throw ApplicationFailure.nonRetryable(`The saga was rejected: ${reason}`);
   }
 
-  async function commit(): Promise<void> {
-    if (phase.is !== 'running') throw misuse('commit()');
+  async function commit(result?: unknown): Promise<void> {
+    if (phase.is !== 'running') throw misuse(workflow, 'commit()', phase);
     // The cancel goes into the write, and the workflow follows the recorded result. A branch here could
     // break replay, which may see a cancel before a local activity that the original run saw after it.
-    const { decision } = await calls.commit(isCancelled());
-    if (decision === 'undo') {
-      phase = { is: 'failed', ...cancellation };
+    const decision = await calls.commit(runs.isCancelled(), result);
+    if (decision.decision === 'undo') {
+      phase = { is: 'failed', ...runs.cancellation };
       throw new CancelledFailure('The saga was cancelled before its commit');
     }
-    phase = { is: 'committed' };
+    phase = { is: 'committed', result: decision.result };
   }
 
   function abort(error: unknown): void {
     if (error instanceof TemporalFailure && (phase.is === 'running' || phase.is === 'failed')) {
-      phase = { ...cancellation, ...phase, is: 'aborted' };
+      phase = { ...runs.cancellation, ...phase, is: 'aborted' };
       return;
     }
     phase = { is: 'broken' };
@@ -177,17 +135,20 @@ function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progres
 
   async function compensate(): Promise<void> {
     if (phase.is === 'committed' || phase.is === 'broken') return;
-    if (phase.is !== 'aborted') throw misuse('compensate()');
+    if (phase.is !== 'aborted') throw misuse(workflow, 'compensate()', phase);
     const withCompensation = (names: readonly string[]): string[] =>
       names.filter((name) => stepOf(definition, name).compensate !== undefined);
-    let affected = withCompensation(start.isFirstStart ? phase.affected : plan);
+    let affected = withCompensation(start.isFirstStart ? runs.affectedBy(phase) : plan);
     for (const name of affected) progress.update(name, { compensationState: 'pending' });
     const decision = await calls.abort(phase.reason);
     if (decision.decision === 'keep') {
       // Another run has committed. Repeating its commit restores a lost idempotency record.
-      for (const name of plan) progress.update(name, { state: 'done', compensationState: 'none' });
-      await calls.commit(false);
-      phase = { is: 'committed' };
+      for (const name of plan) {
+        const state = stepOf(definition, name).optional ? 'unknown' : 'done';
+        progress.update(name, { state, compensationState: 'none' });
+      }
+      await calls.commit(false, decision.result);
+      phase = { is: 'committed', result: decision.result };
       return;
     }
     // An earlier run may have gone further than this one.
@@ -199,26 +160,18 @@ function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progres
     if (affected.length > 0) progress.enter('compensating');
     await CancellationScope.nonCancellable(() => compensateInTurn(affected.toReversed()));
     const isResolved = progress.steps().some((one) => one.compensationState === 'resolved');
-    const reason = isResolved ? RESOLVED_BY_OPERATOR : decision.reason;
-    phase = { is: 'compensated', reason, affected };
+    phase = { is: 'compensated', reason: isResolved ? RESOLVED_BY_OPERATOR : decision.reason };
   }
 
   async function finish(): Promise<SagaOutcome> {
     if (phase.is === 'committed') {
       progress.enter('confirmed');
-      return CONFIRMED;
+      return confirmedOutcome(phase.result);
     }
-    if (phase.is !== 'compensated') throw misuse('finish()');
+    if (phase.is !== 'compensated') throw misuse(workflow, 'finish()', phase);
     const { reason } = phase;
     await calls.finish(reason);
     progress.enter('cancelled');
     return cancelledOutcome(reason);
-  }
-
-  function misuse(call: string): TypeError {
-    return new TypeError(
-      `${definition.workflow} called ${call} while the saga's phase is "${phase.is}". ` +
-        'Await each step and commit() in try, call abort(error) in catch, and compensate() in finally.',
-    );
   }
 }

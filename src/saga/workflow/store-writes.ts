@@ -25,8 +25,8 @@ export function storeWrites(context: RunContext, start: SagaStart, progress: Pro
   });
 
   return {
-    commit: (isCancelled: boolean) =>
-      write('Commit', (store) => store.commitSaga({ ...state(), isCancelled })),
+    commit: (isCancelled: boolean, result?: unknown) =>
+      write('Commit', (store) => store.commitSaga({ ...state(), isCancelled, result })),
     abort: (reason: string) =>
       write(`Abort: ${reason}`, (store) => store.abortSaga({ ...state(), reason })),
     finish: (reason: string) =>

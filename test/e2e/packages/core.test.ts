@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { cp, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { freePort } from '../../../src/platform/http/free-port.js';
-import { ROOT } from '../../support/build.js';
-import { createProject, lintTarball, runIn } from '../../support/packages.js';
+import { createProject, installExample, lintTarball, runIn } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
@@ -27,13 +26,7 @@ describe('@order-saga/core, installed in the subscription example,', function ()
     [project, database] = await Promise.all([createProject(), createDatabase('payment')]);
     const { address } = await sharedTemporal();
     env = { DATABASE_URL: database.url, TEMPORAL_ADDRESS: address, PORT: String(await freePort()) };
-    const output = await runIn(ROOT, 'npm', 'run', 'pack:core', '--', project.folder);
-    tarball = output.trim().split('\n').at(-1) ?? '';
-    const files = await runIn(ROOT, 'git', 'ls-files', 'examples/subscription');
-    for (const file of files.trim().split('\n')) {
-      await cp(join(ROOT, file), join(project.folder, file.replace('examples/subscription/', '')));
-    }
-    await project.install(tarball);
+    tarball = await installExample(project, 'subscription');
   });
   afterEach(function () {
     if (this.currentTest?.state === 'failed') process.stderr.write(server?.output() ?? '');
@@ -77,7 +70,7 @@ describe('@order-saga/core, installed in the subscription example,', function ()
 
     assert.match(
       await runIn(project.folder, 'env', ...variables, 'npm', 'test'),
-      /pass 36\n.* fail 0\n/,
+      /pass 43\n.* fail 0\n/,
     );
   });
 

@@ -1,4 +1,3 @@
-import type { ServerResponse } from 'node:http';
 import type { KeyedRequest, OutcomeFeed, Records, StoredResponse } from '../postgres/index.js';
 
 /** The feed misses notices after a lost connection or a failover, so each request also polls its record. */
@@ -19,7 +18,7 @@ interface Sources {
 
 /**
  * Makes the function that waits for a stored response. That comes before the workflow's result, and costs Temporal
- * nothing. The wait ends with undefined after `seconds`, in a drain, when the client disconnects, and if
+ * nothing. The wait ends with undefined after `seconds`, in a drain, when `signal` aborts, and if
  * `shouldEnd` says so.
  */
 export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
@@ -34,9 +33,9 @@ export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
     request: KeyedRequest,
     runId: string | undefined,
     seconds: number,
-    response: ServerResponse,
+    signal: AbortSignal | undefined,
   ): Promise<StoredResponse | undefined> => {
-    const isPointless = seconds === 0 || draining?.aborted === true || response.destroyed;
+    const isPointless = seconds === 0 || draining?.aborted === true || signal?.aborted === true;
     if (isPointless || waits.size >= maxWaits) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       let polling = 0;
@@ -44,7 +43,7 @@ export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
         clearTimeout(timeout);
         clearTimeout(pollTimer);
         waits.delete(end);
-        response.off('close', end);
+        signal?.removeEventListener('abort', end);
         unsubscribe();
         resolve(stored);
       };
@@ -79,7 +78,7 @@ export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
       };
       let pollTimer = schedulePoll();
       waits.add(end);
-      response.on('close', end);
+      signal?.addEventListener('abort', end);
       const unsubscribe = feed.onSaved(request.workflowId, ({ said }) => {
         // Another run's notice may be about an earlier saga under the same key.
         if (runId !== undefined && said?.runId === runId) settle(said.answer);

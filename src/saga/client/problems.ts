@@ -1,3 +1,5 @@
+import { STATUS_CODES } from 'node:http';
+
 const PROBLEMS = {
   'idempotency-key-missing': [400, 'Send an Idempotency-Key header.'],
   'idempotency-key-invalid': [
@@ -22,8 +24,21 @@ export interface StartProblem {
   readonly cause?: unknown;
 }
 
-/** An error that Fastify's default error handler turns into the right response. */
-export function defaultError({ type, headers = {}, cause }: StartProblem): Error {
+export interface HttpError {
+  readonly statusCode: number;
+  readonly code: string;
+  readonly message: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** The response that Fastify's default error handler makes of an error. */
+export const responseOfError = ({ statusCode, code, message, headers }: HttpError) => ({
+  status: statusCode,
+  headers: { 'content-type': 'application/json', ...headers },
+  body: JSON.stringify({ statusCode, code, error: STATUS_CODES[statusCode], message }),
+});
+
+export function defaultError({ type, headers = {}, cause }: StartProblem): Error & HttpError {
   const [statusCode, message] = PROBLEMS[type];
   return Object.assign(new Error(message, { cause }), { code: type, statusCode, headers });
 }

@@ -1,0 +1,41 @@
+import { after, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { createTestKit, failurePoints } from '@order-saga/core/testing';
+import { TestWorkflowEnvironment } from '@temporalio/testing';
+import { activities, approve, call, pool } from './activities.js';
+import type { Booking } from './activities.js';
+import { vendor } from './vendor.js';
+import { tripSaga } from './workflows.js';
+import type { Trip } from './workflows.js';
+
+const address = process.env['TEMPORAL_ADDRESS'];
+const environment = await (address
+  ? TestWorkflowEnvironment.createFromExistingServer({ address })
+  : TestWorkflowEnvironment.createTimeSkipping());
+
+const live =
+  (step: string) =>
+  async ({ id }: Trip) =>
+    (await call<Booking[]>('GET', `/bookings?reference=${id}:${step}`)).filter((one) => one.isLive)
+      .length;
+
+const kit = await createTestKit({
+  environment,
+  saga: tripSaga,
+  workflowsPath: fileURLToPath(new URL('workflows.js', import.meta.url)),
+  activities,
+  input: (id) => ({ id, email: 'ada@example.com', city: 'Rome', passengers: ['Ada', 'Bo', 'Cy'] }),
+  events: { approval: ({ id }) => approve(id) },
+  effects: {
+    ...{ flight: live('flight'), hotel: live('hotel'), ticket: live('ticket'), car: live('car') },
+    mail: async () => Object.keys(await call<object>('GET', '/mails')).length,
+  },
+});
+
+for (const point of failurePoints(tripSaga)) void test(point.name, () => kit.check(point));
+
+after(async () => {
+  await kit.close();
+  vendor.close();
+  await Promise.all([environment.teardown(), pool.end()]);
+});

@@ -1,0 +1,62 @@
+import {
+  afterCommitWorkflow,
+  defineSaga,
+  repairWorkflow,
+  sagaWorkflow,
+} from '@order-saga/core/workflow';
+import type { activities } from './activities.js';
+
+export type Trip = { id: string; email: string; city: string; passengers: string[] };
+type References = { flight: string; hotel: string; tickets: string[]; car: string | null };
+
+const booking = {
+  run: 'book',
+  compensate: 'cancel',
+  compensationInput: (_trip: Trip, stepKey: string) => ({ stepKey }),
+  rejections: { SoldOut: 'sold-out' },
+  details: ['ref'],
+  limits: { stepTimeoutMs: 3_000 },
+} as const;
+
+export const tripSaga = defineSaga<Trip, typeof activities, References>()({
+  workflow: 'bookTrip',
+  repair: 'repairTrip',
+  steps: {
+    flight: booking,
+    hotel: booking,
+    approval: {
+      when: ({ passengers }) => passengers.length > 2,
+      run: 'checkApproval',
+      compensate: false,
+      wait: { deadlineSeconds: 86_400 },
+    },
+    ticket: { ...booking, each: ({ passengers }) => passengers },
+    car: { ...booking, optional: true },
+  },
+  afterCommit: {
+    mail: {
+      run: 'sendMail',
+      input: ({ email }, { flight }) => ({ to: email, text: `Your flight is ${flight}.` }),
+    },
+  },
+});
+
+export const bookTrip = sagaWorkflow(tripSaga, async (saga, { id, city }) => {
+  const { flight, hotel } = await saga.all({
+    flight: { what: `flight to ${city}` },
+    hotel: { what: `hotel in ${city}` },
+  });
+  await saga.step('approval', { id });
+  const tickets = await saga.step('ticket', (name) => ({ what: `${name} on ${flight.ref}` }));
+  const car = await saga.step('car', { what: `car in ${city}` });
+  return {
+    flight: flight.ref,
+    hotel: hotel.ref,
+    tickets: tickets.map(({ ref }) => ref),
+    car: car?.ref ?? null,
+  };
+});
+
+export const repairTrip = repairWorkflow(tripSaga);
+export const bookTripAfterCommit = afterCommitWorkflow(tripSaga);
+export { purgeRecords, reconcileSagas } from '@order-saga/core/workflow';

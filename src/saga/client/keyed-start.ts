@@ -1,0 +1,169 @@
+/** Answers a request with an idempotency key, for any server. `submit` and the Fastify plugin send what it returns. */
+import type { SagaDefinition, SagaRef } from '../common/index.js';
+import type { KeyedRequest, OutcomeFeed, SagaRow, StoredResponse } from '../postgres/index.js';
+import { fingerprint } from './fingerprint.js';
+import type { FingerprintedRequest } from './fingerprint.js';
+import type { RowOptions, StartResult } from './idempotent-start.js';
+import { digestOf, workflowIdFor } from './key.js';
+import type { StartOptions } from './options.js';
+import { readPreference } from './prefer.js';
+import type { StartProblem } from './problems.js';
+import type { createWaiting } from './waiting.js';
+
+/** A bound saga or plain workflow. */
+export interface Startable<Input> {
+  readonly definition: Partial<Pick<SagaDefinition<Input>, 'steps' | 'workflow'>>;
+  readonly options: StartOptions<Input>;
+  start(
+    request: KeyedRequest,
+    inputOf: (id: string) => Input,
+    row?: RowOptions,
+  ): Promise<StartResult>;
+  waitingRow?(tenant: string, id: string): Promise<SagaRow<Input> | undefined>;
+  awaitResult?(request: KeyedRequest, id: string, signal: AbortSignal): Promise<void>;
+}
+
+export interface KeyOwner {
+  /** Keys are unique per tenant. Take it from the credentials, never from the body. */
+  readonly tenant: string;
+  /** Keys are unique within it. Default: the method and the route, such as `POST:/trips`. */
+  readonly scope?: string | undefined;
+}
+
+export interface AnswerOptions<Input> extends RowOptions {
+  /**
+   * A request gets its 202 as soon as a step waits for an outside event. This adds fields to that 202, such as what
+   * the customer must do. They are not stored. Return undefined if the event has happened, to keep waiting.
+   */
+  whileWaiting?(saga: SagaRow<Input>): Promise<object | undefined>;
+}
+
+export interface WaitOptions {
+  /** The `Prefer` header. */
+  readonly prefer?: string | readonly string[] | null | undefined;
+  /** How long a request without `Prefer` waits for the outcome before it gets 202. Default 10. */
+  readonly waitSeconds?: number | undefined;
+  /** Ends the wait with a 202. The saga goes on. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface Host extends WaitOptions {
+  /** Called only if the request may wait. */
+  readonly feed: () => OutcomeFeed;
+  readonly untilStored: ReturnType<typeof createWaiting>;
+  readonly onResultError?: (error: unknown) => void;
+}
+
+export type Answer =
+  | { readonly problem: StartProblem; readonly id?: string }
+  | (Omit<StoredResponse, 'body'> & {
+      readonly id: string;
+      /** The stored text, or the fields of a 202. */
+      readonly body: string | object;
+      /** Whether another request started the workflow. */
+      readonly isReplay?: boolean;
+    });
+
+export function keyedRequestOf(
+  workflowIdPrefix: string,
+  { tenant, scope, key }: KeyOwner & { readonly key: string },
+  request: FingerprintedRequest,
+): KeyedRequest {
+  const owner = { tenant, scope: scope ?? `${request.method}:${request.route}`, key };
+  return {
+    ...owner,
+    keyDigest: digestOf(key),
+    requestHash: fingerprint(request),
+    workflowId: workflowIdFor(workflowIdPrefix, owner),
+  };
+}
+
+/** Whether the key has a record of this same request. */
+export async function isRepeated<Input>(
+  saga: Startable<Input>,
+  request: KeyedRequest,
+): Promise<boolean> {
+  const record = await saga.options.store.records.find(request);
+  return record !== undefined && record.kind !== 'other-body';
+}
+
+/** Starts the saga of a key at most once, and waits for its stored response. */
+export async function answerOnce<Input>(
+  saga: Startable<Input>,
+  request: KeyedRequest,
+  inputOf: (id: string) => Input,
+  options: AnswerOptions<Input>,
+  host: Host,
+): Promise<Answer> {
+  const preference = readPreference([host.prefer ?? []].flat().join(', '));
+  const seconds = preference?.waitSeconds ?? host.waitSeconds ?? 10;
+  // Opened before the start, so that it hears of a quick end.
+  const feed = seconds > 0 ? host.feed() : undefined;
+  const result = await saga.start(request, inputOf, options);
+  if (result.kind === 'other-body') return { problem: { type: 'idempotency-key-reused' } };
+  if (result.kind === 'other-deployment') return { problem: { type: 'idempotency-key-taken' } };
+  const { resourceId: id } = result;
+  if (result.kind === 'completed') return final(id, result.response, true);
+
+  const pending = () =>
+    saga.options.pending({ id, workflowId: request.workflowId, input: inputOf(id) });
+  if (result.kind === 'engine-unavailable') {
+    const where = result.isTentative
+      ? { headers: { 'retry-after': '1' } }
+      : { id, headers: pending().headers };
+    return { problem: { type: result.kind, ...where, cause: result.cause } };
+  }
+  if (preference === undefined && result.kind !== 'started') {
+    return { id, problem: { type: 'request-in-progress', headers: pending().headers } };
+  }
+  const applied = preference && { 'preference-applied': preference.applied };
+  const runId = result.kind === 'started' ? result.runId : undefined;
+  const waiting = saga.awaitResult && new AbortController();
+  // If this fails, the next request or the reconciler stores the result.
+  if (waiting !== undefined) {
+    saga.awaitResult?.(request, id, waiting.signal).catch((error: unknown) => {
+      if (!waiting.signal.aborted) host.onResultError?.(error);
+    });
+  }
+  const wait = watchForWait(saga, { ...request, id }, options);
+  // A repeated request has missed the notice that the wait has begun.
+  const isWaiting = runId === undefined && (await wait.shouldEnd());
+  const sources = feed && { feed, records: saga.options.store.records, shouldEnd: wait.shouldEnd };
+  const stored =
+    sources && !isWaiting
+      ? await host.untilStored(sources, request, runId, seconds, host.signal)
+      : undefined;
+  waiting?.abort();
+  if (stored !== undefined) return final(id, stored, runId === undefined, applied);
+  const { headers, body } = pending();
+  return {
+    id,
+    status: 202,
+    headers: { ...applied, ...headers },
+    body: { ...body, ...wait.fields() },
+  };
+}
+
+function final(id: string, response: StoredResponse, isReplay: boolean, more?: object): Answer {
+  const replayed = isReplay && { 'idempotent-replayed': 'true' };
+  return { ...response, id, isReplay, headers: { ...more, ...replayed, ...response.headers } };
+}
+
+/** Finds out whether a step waits for an outside event, and keeps the fields that the 202 then has. */
+function watchForWait<Input>(
+  saga: Startable<Input>,
+  { tenant, id }: Pick<SagaRef, 'tenant' | 'id'>,
+  options: AnswerOptions<Input>,
+) {
+  let fields: object | undefined;
+  return {
+    fields: () => fields,
+    shouldEnd: async (): Promise<boolean> => {
+      if (!Object.values(saga.definition.steps ?? {}).some(({ wait }) => wait)) return false;
+      // If Postgres is down, the request goes on waiting.
+      const row = await saga.waitingRow?.(tenant, id).catch(() => undefined);
+      if (row !== undefined) fields = options.whileWaiting ? await options.whileWaiting(row) : {};
+      return fields !== undefined;
+    },
+  };
+}

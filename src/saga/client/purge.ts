@@ -1,0 +1,67 @@
+import pLimit from 'p-limit';
+import { afterCommitId, isFinal, repairWorkflowId } from '../common/index.js';
+import type { SagaRef } from '../common/index.js';
+import type { BoundWorkflow } from './bind-workflow.js';
+import { withAfterCommit } from './bind.js';
+import type { BoundSaga } from './bind.js';
+import { lookUp } from './engine.js';
+import type { MaintenanceOptions } from './maintenance.js';
+import type { SagaRuntime } from './runtime.js';
+
+/** Small enough not to hold up requests, which write the same table. */
+const RECORD_BATCH = 1_000;
+
+/** Each row costs two calls to Temporal. */
+const ROW_BATCH = 200;
+const IN_FLIGHT = 10;
+
+/**
+ * Deletes expired idempotency records, and the finished sagas that are past their `retentionSeconds`.
+ * `sagaPlugin` schedules it for you.
+ *
+ * @returns how many records.
+ */
+export async function purgeOnce(
+  sagas: readonly (BoundSaga | BoundWorkflow)[],
+  { checkIn }: Pick<MaintenanceOptions, 'checkIn'> = {},
+): Promise<number> {
+  let purged = 0;
+  const all = sagas.flatMap<SagaRuntime | BoundWorkflow>(withAfterCommit);
+  for (const { options } of all) {
+    for (let batch = RECORD_BATCH; batch === RECORD_BATCH; purged += batch) {
+      checkIn?.();
+      batch = await options.store.records.purge(RECORD_BATCH);
+    }
+  }
+  for (const saga of all) if ('recall' in saga) await purgeRows(saga, checkIn);
+  return purged;
+}
+
+/** Temporal forgets workflows in about the order of the rows, so a batch of which none can go ends the round. */
+async function purgeRows(
+  { options, afterCommit }: SagaRuntime & Partial<Pick<BoundSaga, 'afterCommit'>>,
+  checkIn: (() => void) | undefined,
+): Promise<void> {
+  const { client, store, retentionSeconds } = options;
+  if (retentionSeconds === undefined) return;
+  for (let kept = 0; ;) {
+    checkIn?.();
+    const rows = await store.finished(retentionSeconds, ROW_BATCH, kept);
+    const ids = await pLimit(IN_FLIGHT).map(rows, async (row) =>
+      (await canGo(row)) ? row.id : [],
+    );
+    const deleted = await store.deleteFinished(ids.flat());
+    if (deleted === 0) return;
+    kept += rows.length - deleted;
+  }
+
+  /** The reconciler would restore the row of a workflow that Temporal still has, and might compensate it. */
+  async function canGo({ tenant, id, workflowId }: SagaRef): Promise<boolean> {
+    const after = await afterCommit?.runtime.options.store.read(tenant, afterCommitId(id));
+    if (after !== undefined && !isFinal(after.status)) return false;
+    const runs = await Promise.all(
+      [workflowId, repairWorkflowId(id)].map((one) => lookUp(client, one)),
+    );
+    return runs.every((run) => run.kind === 'unknown' || run.memo.resourceId !== id);
+  }
+}

@@ -1,0 +1,93 @@
+import { planFor, repairWorkflowId } from '../common/index.js';
+import type { SagaDefinition, SagaInstance } from '../common/index.js';
+import type { KeyedRequest } from '../postgres/index.js';
+import { lookUp } from './engine.js';
+import { createStart } from './idempotent-start.js';
+import type { Operation, RowOptions, StartResult } from './idempotent-start.js';
+import { createOperatorActions } from './operator.js';
+import type { SagaOptions } from './options.js';
+import { createOutcomes } from './outcomes.js';
+import type { OnCommit } from './outcomes.js';
+import { createRecall } from './recall.js';
+import { createRecovery } from './recovery.js';
+import { createSignals } from './signals.js';
+import { workflowOptions } from './workflow-options.js';
+
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- invariant in Input, so a list of different sagas needs any
+export type SagaRuntime<Input = any> = ReturnType<typeof createRuntime<Input>>;
+
+/** What starts, recovers and ends the sagas of one definition. */
+export function createRuntime<Input>(
+  definition: SagaDefinition<Input>,
+  options: SagaOptions<Input>,
+  onCommit?: OnCommit<Input>,
+) {
+  const { client, store, legacy } = options;
+  const histories = createRecall(definition, options);
+  const signals = createSignals(definition, options);
+  const outcomes = createOutcomes(definition, options, histories, onCommit);
+  const recover = createRecovery(definition, options, outcomes, histories, signals);
+  const startOrRecover = createStart(options, recover);
+
+  return {
+    definition,
+    options,
+    ...outcomes,
+    ...createOperatorActions(definition, options, recover, histories, signals),
+    recover,
+    recall: histories.recall,
+    plannedSteps: histories.plannedSteps,
+    releaseOtherRuns: signals.releaseOtherRuns,
+    releaseIfWaiting: signals.releaseIfWaiting,
+
+    /** Starts the saga of a key at most once, or says what became of it. `submit` calls it. */
+    async start(
+      request: KeyedRequest,
+      inputOf: (id: string) => Input,
+      row: RowOptions = {},
+    ): Promise<StartResult> {
+      const { tenant, workflowId } = request;
+      const isLegacy = await legacy?.isRequired();
+      const requested = (id: string): SagaInstance<Input> => {
+        const input = inputOf(id);
+        return {
+          tenant,
+          id,
+          workflowId,
+          input,
+          plan: isLegacy ? null : planFor(definition, input),
+        };
+      };
+      return startOrRecover(request, operationOf(request, requested, row));
+    },
+  };
+
+  function operationOf(
+    request: KeyedRequest,
+    requested: (id: string) => SagaInstance<Input>,
+    { columns, admit }: RowOptions,
+  ): Operation {
+    const derivedId = options.deriveId?.(request);
+    return {
+      mintId: () => derivedId ?? options.mintId(),
+      isIdDerived: derivedId !== undefined,
+      rows: { ...store.rowWrites(request, requested, columns), admit },
+      // A stored saga keeps its input and its plan, whatever this build would choose now.
+      workflowOf: async (id, isNew) => {
+        const isFirstStart = isNew && derivedId === undefined;
+        const row = isFirstStart ? undefined : await store.read(request.tenant, id);
+        if (row?.decision) return undefined;
+        // Temporal has forgotten the workflow, but its repair goes on.
+        if (!isNew && (await lookUp(client, repairWorkflowId(id))).kind !== 'unknown')
+          return undefined;
+        const flags = { isFirstStart, isCancelled: Boolean(row?.cancelRequestedAt) };
+        return workflowOptions(definition, options, row ?? requested(id), request, flags);
+      },
+      saveResult: (run) => outcomes.saveResult(request.workflowId, run),
+      rowsOfRun: async ({ runId }) => {
+        const saga = await outcomes.sagaOfRun(request.workflowId, runId);
+        return store.rowWrites(request, () => saga, columns);
+      },
+    };
+  }
+}

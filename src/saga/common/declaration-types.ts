@@ -1,0 +1,119 @@
+/** The types that check a declaration against the activities. */
+import type { AfterCommitStep, SagaDefinition, StepDefinition } from './definition.js';
+import type { Pending } from './pending.js';
+
+/** An activity's input without the `key` that the saga adds. */
+export type ActivityInput<F> = F extends (input: infer I, ...rest: never[]) => unknown
+  ? Omit<I, 'key'>
+  : never;
+
+export type ActivityResult<F> = F extends (...args: never[]) => infer Result
+  ? Exclude<Awaited<Result>, Pending>
+  : never;
+
+/** The activity that a field of a step names. */
+export type ActivityOf<Activities, Step, Field extends string = 'run'> =
+  Step extends Readonly<Record<Field, keyof Activities>> ? Activities[Step[Field]] : never;
+
+/** What any step may declare. `key` defaults to the step's name, and `labels` to the activities' names. */
+export type StepOptions<Input> = Partial<
+  Omit<StepDefinition<Input>, 'run' | 'input' | 'hasNoEffect' | `compensat${string}`>
+>;
+
+type Compensation<Input, Activities> =
+  | {
+      readonly compensatedBy?: string;
+      /** `false` for a step without an effect, such as a check. */
+      readonly compensate?: false;
+    }
+  | {
+      [Name in keyof Activities & string]: {
+        readonly compensate: Name;
+        /** @param item the id from `each`, or empty. */
+        compensationInput(
+          input: Input,
+          stepKey: string,
+          item: string,
+        ): ActivityInput<Activities[Name]>;
+      };
+    }[keyof Activities & string];
+
+/** Steps as `defineSaga` takes them. */
+export type TypedSteps<Input, Activities> = Readonly<
+  Record<
+    string,
+    StepOptions<Input> &
+      Pick<StepDefinition<Input>, 'compensateRejected'> & {
+        readonly run: keyof Activities & string;
+      } & Compensation<Input, Activities>
+  >
+>;
+
+export type TypedAfterCommit<Input, Activities, Result> = Readonly<
+  Record<
+    string,
+    Omit<AfterCommitStep<Input, Result>, 'run' | 'input'> &
+      {
+        [Name in keyof Activities & string]: {
+          readonly run: Name;
+          input(input: Input, result: Result): ActivityInput<Activities[Name]>;
+        };
+      }[keyof Activities & string]
+  >
+>;
+
+/** TypeScript does not look for excess properties in an inferred type. The compiler prints the text as the expected type. */
+type NoOthers<Given, Known> = {
+  readonly [
+    Field in Exclude<keyof Given, keyof NonNullable<Known>> & string
+  ]?: `${Field} is not an option`;
+};
+
+type FieldsOf<Result> = unknown extends Result
+  ? string
+  : Result extends object
+    ? keyof Result
+    : never;
+
+/** A rejection and `pending()` can report further details, which have no types. */
+type CheckedDetails<Activities, Step> = Step extends { rejections: object } | { wait: object }
+  ? unknown
+  : string extends (Step extends { details: readonly (infer Field)[] } ? Field : string)
+    ? unknown
+    : {
+        readonly details?: readonly FieldsOf<
+          ActivityResult<ActivityOf<Activities, Step> | ActivityOf<Activities, Step, 'compensate'>>
+        >[];
+      };
+
+type CheckedStep<Activities, Step> = NoOthers<Step, StepDefinition<never>> & {
+  readonly [Field in keyof Step & ('wait' | 'limits' | 'labels')]?: NoOthers<
+    NonNullable<Step[Field]>,
+    StepDefinition<never>[Field]
+  >;
+} & CheckedDetails<Activities, Step> &
+  ([keyof Step & ('compensate' | 'compensatedBy')] extends [never]
+    ? { readonly compensate: 'name the activity that compensates this step, or write false' }
+    : unknown);
+
+/** The mistakes that `TypedSteps` cannot see. */
+export type CheckedSteps<Activities, Steps> = string extends keyof Steps
+  ? unknown
+  : { readonly [Name in keyof Steps]: CheckedStep<Activities, Steps[Name]> };
+
+export type TypedSaga<Input, Activities, Steps, Result = unknown> = SagaDefinition<Input> & {
+  readonly steps: Steps;
+  readonly afterCommit?: TypedAfterCommit<Input, Activities, Result>;
+  /** Never set. These two carry types to `openSaga` and `bindSaga`. */
+  readonly activities?: Activities;
+  readonly result?: Result;
+};
+
+type Defaults = 'cancelReason' | 'progressQuery' | 'idField';
+
+/** What any saga declares besides its steps. */
+export type SagaFields<Input> = Omit<
+  SagaDefinition<Input>,
+  Defaults | 'steps' | 'afterCommit' | 'isForwardOnly'
+> &
+  Partial<Pick<SagaDefinition, Defaults>>;

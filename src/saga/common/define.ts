@@ -1,0 +1,150 @@
+import type {
+  ActivityInput,
+  CheckedSteps,
+  SagaFields,
+  StepOptions,
+  TypedAfterCommit,
+  TypedSaga,
+  TypedSteps,
+} from './declaration-types.js';
+import { requireComplete } from './definition-checks.js';
+import type { SagaDefinition, StepDefinition } from './definition.js';
+import { warnOfUnknownFields } from './unknown-options.js';
+
+/**
+ * Declares a saga's steps and their compensations, and checks them against the activities' types.
+ * `Result` is the type of what the saga commits.
+ *
+ * @example
+ * const trip = defineSaga<Trip, Activities>()({
+ *   workflow: 'bookTrip',
+ *   repair: 'repairTrip',
+ *   steps: {
+ *     hotel: {
+ *       run: 'bookHotel',
+ *       compensate: 'cancelHotel',
+ *       compensationInput: (_trip, bookingKey) => ({ bookingKey }),
+ *       rejections: { NoRoom: 'hotel-full' },
+ *     },
+ *   },
+ * });
+ */
+export function defineSaga<Input, Activities, Result = unknown>() {
+  return <const Steps extends TypedSteps<Input, Activities>>(
+    options: SagaFields<Input> & {
+      readonly steps: Steps & NoInfer<CheckedSteps<Activities, Steps>>;
+      readonly afterCommit?: TypedAfterCommit<Input, Activities, Result>;
+    },
+  ): TypedSaga<Input, Activities, Steps, Result> =>
+    declared<Input>(options) as TypedSaga<Input, Activities, Steps, Result>;
+}
+
+type ForwardSteps<Input, Activities> = Readonly<
+  Record<
+    string,
+    Omit<StepOptions<Input>, 'optional'> &
+      {
+        [Name in keyof Activities & string]: {
+          readonly run: Name;
+          /** For the test kit: the step has no effect to measure. */
+          readonly compensate?: false;
+          /** @param item the id from `each`, or empty. */
+          input(input: Input, item: string): ActivityInput<Activities[Name]>;
+        };
+      }[keyof Activities & string]
+  >
+>;
+
+/**
+ * Declares work that cannot be taken back, such as a refund. Each step is repeated under its key until it succeeds
+ * or an operator resolves it, also by a repair. Only the first step may be rejected, which cancels the saga.
+ *
+ * @example
+ * const payoutSaga = defineForwardSaga<Payout, Activities>()({
+ *   workflow: 'payOut',
+ *   repair: 'repairPayout',
+ *   steps: {
+ *     transfer: { run: 'sendTransfer', input: (payout) => payout, rejections: { NoAccount: 'no-account' } },
+ *   },
+ * });
+ */
+export function defineForwardSaga<Input, Activities>() {
+  return (
+    options: SagaFields<Input> & { readonly steps: ForwardSteps<Input, Activities> },
+  ): SagaDefinition<Input> => declared({ ...options, isForwardOnly: true });
+}
+
+type DeclaredStep<Input> = Partial<Omit<StepDefinition<Input>, 'compensate'>> & {
+  readonly run: string;
+  readonly compensate?: string | false;
+};
+
+type Declaration<Input> = SagaFields<Input> &
+  Pick<SagaDefinition<Input>, 'isForwardOnly' | 'afterCommit'> & {
+    readonly steps: Readonly<Record<string, DeclaredStep<Input>>>;
+  };
+
+/** @throws TypeError for a mistake in the declaration. */
+function declared<Input>(options: Declaration<Input>): SagaDefinition<Input> {
+  warnOfUnknownFields(options);
+  const saga = withDefaults(options);
+  requireComplete(saga);
+  const after = afterCommitOf(saga);
+  // Its repair has the same workflow type.
+  if (after !== undefined) requireComplete({ ...after, repair: saga.repair });
+  return saga;
+}
+
+function withDefaults<Input>(options: Declaration<Input>): SagaDefinition<Input> {
+  const steps = Object.entries(options.steps).map(
+    ([name, { compensate, ...step }]): [string, StepDefinition<Input>] => {
+      const compensation = compensate ? { compensate } : {};
+      const { key = name, labels = { run: step.run, ...compensation } } = step;
+      const effect = compensate === false && { hasNoEffect: true };
+      return [name, { ...step, ...compensation, ...effect, key, labels }];
+    },
+  );
+  return {
+    cancelReason: 'cancelled',
+    progressQuery: 'sagaProgress',
+    idField: 'id',
+    ...options,
+    steps: Object.fromEntries(steps),
+  };
+}
+
+/** The input of the saga that follows a commit. */
+export interface Committed<Input = unknown> {
+  readonly input: Input;
+  readonly result?: unknown;
+}
+
+/** The id and the workflow ID of the saga that follows the commit of the saga `id`. */
+export const afterCommitId = (id: string): string => `after-${id}`;
+
+/** A saga's `afterCommit` as a forward-only saga of its own. @returns undefined if it declares none. */
+export function afterCommitOf<Input>(
+  saga: SagaDefinition<Input>,
+): SagaDefinition<Committed<Input>> | undefined {
+  const steps = Object.entries(saga.afterCommit ?? {}).map(
+    ([name, step]): [string, DeclaredStep<Committed<Input>>] => [
+      name,
+      {
+        ...step,
+        input: ({ input, result }) => step.input(input, result),
+        when: ({ input, result }) => {
+          try {
+            return step.when?.(input, result) ?? true;
+          } catch {
+            // It runs during the commit, which nothing here may hold up.
+            return true;
+          }
+        },
+      },
+    ],
+  );
+  if (steps.length === 0) return undefined;
+  const workflow = `${saga.workflow}AfterCommit`;
+  const names = { workflow, repair: workflow };
+  return withDefaults({ ...names, isForwardOnly: true, steps: Object.fromEntries(steps) });
+}

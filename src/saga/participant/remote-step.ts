@@ -1,0 +1,229 @@
+/**
+ * A step at a third party that cancels by its own ID and has no tombstones. The key, the result and the tombstone are
+ * kept in our Postgres. "No effect" is concluded only from evidence that was gathered after every call has settled.
+ */
+import { ApplicationFailure } from '@temporalio/common';
+import type pg from 'pg';
+import { reasonOf } from '../../util/reason-of.js';
+import { fieldsOf, isPending, SAGA_FAILURES, warn, warnOfUnknown } from '../common/index.js';
+import type { StepAttempt } from '../common/index.js';
+import { innerFaults, withInnerFaults } from './inner-faults.js';
+import { remoteCalls } from './remote-calls.js';
+import type { RemoteRow } from './remote-calls.js';
+
+export interface RemoteCall {
+  /** The step's key, or the compensation's. Send it as the idempotency key, or as your reference. */
+  readonly key: string;
+  /** Pass it to `fetch`. */
+  readonly signal: AbortSignal;
+}
+
+export interface RemoteParty<Input, Result> {
+  /**
+   * Makes the booking, and returns JSON that identifies it. Throw a non-retryable `ApplicationFailure` only if the
+   * party has definitely booked nothing. After any other error the outcome is unknown.
+   */
+  run(input: Input, call: RemoteCall): Promise<Result>;
+  /** Cancels the booking. It must also succeed if that is cancelled already. */
+  compensate(result: NoInfer<Result>, call: RemoteCall): Promise<unknown>;
+  /** Looks the booking up by the step's key. @returns undefined or null only if there definitely is none. */
+  find?(key: string, call: RemoteCall): Promise<NoInfer<Result> | null | undefined>;
+  /** For how long the party answers a repeat of a key with the first booking. Default: it has no idempotency keys. */
+  readonly keyTtlSeconds?: number;
+  /** How long after we gave up on a call it may still take effect, or be missing from `find`. Default 60. */
+  readonly settleSeconds?: number;
+}
+
+/** The two activities. The compensation's input is `{ stepKey }`. */
+export interface RemoteStep<Input, Result> {
+  readonly run: (input: Input & { readonly key: string }, attempt: StepAttempt) => Promise<Result>;
+  readonly compensate: (
+    input: { readonly key: string; readonly stepKey: string },
+    attempt: StepAttempt,
+  ) => Promise<void>;
+}
+
+const OPTIONS = fieldsOf<RemoteParty<never, never>>({
+  ...{ run: 1, compensate: 1, find: 1, keyTtlSeconds: 1, settleSeconds: 1 },
+});
+
+/** While a call settles, `find` may show its booking at any time. */
+const LOOKUP_INTERVAL_MS = 5_000;
+
+/** Of an attempt that does not say, as in a unit test. */
+const DEFAULT_TIMEOUT_MS = 10_000;
+
+/**
+ * Makes a step's two activities from a third party's API. It needs `find` or `keyTtlSeconds` to recover from a lost
+ * response. What it cannot decide becomes a stuck compensation for an operator.
+ *
+ * @example
+ * const hotel = remoteStep(pool, {
+ *   run: ({ city }: { city: string }, { key, signal }) => vendor.book(city, key, signal),
+ *   compensate: (booking, { signal }) => vendor.cancel(booking.ref, signal),
+ *   find: (key, { signal }) => vendor.findByReference(key, signal),
+ * });
+ * export const activities = { bookHotel: hotel.run, cancelHotel: hotel.compensate };
+ */
+export function remoteStep<Input extends object, Result>(
+  pool: pg.Pool,
+  party: RemoteParty<Input, Result>,
+): RemoteStep<Input, Result> {
+  requireValid(party);
+  const { keyTtlSeconds = 0, settleSeconds = 60 } = party;
+  const rows = remoteCalls(pool);
+  const doubtOf = ({ timeoutMs = DEFAULT_TIMEOUT_MS }: StepAttempt): number =>
+    timeoutMs / 1_000 + settleSeconds;
+  /** A repeat must arrive while the party still knows the key. */
+  const canRepeat = ({ request, age }: RemoteRow, attempt: StepAttempt): boolean =>
+    request !== null && (age ?? 0) + doubtOf(attempt) < keyTtlSeconds;
+
+  return {
+    async run({ key, ...input }, attempt) {
+      requireKeys({ key }, attempt);
+      // Each round ends with a write, which the next one reads.
+      for (;;) {
+        const row = await rows.open(key, false);
+        if (row.isVoided) throw final(SAGA_FAILURES.stepVoided, 'Not called: it was compensated');
+        if (row.result !== null) return JSON.parse(row.result) as Result;
+        if (row.rejection !== null) {
+          throw ApplicationFailure.create({ ...JSON.parse(row.rejection), nonRetryable: true });
+        }
+        const isSafe = !isInDoubt(row, attempt) || canRepeat(row, attempt);
+        if (isSafe || (await isAbsent(key, row, attempt))) {
+          await call(key, row, JSON.stringify(input), attempt);
+        }
+      }
+    },
+
+    async compensate({ key, stepKey }, attempt) {
+      requireKeys({ key, stepKey }, attempt);
+      for (let isRejected = false; ;) {
+        const row = await rows.open(stepKey, true);
+        if (row.isCompensated) return;
+        if (row.result !== null) {
+          const result = JSON.parse(row.result) as Result;
+          await withInnerFaults(
+            () => party.compensate(result, { key, signal: attempt.signal }),
+            true,
+          );
+        } else if (isInDoubt(row, attempt)) {
+          if (party.find === undefined && canRepeat(row, attempt)) {
+            // An earlier call may yet succeed where this one was rejected.
+            if (isRejected) await untilSettled(stepKey, row, attempt);
+            isRejected = !(await call(stepKey, await rows.open(stepKey, true), '', attempt));
+            continue;
+          }
+          if (!(await isAbsent(stepKey, row, attempt))) continue;
+        }
+        if (await rows.markCompensated(stepKey, row)) return;
+      }
+    },
+  };
+
+  /** A restore of Postgres may have lost a call that the workflow knows of. */
+  function isInDoubt({ doubt, calls }: RemoteRow, { stepState = 'pending' }: StepAttempt): boolean {
+    const mayBeLost = party.find ? stepState !== 'pending' : stepState === 'done';
+    return doubt !== null || (calls === 0 && mayBeLost);
+  }
+
+  /** @returns true if no earlier call has booked, or can. After false, read the row again. */
+  async function isAbsent(key: string, row: RemoteRow, attempt: StepAttempt): Promise<boolean> {
+    if (party.find === undefined) {
+      throw final(
+        SAGA_FAILURES.stepUnknown,
+        `Check at the third party whether ${key} has taken effect. Its result is lost, and the step has ` +
+          `no \`find\`, nor a \`keyTtlSeconds\` within which to repeat it`,
+      );
+    }
+    const found = await party.find(key, { key, signal: attempt.signal });
+    if (found !== undefined && found !== null) await rows.storeResult(key, found);
+    else if ((row.doubt ?? 0) <= 0) return true;
+    else await untilSettled(key, row, attempt);
+    return false;
+  }
+
+  /** Temporal does the waiting, between two attempts. */
+  async function untilSettled(key: string, row: RemoteRow, attempt: StepAttempt): Promise<void> {
+    const leftMs = Math.ceil((row.doubt ?? 0) * 1_000);
+    if (leftMs <= 0) return;
+    const kit = innerFaults.getStore();
+    if (kit !== undefined) return kit.settle().then(() => rows.settle(key));
+    const nextRetryDelay = attempt.retryDelayMs(Math.min(leftMs, LOOKUP_INTERVAL_MS));
+    throw ApplicationFailure.create({
+      type: SAGA_FAILURES.stepUnknown,
+      message: 'An earlier call got no response, and may still take effect',
+      ...(nextRetryDelay && { nextRetryDelay }),
+    });
+  }
+
+  /** A repeat sends the first call's input. @returns false after a rejection, which is then in the row. */
+  async function call(
+    key: string,
+    row: RemoteRow,
+    input: string,
+    attempt: StepAttempt,
+  ): Promise<boolean> {
+    const { signal } = attempt;
+    signal.throwIfAborted();
+    const request = row.request ?? input;
+    const begun = await rows.begin(key, row, request, doubtOf(attempt));
+    if (begun === undefined) return true;
+    let result: Result;
+    try {
+      result = await withInnerFaults(
+        () => party.run(JSON.parse(request) as Input, { key, signal }),
+        true,
+      );
+    } catch (error) {
+      if (!(error instanceof ApplicationFailure) || error.nonRetryable !== true) {
+        await rows.end(begun, Math.max(row.doubt ?? 0, settleSeconds), null).catch(() => undefined);
+        throw error;
+      }
+      // Without `find`, the rejection of a repeat is the only evidence about earlier calls that have settled.
+      const isProof = party.find === undefined && (row.doubt ?? 0) <= 0;
+      const { type, message, details } = error;
+      await rows.end(begun, isProof ? null : row.doubt, JSON.stringify({ type, message, details }));
+      return false;
+    }
+    if (isPending(result))
+      throw final('TypeError', 'A remoteStep cannot be pending. Wait in a later step');
+    if (await rows.storeResult(key, result)) await cancelLate(key, result);
+    return true;
+  }
+
+  /** The call has outlasted `settleSeconds`, so its saga has ended and nothing else would cancel it. */
+  async function cancelLate(key: string, result: Result): Promise<void> {
+    const call = { key: `${key}:late`, signal: AbortSignal.timeout(DEFAULT_TIMEOUT_MS) };
+    await party.compensate(result, call).catch((error: unknown) => {
+      warn(`${key} took effect after its compensation. Cancel it by hand: ${reasonOf(error)}`);
+    });
+  }
+}
+
+const final = (type: string, message: string): ApplicationFailure =>
+  ApplicationFailure.nonRetryable(message, type);
+
+function requireKeys(keys: Record<string, unknown>, attempt: StepAttempt | undefined): void {
+  const missing = Object.keys(keys).find((name) => typeof keys[name] !== 'string' || !keys[name]);
+  if (missing === undefined && attempt?.signal !== undefined) return;
+  const what =
+    missing === undefined ? "the activity's second argument" : `\`${missing}\` in its input`;
+  throw final('TypeError', `An activity from remoteStep needs ${what}`);
+}
+
+function requireValid(party: RemoteParty<never, unknown>): void {
+  warnOfUnknown('A remoteStep', party, OPTIONS);
+  for (const name of ['run', 'compensate'] as const) {
+    if (typeof party[name] !== 'function')
+      throw new TypeError(`remoteStep needs the function \`${name}\`.`);
+  }
+  for (const name of ['keyTtlSeconds', 'settleSeconds'] as const) {
+    const value: unknown = party[name] ?? 0;
+    if (typeof value === 'number' && value >= 0 && (name === 'keyTtlSeconds' || value < Infinity))
+      continue;
+    throw new TypeError(
+      `remoteStep needs a number of seconds as \`${name}\`, not ${String(value)}.`,
+    );
+  }
+}

@@ -1,0 +1,128 @@
+/** Runs one trial between two readings of the effects, and judges the difference. */
+import { randomUUID } from 'node:crypto';
+import type { TestWorkflowEnvironment } from '@temporalio/testing';
+import { afterCommitId, afterCommitOf, limitsWith, partsOf, planFor } from '../common/index.js';
+import type { Limits, SagaDefinition, SagaStart, StepExecution } from '../common/index.js';
+import type { FailurePoint } from './failure-points.js';
+import { judgeStep, judgeWorkflow } from './findings.js';
+import type { Finding } from './findings.js';
+import { runTrial } from './run-trial.js';
+import type { Ending } from './run-trial.js';
+import { createTrial } from './trial.js';
+import type { Trial } from './trial.js';
+import type { Started } from './worker.js';
+
+/** Short, because a server without time skipping waits for them if an activity keeps failing. */
+const LIMITS = { stepDeadlineMs: 20_000, attentionAfterSeconds: 20 };
+
+interface Rig<Input> {
+  readonly saga: SagaDefinition<Input>;
+  readonly input: (id: string) => Input | Promise<Input>;
+  readonly effects: Readonly<Record<string, (input: Input) => number | Promise<number>>>;
+  readonly events:
+    Readonly<Partial<Record<string, (input: Input, item: string) => unknown>>> | undefined;
+  readonly limits: Partial<Limits> | undefined;
+  readonly stepExecution: StepExecution | undefined;
+  readonly environment: TestWorkflowEnvironment;
+  readonly taskQueue: string;
+  readonly started: Map<string, Started>;
+}
+
+export interface Measured {
+  readonly trial: Trial;
+  readonly plan: readonly string[];
+  /** By step, the change of its measure. */
+  readonly changes: ReadonlyMap<string, number>;
+  readonly hasLateEffect: boolean;
+  readonly problems: readonly Finding[];
+}
+
+const measuredSteps = ({ steps, afterCommit = {} }: SagaDefinition): string[] => [
+  ...Object.keys(steps).filter((name) => !steps[name]?.hasNoEffect),
+  ...Object.keys(afterCommit),
+];
+
+export function requireMeasures(saga: SagaDefinition, effects: Record<string, unknown>): void {
+  const unmeasured = measuredSteps(saga).find((step) => typeof effects[step] !== 'function');
+  if (unmeasured !== undefined) throw new TypeError(`The test kit needs effects.${unmeasured}.`);
+}
+
+export async function measure<Input>(
+  rig: Rig<Input>,
+  point: FailurePoint,
+  isInside: boolean,
+): Promise<Measured> {
+  const { saga, environment, stepExecution = 'regular' } = rig;
+  const id = randomUUID();
+  const input = (await (point.input?.(id) ?? rig.input(id))) as Input;
+  const causeEvent = async (step: string, item: string): Promise<boolean> => {
+    await rig.events?.[step]?.(input, item);
+    return rig.events?.[step] !== undefined;
+  };
+  const trial = createTrial({ saga, point, isInside, environment, causeEvent });
+  const before = await readEffects();
+  let ending = await run(saga, id, input);
+  const after = afterCommitOf(saga);
+  if (after !== undefined && ending.status === 'confirmed') {
+    ending = await run(after, afterCommitId(id), { input, result: ending.result });
+  }
+  const atEnd = await readEffects();
+  await trial.settle();
+  const last = [...(await readEffects())];
+  return {
+    trial,
+    plan: planFor(saga, input),
+    changes: new Map(last.map(([step, value]) => [step, value - (before.get(step) ?? 0)])),
+    hasLateEffect: last.some(([step, value]) => value !== atEnd.get(step)),
+    problems: judgeWorkflow(point, ending, trial),
+  };
+
+  function run<Own>(definition: SagaDefinition<Own>, sagaId: string, own: Own): Promise<Ending> {
+    const start: SagaStart<Own> = {
+      inputVersion: 2,
+      ...{ tenant: 'test', id: sagaId, workflowId: `${definition.workflow}-${sagaId}`, input: own },
+      plan: planFor(definition, own),
+      record: { tenant: 'test', scope: 'test', keyDigest: sagaId, requestHash: sagaId },
+      limits: limitsWith({ ...LIMITS, ...rig.limits }),
+      isFirstStart: true,
+      isCancelled: false,
+      stepExecution,
+    };
+    rig.started.set(sagaId, { saga: definition, start, trial });
+    return runTrial(environment.client, rig.taskQueue, definition, start, trial);
+  }
+
+  async function readEffects(): Promise<Map<string, number>> {
+    const entries = measuredSteps(saga).map(async (step): Promise<[string, number]> => {
+      const value = await rig.effects[step]?.(input);
+      if (value !== undefined && Number.isFinite(value)) return [step, value];
+      throw new TypeError(`effects.${step} must return a number, not ${JSON.stringify(value)}.`);
+    });
+    return new Map(await Promise.all(entries));
+  }
+}
+
+/** @param normal the trial in which nothing failed. Its changes are each step's unit. */
+export function findingsOf(
+  { trial, plan, changes, hasLateEffect, problems }: Measured,
+  normal: Measured,
+  inside?: 'remote' | 'transaction',
+): readonly Finding[] {
+  if (problems.length > 0) return problems;
+  const { saga, point, calls } = trial;
+  // With another input, or without an optional step, the saga may run other steps, or for other amounts.
+  const isOtherPath = point.input !== undefined || point.dropsStep === true;
+  return [...changes].flatMap(([step, change]) => {
+    const unit = normal.changes.get(step) ?? 0;
+    const times = unit === 0 ? Math.abs(change) : Math.round((change / unit) * 1e6) / 1e6;
+    const isCalled = calls.some((call) => call.step === step && call.at === 'step');
+    let expected = point.ends === 'confirmed' && unit !== 0 ? 1 : 0;
+    if (point.ends === 'confirmed' && isOtherPath) {
+      const isDropped = point.dropsStep === true && step === point.step;
+      const hasOtherItems = plan.filter((name) => partsOf(saga, name).step === step).length > 1;
+      if (isDropped ? hasOtherItems && times >= 0 && times < 1 : isCalled) return [];
+      expected = 0;
+    }
+    return judgeStep(point, step, { times, expected }, { calls, hasLateEffect, inside });
+  });
+}

@@ -1,0 +1,70 @@
+/** The functions from which a user makes a saga's workflows. */
+import { CancelledFailure } from '@temporalio/workflow';
+import type { SagaDefinition, SagaOutcome, SagaStart, TypedSaga } from '../common/index.js';
+import { trackProgress } from './progress.js';
+import type { Saga, SagaSteps } from './saga-types.js';
+import { runSaga } from './saga.js';
+
+/**
+ * Makes a saga's workflow. It commits what `body` returns, and compensates if `body` throws a Temporal failure.
+ * It issues the same commands as the five calls of `openSaga`, so a workflow can change from one to the other.
+ *
+ * @example
+ * export const bookTrip = sagaWorkflow(tripSaga, async (saga, { city }) => {
+ *   const hotel = await saga.step('hotel', { city });
+ *   return { hotel: hotel.ref };
+ * });
+ */
+export function sagaWorkflow<Input, Activities, Steps, Result>(
+  definition: TypedSaga<Input, Activities, Steps, Result>,
+  body: (saga: SagaSteps<Activities, Steps>, input: Input) => Promise<NoInfer<Result>>,
+): (start: SagaStart<Input>) => Promise<SagaOutcome> {
+  return async (start) => {
+    const saga = runSaga(definition, start, trackProgress(definition, start));
+    try {
+      await saga.commit(await body(saga as SagaSteps<Activities, Steps>, start.input));
+    } catch (error) {
+      saga.abort(error);
+    } finally {
+      await saga.compensate();
+    }
+    return saga.finish();
+  };
+}
+
+/**
+ * Opens a saga. Call it first in the workflow: it registers the query and the operator signals.
+ *
+ * @param types with `strict`, the result of a step with `when` may be undefined for the compiler too.
+ */
+export function openSaga<Input, Activities, Steps, Result = unknown>(
+  definition: TypedSaga<Input, Activities, Steps, Result>,
+  start: SagaStart<Input>,
+  types: { readonly strict: true },
+): Saga<Activities, Steps, Result, undefined>;
+export function openSaga<Input, Activities, Steps, Result = unknown>(
+  definition: TypedSaga<Input, Activities, Steps, Result>,
+  start: SagaStart<Input>,
+): Saga<Activities, Steps, Result>;
+export function openSaga(definition: SagaDefinition, start: SagaStart): unknown {
+  return runSaga(definition, start, trackProgress(definition, start));
+}
+
+/**
+ * Makes the workflow that compensates a saga whose own workflow was terminated or timed out.
+ *
+ * It need not know how far the saga got. Every compensation runs under its usual key, and one that finds nothing
+ * leaves a tombstone. A saga that was committed stays committed.
+ */
+export function repairWorkflow<Input>(
+  definition: SagaDefinition<Input>,
+): (start: SagaStart<Input>) => Promise<SagaOutcome> {
+  return async (start) => {
+    const progress = trackProgress(definition, start);
+    for (const name of start.plan) progress.update(name, { state: 'unknown' });
+    const saga = runSaga(definition, start, progress);
+    saga.abort(new CancelledFailure('The workflow closed without an outcome'));
+    await saga.compensate();
+    return saga.finish();
+  };
+}

@@ -1,0 +1,197 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { ApplicationFailure } from '@temporalio/common';
+import type { StepAttempt } from '../../src/saga/model/index.js';
+import { remoteStep } from '../../src/saga/participant/index.js';
+import type { RemoteParty } from '../../src/saga/participant/index.js';
+import { migrate } from '../../src/saga/postgres/index.js';
+import { createDatabase } from '../support/postgres.js';
+import type { TestDatabase } from '../support/postgres.js';
+import { gate, soldOut } from '../support/tour-rig.js';
+import { createVendor } from '../support/vendor.js';
+
+type Party = RemoteParty<{ what: string }, { ref: string }>;
+const SETTLING = { nonRetryable: false, message: /may still take effect/ };
+const OPERATOR = { nonRetryable: true, message: /Check at the third party/ };
+
+describe('remoteStep', () => {
+  let database: TestDatabase;
+  before(async () => {
+    database = await createDatabase('payment');
+    await migrate(database.pool);
+  });
+  after(() => database.drop());
+
+  function open(has: 'find' | 'keys' | 'nothing') {
+    const vendor = createVendor(has === 'keys');
+    const key = randomUUID();
+    /** What happens to the next calls. */
+    const faults: ((book: () => Promise<{ ref: string }>) => Promise<{ ref: string }>)[] = [];
+    const party: Party = {
+      run: ({ what }, call) =>
+        (faults.shift() ?? ((book) => book()))(() => vendor.book(call.key, what)),
+      compensate: vendor.cancel,
+      ...(has === 'find' && { find: vendor.find }),
+      ...(has === 'keys' && { keyTtlSeconds: 3_600 }),
+    };
+    const step = remoteStep(database.pool, party);
+    const attempt = (more?: Partial<StepAttempt>): StepAttempt => ({
+      ...{ signal: new AbortController().signal, retryDelayMs: (ms) => ms, ...more },
+    });
+    const run = (what = 'room', more?: Partial<StepAttempt>) =>
+      step.run({ key, what }, attempt(more));
+    return {
+      ...{ vendor, key, faults, run },
+      compensate: (more?: Partial<StepAttempt>) =>
+        step.compensate({ key: `comp:${key}`, stepKey: key }, attempt(more)),
+      /** Makes a call that gets no response. */
+      lose: async (what: 'request' | 'response') => {
+        faults.push(async (book) => {
+          if (what === 'response') await book();
+          throw new Error('timeout');
+        });
+        await assert.rejects(run(), /timeout/);
+      },
+      pass: (time: string) =>
+        database.pool.query(
+          `update saga_remote_calls set in_doubt_until = in_doubt_until - $2::interval,
+             first_called_at = first_called_at - $2::interval where key = $1`,
+          [key, time],
+        ),
+      loseRow: () => database.pool.query('delete from saga_remote_calls where key = $1', [key]),
+    };
+  }
+
+  for (const has of ['find', 'keys', 'nothing'] as const) {
+    it(`books once, cancels by the party’s ID, and then blocks the key: ${has}`, async () => {
+      const { vendor, run, compensate } = open(has);
+
+      await Promise.allSettled([run(), run(), run()]);
+      assert.deepEqual([await run(), vendor.bookings.length], [{ ref: 'B0' }, 1]);
+      await compensate();
+      await compensate();
+
+      await assert.rejects(run(), { type: 'StepVoided' });
+      assert.equal(vendor.live(), 0);
+    });
+
+    it(`leaves a tombstone without a call, and keeps a rejection: ${has}`, async () => {
+      const [early, rejected] = [open(has), open(has)];
+
+      await early.compensate();
+      await assert.rejects(early.run(), { type: 'StepVoided' });
+      for (const what of ['nobody', 'room']) {
+        await assert.rejects(rejected.run(what), {
+          type: 'SoldOut',
+          details: [{ what: 'nobody' }],
+        });
+      }
+      await rejected.compensate();
+
+      assert.deepEqual([early.vendor.bookings, rejected.vendor.bookings], [[], []]);
+    });
+  }
+
+  for (const has of ['find', 'keys'] as const) {
+    it(`recovers a lost response, for a retry and for the compensation: ${has}`, async () => {
+      const [retried, cancelled] = [open(has), open(has)];
+      await Promise.all([retried.lose('response'), cancelled.lose('response')]);
+
+      await Promise.all([retried.run(), cancelled.compensate()]);
+
+      assert.deepEqual(
+        [retried.vendor.live(), cancelled.vendor.live(), cancelled.vendor.bookings.length],
+        [1, 0, 1],
+      );
+    });
+  }
+
+  it('calls a party without keys again only after a lost request has settled', async () => {
+    const { vendor, run, lose, pass } = open('find');
+    await lose('request');
+
+    await assert.rejects(run(), SETTLING);
+    await pass('61 s');
+    await run();
+
+    assert.equal(vendor.live(), 1);
+  });
+
+  it('does not believe an empty lookup while a call may still arrive', async () => {
+    const { vendor, key, compensate, lose } = open('find');
+    await lose('request');
+
+    await assert.rejects(compensate(), SETTLING);
+    await vendor.book(key);
+    await compensate();
+
+    assert.equal(vendor.live(), 0);
+  });
+
+  it('does not believe the rejection of a repeat while the first call may still arrive', async () => {
+    const { vendor, faults, compensate, lose, pass } = open('keys');
+    await lose('request');
+    faults.push(soldOut, soldOut);
+
+    await assert.rejects(compensate(), SETTLING);
+    await pass('61 s');
+    await compensate();
+
+    assert.deepEqual([vendor.bookings, faults], [[], []]);
+  });
+
+  it('cancels a call that returns after its compensation has ended', async () => {
+    const { vendor, faults, run, compensate, pass } = open('find');
+    const [begun, response] = [gate(), gate()];
+    faults.push((book) => Promise.resolve(begun.open()).then(response.pass).then(book));
+    const running = assert.rejects(run(), { type: 'StepVoided' });
+    await begun.pass();
+    await pass('1 hour');
+    await compensate();
+
+    response.open();
+
+    await running;
+    assert.deepEqual([vendor.bookings.length, vendor.live()], [1, 0]);
+  });
+
+  for (const [has, time] of [
+    ['nothing', '0'],
+    ['keys', '1 hour'],
+  ] as const) {
+    it(`leaves to an operator what it cannot decide: ${has}, after ${time}`, async () => {
+      const { vendor, run, compensate, lose, pass } = open(has);
+      await lose('response');
+      await pass(time);
+
+      await assert.rejects(run(), OPERATOR);
+      await assert.rejects(compensate(), OPERATOR);
+
+      assert.equal(vendor.bookings.length, 1);
+    });
+  }
+
+  it('finds a booking whose row a restore has lost, or asks an operator', async () => {
+    const [repaired, reset, blind] = [open('find'), open('find'), open('keys')];
+    for (const one of [repaired, reset, blind]) await one.run().then(one.loseRow);
+
+    await repaired.compensate({ stepState: 'unknown' });
+    await reset.run('room', { stepState: 'unknown' });
+
+    assert.deepEqual([repaired.vendor.live(), reset.vendor.live()], [0, 1]);
+    await assert.rejects(blind.compensate({ stepState: 'done' }), OPERATOR);
+  });
+
+  it('names a mistake in its options and its input', async () => {
+    const party = { run: () => Promise.resolve(1), compensate: () => Promise.resolve() };
+
+    assert.throws(
+      () => remoteStep(database.pool, { ...party, settleSeconds: -1 }),
+      /`settleSeconds`, not -1/,
+    );
+    await assert.rejects(
+      remoteStep(database.pool, party).compensate({ key: 'k' } as never, undefined as never),
+      (error) => error instanceof ApplicationFailure && error.message.includes('needs `stepKey`'),
+    );
+  });
+});

@@ -1,0 +1,146 @@
+import assert from 'node:assert/strict';
+import { ApplicationFailure } from '@temporalio/common';
+import type { TestWorkflowEnvironment } from '@temporalio/testing';
+import { pending } from '../../src/saga/model/index.js';
+import { applyOnce, compensateOnce, remoteStep } from '../../src/saga/participant/index.js';
+import { migrate } from '../../src/saga/postgres/index.js';
+import { createTestKit, failurePoints } from '../../src/saga/testing/index.js';
+import type { TestKit } from '../../src/saga/testing/index.js';
+import { createDatabase } from '../support/postgres.js';
+import type { TestDatabase } from '../support/postgres.js';
+import { createTimeSkippingEnvironment } from '../support/time-skipping-server.js';
+import { payoutSaga, tourSaga } from '../support/tour-workflows.js';
+import type { Tour, TourActivities } from '../support/tour-workflows.js';
+import { tripBundle } from '../support/trip-bundle.js';
+import { createVendor } from '../support/vendor.js';
+
+type Mistake =
+  | 'calls in applyOnce'
+  | 'keys that the party lacks'
+  | 'a blind lookup'
+  | 'a rejection with an effect'
+  | 'a mail without its key';
+
+const tourOf = (id: string): Tour => ({ id, guests: ['a', 'b'], needsApproval: true });
+const pointNamed = (name: string) => failurePoints(tourSaga).find((one) => one.name === name)!;
+
+describe('the test kit, with a third party,', function () {
+  this.timeout(300_000);
+  let environment: TestWorkflowEnvironment;
+  let database: TestDatabase;
+  let kit: TestKit | undefined;
+
+  before(async () => {
+    [environment, database] = await Promise.all([
+      createTimeSkippingEnvironment(),
+      createDatabase('payment'),
+    ]);
+    await migrate(database.pool);
+  });
+  afterEach(() => kit?.close());
+  after(() => Promise.all([environment.teardown(), database.drop()]));
+
+  async function services(mistake?: Mistake, hasKeys = false) {
+    const { pool } = database;
+    const vendor = createVendor(hasKeys || mistake === 'calls in applyOnce');
+    const approved = new Set<string>();
+    const mails = new Set<unknown>();
+    const remote = remoteStep(pool, {
+      run: async ({ what }: { what: string }, { key }) => {
+        if (mistake === 'a rejection with an effect' && what.includes('nobody'))
+          await vendor.book(key);
+        return vendor.book(key, what);
+      },
+      compensate: vendor.cancel,
+      ...(hasKeys || mistake === 'keys that the party lacks'
+        ? { keyTtlSeconds: 3_600 }
+        : { find: (key) => vendor.find(mistake === 'a blind lookup' ? '' : key) }),
+    });
+    const inTransactions: Pick<TourActivities, 'book' | 'cancel'> = {
+      book: async ({ key }) => {
+        const applied = await applyOnce(pool, { key, owner: 'me', request: {} }, () =>
+          vendor.book(key),
+        );
+        if (applied.status !== 'done') throw ApplicationFailure.nonRetryable(applied.status);
+        return applied.result;
+      },
+      cancel: async (call) =>
+        void (await compensateOnce<{ ref: string }>(pool, { ...call, owner: 'me' }, (_tx, one) =>
+          vendor.cancel(one),
+        )),
+    };
+    const activities: TourActivities = {
+      ...(mistake === 'calls in applyOnce'
+        ? inTransactions
+        : { book: remote.run, cancel: remote.compensate }),
+      check: ({ id }) => Promise.resolve(approved.has(id) ? undefined : pending()),
+      mail: ({ key }) =>
+        Promise.resolve(void mails.add(mistake === 'a mail without its key' ? {} : key)),
+    };
+    const live =
+      (step: string) =>
+      ({ id }: Tour) =>
+        vendor.live(`${id}:${step}`);
+    return {
+      ...{ environment, activities, workflowBundle: await tripBundle(), input: tourOf },
+      events: { approval: ({ id }: Tour) => approved.add(id) },
+      effects: {
+        ...{
+          flight: live('flight'),
+          hotel: live('hotel'),
+          ticket: live('ticket'),
+          car: live('car'),
+        },
+        ...{ voucher: live('voucher'), mail: () => mails.size },
+      },
+    };
+  }
+
+  const open = async (...given: Parameters<typeof services>) =>
+    (kit = await createTestKit({ saga: tourSaga, ...(await services(...given)) }));
+
+  it('finds nothing in a correct saga with parallel, per-item, optional and waiting steps', async () => {
+    assert.deepEqual(await (await open()).findAll(), []);
+  });
+
+  it('finds nothing if the party has keys instead of a lookup', async () => {
+    const { check } = await open(undefined, true);
+    const points = failurePoints(tourSaga).filter(
+      ({ step, fault }) => step === 'flight' && /^l/.test(fault ?? ''),
+    );
+
+    assert.equal(points.length, 6);
+    for (const point of points) await check(point);
+  });
+
+  it('finds nothing in a correct forward-only saga, whose check needs no measure', async () => {
+    kit = await createTestKit({ saga: payoutSaga, ...(await services()) });
+
+    assert.deepEqual(await kit.findAll(), []);
+  });
+
+  for (const [mistake, point, message] of [
+    ['calls in applyOnce', 'late duplicate at step hotel', /"hotel" leaked.*through remoteStep/],
+    [
+      'keys that the party lacks',
+      'lost response at step ticket',
+      /"ticket" doubled.*`keyTtlSeconds`/,
+    ],
+    ['a blind lookup', 'late arrival at step car', /"car" leaked.*`find`/],
+    ['a mail without its key', 'reset at step mail', /"mail" doubled/],
+  ] as const) {
+    it(`finds ${mistake}`, async () => {
+      await assert.rejects((await open(mistake)).check(pointNamed(point)), message);
+    });
+  }
+
+  it('finds a real rejection that leaves an effect', async () => {
+    const input = (id: string) => ({ id, guests: ['a', 'nobody'] });
+    const { check } = await open('a rejection with an effect');
+
+    await assert.rejects(
+      check({ name: 'a refused guest', ends: 'cancelled', input }),
+      /"ticket" leaked/,
+    );
+  });
+});

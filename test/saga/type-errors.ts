@@ -1,0 +1,76 @@
+/** Never run. `npm run typecheck` fails if a marked line compiles, or if another one does not. */
+import type { Client } from '@temporalio/client';
+import type pg from 'pg';
+import { bindSaga } from '../../src/saga/client/index.js';
+import type { BoundSaga } from '../../src/saga/client/index.js';
+import {
+  defineForwardSaga,
+  defineSaga,
+  openSaga,
+  sagaWorkflow,
+} from '../../src/saga/workflow/index.js';
+import type { SagaStart } from '../../src/saga/workflow/index.js';
+import { booking, tourSaga } from '../support/tour-workflows.js';
+import type { Tour, TourActivities } from '../support/tour-workflows.js';
+
+const define = defineSaga<Tour, TourActivities>();
+const NAMES = { workflow: 'a', repair: 'b' };
+const WHAT = { what: '' };
+
+// @ts-expect-error -- a misspelt option
+define({ ...NAMES, steps: { car: { ...booking, rejection: {} } } });
+// @ts-expect-error -- Temporal's option, not the step's
+define({ ...NAMES, steps: { car: { ...booking, retry: { maximumAttempts: 1 } } } });
+// @ts-expect-error -- a misspelt limit
+define({ ...NAMES, steps: { car: { ...booking, limits: { stepTimeoutMs: 1, deadlineMs: 1 } } } });
+// @ts-expect-error -- a field that neither activity returns
+define({ ...NAMES, steps: { car: { ...booking, details: ['reff'] } } });
+// @ts-expect-error -- a misspelt option of the saga
+define({ ...NAMES, steps: { car: booking }, afterComit: {} });
+const mail = { run: 'mail', input: () => ({ text: '' }) } as const;
+// @ts-expect-error -- a misspelt option after the commit
+define({ ...NAMES, steps: {}, afterCommit: { a: { ...mail, wen: 1 } } });
+// @ts-expect-error -- a misspelt option of a forward-only step
+defineForwardSaga<Tour, TourActivities>()({ ...NAMES, steps: { a: { ...mail, wen: 1 } } });
+
+const withCar = define({
+  ...NAMES,
+  steps: { car: { ...booking, when: ({ guests }) => guests !== undefined } },
+});
+
+export async function stepsThatWhenCanOmit(start: SagaStart<Tour>): Promise<unknown> {
+  // @ts-expect-error -- may be undefined
+  sagaWorkflow(withCar, async (saga) => (await saga.step('car', WHAT)).ref);
+  // @ts-expect-error -- may be undefined
+  void (await openSaga(withCar, start, { strict: true }).step('car', WHAT)).ref;
+  // Released code that repeats the condition.
+  return start.input.guests && (await openSaga(withCar, start).step('car', WHAT)).ref;
+}
+
+export async function calls(start: SagaStart<Tour>): Promise<string[]> {
+  const saga = openSaga(tourSaga, start);
+  // @ts-expect-error -- an optional step may have no result
+  void (await saga.step('car', WHAT)).ref;
+  // @ts-expect-error -- a step with `each` takes a function
+  await saga.step('ticket', WHAT);
+  // @ts-expect-error -- a waiting step cannot run in parallel
+  await saga.all({ flight: WHAT, approval: { id: '' } });
+  // @ts-expect-error -- an unknown step
+  await saga.all({ flight: WHAT, train: WHAT });
+  // @ts-expect-error -- the declared result is missing
+  await saga.commit();
+  const { flight, ticket } = await saga.all({ flight: WHAT, ticket: (what) => ({ what }) });
+  // @ts-expect-error -- not a field of the result
+  void flight.reff;
+  return [flight.ref, ...ticket.map(({ ref }) => ref)];
+}
+
+export function results(client: Client, pool: pg.Pool): BoundSaga<Tour> {
+  return bindSaga(tourSaga, {
+    ...{ client, pool, taskQueue: '' },
+    response: (outcome) => ({
+      status: 200,
+      body: outcome.status === 'confirmed' && outcome.result?.flight,
+    }),
+  });
+}

@@ -1,0 +1,103 @@
+import { randomUUID } from 'node:crypto';
+import { Client, Connection } from '@temporalio/client';
+import { ApplicationFailure } from '@temporalio/common';
+import { NativeConnection, Worker } from '@temporalio/worker';
+import type pg from 'pg';
+import { bindSaga, reconcileOnce } from '../../src/saga/client/index.js';
+import type { SagaOptions } from '../../src/saga/client/index.js';
+import { pending } from '../../src/saga/model/index.js';
+import { migrate } from '../../src/saga/postgres/index.js';
+import { sagaPlugin } from '../../src/saga/worker/index.js';
+import { createDatabase } from './postgres.js';
+import { sharedTemporal } from './temporal.js';
+import { tourSaga } from './tour-workflows.js';
+import type { References, Tour, TourActivities } from './tour-workflows.js';
+import { tripBundle } from './trip-bundle.js';
+import { QUIET } from './trip-rig.js';
+import { until } from './until.js';
+
+/** By the end of a key, such as `hotel` or `comp:car`: what its call does before it succeeds. */
+export type Script = Record<string, (signal?: AbortSignal) => unknown>;
+
+export const soldOut = () => Promise.reject(ApplicationFailure.nonRetryable('no', 'SoldOut'));
+
+export type TourRig = Awaited<ReturnType<typeof startTourRig>>;
+
+/** The tour saga with a worker and scripted services. The reconciler runs only when asked. */
+export async function startTourRig(
+  tableOf?: (pool: pg.Pool) => Promise<Partial<SagaOptions<Tour>>>,
+) {
+  const taskQueue: string = randomUUID();
+  const database = await createDatabase('payment');
+  const { pool } = database;
+  await migrate(pool);
+  const connection = await Connection.connect(await sharedTemporal());
+  const native = await NativeConnection.connect(await sharedTemporal());
+  const client = new Client({ connection });
+  const own = await tableOf?.(pool);
+  const bind = (options: Partial<SagaOptions<Tour, References>> = {}) =>
+    bindSaga(tourSaga, { client, pool, taskQueue, isUpgraded: () => true, ...own, ...options });
+  const tours = bind();
+  const services = new Map<string, { script: Script; calls: string[] }>();
+
+  async function serve(key: string, signal?: AbortSignal): Promise<string> {
+    const [, id = '', call = ''] = /^(?:after-)?([^:]+):(.*)$/.exec(key) ?? [];
+    const { script = {}, calls = [] } = services.get(id) ?? {};
+    calls.push(call);
+    await script[call]?.(signal);
+    return call;
+  }
+  const activities: TourActivities = {
+    book: async ({ key }, { signal }) => ({ ref: `ref-${await serve(key, signal)}` }),
+    cancel: async ({ key }) => void (await serve(key)),
+    check: () => Promise.resolve(pending()),
+    mail: async ({ key }) => void (await serve(key)),
+  };
+  const worker = await Worker.create({
+    ...{ connection: native, taskQueue, activities, workflowBundle: await tripBundle() },
+    plugins: [sagaPlugin({ sagas: [tours], schedules: false })],
+  });
+  const running = worker.run();
+
+  async function start(script: Script = {}, body: Omit<Tour, 'id'> = {}, on = tours) {
+    const calls: string[] = [];
+    const submission = { tenant: 'me', key: randomUUID(), route: '/tours', body };
+    const submit = (prefer = 'wait=60') =>
+      on.submit({ ...submission, prefer }, (id) => {
+        services.set(id, { script, calls });
+        return { id, ...body };
+      });
+    const id = (await submit('respond-async')).id!;
+    const view = async () => (await tours.read('me', id))!;
+    const response = async () => {
+      const { status, body: text } = await submit();
+      return { ...(JSON.parse(text) as { reason?: string; result?: References }), status, text };
+    };
+    return {
+      ...{ id, calls, view, response },
+      handle: client.workflow.getHandle((await view()).workflowId),
+      after: client.workflow.getHandle(`after-${id}`),
+      untilCalled: (call: string) => until(() => calls.includes(call)),
+      untilAfterCommit: (status = 'confirmed') =>
+        until(async () => (await view()).afterCommit?.status === status),
+    };
+  }
+
+  return {
+    ...{ pool, client, tours, bind, start },
+    reconcile: () => reconcileOnce([tours], QUIET),
+    stop: async () => {
+      worker.shutdown();
+      await running;
+      await Promise.all([connection.close(), native.close()]);
+      await database.drop();
+    },
+  };
+}
+
+/** A call that ends when the test says so. */
+export function gate() {
+  let open: () => void = () => undefined;
+  const opened = new Promise<void>((resolve) => (open = resolve));
+  return { open, pass: () => opened };
+}
