@@ -82,15 +82,22 @@ describe('the test kit', () => {
     });
 
     const PLANTED = [
-      ['ignores its key', 'doubled', /the step ignores its key/, ['lost response at step hotel']],
+      [
+        'ignores its key',
+        'doubled',
+        /the step ignores its key/,
+        ['lost response at step hotel', 'reset at step hotel'],
+      ],
       ['no tombstone', 'leaked', /left no tombstone/, ['late arrival at step hotel']],
       [
         'applies twice',
         'over-compensated',
         /compensated twice/,
         [
+          'reset at compensation flight',
           'terminate at compensation flight',
           'lost response at compensation hotel',
+          'reset at compensation hotel',
           'terminate at compensation hotel',
         ],
       ],

@@ -42,6 +42,8 @@ export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
   readonly isCancelled: boolean;
   /** Default `regular`. */
   readonly stepExecution?: StepExecution;
+  /** Set by the test kit, whose faults take time: the deadlines in `limits` also apply to steps that have their own. */
+  readonly hasFixedDeadlines?: boolean;
 }
 
 /** Tells an activity which saga and which run it works for. */

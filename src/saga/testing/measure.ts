@@ -84,6 +84,7 @@ export async function measure<Input>(
       plan: planFor(definition, own),
       record: { tenant: 'test', scope: 'test', keyDigest: sagaId, requestHash: sagaId },
       limits: limitsWith({ ...LIMITS, ...rig.limits }),
+      hasFixedDeadlines: true,
       isFirstStart: true,
       isCancelled: false,
       stepExecution,

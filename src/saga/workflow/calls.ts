@@ -59,7 +59,8 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
   };
 
   function limitsOf(name: string): Required<StepLimits> {
-    return limitsOfStep(start.limits, stepOf(definition, name).limits);
+    const own = limitsOfStep(start.limits, stepOf(definition, name).limits);
+    return start.hasFixedDeadlines ? { ...start.limits, stepTimeoutMs: own.stepTimeoutMs } : own;
   }
 
   /** `isRepeat` is true for a waiting step's later calls. Their rejection is never that of the only call. */
