@@ -165,10 +165,10 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
     faults: 'kill:api$',
     edits: [
       {
-        file: 'src/saga/fastify/index.ts',
-        find: '.send(response.body);',
+        file: 'src/saga/client/keyed-start.ts',
+        find: '{ ...response, id, isReplay,',
         replace:
-          '.send(isReplay ? JSON.stringify(JSON.parse(response.body), Object.keys(JSON.parse(response.body) as object).sort()) : response.body);',
+          '{ ...response, body: isReplay ? JSON.stringify(JSON.parse(response.body), Object.keys(JSON.parse(response.body) as object).sort()) : response.body, id, isReplay,',
       },
     ],
   },
@@ -238,9 +238,9 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
     faults: 'kill:api$',
     edits: [
       {
-        file: 'src/saga/fastify/index.ts',
-        find: 'query, body }),',
-        replace: 'query, body: { ...(body as object), amount: 0 } }),',
+        file: 'src/saga/client/keyed-start.ts',
+        find: 'fingerprint(request)',
+        replace: 'fingerprint({ ...request, body: { ...(request.body as object), amount: 0 } })',
       },
     ],
   },
@@ -250,9 +250,9 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
     faults: 'late:|lost-replies',
     edits: [
       {
-        file: 'src/saga/workflow/saga.ts',
-        find: '{ reason: unavailableReason(name), affected: plan }',
-        replace: '{ reason: unavailableReason(name), affected: plan.slice(0, lastStep) }',
+        file: 'src/saga/workflow/step-runs.ts',
+        find: '{ reason: unavailableReason(step), reached: plan.length }',
+        replace: '{ reason: unavailableReason(step), reached: reached - 1 }',
       },
     ],
   },

@@ -143,7 +143,10 @@ describe('remoteStep', () => {
   it('cancels a call that returns after its compensation has ended', async () => {
     const { vendor, faults, run, compensate, pass } = open('find');
     const [begun, response] = [gate(), gate()];
-    faults.push((book) => Promise.resolve(begun.open()).then(response.pass).then(book));
+    faults.push((book) => {
+      begun.open();
+      return response.pass().then(book);
+    });
     const running = assert.rejects(run(), { type: 'StepVoided' });
     await begun.pass();
     await pass('1 hour');

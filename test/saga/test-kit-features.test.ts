@@ -64,10 +64,11 @@ describe('the test kit, with a third party,', function () {
         if (applied.status !== 'done') throw ApplicationFailure.nonRetryable(applied.status);
         return applied.result;
       },
-      cancel: async (call) =>
-        void (await compensateOnce<{ ref: string }>(pool, { ...call, owner: 'me' }, (_tx, one) =>
+      cancel: async (call) => {
+        await compensateOnce<{ ref: string }>(pool, { ...call, owner: 'me' }, (_tx, one) =>
           vendor.cancel(one),
-        )),
+        );
+      },
     };
     const activities: TourActivities = {
       ...(mistake === 'calls in applyOnce'

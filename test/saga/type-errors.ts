@@ -42,7 +42,7 @@ export async function stepsThatWhenCanOmit(start: SagaStart<Tour>): Promise<unkn
   // @ts-expect-error -- may be undefined
   sagaWorkflow(withCar, async (saga) => (await saga.step('car', WHAT)).ref);
   // @ts-expect-error -- may be undefined
-  void (await openSaga(withCar, start, { strict: true }).step('car', WHAT)).ref;
+  JSON.stringify((await openSaga(withCar, start, { strict: true }).step('car', WHAT)).ref);
   // Released code that repeats the condition.
   return start.input.guests && (await openSaga(withCar, start).step('car', WHAT)).ref;
 }
@@ -50,7 +50,7 @@ export async function stepsThatWhenCanOmit(start: SagaStart<Tour>): Promise<unkn
 export async function calls(start: SagaStart<Tour>): Promise<string[]> {
   const saga = openSaga(tourSaga, start);
   // @ts-expect-error -- an optional step may have no result
-  void (await saga.step('car', WHAT)).ref;
+  JSON.stringify((await saga.step('car', WHAT)).ref);
   // @ts-expect-error -- a step with `each` takes a function
   await saga.step('ticket', WHAT);
   // @ts-expect-error -- a waiting step cannot run in parallel
@@ -61,7 +61,7 @@ export async function calls(start: SagaStart<Tour>): Promise<string[]> {
   await saga.commit();
   const { flight, ticket } = await saga.all({ flight: WHAT, ticket: (what) => ({ what }) });
   // @ts-expect-error -- not a field of the result
-  void flight.reff;
+  JSON.stringify(flight.reff);
   return [flight.ref, ...ticket.map(({ ref }) => ref)];
 }
 

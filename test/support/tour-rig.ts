@@ -49,9 +49,9 @@ export async function startTourRig(
   }
   const activities: TourActivities = {
     book: async ({ key }, { signal }) => ({ ref: `ref-${await serve(key, signal)}` }),
-    cancel: async ({ key }) => void (await serve(key)),
+    cancel: ({ key }) => serve(key).then(() => undefined),
     check: () => Promise.resolve(pending()),
-    mail: async ({ key }) => void (await serve(key)),
+    mail: ({ key }) => serve(key).then(() => undefined),
   };
   const worker = await Worker.create({
     ...{ connection: native, taskQueue, activities, workflowBundle: await tripBundle() },

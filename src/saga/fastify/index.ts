@@ -1,5 +1,5 @@
 /** The Fastify plugin that maps an `Idempotency-Key` to one saga. */
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
 import fastifyPlugin from 'fastify-plugin';
 import {
   answerOnce,

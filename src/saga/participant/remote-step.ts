@@ -87,7 +87,10 @@ export function remoteStep<Input extends object, Result>(
         if (row.isVoided) throw final(SAGA_FAILURES.stepVoided, 'Not called: it was compensated');
         if (row.result !== null) return JSON.parse(row.result) as Result;
         if (row.rejection !== null) {
-          throw ApplicationFailure.create({ ...JSON.parse(row.rejection), nonRetryable: true });
+          throw ApplicationFailure.create({
+            ...(JSON.parse(row.rejection) as object),
+            nonRetryable: true,
+          });
         }
         const isSafe = !isInDoubt(row, attempt) || canRepeat(row, attempt);
         if (isSafe || (await isAbsent(key, row, attempt))) {

@@ -69,7 +69,7 @@ export function sagaStore<Input>(
     ...createStateWrites({ pool, definition, table, sql, listener, results, valuesOf, read }),
 
     /** What a saga has committed. Undefined if it has not, or has committed nothing. */
-    resultOf: results.read,
+    resultOf: (saga: Ref): Promise<unknown> => results.read(saga),
 
     /** The events of the saga that follows this one's commit. */
     afterCommitListener: {

@@ -54,7 +54,7 @@ export async function measure<Input>(
 ): Promise<Measured> {
   const { saga, environment, stepExecution = 'regular' } = rig;
   const id = randomUUID();
-  const input = (await (point.input?.(id) ?? rig.input(id))) as Input;
+  const input = await (point.input ? (point.input(id) as Input) : rig.input(id));
   const causeEvent = async (step: string, item: string): Promise<boolean> => {
     await rig.events?.[step]?.(input, item);
     return rig.events?.[step] !== undefined;
