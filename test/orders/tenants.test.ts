@@ -111,7 +111,7 @@ const INTRUSIONS: {
     restore: ({ sagas }, { wanted, request }) => sagas.restore(anInput(wanted), request),
     deleteUnused: ({ sagas }, { owned }) => sagas.deleteUnused(INTRUDER, owned.orderId),
     list: async ({ sagas }, { owned }) => {
-      const listed = await sagas.list({ tenant: INTRUDER, limit: PAGE });
+      const listed = await sagas.list({ tenant: INTRUDER });
       assert.ok(listed.every(({ id }) => id !== owned.orderId));
     },
     // For all tenants: operators and the reconciler. See below.
@@ -294,6 +294,7 @@ describe('every statement on idempotency records and orders', () => {
     await stores.orders.readOfAnyTenant('');
     await stores.sagas.takeUntouched(1, 1);
     await stores.sagas.needingAttention(1);
+    await stores.sagas.deleteFinished(['ORD-1']);
     await stores.sagas.withoutRow(['order-1']);
     const { owned } = await anOwnersOrder(false);
     await stores.sagas.decideToCompensate(anInput(owned), [], 'order-cancelled', 'repair');
@@ -365,6 +366,7 @@ describe('statements on idempotency records and orders', () => {
       'orders/store/order-notes.ts',
       'orders/store/orders.ts',
       'orders/store/refunds.ts',
+      'saga/postgres/lists.ts',
       'saga/postgres/records.ts',
       'saga/postgres/statements.ts',
       'saga/postgres/store.ts',

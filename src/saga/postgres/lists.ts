@@ -47,8 +47,9 @@ export function listQuery(
     only,
     tenant !== undefined && `o.tenant = ${param(tenant)}`,
     status !== undefined && `o.status = ${param(status)}`,
+    // As an array, so that Postgres starts from the few open sagas.
     options.attention === true &&
-      `o.${id} in (select ${id} from ${name} where ${only} and ${NEEDS_ATTENTION} ${afterCommits})`,
+      `o.${id} = any(array(select ${id} from ${name} where ${only} and ${NEEDS_ATTENTION} ${afterCommits}))`,
     olderThanSeconds !== undefined &&
       `o.created_at < now() - make_interval(secs => ${param(olderThanSeconds)})`,
     startingAfter !== undefined &&
