@@ -10,10 +10,11 @@ import type { Tour } from '../support/tour-workflows.js';
 import { fail, reject } from '../support/trip-rig.js';
 import { until } from '../support/until.js';
 
-/** A table with the columns that the first release of the library needed. */
+/** A user's table, whose times are rounded. */
 async function ownTable(pool: pg.Pool) {
   await pool.query(`create table tours (like saga_instances including all);
-    alter table tours drop workflow; alter table tours rename id to tour_id`);
+    alter table tours drop workflow; alter table tours rename id to tour_id;
+    alter table tours alter updated_at type timestamptz(0)`);
   const store = sagaStore<Tour>(pool, tourSaga, {
     ...{ name: 'tours', id: 'tour_id', columns: ['input'] },
     toColumns: (tour) => ({ input: JSON.stringify(tour) }),
@@ -145,6 +146,12 @@ for (const [table, tableOf] of [['saga_instances'], ['tours', ownTable]] as cons
       await rig.pool.query('update saga_requests set expires_at = now()');
       await purgeOnce([rig.tours]);
       assert.equal((await old.view()).status, 'confirmed');
+
+      assert.throws(
+        () => rig.bind({ retentionSeconds: 1, deriveId: () => '' }),
+        /cannot be used with deriveId/,
+      );
+      await rig.pool.query(`update ${table} set updated_at = updated_at - interval '1 s'`);
 
       await purge();
 

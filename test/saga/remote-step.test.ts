@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import { ApplicationFailure } from '@temporalio/common';
 import type { StepAttempt } from '../../src/saga/model/index.js';
 import { remoteStep } from '../../src/saga/participant/index.js';
@@ -156,6 +157,25 @@ describe('remoteStep', () => {
 
     await running;
     assert.deepEqual([vendor.bookings.length, vendor.live()], [1, 0]);
+  });
+
+  it('warns of a call that books after its repeat', async () => {
+    const { faults, run, pass } = open('find');
+    const [begun, response] = [gate(), gate()];
+    faults.push((book) => {
+      begun.open();
+      return response.pass().then(book);
+    });
+    const first = run();
+    await begun.pass();
+    await pass('1 hour');
+    await run();
+    const warned = once(process, 'warning');
+
+    response.open();
+
+    assert.deepEqual(await first, { ref: 'B0' });
+    assert.match(((await warned) as Error[])[0]!.message, /taken effect twice.*B0.*B1/);
   });
 
   for (const [has, time] of [

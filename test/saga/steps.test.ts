@@ -16,27 +16,30 @@ describe('a saga’s steps', () => {
   before(async () => (rig = await startTourRig()));
   after(() => rig.stop());
 
-  for (const stepExecution of ['regular', 'local'] as const) {
-    it(`run in parallel, and all settle before the first compensation: ${stepExecution}`, async () => {
-      const flight = gate();
-      const tour = await rig.start(
-        { flight: flight.pass, hotel: soldOut },
-        {},
-        rig.bind({ stepExecution }),
-      );
-      await tour.untilCalled('flight');
-      await until(async () => {
-        const { steps } = await tour.handle.query<{ steps: { state: string }[] }>('sagaProgress');
-        return steps[1]?.state === 'refused';
-      });
-      assert.deepEqual(tour.calls.toSorted(), ['flight', 'hotel']);
-
-      flight.open();
-
-      assert.equal((await tour.response()).reason, 'no-hotel');
-      assert.deepEqual(compensations(tour.calls), ['hotel', 'flight']);
+  it('run in parallel, and all settle before the first compensation', async () => {
+    const flight = gate();
+    const tour = await rig.start({ flight: flight.pass, hotel: soldOut });
+    await tour.untilCalled('flight');
+    await until(async () => {
+      const { steps } = await tour.handle.query<{ steps: { state: string }[] }>('sagaProgress');
+      return steps[1]?.state === 'refused';
     });
-  }
+    assert.deepEqual(tour.calls.toSorted(), ['flight', 'hotel']);
+
+    flight.open();
+
+    assert.equal((await tour.response()).reason, 'no-hotel');
+    assert.deepEqual(compensations(tour.calls), ['hotel', 'flight']);
+  });
+
+  it('run in parallel after a local one, and a rejected one still compensates its sibling', async () => {
+    const stay = await rig.start({ room: soldOut }, {}, true);
+
+    assert.equal((await stay.response()).reason, 'no-room');
+    assert.deepEqual(compensations(stay.calls), ['room', 'visa']);
+    await stay.handle.result();
+    await replay(await tripBundle(), await stay.handle.fetchHistory());
+  });
 
   it('give the reason of the first declared failure, and compensate a rejection only if asked', async () => {
     const flight = gate();
@@ -138,6 +141,28 @@ describe('a saga’s steps', () => {
       await tour.untilCalled('comp:flight');
     });
 
+    for (const [isRejectedAgain, status] of [
+      [true, 201],
+      [false, 422],
+    ] as const) {
+      it(`leave no fallback booked after a reset: ${status}`, async () => {
+        let nth = 0;
+        const taxi = gate();
+        const script = {
+          car: () => ((nth += 1) === 1 || isRejectedAgain) && soldOut(),
+          taxi: taxi.pass,
+        };
+        const tour = await rig.start(script, { twist: 'has a fallback' });
+        await tour.untilCalled('taxi');
+
+        await resetToStart(rig.client, tour.handle.workflowId);
+        taxi.open();
+
+        assert.equal((await tour.response()).status, status);
+        assert.equal(tour.calls.includes('comp:taxi'), !isRejectedAgain);
+      });
+    }
+
     it('cancel a reset saga in which they had another result', async () => {
       let nth = 0;
       const undo = gate();
@@ -154,6 +179,24 @@ describe('a saga’s steps', () => {
       assert.equal((await tour.response()).status, 422);
     });
   });
+
+  for (const [body, error] of [
+    [{ guests: ['Mallory'] }, /`response` of bookTour threw: no such guest/],
+    [{ twist: 'commits too much' }, /can commit a result of 262144 bytes/],
+  ] as const) {
+    it(`show why they cannot commit, and can still be cancelled: ${error.source}`, async () => {
+      const tour = await rig.start({}, body);
+      await until(async () => (await rig.reconcile().then(tour.view)).workflowError !== undefined);
+      assert.match((await tour.view()).workflowError ?? '', error);
+
+      await rig.tours.cancel('me', tour.id);
+      // The reconciler would terminate a workflow whose task fails, after 15 seconds.
+      if ('twist' in body) await tour.handle.terminate();
+
+      assert.equal((await tour.response()).status, 422);
+      assert.ok(tour.calls.includes('comp:flight'));
+    });
+  }
 
   it('show why their workflow is wedged, until it is repaired', async () => {
     const tour = await rig.start({ flight: soldOut }, { twist: 'catches' });

@@ -92,7 +92,7 @@ describe('the test kit, with a third party,', function () {
           ticket: live('ticket'),
           car: live('car'),
         },
-        ...{ voucher: live('voucher'), mail: () => mails.size },
+        ...{ voucher: live('voucher'), taxi: live('taxi'), mail: () => mails.size },
       },
     };
   }

@@ -10,7 +10,7 @@ import { migrate } from '../../src/saga/postgres/index.js';
 import { sagaPlugin } from '../../src/saga/worker/index.js';
 import { createDatabase } from './postgres.js';
 import { sharedTemporal } from './temporal.js';
-import { tourSaga } from './tour-workflows.js';
+import { staySaga, tourSaga } from './tour-workflows.js';
 import type { References, Tour, TourActivities } from './tour-workflows.js';
 import { tripBundle } from './trip-bundle.js';
 import { QUIET } from './trip-rig.js';
@@ -37,7 +37,15 @@ export async function startTourRig(
   const own = await tableOf?.(pool);
   const bind = (options: Partial<SagaOptions<Tour, References>> = {}) =>
     bindSaga(tourSaga, { client, pool, taskQueue, isUpgraded: () => true, ...own, ...options });
-  const tours = bind();
+  const tours = bind({
+    response: (outcome, { id, input }) => {
+      if (outcome.status === 'cancelled')
+        return { status: 422, body: { id, reason: outcome.reason } };
+      if (input.guests?.includes('Mallory')) throw new RangeError('no such guest');
+      return { status: 201, body: { id, result: outcome.result } };
+    },
+  });
+  const stays = bindSaga(staySaga, { client, pool, taskQueue, stepExecution: 'local' });
   const services = new Map<string, { script: Script; calls: string[] }>();
 
   async function serve(key: string, signal?: AbortSignal): Promise<string> {
@@ -55,11 +63,12 @@ export async function startTourRig(
   };
   const worker = await Worker.create({
     ...{ connection: native, taskQueue, activities, workflowBundle: await tripBundle() },
-    plugins: [sagaPlugin({ sagas: [tours], schedules: false })],
+    plugins: [sagaPlugin({ sagas: [tours, stays], schedules: false })],
   });
   const running = worker.run();
 
-  async function start(script: Script = {}, body: Omit<Tour, 'id'> = {}, on = tours) {
+  async function start(script: Script = {}, body: Omit<Tour, 'id'> = {}, isStay = false) {
+    const on = isStay ? stays : tours;
     const calls: string[] = [];
     const submission = { tenant: 'me', key: randomUUID(), route: '/tours', body };
     const submit = (prefer = 'wait=60') =>
@@ -68,7 +77,7 @@ export async function startTourRig(
         return { id, ...body };
       });
     const id = (await submit('respond-async')).id!;
-    const view = async () => (await tours.read('me', id))!;
+    const view = async () => (await on.read('me', id))!;
     const response = async () => {
       const { status, body: text } = await submit();
       return { ...(JSON.parse(text) as { reason?: string; result?: References }), status, text };

@@ -15,7 +15,8 @@ export interface Tour {
   readonly guests?: readonly string[];
   readonly needsApproval?: boolean;
   /** What the workflow does besides its steps. */
-  readonly twist?: 'rejects' | 'pauses' | 'catches' | 'is sequential';
+  readonly twist?:
+    'rejects' | 'pauses' | 'catches' | 'is sequential' | 'has a fallback' | 'commits too much';
 }
 
 export interface TourActivities {
@@ -53,6 +54,7 @@ export const tourSaga = defineSaga<Tour, TourActivities, References>()({
       optional: true,
       limits: { stepTimeoutMs: 2_000, stepDeadlineMs: 2_000 },
     },
+    taxi: { ...booking, when: ({ twist }) => twist === 'has a fallback' },
     approval: {
       run: 'check',
       compensate: false,
@@ -77,13 +79,31 @@ export const bookTour = sagaWorkflow(tourSaga, async (saga, { id, twist }) => {
   if (twist === 'pauses') await sleep('1 day');
   const { ticket } = await saga.all({ ticket: (guest, index) => ({ what: `${index} ${guest}` }) });
   const car = await saga.step('car', { what: 'car' });
+  if (twist === 'has a fallback' && car === undefined) await saga.step('taxi', { what: 'taxi' });
   await saga.step('approval', { id });
+  if (twist === 'commits too much') hotel.ref = 'x'.repeat(300_000);
   const tickets = ticket.map(({ ref }) => ref);
   return { hotel: hotel.ref, flight: flight.ref, tickets, car: car?.ref, at: Date.now() };
 });
 
 export const repairTour = repairWorkflow(tourSaga);
 export const bookTourAfterCommit = afterCommitWorkflow(tourSaga);
+
+/** It has no optional step, so it can run with local steps. */
+export const staySaga = defineSaga<Tour, TourActivities>()({
+  workflow: 'bookStay',
+  repair: 'repairStay',
+  steps: {
+    visa: booking,
+    room: { ...booking, rejections: { SoldOut: 'no-room' } },
+    breakfast: { run: 'book', compensatedBy: 'room' },
+  },
+});
+export const bookStay = sagaWorkflow(staySaga, async (saga) => {
+  await saga.step('visa', { what: 'visa' });
+  await saga.all({ room: { what: 'room' }, breakfast: { what: 'breakfast' } });
+});
+export const repairStay = repairWorkflow(staySaga);
 
 export const payoutSaga = defineForwardSaga<Tour, TourActivities>()({
   workflow: 'payOut',

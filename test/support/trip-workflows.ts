@@ -90,9 +90,11 @@ export async function halve({ value, pauseMs }: { value: number; pauseMs?: numbe
 }
 
 export {
+  bookStay,
   bookTour,
   bookTourAfterCommit,
   payOut,
   repairPayout,
+  repairStay,
   repairTour,
 } from './tour-workflows.js';

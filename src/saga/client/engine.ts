@@ -25,6 +25,8 @@ const WORKFLOW_TASK_TIMEOUT = '5s';
 /** A round is lost only if the workflow is deleted between the start and the describe. */
 const MAX_ROUNDS = 3;
 
+const OUTCOME_WRITES = ['commitSaga', 'finishSaga'];
+
 /** A workflow's copy of its idempotency record. It takes precedence over the row, which a restore can lose. */
 export interface Memo extends RecordRef {
   readonly resourceId: string;
@@ -56,6 +58,8 @@ export type Found = {
       readonly taskAttempt: number;
       /** One entry per pending activity. Only the activity of a stuck call has no deadline. */
       readonly activities?: readonly { readonly hasDeadline: boolean }[];
+      /** Why the write of the saga's outcome keeps failing. */
+      readonly writeError?: string | undefined;
       readonly searchAttributes?: Readonly<Record<string, unknown>>;
     }
   | { readonly kind: 'completed'; readonly result: unknown }
@@ -168,6 +172,10 @@ function workOf({ raw, typedSearchAttributes }: WorkflowExecutionDescription) {
     activities: (raw.pendingActivities ?? []).map(({ expirationTime }) => ({
       hasDeadline: Number(expirationTime?.seconds ?? 0) > 0,
     })),
+    writeError:
+      raw.pendingActivities?.find(({ activityType }) =>
+        OUTCOME_WRITES.includes(activityType?.name ?? ''),
+      )?.lastFailure?.message ?? undefined,
     searchAttributes: Object.fromEntries(attributes) as Record<string, unknown>,
   };
 }

@@ -121,6 +121,11 @@ export function sagaOptionsOf<Input>(
   if (!Number.isFinite(retentionSeconds) || retentionSeconds <= 0) {
     throw new TypeError(`retentionSeconds must be a positive number, not ${retentionSeconds}.`);
   }
+  if (given.deriveId !== undefined && given.retentionSeconds !== undefined) {
+    throw new TypeError(
+      'retentionSeconds cannot be used with deriveId: a reused key would take over the steps of a deleted saga.',
+    );
+  }
   return { response: defaultResponse, ...startOptionsOf<Input>(definition, given) };
 }
 

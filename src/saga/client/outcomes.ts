@@ -1,4 +1,5 @@
 import type pg from 'pg';
+import { reasonOf } from '../../util/reason-of.js';
 import {
   cancelledOutcome,
   confirmedOutcome,
@@ -19,7 +20,7 @@ import type {
   SagaStart,
   StepRecord,
 } from '../common/index.js';
-import type { OpenSaga, Report } from '../postgres/index.js';
+import type { OpenSaga, Report, StoredResponse } from '../postgres/index.js';
 import { completedRun, lookUp } from './engine.js';
 import type { CompletedRun } from './engine.js';
 import { inputOf } from './history.js';
@@ -36,6 +37,9 @@ export interface Ending {
   readonly runId?: string | undefined;
   readonly report?: Report;
 }
+
+/** The option `response` has thrown. */
+export class ResponseFailed extends Error {}
 
 /** Runs in the transaction that decides to keep a saga. */
 export type OnCommit<Input> = (
@@ -69,8 +73,18 @@ export function createOutcomes<Input>(
         onCommit && ((tx) => onCommit(tx, saga, 'result' in outcome ? outcome.result : undefined)),
       steps: ending.steps ?? stepsAfter(definition, saga.id, planOf(saga), outcome),
       ttlSeconds: ending.ttlSeconds ?? limits.recordTtlSeconds,
-      response: toStored(options.response(outcome, saga)),
+      response: responseOf(outcome, saga),
     });
+  }
+
+  function responseOf(outcome: SagaOutcome, saga: SagaInstance<Input>): StoredResponse {
+    try {
+      return toStored(options.response(outcome, saga));
+    } catch (cause) {
+      throw new ResponseFailed(`\`response\` of ${definition.workflow} threw: ${reasonOf(cause)}`, {
+        cause,
+      });
+    }
   }
 
   /** A reset run may commit another result. The response must have the one that was stored with the decision. */

@@ -14,6 +14,7 @@ const RECORD_BATCH = 1_000;
 /** Each row costs two calls to Temporal. */
 const ROW_BATCH = 200;
 const IN_FLIGHT = 10;
+const MAX_KEPT_IN_A_ROW = 5_000;
 
 /**
  * Deletes expired idempotency records, and the finished sagas that are past their `retentionSeconds`.
@@ -37,21 +38,22 @@ export async function purgeOnce(
   return purged;
 }
 
-/** Temporal forgets workflows in about the order of the rows, so a batch of which none can go ends the round. */
+/** Temporal forgets workflows in about the order of the rows, so many in a row that cannot go end the round. */
 async function purgeRows(
   { options, afterCommit }: SagaRuntime & Partial<Pick<BoundSaga, 'afterCommit'>>,
   checkIn: (() => void) | undefined,
 ): Promise<void> {
   const { client, store, retentionSeconds } = options;
   if (retentionSeconds === undefined) return;
-  for (let kept = 0; ;) {
+  for (let kept = 0, inARow = 0; inARow < MAX_KEPT_IN_A_ROW;) {
     checkIn?.();
     const rows = await store.finished(retentionSeconds, ROW_BATCH, kept);
     const ids = await pLimit(IN_FLIGHT).map(rows, async (row) =>
       (await canGo(row)) ? row.id : [],
     );
     const deleted = await store.deleteFinished(ids.flat());
-    if (deleted === 0) return;
+    if (rows.length < ROW_BATCH) return;
+    inARow = deleted === 0 ? inARow + rows.length : 0;
     kept += rows.length - deleted;
   }
 

@@ -55,7 +55,7 @@ export function createRecall<Input>(
     saga: Saga,
     { runId, repairOnly }: RecallOptions = {},
   ): Promise<
-    Required<Pick<Report, 'recalled' | 'actions' | 'inDoubt'>> & Pick<RunFacts, 'reason'>
+    Required<Pick<Report, 'recalled' | 'actions' | 'inDoubt'>> & Pick<RunFacts, 'reason' | 'called'>
   > {
     const [own, repairs] = await Promise.all([
       repairOnly ? [] : runsOf(client, saga.workflowId, false),
@@ -69,6 +69,7 @@ export function createRecall<Input>(
     return {
       recalled: all.reduce<RunFacts['steps']>((known, { steps }) => mergeSteps(known, steps), []),
       actions: all.flatMap(({ actions }) => actions),
+      called: all.flatMap(({ called }) => called),
       // Temporal has forgotten the saga's own workflow, and with it the first calls.
       inDoubt:
         own.length === 0 && !repairOnly

@@ -33,6 +33,8 @@ export interface RunFacts {
   readonly actions: readonly OperatorAction[];
   /** The steps with a call that has ended without a definite result, or has not ended. */
   readonly inDoubt: readonly string[];
+  /** The steps whose forward call was scheduled as a regular activity. */
+  readonly called: readonly string[];
   /** The cancel reason, if the run has aborted or a step was rejected. */
   readonly reason: string | undefined;
 }
@@ -66,6 +68,7 @@ export async function readRunFacts(
   const actions = new Map<string, OperatorAction>();
   const open = new Map<string, Call | { readonly activityId: string }>();
   const inDoubt = new Set<string>();
+  const called = new Set<string>();
   let reason: string | undefined;
   const decode = (payloads?: Payload[] | null, activityId?: string, index = 0): Promise<unknown> =>
     decodePayload(client, run.workflowId, payloads?.[index], activityId);
@@ -87,6 +90,7 @@ export async function readRunFacts(
     steps: [...steps.values()],
     actions: [...actions.values()],
     inDoubt: [...inDoubt],
+    called: [...called],
     reason,
   };
 
@@ -135,6 +139,7 @@ export async function readRunFacts(
     if (step === undefined) return;
     const field = step.key === input.key ? 'state' : 'compensationState';
     if (field === 'compensationState') update(step.name, { [field]: 'running' });
+    else called.add(step.name);
     open.set(String(event.eventId), { name: step.name, field, activityId });
   }
 

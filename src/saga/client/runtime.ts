@@ -36,6 +36,7 @@ export function createRuntime<Input>(
     ...createOperatorActions(definition, options, recover, histories, signals),
     recover,
     recall: histories.recall,
+    readHistories: histories.readHistories,
     plannedSteps: histories.plannedSteps,
     releaseOtherRuns: signals.releaseOtherRuns,
     releaseIfWaiting: signals.releaseIfWaiting,

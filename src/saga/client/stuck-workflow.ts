@@ -42,13 +42,13 @@ export async function isStuck(
   return taskAttempt > MAX_PATIENT_TASK_ATTEMPTS && !isEncoded;
 }
 
-/** Why a run's workflow task keeps failing. @returns '' if it does not, or only times out on a busy worker. */
+/** Why a run's workflow task, or the write of its outcome, keeps failing. @returns '' if neither does, or a task only times out on a busy worker. */
 export async function workflowErrorOf(
   client: Client,
   workflowId: string,
-  { runId, taskAttempt }: RunningRun,
+  { runId, taskAttempt, writeError = '' }: RunningRun,
 ): Promise<string> {
-  if (taskAttempt <= 1) return '';
+  if (taskAttempt <= 1) return errorText(writeError);
   const { failed } = await lastTaskFailure(client, workflowId, runId);
   return errorText(failed?.failure?.message ?? '');
 }

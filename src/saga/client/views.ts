@@ -16,7 +16,7 @@ const MAX_LIMIT = 1_000;
 const MAX_AGE_SECONDS = 3_155_760_000;
 
 interface RunView extends SagaProgress {
-  /** Why the workflow task keeps failing, as after a bug in the workflow. The saga resumes when a fix is deployed. */
+  /** Why the workflow cannot go on, as after a bug in it or in `response`. The saga resumes when a fix is deployed. */
   readonly workflowError?: string;
 }
 

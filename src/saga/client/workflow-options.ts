@@ -1,4 +1,5 @@
 import { defineSearchAttributeKey } from '@temporalio/common';
+import { allowsLocalSteps } from '../common/index.js';
 import type { RecordRef, SagaDefinition, SagaInstance, SagaStart } from '../common/index.js';
 import type { WorkflowStart } from './engine.js';
 import type { SagaOptions } from './options.js';
@@ -16,7 +17,7 @@ export function workflowOptions<Input>(
 ): WorkflowStart {
   const { taskQueue, limits, legacy, stepExecution } = options;
   const isLocal =
-    stepExecution === 'local' && plan !== null && !isRepair && !definition.isForwardOnly;
+    stepExecution === 'local' && plan !== null && !isRepair && allowsLocalSteps(definition);
   const record = { tenant, scope, keyDigest, requestHash };
   const start: SagaStart<Input> = {
     inputVersion: 2,

@@ -97,5 +97,12 @@ function namesOfItems(step: string, items: unknown): string[] {
   });
 }
 
+/**
+ * Whether a saga can try its steps as local activities. A lost workflow task forgets their results, and an optional
+ * step might then lead another way.
+ */
+export const allowsLocalSteps = (saga: SagaDefinition<never>): boolean =>
+  !saga.isForwardOnly && !hasOptionalSteps(saga);
+
 export const hasOptionalSteps = ({ steps }: Steps<never>): boolean =>
   Object.values(steps).some(({ optional }) => optional);

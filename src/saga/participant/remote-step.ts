@@ -192,7 +192,18 @@ export function remoteStep<Input extends object, Result>(
     if (isPending(result))
       throw final('TypeError', 'A remoteStep cannot be pending. Wait in a later step');
     if (await rows.storeResult(key, result)) await cancelLate(key, result);
+    else if (keyTtlSeconds === 0) await warnOfSecond(key, result);
     return true;
+  }
+
+  /** A call that outlasts `settleSeconds` may book after its repeat. Only a person can tell two results apart. */
+  async function warnOfSecond(key: string, result: Result): Promise<void> {
+    const { calls, result: stored } = await rows.open(key, false);
+    const own = JSON.stringify(result ?? null);
+    if (calls === 1 || own === stored) return;
+    warn(
+      `${key} may have taken effect twice. The saga keeps ${stored}, but a call returned ${own}.`,
+    );
   }
 
   /** The call has outlasted `settleSeconds`, so its saga has ended and nothing else would cancel it. */

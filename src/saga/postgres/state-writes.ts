@@ -173,21 +173,33 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
     if (result === undefined && write.onCommit === undefined) return end(pool, saga, write);
     await results.prepare();
     return inTransaction(pool, async (tx) => {
-      const ended = await end(tx, saga, write);
-      if (ended.row?.decision !== 'keep' || !ended.row.ends) return ended;
+      // The row's earlier state tells who is first. Its `updated_at` may be rounded, or set by a trigger.
+      const before = await lockBoth(tx, saga, write.record);
+      const { row } = await end(tx, saga, write);
+      if (row?.decision !== 'keep') return { row, write };
+      const ended = { row: { ...row, ends: before?.decision === null }, write };
+      if (!ended.row.ends) return ended;
       if (result !== undefined) await results.insert(tx, saga, result);
       await write.onCommit?.(tx);
       return ended;
     });
   }
 
-  /** The record is locked before the row, as everywhere else. @returns undefined if a resolved call is in flight. */
+  /** The record is locked before the row, as everywhere else. */
+  async function lockBoth(
+    tx: pg.ClientBase,
+    saga: SagaInstance<Input>,
+    { tenant, scope, keyDigest }: RecordRef,
+  ) {
+    await tx.query(prepared(sql.lockRecord, [tenant, scope, keyDigest]));
+    return writer.lock(tx, saga, valuesOf(saga));
+  }
+
+  /** @returns undefined if a resolved call is in flight. */
   async function endAfterCalls(saga: SagaInstance<Input>, write: OutcomeWrite) {
-    const { tenant, scope, keyDigest } = write.record;
     const report: Report = { ...write.report, steps: write.steps, leased: 'all', isEnding: true };
     return inTransaction(await open(), async (tx) => {
-      await tx.query(prepared(sql.lockRecord, [tenant, scope, keyDigest]));
-      const row = await writer.lock(tx, saga, valuesOf(saga));
+      const row = await lockBoth(tx, saga, write.record);
       const steps = await writer.stepsWith(tx, saga, row, report);
       const isInFlight =
         row && !isFinal(row.status) && steps.some((step) => step[field] === 'stuck');

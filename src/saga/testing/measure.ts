@@ -1,7 +1,14 @@
 /** Runs one trial between two readings of the effects, and judges the difference. */
 import { randomUUID } from 'node:crypto';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
-import { afterCommitId, afterCommitOf, limitsWith, partsOf, planFor } from '../common/index.js';
+import {
+  afterCommitId,
+  afterCommitOf,
+  allowsLocalSteps,
+  limitsWith,
+  partsOf,
+  planFor,
+} from '../common/index.js';
 import type { Limits, SagaDefinition, SagaStart, StepExecution } from '../common/index.js';
 import type { FailurePoint } from './failure-points.js';
 import { judgeStep, judgeWorkflow } from './findings.js';
@@ -87,7 +94,7 @@ export async function measure<Input>(
       hasFixedDeadlines: true,
       isFirstStart: true,
       isCancelled: false,
-      stepExecution,
+      stepExecution: allowsLocalSteps(definition) ? stepExecution : 'regular',
     };
     rig.started.set(sagaId, { saga: definition, start, trial });
     return runTrial(environment.client, rig.taskQueue, definition, start, trial);

@@ -1,7 +1,8 @@
 import { log } from '@temporalio/activity';
 import { within } from '../../util/within.js';
+import { ResponseFailed } from '../client/index.js';
 import type { BoundSaga, SagaRuntime } from '../client/index.js';
-import { cancelledOutcome, confirmedOutcome, hasOptionalSteps, stepOf } from '../common/index.js';
+import { cancelledOutcome, confirmedOutcome, hasOptionalSteps } from '../common/index.js';
 import type { Decision, SagaOutcome, SagaWrite, StoreActivities } from '../common/index.js';
 import { execution, isLaterRun, isReset } from './execution.js';
 import { retryIfInFlight } from './leased-call.js';
@@ -18,7 +19,9 @@ export function createStoreActivities(sagaNamed: (name: string) => Saga): StoreA
       if (write.isCancelled || (await hasDiverged(saga, write))) {
         await saga.options.store.requestCancel(write.tenant, write.id);
       }
-      const decision = await save(write, confirmedOutcome(write.result));
+      const decision = await save(write, confirmedOutcome(write.result)).catch((error: unknown) =>
+        abortIfCancelled(saga, write, error),
+      );
       if (decision.decision === 'keep' && saga.afterCommit !== undefined) {
         await within(RELEASE_WAIT_MS, saga.afterCommit.start(write)).catch((error: unknown) => {
           log.warn('the work after a commit has not started yet; the reconciler starts it', {
@@ -80,16 +83,28 @@ export function createStoreActivities(sagaNamed: (name: string) => Saga): StoreA
   }
 }
 
+/** A commit whose `response` throws is retried until a fix is deployed. A cancel must still get through. */
+async function abortIfCancelled(
+  { definition, options: { store } }: Saga,
+  { start, steps }: SagaWrite,
+  error: unknown,
+): Promise<Decision> {
+  const row =
+    error instanceof ResponseFailed ? await store.read(start.tenant, start.id) : undefined;
+  if (!row?.cancelRequestedAt) throw error;
+  return store.decideToCompensate(start, steps, definition.cancelReason, execution().workflowId);
+}
+
 /**
- * Whether an optional step has had another result before a reset. The runs may then have taken different paths, and
- * only compensating all steps leaves nothing behind.
+ * An optional step may have had another result before a reset, and the runs may then have taken different paths.
+ * If another run has compensated a step that this one keeps, or has called one that this one skips, the saga is cancelled.
  */
 async function hasDiverged(saga: Saga, write: SagaWrite): Promise<boolean> {
   if (!isReset(write) || !hasOptionalSteps(saga.definition)) return false;
-  const { steps = [] } = (await saga.recall(write.start)) ?? {};
-  return steps.some(({ name, state, compensationState }) => {
-    if (!stepOf(saga.definition, name).optional) return false;
-    const isKept = write.steps.some((own) => own.name === name && own.state === 'done');
-    return isKept ? compensationState !== 'none' : state === 'done';
-  });
+  const { recalled, called } = await saga.readHistories(write.start);
+  const isCompensated = (name: string): boolean =>
+    recalled.some((step) => step.name === name && step.compensationState !== 'none');
+  return write.steps.some(({ name, state }) =>
+    state === 'pending' ? called.includes(name) : state === 'done' && isCompensated(name),
+  );
 }

@@ -22,6 +22,9 @@ import type { Progress } from './progress.js';
 import { openStepRuns } from './step-runs.js';
 import type { Call } from './step-runs.js';
 
+/** The result travels in payloads together with the input, and Temporal allows 2 MB for each. */
+const MAX_RESULT_BYTES = 262_144;
+
 /** One run of a saga, without its types. `Saga` documents the methods. */
 export function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progress) {
   const { workflow } = definition;
@@ -114,6 +117,13 @@ export function runSaga(definition: SagaDefinition, start: SagaStart, progress: 
 
   async function commit(result?: unknown): Promise<void> {
     if (phase.is !== 'running') throw misuse(workflow, 'commit()', phase);
+    const bytes =
+      result === undefined ? 0 : new TextEncoder().encode(JSON.stringify(result)).length;
+    if (bytes > MAX_RESULT_BYTES) {
+      throw new TypeError(
+        `${workflow} can commit a result of ${MAX_RESULT_BYTES} bytes, not ${bytes}.`,
+      );
+    }
     // The cancel goes into the write, and the workflow follows the recorded result. A branch here could
     // break replay, which may see a cancel before a local activity that the original run saw after it.
     const decision = await calls.commit(runs.isCancelled(), result);

@@ -58,8 +58,18 @@ export function openStepRuns(
     run,
     resultOf: (name: string): unknown => results.get(name),
     affectedBy: ({ reached }: Failure): string[] =>
-      plan.slice(0, reached).filter((name) => !withoutEffect.has(name)),
+      plan.slice(0, reached).filter((name) => !withoutEffect.has(name) || compensatesAnother(name)),
   };
+
+  /** A step may have run in parallel with the rejected one that it names as `compensatedBy`. */
+  function compensatesAnother(name: string): boolean {
+    return progress
+      .steps()
+      .some(
+        (other) =>
+          other.state !== 'pending' && stepOf(definition, other.name).compensatedBy === name,
+      );
+  }
 
   /** Makes calls at the same time, and waits for all. @returns the first failure that ends the saga. */
   async function run(batch: readonly Call[]): Promise<StepFailure | undefined> {
