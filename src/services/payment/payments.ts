@@ -43,7 +43,75 @@ export interface Refund {
   readonly failureCode?: string;
 }
 
-export interface ChargeDetails extends Charge {
+/** A refund that the provider has, whoever made it. */
+export interface ListedRefund {
+  readonly id: string;
+  /** Null for the compensation's refund, and for one that was made at the provider. */
+  readonly refundKey: string | null;
+  readonly origin: 'api' | 'provider';
+  readonly isCompensation: boolean;
+  readonly amount: number;
+  readonly status: Refund['status'];
+  readonly pendingReason: string | null;
+  readonly failureCode: string | null;
+  readonly createdAt: Date;
+}
+
+export interface Dispute {
+  readonly id: string;
+  /** One of Stripe's statuses, such as `needs_response`, `won` or `lost`. */
+  readonly status: string;
+  readonly amount: number;
+  readonly reason: string;
+}
+
+/** What the capability `changes` adds to a charge. */
+export interface ChargeMoney {
+  /** Of two reads of one charge, the one with the higher version is newer. */
+  readonly version: number;
+  /** What the provider took from the customer, before refunds. */
+  readonly amountCharged: number;
+  /** Oldest first. */
+  readonly providerRefunds: readonly ListedRefund[];
+  readonly dispute: Dispute | null;
+}
+
+export interface ChangePage {
+  readonly changes: readonly ChargeRef[];
+  /** Where the next call continues, also after an empty page. */
+  readonly cursor: string;
+  readonly hasMore: boolean;
+}
+
+/** The current totals of one of the provider's payments. */
+export interface PaymentTotals {
+  readonly paymentId: string;
+  /** Both are null for a payment that another program made. */
+  readonly orderId: string | null;
+  readonly chargeKey: string | null;
+  readonly currency: string;
+  readonly createdAt: Date;
+  readonly amountCharged: number;
+  /** The refunds that have succeeded. */
+  readonly amountRefunded: number;
+  /** The refunds that are pending. */
+  readonly amountPending: number;
+  readonly dispute: Dispute | null;
+}
+
+export interface Period {
+  readonly from: Date;
+  /** Exclusive. */
+  readonly to: Date;
+}
+
+export interface TotalsPage {
+  readonly payments: readonly PaymentTotals[];
+  /** Null on the last page. */
+  readonly cursor: string | null;
+}
+
+export interface ChargeDetails extends Charge, Partial<ChargeMoney> {
   /** `refunded` means compensated. A charge with partial refunds stays `charged`. */
   readonly state: 'pending' | 'authorized' | 'charged' | 'refunded' | 'declined' | 'voided';
   /** Only while it is pending. Never store or log it. */
@@ -91,4 +159,10 @@ export interface Payments {
   read(chargeKey: string): Promise<ChargeDetails | undefined>;
   /** @returns the newest entries of one order or of all orders, oldest first. */
   entries(orderId: string | undefined): Promise<readonly LedgerEntry[]>;
+  /** The charges whose refunds or dispute have changed since `cursor`, or that were paid late. */
+  changes?(cursor: string | undefined): Promise<ChangePage>;
+  /** The charge that a payment, refund or dispute of the provider belongs to. */
+  findOwner?(objectId: string): Promise<ChargeRef | undefined>;
+  /** The provider's payments that were created in a period, in any order. */
+  totals?(period: Period, cursor: string | undefined): Promise<TotalsPage>;
 }

@@ -14,6 +14,13 @@ import { PAYMENT_PROBLEMS } from './problems.js';
 const CaptureBody = Type.Object({ orderId: OrderId }, closed);
 const CompensationBody = Type.Object({ orderId: OrderId, chargeKey: Key }, closed);
 const RefundBody = Type.Object({ orderId: OrderId, amount: Amount }, closed);
+const ChangesQuery = Type.Object(
+  { cursor: Type.Optional(Type.String({ pattern: '^[0-9]{1,18}$' })) },
+  closed,
+);
+const ObjectParams = Type.Object({ id: Type.String({ pattern: '^[\\w-]{1,255}$' }) }, closed);
+const Time = Type.String({ format: 'date-time' });
+const TotalsQuery = Type.Object({ from: Time, to: Time, cursor: Type.Optional(Key) }, closed);
 
 export interface PaymentAppExtras extends Omit<ServiceTraits, 'problems'> {
   readonly addRoutes?: (app: HttpApp) => void;
@@ -31,10 +38,10 @@ export function createPaymentApp(
     (app, handleKeyedCall) => {
       addChargeRoutes(app, handleKeyedCall, payments);
       addRefundRoutes(app, handleKeyedCall, payments);
+      addChangeRoutes(app, payments);
 
       app.get('/charges/:key', { schema: { params: KeyParams } }, async (request, reply) => {
-        const charge = await payments.read(request.params.key);
-        if (charge === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
+        const charge = found(await payments.read(request.params.key));
         void reply.header('cache-control', 'no-store');
         return withAbsoluteRedirect(charge, request, deps.publicUrl);
       });
@@ -105,6 +112,27 @@ function addRefundRoutes(app: HttpApp, handleKeyedCall: HandleKeyedCall, payment
       },
     });
   });
+}
+
+/** The capability `changes`. A route whose method `payments` lacks returns 404. */
+function addChangeRoutes(app: HttpApp, payments: Payments): void {
+  app.get('/changes', { schema: { querystring: ChangesQuery } }, async ({ query }) =>
+    found(await payments.changes?.(query.cursor)),
+  );
+  app.get('/provider/objects/:id', { schema: { params: ObjectParams } }, async ({ params }) =>
+    found(await payments.findOwner?.(params.id)),
+  );
+  app.get('/provider/payments', { schema: { querystring: TotalsQuery } }, async ({ query }) => {
+    const period = { from: new Date(query.from), to: new Date(query.to) };
+    if (period.from <= period.to) return found(await payments.totals?.(period, query.cursor));
+    const detail = '"from" and "to" must be valid times, and "to" must not be before "from".';
+    throw new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
+  });
+}
+
+function found<T>(value: T | undefined): T {
+  if (value === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
+  return value;
 }
 
 /** A redirect that is only a path leads to a page of this service. */
