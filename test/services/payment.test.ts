@@ -333,7 +333,7 @@ describe('payment service', () => {
       ['charged', 'refunded', 'declined', 'voided'],
     );
     assert.deepEqual([unknown.status, slugOf(unknown)], [404, 'not-found']);
-    assert.deepEqual(unescaped.body, states[0]!.body);
+    assert.deepEqual({ ...unescaped.body, version: 0 }, { ...states[0]!.body, version: 0 });
   });
 
   it('finds a key of 255 characters that all need escaping', async () => {

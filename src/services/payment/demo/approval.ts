@@ -8,8 +8,9 @@ import { Problem } from '../../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../../platform/http/protocol-problems.js';
 import type { ServiceDeps } from '../../service-app.js';
 import { approvalPage } from './approval-page.js';
-import { chargeKeyOfToken, placeHold, readCharge, settle, withCharge } from './tables.js';
-import type { StoredCharge } from './tables.js';
+import { chargeKeyOfToken, readCharge } from './reads.js';
+import type { StoredCharge } from './reads.js';
+import { settlePending, withCharge } from './tables.js';
 
 export const approvalPath = (token: string): string => `/approvals/${token}`;
 export const APPROVAL_ROUTE = approvalPath(':token');
@@ -61,9 +62,7 @@ export function addApprovalRoutes(app: HttpApp, { pool, notify }: ServiceDeps): 
 /** Only the first decision counts, and only if the payment has not been cancelled. */
 function decide(pool: pg.Pool, chargeKey: string, { result }: Form): Promise<void> {
   return withCharge(pool, chargeKey, undefined, async (tx, charge) => {
-    if (charge?.state !== 'pending') return;
-    if (result === 'approve' && charge.capture === 'manual') await placeHold(tx, chargeKey);
-    else await settle(tx, charge, result === 'approve' ? 'charge' : 'refusal');
+    if (charge?.state === 'pending') await settlePending(tx, charge, result === 'approve');
   });
 }
 

@@ -2,43 +2,25 @@ import { randomBytes } from 'node:crypto';
 import type pg from 'pg';
 import { amountColumns } from '../../../platform/amount-columns.js';
 import { Problem } from '../../../platform/http/problem.js';
-import { participant } from '../../../saga/participant/index.js';
 import { inTransaction } from '../../../saga/postgres/index.js';
 import { KEY_REUSED } from '../../compensate.js';
-import { SERVICE_PROBLEMS } from '../../problems.js';
 import type { Charge, ChargeDetails, ChargeRequest, Payments } from '../payments.js';
 import { PAYMENT_PROBLEMS } from '../problems.js';
 import { approvalPath } from './approval.js';
-import { insertDeferred, readCharge, readEntries, settle } from './tables.js';
-import { storeRefund, withCharge } from './tables.js';
-import type { Capture, StoredCharge } from './tables.js';
-
-/** The demo's payment methods. It declines every method but these two. */
-const GOOD_METHOD = 'pm_ok';
-const PENDING_METHOD = 'pm_requires_action';
-
-function declineCodeOf(paymentMethod: string | null): string {
-  if (paymentMethod === PENDING_METHOD) return 'authentication_failed';
-  return paymentMethod === 'pm_declined' ? 'generic_decline' : 'unknown_payment_method';
-}
-
-const charges = participant<{ readonly created_at: Date }>({
-  effects: 'charges',
-  appliedKind: 'charge',
-  compensations: 'refunds',
-  key: 'charge_key',
-  owner: 'order_id',
-  compensationKey: 'refund_key',
-  columns: { ...amountColumns(0), currency: null },
-});
+import { declineCodeOf, METHODS } from './methods.js';
+import { readChanges, readCharge, readEntries, readTotals } from './reads.js';
+import type { Capture, StoredCharge } from './reads.js';
+import { compensate, refund } from './refunds.js';
+import { charges, insertDeferred, placeHold, requireOrder, settle, withCharge } from './tables.js';
 
 /** Payments that move no real money. They exist only in the Postgres ledger. */
 export function createDemoLedger(pool: pg.Pool): Payments {
   return {
     charge(key, request, capture) {
       const method = request.paymentMethod;
-      const isHold = method === GOOD_METHOD && capture === 'manual';
-      const charge = isHold || method === PENDING_METHOD ? chargeLater : chargeNow;
+      const isHold = paysAtOnce(method) && capture === 'manual';
+      const waits = method === METHODS.approval || method === METHODS.bankDebit;
+      const charge = isHold || waits ? chargeLater : chargeNow;
       return charge(pool, key, request, capture);
     },
 
@@ -57,45 +39,23 @@ export function createDemoLedger(pool: pg.Pool): Payments {
       });
     },
 
-    compensate(key, { orderId, chargeKey }) {
-      const call = { key, request: { operation: 'refund', orderId, chargeKey } };
-      return withCharge(pool, chargeKey, call, async (tx, stored) => {
-        requireOrder(stored, orderId);
-        // A trigger reduces the refund to what remains.
-        const { status, isFirst } = await charges.compensateOnce(tx, {
-          ...call,
-          owner: orderId,
-          stepKey: chargeKey,
-        });
-        if (status === 'owner-mismatch') throw new Problem(SERVICE_PROBLEMS['order-mismatch']);
-        if (stored?.state === 'charged' && remainderOf(stored) === 0) {
-          return { outcome: 'already-refunded', isFirst: false };
-        }
-        return { outcome: status.replace('compensated', 'refunded'), isFirst };
-      });
-    },
+    compensate: (key, ref) => compensate(pool, key, ref),
+    refund: (key, request) => refund(pool, key, request),
 
-    async refund(key, request) {
-      const { orderId, chargeKey, amount } = request;
-      const call = { key, request: { operation: 'partial-refund', ...request } };
-      const { failureCode, isFirst } = await withCharge(pool, chargeKey, call, (tx, stored) => {
-        requireOrder(stored, orderId);
-        return storeRefund(tx, key, request, whyNotRefundable(stored, amount));
-      });
-      if (failureCode !== null) {
-        throw new Problem(PAYMENT_PROBLEMS['refund-failed'], { fields: { failureCode } });
-      }
-      return { refund: { refundKey: key, amount, status: 'succeeded' }, isFirst };
-    },
-
-    async read(chargeKey) {
-      const stored = await readCharge(pool, chargeKey);
-      return stored && toDetails(stored);
-    },
+    // Under the lock, so that a read with a higher version never has an older state.
+    read: (chargeKey) =>
+      withCharge(pool, chargeKey, undefined, (_tx, stored) =>
+        Promise.resolve(stored && toDetails(stored)),
+      ),
 
     entries: (orderId) => readEntries(pool, orderId),
+    changes: (cursor) => readChanges(pool, cursor),
+    totals: (period, cursor) => readTotals(pool, period, cursor),
   };
 }
+
+const paysAtOnce = (method: string): boolean =>
+  method === METHODS.good || method === METHODS.slowRefunds;
 
 /** Charges or declines at once. */
 async function chargeNow(
@@ -108,7 +68,7 @@ async function chargeNow(
   const columns = { ...amountColumns(amount), currency };
   const call = { ...chargeCall(key, request, capture), owner: orderId, columns };
   const result = await inTransaction(pool, (tx) =>
-    charges.applyOnce(tx, call, () => paymentMethod === GOOD_METHOD),
+    charges.applyOnce(tx, call, () => paysAtOnce(paymentMethod)),
   );
   if (result.status === 'rejected') throw declined(paymentMethod);
   if (result.status !== 'done')
@@ -117,20 +77,22 @@ async function chargeNow(
   return { charge, isPending: false, isFirst: result.isFirst };
 }
 
-/** Places a hold, or starts a payment that waits for the customer. */
+/** Places a hold, or starts a payment that waits for the customer or the bank. */
 async function chargeLater(
   pool: pg.Pool,
   key: string,
   request: ChargeRequest,
   capture: Capture,
 ): ReturnType<Payments['charge']> {
-  const needsApproval = request.paymentMethod === PENDING_METHOD;
+  const needsApproval = request.paymentMethod === METHODS.approval;
+  const isHold = paysAtOnce(request.paymentMethod);
   const call = chargeCall(key, request, capture);
   const { stored, isFirst } = await withCharge(pool, key, call, async (tx, earlier) => {
     if (earlier !== undefined) return { stored: earlier, isFirst: false };
     const token = needsApproval ? randomBytes(24).toString('base64url') : undefined;
     await insertDeferred(tx, key, request, capture, token);
-    return { stored: await readCharge(tx, key), isFirst: !needsApproval };
+    if (isHold) await placeHold(tx, key);
+    return { stored: await readCharge(tx, key), isFirst: isHold };
   });
   if (stored === undefined) throw new Error(`The charge ${key} was not stored.`);
   return { charge: liveCharge(stored), isPending: stored.state === 'pending', isFirst };
@@ -141,25 +103,13 @@ const chargeCall = (key: string, request: ChargeRequest, capture: Capture) => ({
   request: { operation: capture === 'manual' ? 'authorize' : 'charge', ...request },
 });
 
-function requireOrder(stored: StoredCharge | undefined, orderId: string): void {
-  if (stored === undefined || stored.orderId === orderId) return;
-  throw new Problem(SERVICE_PROBLEMS['order-mismatch']);
-}
-
 /** @throws Problem if the charge was declined or compensated. */
 function liveCharge(stored: StoredCharge): Charge {
   if (stored.state === 'declined') throw declined(stored.paymentMethod);
-  if (stored.state === 'voided' || stored.state === 'refunded') throw voided();
+  const isRefunding = stored.providerRefunds.some(({ isCompensation }) => isCompensation);
+  if (stored.state === 'voided' || stored.state === 'refunded' || isRefunding) throw voided();
   return toCharge(stored);
 }
-
-function whyNotRefundable(stored: StoredCharge | undefined, amount: number): string | null {
-  if (stored?.state !== 'charged') return 'nothing_charged';
-  return amount > remainderOf(stored) ? 'amount_too_large' : null;
-}
-
-const remainderOf = ({ amount, refunds }: StoredCharge): number =>
-  refunds.reduce((rest, one) => (one.status === 'failed' ? rest : rest - one.amount), amount);
 
 const voided = (): Problem => new Problem(PAYMENT_PROBLEMS['charge-voided']);
 
@@ -174,6 +124,7 @@ function toCharge({ chargeKey, orderId, amount, currency, createdAt }: StoredCha
 
 function toDetails(stored: StoredCharge): ChargeDetails {
   const { state, approvalToken, paymentMethod, refunds } = stored;
+  const { version, amountCharged, providerRefunds, dispute } = stored;
   const token = state === 'pending' ? approvalToken : null;
   return {
     ...toCharge(stored),
@@ -181,5 +132,9 @@ function toDetails(stored: StoredCharge): ChargeDetails {
     ...(token !== null && { nextAction: { type: 'redirect', url: approvalPath(token) } }),
     ...(state === 'declined' && { declineCode: declineCodeOf(paymentMethod) }),
     ...(refunds.length > 0 && { refunds }),
+    version,
+    amountCharged,
+    providerRefunds,
+    dispute,
   };
 }

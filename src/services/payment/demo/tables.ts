@@ -1,27 +1,30 @@
-/** The demo ledger's SQL. migrations/payment describes the tables. */
+/** The demo ledger's writes. migrations/payment describes the tables. */
 import type pg from 'pg';
 import { amountColumns } from '../../../platform/amount-columns.js';
 import { Problem } from '../../../platform/http/problem.js';
+import { participant } from '../../../saga/participant/index.js';
 import { inTransaction, prepared } from '../../../saga/postgres/index.js';
 import { KEY_REUSED } from '../../compensate.js';
-import type { Charge, ChargeDetails, ChargeRef, ChargeRequest } from '../payments.js';
-import type { LedgerEntry, Refund } from '../payments.js';
+import { SERVICE_PROBLEMS } from '../../problems.js';
+import type { Charge, ChargeRef, ChargeRequest, Dispute, ListedRefund } from '../payments.js';
+import { readCharge } from './reads.js';
+import type { Capture, StoredCharge } from './reads.js';
 
-/** About 20 MB: more than any test run leaves, so that a test can add them all up. */
-const MAX_ENTRIES = 100_000;
+export const charges = participant<{ readonly created_at: Date }>({
+  effects: 'charges',
+  appliedKind: 'charge',
+  compensations: 'refunds',
+  key: 'charge_key',
+  owner: 'order_id',
+  compensationKey: 'refund_key',
+  columns: { ...amountColumns(0), currency: null },
+});
 
-type Db = pg.Pool | pg.ClientBase;
-export type Capture = 'automatic' | 'manual';
-
-export interface StoredCharge extends Charge {
-  readonly state: ChargeDetails['state'];
-  readonly paymentMethod: string | null;
-  /** These three are null unless the charge was deferred. */
-  readonly capture: Capture | null;
-  readonly approvalToken: string | null;
-  readonly returnUrl: string | null;
-  /** The partial refunds, oldest first. */
-  readonly refunds: readonly Refund[];
+interface RefundState {
+  /** Null unless the refund has failed. */
+  readonly failureCode: string | null;
+  readonly pendingReason: string | null;
+  readonly isOutside?: boolean;
 }
 
 /**
@@ -44,6 +47,11 @@ export function withCharge<T>(
   });
 }
 
+export function requireOrder(stored: StoredCharge | undefined, orderId: string): void {
+  if (stored === undefined || stored.orderId === orderId) return;
+  throw new Problem(SERVICE_PROBLEMS['order-mismatch']);
+}
+
 async function takeKey(tx: pg.ClientBase, values: [key: string, request: string]): Promise<void> {
   const insert = `insert into idempotency_keys (key, request) values ($1, $2) on conflict do nothing`;
   if ((await tx.query(prepared(insert, values))).rowCount === 1) return;
@@ -51,16 +59,7 @@ async function takeKey(tx: pg.ClientBase, values: [key: string, request: string]
   if ((await tx.query(same, values)).rowCount !== 1) throw new Problem(KEY_REUSED);
 }
 
-export async function readCharge(db: Db, chargeKey: string): Promise<StoredCharge | undefined> {
-  return (await db.query<StoredCharge>(prepared(READ, [chargeKey]))).rows[0];
-}
-
-export async function chargeKeyOfToken(db: Db, token: string): Promise<string | undefined> {
-  const sql = 'select charge_key as key from deferred_charges where approval_token = $1';
-  return (await db.query<{ key: string }>(sql, [token])).rows[0]?.key;
-}
-
-/** @param approvalToken undefined places the hold at once. */
+/** @param approvalToken undefined if the customer has nothing to approve. */
 export async function insertDeferred(
   tx: pg.ClientBase,
   chargeKey: string,
@@ -73,7 +72,6 @@ export async function insertDeferred(
      values ($1, $2, $3, $4, $5, $6, $7)`,
     [chargeKey, orderId, amount, currency, capture, approvalToken, returnUrl],
   );
-  if (approvalToken === undefined) await placeHold(tx, chargeKey);
 }
 
 export async function placeHold(tx: pg.ClientBase, chargeKey: string): Promise<void> {
@@ -95,66 +93,74 @@ export async function settle(
   return rowCount === 1;
 }
 
-/** @returns the refund under this key: the given one, or else the one that an earlier call stored. */
+/** Ends the wait of a pending payment. An approval places its hold or charges it. */
+export async function settlePending(
+  tx: pg.ClientBase,
+  charge: StoredCharge,
+  isApproved: boolean,
+): Promise<void> {
+  if (isApproved && charge.capture === 'manual') await placeHold(tx, charge.chargeKey);
+  else await settle(tx, charge, isApproved ? 'charge' : 'refusal');
+}
+
+/** Adds a charge to the feed of changes. Triggers do that for refunds and disputes. */
+export async function noteChange(tx: pg.ClientBase, chargeKey: string): Promise<void> {
+  await tx.query('select note_charge_change($1)', [chargeKey]);
+}
+
+/** Stores a refund, unless an earlier call has used its key. @returns whether it did. */
 export async function storeRefund(
   tx: pg.ClientBase,
   key: string,
   { chargeKey, orderId, amount }: ChargeRef & { readonly amount: number },
-  failureCode: string | null,
-): Promise<{ readonly failureCode: string | null; readonly isFirst: boolean }> {
+  { failureCode, pendingReason, isOutside = false }: RefundState,
+): Promise<boolean> {
   const { rowCount } = await tx.query(
-    `insert into partial_refunds (refund_key, charge_key, order_id, amount_minor, failure_code)
-     values ($1, $2, $3, $4, $5) on conflict do nothing`,
-    [key, chargeKey, orderId, amount, failureCode],
+    `insert into partial_refunds (refund_key, charge_key, order_id, amount_minor, failure_code, pending_reason, is_outside)
+     values ($1, $2, $3, $4, $5, $6, $7) on conflict do nothing`,
+    [key, chargeKey, orderId, amount, failureCode, pendingReason, isOutside],
   );
-  if (rowCount === 1) return { failureCode, isFirst: true };
-  const sql = 'select failure_code as code from partial_refunds where refund_key = $1';
-  const { rows } = await tx.query<{ code: string | null }>(sql, [key]);
-  return { failureCode: rows[0]?.code ?? null, isFirst: false };
+  return rowCount === 1;
 }
 
-export async function readEntries(db: Db, orderId: string | undefined): Promise<LedgerEntry[]> {
-  return (await db.query<LedgerEntry>(ENTRIES, [orderId ?? null, MAX_ENTRIES])).rows.reverse();
+export async function readRefund(tx: pg.ClientBase, key: string): Promise<RefundState> {
+  const sql = `select failure_code as "failureCode", pending_reason as "pendingReason"
+    from partial_refunds where refund_key = $1`;
+  return (await tx.query<RefundState>(sql, [key])).rows[0] as RefundState;
 }
 
-/** A float8 is exact up to the largest amount, and `pg` returns it as a number. */
-const READ = `
-  select charge_key as "chargeKey", coalesce(d.order_id, c.order_id) as "orderId",
-    coalesce(d.amount_minor, c.amount_minor_64, c.amount_minor)::float8 as amount,
-    coalesce(d.currency, c.currency) as currency, coalesce(d.created_at, c.created_at) as "createdAt",
-    case
-      when c.kind = 'refusal' then 'declined'
-      when c.kind = 'void' then 'voided'
-      when exists (select from refunds where charge_key = $1) then 'refunded'
-      when c.kind = 'charge' then 'charged'
-      when d.authorized_at is not null then 'authorized'
-      else 'pending'
-    end as state,
-    (select request ->> 'paymentMethod' from idempotency_keys where key = $1) as "paymentMethod",
-    d.capture, d.approval_token as "approvalToken", d.return_url as "returnUrl",
-    (select coalesce(json_agg(json_strip_nulls(json_build_object(
-        'refundKey', refund_key, 'amount', amount_minor,
-        'status', case when failure_code is null then 'succeeded' else 'failed' end, 'failureCode', failure_code
-      )) order by created_at), '[]')
-      from partial_refunds where charge_key = $1) as refunds
-  from (select * from charges where charge_key = $1) as c
-  full join (select * from deferred_charges where charge_key = $1) as d using (charge_key)`;
+/** @param reason null ends the wait. */
+export async function setCompensationPending(
+  tx: pg.ClientBase,
+  chargeKey: string,
+  reason: string | null,
+): Promise<void> {
+  const sql = `update refunds set pending_reason = $2 where charge_key = $1 and pending_reason is distinct from $2`;
+  await tx.query(sql, [chargeKey, reason]);
+}
 
-const ENTRIES = `
-  select kind, key, order_id as "orderId", amount::float8, currency, created_at as "createdAt"
-  from (
-    select 'authorize' as kind, charge_key as key, order_id, amount_minor as amount, currency,
-      authorized_at as created_at, 0 as position
-    from deferred_charges where authorized_at is not null
-    union all
-    select kind, charge_key, order_id, coalesce(amount_minor_64, amount_minor), currency, created_at, 1
-    from charges where kind <> 'refusal'
-    union all
-    select 'refund', p.refund_key, p.order_id, p.amount_minor, c.currency, p.created_at, 2
-    from partial_refunds p join charges c using (charge_key) where p.failure_code is null
-    union all
-    select 'refund', refund_key, order_id, coalesce(amount_minor_64, amount_minor), currency, created_at, 3
-    from refunds where coalesce(amount_minor_64, amount_minor) > 0
-  ) as entry
-  where $1::text is null or order_id = $1
-  order by created_at desc, position desc limit $2`;
+/** Ends a pending refund, or fails one that has succeeded. @param failureCode null for a success. */
+export async function endRefund(
+  tx: pg.ClientBase,
+  chargeKey: string,
+  { id, refundKey, isCompensation }: ListedRefund,
+  failureCode: string | null,
+): Promise<void> {
+  const end = `failure_code = $2, pending_reason = case when $2::text is not null then pending_reason end`;
+  const sql = isCompensation
+    ? `update refunds set ${end} where charge_key = $1`
+    : `update partial_refunds set ${end}, failed_at = case when $2 is not null then now() end where refund_key = $1`;
+  await tx.query(sql, [isCompensation ? chargeKey : (refundKey ?? id), failureCode]);
+}
+
+export async function storeDispute(
+  tx: pg.ClientBase,
+  chargeKey: string,
+  { status, amount, reason }: Omit<Dispute, 'id'>,
+): Promise<void> {
+  await tx.query(
+    `insert into disputes (charge_key, status, amount_minor, reason) values ($1, $2, $3, $4)
+     on conflict (charge_key) do update set status = $2, amount_minor = $3, reason = $4`,
+    [chargeKey, status, amount, reason],
+  );
+}
