@@ -1,5 +1,8 @@
-/** The state of the fake Stripe account: PaymentIntents, refunds, and the money that moved. */
+/** The state of the fake Stripe account: PaymentIntents, refunds, disputes, and the money that moved. */
 import { randomBytes } from 'node:crypto';
+import { createDisputes } from './disputes.js';
+import type { Dispute, DisputeStatus } from './disputes.js';
+import type { Subject } from './events.js';
 
 export type Params = Readonly<Record<string, string | undefined>>;
 
@@ -17,6 +20,7 @@ export interface Intent {
   readonly metadata: Readonly<Record<string, string>>;
   status: string;
   amount_received: number;
+  latest_charge: string | null;
   payment_method: string | null;
   cancellation_reason: string | null;
   last_payment_error: { type: string; code: string; decline_code?: string } | null;
@@ -29,10 +33,12 @@ export interface Refund {
   readonly amount: number;
   readonly currency: string;
   readonly payment_intent: string;
+  readonly charge: string;
   readonly created: number;
   readonly metadata: Readonly<Record<string, string>>;
   status: 'pending' | 'succeeded' | 'failed';
   failure_reason?: string;
+  pending_reason?: string;
 }
 
 /** An error response. Stripe stores it under the idempotency key unless it is a validation error. */
@@ -60,6 +66,7 @@ const METHODS: Readonly<Record<string, string>> = {
   pm_card_chargeCustomerFail: 'generic_decline',
   pm_card_visa_chargeDeclined: 'generic_decline',
   pm_card_visa_chargeDeclinedInsufficientFunds: 'insufficient_funds',
+  pm_usBankAccount_success: 'processing',
   // Stripe has none of these.
   pm_processing: 'processing',
   pm_ok: 'pays',
@@ -74,12 +81,15 @@ export type Account = ReturnType<typeof createAccount>;
 export function createAccount(world: {
   readonly now: () => number;
   readonly actionUrl: (intentId: string) => string;
-  readonly emit: (type: string, object: object) => void;
+  readonly emit: (type: string, subject: Subject) => void;
   readonly minimumAmount: number;
 }) {
   const intents = new Map<string, Intent>();
   const refunds: Refund[] = [];
-  const disputed = new Set<string>();
+  const refundsByIntent = new Map<string, Refund[]>();
+  const disputes = createDisputes(world.emit);
+  let fault: string | undefined;
+  let hasBalance = true;
   const seconds = (): number => Math.floor(world.now() / 1000);
 
   function intentOf(id: string | undefined): Intent {
@@ -99,12 +109,33 @@ export function createAccount(world: {
 
   function move(intent: Intent, status: string, event: string): Intent {
     Object.assign(intent, { status, next_action: null, last_payment_error: null });
-    if (status === 'succeeded') intent.amount_received = intent.amount;
-    if (status === 'succeeded' && intent.payment_method === 'pm_card_createDispute') {
-      disputed.add(intent.id);
+    if (status === 'succeeded') {
+      Object.assign(intent, { amount_received: intent.amount, latest_charge: newId('ch') });
     }
     world.emit(`payment_intent.${event}`, intent);
+    if (status === 'succeeded' && intent.payment_method === 'pm_card_createDispute') {
+      dispute(intent.id);
+    }
     return intent;
+  }
+
+  /** Opens a dispute of a paid intent, or changes its status. The amount and the reason count only at the opening. */
+  function dispute(
+    id: string,
+    status: DisputeStatus = 'needs_response',
+    { amount = intentOf(id).amount, reason = 'fraudulent' } = {},
+  ): Dispute {
+    const { currency, latest_charge: charge } = inState(id, 'succeeded');
+    const about = { payment_intent: id, charge: charge!, amount, currency, reason, metadata: {} };
+    return disputes.put(
+      { id: newId('du'), object: 'dispute', created: seconds(), ...about },
+      status,
+    );
+  }
+
+  function requireActive(): void {
+    if (fault === undefined) return;
+    throw new ApiError(400, 'Your account cannot currently do this.', { code: fault });
   }
 
   const approve = (intent: Intent): Intent =>
@@ -122,14 +153,29 @@ export function createAccount(world: {
     world.emit('payment_intent.payment_failed', intent);
   }
 
-  const refundsOf = (id: string): Refund[] => refunds.filter((one) => one.payment_intent === id);
+  const refundsOf = (id: string): Refund[] => [...(refundsByIntent.get(id) ?? [])];
   const refunded = (id: string): number =>
     refundsOf(id).reduce((sum, one) => sum + (one.status === 'failed' ? 0 : one.amount), 0);
 
-  function settleRefund(id: string, status: 'succeeded' | 'failed'): void {
+  const chargeOf = ({ id, latest_charge, amount }: Intent) => ({
+    id: latest_charge!,
+    object: 'charge',
+    payment_intent: id,
+    amount,
+    amount_refunded: refunded(id),
+    disputed: disputes.of(id) !== undefined,
+  });
+
+  /** Ends a pending refund. One that has succeeded can still fail. */
+  function settleRefund(
+    id: string,
+    status: 'succeeded' | 'failed',
+    reason = 'expired_or_canceled_card',
+  ): void {
     const refund = refunds.find((one) => one.id === id)!;
     refund.status = status;
-    if (status === 'failed') refund.failure_reason = 'expired_or_canceled_card';
+    delete refund.pending_reason;
+    if (status === 'failed') refund.failure_reason = reason;
     world.emit(status === 'failed' ? 'refund.failed' : 'refund.updated', refund);
   }
 
@@ -140,8 +186,19 @@ export function createAccount(world: {
     refundsOf,
     refunded,
     settleRefund,
+    chargeOf,
+    charges: () => [...intents.values()].filter((one) => one.latest_charge !== null).map(chargeOf),
+    dispute,
+    disputes: disputes.all,
+    disputeOf: disputes.of,
+    profile: () => ({ id: 'acct_fake', object: 'account', charges_enabled: fault === undefined }),
+    /** Fails every create, confirm and refund with an error code such as `testmode_charges_only`. Undefined ends that. */
+    setFault: (code: string | undefined): void => void (fault = code),
+    /** Without a balance, new refunds are pending with `insufficient_funds` until `settleRefund`. */
+    setBalance: (isEnough: boolean): void => void (hasBalance = isEnough),
 
     create(params: Params): Intent {
+      requireActive();
       const amount = Number(params['amount']);
       const { currency = '', payment_method: method } = params;
       if (!Number.isInteger(amount)) throw invalid('amount', 'parameter_invalid_integer');
@@ -150,6 +207,7 @@ export function createAccount(world: {
       if (!/^[a-z]{3}$/.test(currency) || currency === 'kpw') throw invalid('currency');
       if (method !== undefined && !(method in METHODS))
         throw missing(400, 'payment_method', method);
+      requireAllowed(params);
       const { customer = null } = params;
       if (customer?.startsWith('cus_') === false) throw missing(400, 'customer', customer);
       const id = newId('pi');
@@ -158,6 +216,7 @@ export function createAccount(world: {
         object: 'payment_intent',
         amount,
         amount_received: 0,
+        latest_charge: null,
         currency,
         capture_method: params['capture_method'] ?? 'automatic_async',
         client_secret: `${id}_${newId('secret')}`,
@@ -176,6 +235,7 @@ export function createAccount(world: {
     },
 
     confirm(id: string, params: Params): Intent {
+      requireActive();
       const intent = inState(id, 'requires_confirmation', 'requires_payment_method');
       intent.payment_method = params['payment_method'] ?? intent.payment_method;
       const result = METHODS[intent.payment_method ?? ''];
@@ -218,31 +278,34 @@ export function createAccount(world: {
       return true;
     },
 
-    dispute(id: string, isOpen = true): void {
-      if (isOpen) disputed.add(id);
-      else disputed.delete(id);
-    },
-
     refund(params: Params): Refund {
       const intent = intentOf(params['payment_intent']);
+      requireActive();
       const reject = (message: string, fields = {}) => new ApiError(400, message, fields);
       if (intent.status !== 'succeeded') throw reject('It has no successful charge to refund.');
-      if (disputed.has(intent.id)) throw reject('It is disputed.', { code: 'charge_disputed' });
+      if (disputes.of(intent.id)?.is_charge_refundable === false) {
+        throw reject('It is disputed.', { code: 'charge_disputed' });
+      }
       const left = intent.amount - refunded(intent.id);
       if (left === 0) throw reject('It is already refunded.', { code: 'charge_already_refunded' });
       const amount = Number(params['amount'] ?? left);
       if (amount > left) throw reject('It exceeds the unrefunded amount.', { param: 'amount' });
+      const isSlow = intent.payment_method === 'pm_card_pendingRefund';
       const refund: Refund = {
         id: newId('re'),
         object: 'refund',
         amount,
         currency: intent.currency,
         payment_intent: intent.id,
+        charge: intent.latest_charge!,
         created: seconds(),
         metadata: metadataOf(params),
-        status: intent.payment_method === 'pm_card_pendingRefund' ? 'pending' : 'succeeded',
+        status: isSlow || !hasBalance ? 'pending' : 'succeeded',
+        ...(isSlow && { pending_reason: 'processing' }),
+        ...(!hasBalance && { pending_reason: 'insufficient_funds' }),
       };
       refunds.push(refund);
+      refundsByIntent.set(intent.id, [...refundsOf(intent.id), refund]);
       world.emit('refund.created', refund);
       return refund;
     },
@@ -254,8 +317,20 @@ export const newId = (prefix: string): string => `${prefix}_${randomBytes(12).to
 const invalid = (param: string, code?: string): ApiError =>
   new ApiError(400, `Invalid ${param}.`, { param, code });
 
-const missing = (status: number, param: string, id = ''): ApiError =>
+export const missing = (status: number, param: string, id = ''): ApiError =>
   new ApiError(status, `No such ${param}: '${id}'`, { code: 'resource_missing', param });
+
+function requireAllowed(params: Params): void {
+  const type = params['payment_method']?.startsWith('pm_usBank') ? 'us_bank_account' : 'card';
+  const allowed = Object.keys(params)
+    .filter((name) => name.startsWith('allowed_payment_method_types['))
+    .map((name) => params[name]);
+  if (allowed.length > 0 && 'automatic_payment_methods[enabled]' in params) {
+    throw invalid('automatic_payment_methods', 'parameters_exclusive');
+  }
+  if (allowed.length === 0 || allowed.includes(type)) return;
+  throw invalid('payment_method', 'payment_intent_incompatible_payment_method');
+}
 
 function metadataOf(params: Params): Record<string, string> {
   const pairs = Object.entries(params).filter(([name]) => name.startsWith('metadata['));

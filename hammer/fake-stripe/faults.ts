@@ -1,7 +1,20 @@
 /** What can go wrong with one request to the fake Stripe. */
 
+export const READS = [
+  'retrieve',
+  'list',
+  'search',
+  'list-refunds',
+  'retrieve-refund',
+  'retrieve-charge',
+  'list-disputes',
+  'retrieve-dispute',
+  'list-events',
+  'account',
+] as const;
+
 export type Operation =
-  'create' | 'retrieve' | 'list' | 'confirm' | 'capture' | 'cancel' | 'refund' | 'list-refunds';
+  (typeof READS)[number] | 'create' | 'confirm' | 'capture' | 'cancel' | 'refund';
 
 export const FAULTS = [
   /** 429. Nothing happens, and nothing is stored under the key. */

@@ -1,6 +1,7 @@
 /** The part of Stripe's API that the fake serves, with the parameters that each path accepts. */
-import { ApiError } from './account.js';
-import type { Account, Params } from './account.js';
+import { ApiError, missing } from './account.js';
+import type { Account, Intent, Params } from './account.js';
+import type { Event } from './events.js';
 import type { Operation } from './faults.js';
 
 export interface Route {
@@ -9,32 +10,34 @@ export interface Route {
 }
 
 const PAGING = 'limit starting_after';
-const ACCEPTED: Readonly<Record<Operation, string>> = {
+const ACCEPTED: Readonly<Partial<Record<Operation, string>>> = {
   create:
     'amount currency payment_method customer capture_method metadata description ' +
     'automatic_payment_methods allowed_payment_method_types',
-  retrieve: '',
-  list: `${PAGING} created`,
+  list: `${PAGING} created expand`,
+  search: 'query limit',
   confirm: 'return_url payment_method off_session',
-  capture: '',
   cancel: 'cancellation_reason',
   refund: 'payment_intent amount metadata reason',
   'list-refunds': `${PAGING} payment_intent`,
+  'list-disputes': `${PAGING} payment_intent`,
+  'list-events': `${PAGING} created types`,
 };
 
 /** @throws ApiError for an unknown path or parameter. */
-export function routeOf(account: Account, method: string, path: string, params: Params): Route {
-  const id = /^\/v1\/payment_intents\/([^/]+)/.exec(path)?.[1] ?? '';
-  const since = Number(params['created[gte]'] ?? 0);
-  const until = Number(params['created[lte]'] ?? Infinity);
+export function routeOf(
+  { account, events }: { readonly account: Account; readonly events: readonly Event[] },
+  method: string,
+  path: string,
+  params: Params,
+): Route {
+  const id = path.split('/')[3] ?? '';
   const owner = params['payment_intent'];
   const routes: Readonly<Record<string, readonly [Operation, () => object]>> = {
     'POST /v1/payment_intents': ['create', () => account.create(params)],
-    'GET /v1/payment_intents': [
-      'list',
-      () => page(account.intents().filter(({ created }) => created >= since && created <= until)),
-    ],
+    'GET /v1/payment_intents': ['list', () => page(account.intents().filter(isInPeriod), expand)],
     [`GET /v1/payment_intents/${id}`]: ['retrieve', () => account.intentOf(id)],
+    'GET /v1/payment_intents/search': ['search', search],
     [`POST /v1/payment_intents/${id}/confirm`]: ['confirm', () => account.confirm(id, params)],
     [`POST /v1/payment_intents/${id}/capture`]: ['capture', () => account.capture(id)],
     [`POST /v1/payment_intents/${id}/cancel`]: [
@@ -46,22 +49,68 @@ export function routeOf(account: Account, method: string, path: string, params: 
       'list-refunds',
       () => page(owner === undefined ? account.refunds() : account.refundsOf(owner)),
     ],
+    [`GET /v1/refunds/${id}`]: ['retrieve-refund', () => one(account.refunds(), 'refund')],
+    [`GET /v1/charges/${id}`]: ['retrieve-charge', () => one(account.charges(), 'charge')],
+    'GET /v1/disputes': [
+      'list-disputes',
+      () =>
+        page(account.disputes().filter((it) => it.payment_intent === (owner ?? it.payment_intent))),
+    ],
+    [`GET /v1/disputes/${id}`]: ['retrieve-dispute', () => one(account.disputes(), 'dispute')],
+    'GET /v1/events': ['list-events', listEvents],
+    'GET /v1/account': ['account', account.profile],
   };
   const route = routes[`${method} ${path}`];
   if (route === undefined)
     throw new ApiError(404, `Unrecognized request URL (${method}: ${path}).`);
   const [operation, run] = route;
-  const accepted = ACCEPTED[operation].split(' ');
+  const accepted = ACCEPTED[operation]?.split(' ') ?? [];
   const param = Object.keys(params).find((name) => !accepted.includes(name.split('[')[0]!));
   if (param === undefined) return { operation, run };
   const fields = { code: 'parameter_unknown', param };
   throw new ApiError(400, `Received unknown parameter: ${param}`, fields);
 
+  function isInPeriod({ created }: { readonly created: number }): boolean {
+    const [since = 0, until = Infinity] = [params['created[gte]'], params['created[lte]']];
+    return created >= Number(since) && created <= Number(until);
+  }
+
+  function expand(intent: Intent): object {
+    const isWanted = params['expand[0]'] === 'data.latest_charge' && intent.latest_charge !== null;
+    return isWanted ? { ...intent, latest_charge: account.chargeOf(intent) } : intent;
+  }
+
+  function search(): object {
+    const [, name, quoted] = /^metadata\["(\w+)"\]:(".*")$/.exec(params['query'] ?? '') ?? [];
+    if (name === undefined) throw new ApiError(400, 'Invalid query.', { param: 'query' });
+    const value = JSON.parse(quoted!) as string;
+    const found = account.intents().filter(({ metadata }) => metadata[name] === value);
+    return { ...page(found), object: 'search_result' };
+  }
+
+  function listEvents(): object {
+    const types = Object.keys(params)
+      .filter((name) => name.startsWith('types['))
+      .map((name) => params[name]);
+    const isWanted = ({ type }: Event): boolean => types.length === 0 || types.includes(type);
+    return page(events.filter((event) => isWanted(event) && isInPeriod(event)));
+  }
+
+  function one(all: readonly { readonly id: string }[], type: string): object {
+    const found = all.find((it) => it.id === id);
+    if (found === undefined) throw missing(404, type, id);
+    return found;
+  }
+
   /** Newest first. */
-  function page(oldestFirst: readonly { readonly id: string }[]): object {
+  function page<T extends { readonly id: string }>(
+    oldestFirst: readonly T[],
+    render = (item: T): object => item,
+  ): object {
     const all = oldestFirst.toReversed();
-    const start = all.findIndex((one) => one.id === params['starting_after']) + 1;
+    const start = all.findIndex((it) => it.id === params['starting_after']) + 1;
     const end = start + Math.min(Number(params['limit'] ?? 10), 100);
-    return { object: 'list', url: path, data: all.slice(start, end), has_more: end < all.length };
+    const data = all.slice(start, end).map(render);
+    return { object: 'list', url: path, data, has_more: end < all.length };
   }
 }

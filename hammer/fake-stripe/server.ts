@@ -17,15 +17,27 @@
  * | pm_card_visa_chargeDeclined[InsufficientFunds], pm_declined | declined                                       |
  * | pm_card_authenticationRequired, pm_requires_action        | `requires_action` until `account.settle`         |
  * | pm_processing                                             | `processing` until `account.settle`; no cancel   |
- * | pm_card_createDispute                                     | pays, and refunds get `charge_disputed`          |
+ * | pm_usBankAccount_success                                  | the same, if the intent allows that type         |
+ * | pm_card_createDispute                                     | pays, and is disputed at once                    |
  * | pm_card_pendingRefund                                     | refunds are pending until `account.settleRefund` |
  * | pm_card_refundFail                                        | refunds succeed, and fail `refundFailsAfterMs` later |
  *
  * A form POST of `result=approve` or `result=decline` to a redirect action's URL also settles 3-D Secure.
- * `account.refund({payment_intent, amount})` is a refund from the Dashboard, and `account.cancel(id, 'automatic')` an
- * expired hold.
+ *
+ * | To produce                       | Call                                                                    |
+ * | -------------------------------- | ----------------------------------------------------------------------- |
+ * | a refund from the Dashboard      | `account.refund({payment_intent, amount})`                              |
+ * | a refund that fails later        | `account.settleRefund(refundId, 'failed', reason?)`                     |
+ * | refunds that wait for funds      | `account.setBalance(false)`                                             |
+ * | a dispute, or its next status    | `account.dispute(intentId, status?, {amount?, reason?})`                |
+ * | a payment that succeeds late     | pm_processing, and later `account.settle(intentId, true)`               |
+ * | an expired hold                  | `account.cancel(intentId, 'automatic')`                                 |
+ * | a fault of the shop's account    | `account.setFault('testmode_charges_only')`                             |
+ * | a restricted key                 | `deny('refund', 'list-disputes', 'list-events')`                        |
+ * | lost, repeated or thin webhooks  | `sendWebhooksTo({url, secret, copies, isThin})`                         |
+ * | expired idempotency keys         | `expireKeys()`                                                          |
+ * | other programs' payments         | `addForeignPayments(count, overMs)`                                     |
  */
-import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { IncomingMessage } from 'node:http';
@@ -34,7 +46,9 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiError, createAccount, newId } from './account.js';
 import type { Intent, Params, Refund } from './account.js';
-import { createFaults } from './faults.js';
+import { createEvents } from './events.js';
+import type { Subject } from './events.js';
+import { createFaults, READS } from './faults.js';
 import type { Fault, Operation, RandomFaults } from './faults.js';
 import { routeOf } from './routes.js';
 import type { Route } from './routes.js';
@@ -43,17 +57,12 @@ export interface FakeStripeOptions {
   readonly randomFaults?: RandomFaults;
   /** How long a request holds its idempotency key before it takes effect. */
   readonly latencyMs?: number;
+  /** How much longer a page of PaymentIntents takes. */
+  readonly listLatencyMs?: number;
   /** Stripe's is about 50. Default 1. */
   readonly minimumAmount?: number;
   /** Default 200. */
   readonly refundFailsAfterMs?: number;
-}
-
-export interface WebhookTarget {
-  readonly url: string;
-  readonly secret: string;
-  /** How often to send an event: 0 loses it, 2 repeats it. Default 1. */
-  readonly copies?: (type: string) => number;
 }
 
 export interface RequestRecord {
@@ -75,23 +84,28 @@ export type FakeStripe = Awaited<ReturnType<typeof startFakeStripe>>;
 const KEY_LIFETIME_MS = 24 * 3_600_000;
 const SERVER_ERROR = new ApiError(500, 'An unknown error occurred.', { type: 'api_error' });
 const RATE_LIMIT = new ApiError(429, 'Too many requests.', { code: 'rate_limit' });
+const NOT_PERMITTED = new ApiError(
+  403,
+  'The provided key does not have the required permissions for this endpoint.',
+);
 const KEY_IN_USE = new ApiError(409, 'The key is in use.', { code: 'idempotency_key_in_use' });
 const KEY_REUSED = new ApiError(400, 'The key was used with other parameters.', {
   type: 'idempotency_error',
 });
 
 export async function startFakeStripe(options: FakeStripeOptions = {}) {
-  const { latencyMs = 0, minimumAmount = 1, refundFailsAfterMs = 200 } = options;
+  const { latencyMs = 0, listLatencyMs = 0, minimumAmount = 1, refundFailsAfterMs = 200 } = options;
   const secretKey = newId('sk_test');
   const faults = createFaults(options.randomFaults);
   const keys = new Map<string, { request: string; at: number; reply?: Reply }>();
   const requests: RequestRecord[] = [];
   const late: (() => Promise<unknown>)[] = [];
   const gates: { operation: Operation; pass: () => Promise<void> }[] = [];
-  let webhooks: WebhookTarget | undefined;
+  let denied: readonly Operation[] = [];
   let skewMs = 0;
   const now = (): number => Date.now() + skewMs;
   const actionUrl = (id: string): string => `${url}/authenticate/${id}`;
+  const events = createEvents(now);
   const account = createAccount({ now, actionUrl, emit, minimumAmount });
 
   const server = createServer((request, response) => {
@@ -124,11 +138,15 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
     if (headers.authorization !== `Bearer ${secretKey}`) {
       throw new ApiError(401, `Invalid API Key provided: ${headers.authorization?.slice(7) ?? ''}`);
     }
-    const route = routeOf(account, method, path, params);
+    const route = routeOf({ account, events: events.all }, method, path, params);
     const key = method === 'POST' ? (headers['idempotency-key'] as string | undefined) : undefined;
     if (key !== undefined && key.length > 255) throw new ApiError(400, 'The key is too long.');
     const { fault, isRandom } = faults.take(route.operation) ?? {};
     requests.push({ operation: route.operation, path, key, params, fault });
+    const isChargeRead = params['expand[0]'] === 'data.latest_charge';
+    if (denied.includes(route.operation) || (isChargeRead && denied.includes('retrieve-charge'))) {
+      throw NOT_PERMITTED;
+    }
     const run = (): Promise<Reply> => runOnce(route, key, `${path}?${form}`, fault);
     if (fault === 'rate-limit') throw RATE_LIMIT;
     if (fault === 'key-in-use') throw KEY_IN_USE;
@@ -154,6 +172,7 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
     const gate = gates.findIndex(({ operation }) => operation === route.operation);
     if (gate >= 0) await gates.splice(gate, 1)[0]!.pass();
     if (latencyMs > 0) await sleep(latencyMs);
+    if (listLatencyMs > 0 && route.operation === 'list') await sleep(listLatencyMs);
     let reply: Reply;
     try {
       if (fault === 'error-before') throw SERVER_ERROR;
@@ -162,32 +181,16 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
       reply = replyOf(error);
     }
     if (fault === 'error-after') reply = replyOf(SERVER_ERROR);
-    const isInvalid = reply.status === 400 && route.operation === 'create';
+    const isInvalid =
+      reply.status === 400 && route.operation === 'create' && account.profile().charges_enabled;
     if (isInvalid || key.startsWith('none_')) keys.delete(key);
     else keys.set(key, { request, at: now(), reply });
     return reply;
   }
 
-  function emit(type: string, object: object): void {
-    if (type === 'refund.created') failLater(object as Refund);
-    const target = webhooks;
-    if (target === undefined) return;
-    // Deferred, so that the event has the object as the request left it.
-    queueMicrotask(() => {
-      const created = Math.floor(Date.now() / 1000);
-      const event = { id: newId('evt'), object: 'event', type, created, livemode: false };
-      const body = JSON.stringify({ ...event, data: { object } });
-      const mac = createHmac('sha256', target.secret).update(`${created}.${body}`).digest('hex');
-      const headers = {
-        'content-type': 'application/json; charset=utf-8',
-        'stripe-signature': `t=${created},v1=${mac}`,
-      };
-      for (let left = target.copies?.(type) ?? 1; left > 0; left -= 1) {
-        fetch(target.url, { method: 'POST', headers, body })
-          .then((response) => response.arrayBuffer())
-          .catch(() => undefined);
-      }
-    });
+  function emit(type: string, subject: Subject): void {
+    if (type === 'refund.created') failLater(subject as Refund);
+    events.emit(type, subject);
   }
 
   function failLater({ id, payment_intent }: Refund): void {
@@ -205,6 +208,22 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
     account,
     /** Every authenticated API request, oldest first. */
     requests: requests as readonly RequestRecord[],
+    /** How many of them count against Stripe's allowance of reads. */
+    reads: (): number =>
+      requests.filter(({ operation }) => READS.some((read) => read === operation)).length,
+    events: events.all,
+    /** Rejects these operations with 403, as for a restricted key. Each call replaces the list. */
+    deny: (...operations: Operation[]): void => void (denied = operations),
+    /** Adds paid intents without metadata, spread evenly over the last `overMs`. Call it before any other is made. */
+    addForeignPayments(count: number, overMs = 0): void {
+      const skewBefore = skewMs;
+      for (let left = count; left > 0; left -= 1) {
+        skewMs = skewBefore - (overMs * left) / count;
+        const { id } = account.create({ amount: '500', currency: 'eur', payment_method: 'pm_ok' });
+        account.confirm(id, {});
+      }
+      skewMs = skewBefore;
+    },
     intentsOf,
     /** The order's newest intent that was confirmed, or else its newest. */
     intentOf(orderId: string): Intent {
@@ -244,9 +263,9 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
     expireKeys: (): void => keys.clear(),
     /** Moves the clock that dates new objects and expires keys. It may move back. */
     advanceClock: (ms: number): void => void (skewMs += ms),
-    sendWebhooksTo: (target: WebhookTarget | undefined): void => void (webhooks = target),
+    sendWebhooksTo: events.sendTo,
     async close(): Promise<void> {
-      webhooks = undefined;
+      events.sendTo(undefined);
       server.close().closeAllConnections();
       await once(server, 'close');
     },

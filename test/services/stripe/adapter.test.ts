@@ -362,7 +362,7 @@ describe('the payment service in Stripe mode', () => {
     it('frees its amount if Stripe rejects it, and stays failed', async () => {
       await service.charge(order, { paymentMethod: 'pm_card_createDispute' });
       assert.equal((await service.refund(order, 1000)).body['failureCode'], 'charge_disputed');
-      stripe.account.dispute(paymentId(), false);
+      stripe.account.dispute(paymentId(), 'won');
       stripe.expireKeys();
 
       assert.equal(await summaryOf(service.refund(order, 1000)), '422 refund-failed');
