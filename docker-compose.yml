@@ -80,7 +80,7 @@ x-order-env: &order-env
   PAYMENT_TOKEN: ${PAYMENT_TOKEN:-}
   PAYMENT_PROVIDER: ${PAYMENT_PROVIDER:-demo}
   # All three for the bundled service, and none for your own PAYMENT_URL: "none" overrides the rest of the list.
-  PAYMENT_CAPABILITIES: ${PAYMENT_CAPABILITIES:-${PAYMENT_URL:+none,}pending,capture,refunds}
+  PAYMENT_CAPABILITIES: ${PAYMENT_CAPABILITIES:-${PAYMENT_URL:+none,}pending,capture,refunds,changes}
   PAYMENT_CAPTURE: ${PAYMENT_CAPTURE:-automatic}
   PAYMENT_ACTION_TIMEOUT_SECONDS: ${PAYMENT_ACTION_TIMEOUT_SECONDS:-1800}
 

@@ -8,6 +8,7 @@ const stack = (grep: string): Tests => ({
 });
 
 const RULES = 'src/api/orders/refund-rules.ts';
+const MONEY = 'src/domain/order-money.ts';
 const STORE = 'src/orders/store/refunds.ts';
 const UPDATES = 'src/orders/payment-updates.ts';
 const BINDING = 'src/orders/bind-refunds.ts';
@@ -27,7 +28,7 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
     name: 'a refund cap without pending refunds',
     mistake: 'only money that has left counts',
     tests: GUARDS,
-    edits: [{ file: RULES, find: "(refund) !== 'failed'", replace: "(refund) === 'succeeded'" }],
+    edits: [{ file: MONEY, find: 'amountRefunded - amountPending', replace: 'amountRefunded' }],
   },
   {
     name: 'a refund cap at the default isolation',
@@ -95,7 +96,9 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
     name: 'one failure fails every refund',
     mistake: 'an order has one refund',
     tests: GUARDS,
-    edits: [{ file: UPDATES, find: 'if (!failed.has(key))', replace: 'if (failed.size === 0)' }],
+    edits: [
+      { file: UPDATES, find: 'if (!failed.has(refund.key))', replace: 'if (failed.size === 0)' },
+    ],
   },
   {
     name: 'a refund ID without the order',

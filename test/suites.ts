@@ -37,7 +37,12 @@ const SUITES = {
       'services/stripe/',
     ],
     // Each of these starts its own stack.
-    ['e2e/interrupted/killed-processes', 'services/stripe/stack', 'e2e/upgrade/data-folder'],
+    [
+      'e2e/interrupted/killed-processes',
+      'services/stripe/stack',
+      'orders/stripe-mirror',
+      'e2e/upgrade/data-folder',
+    ],
     // These share the stack of `npm start`.
     [
       'e2e/compatibility/releases',

@@ -39,13 +39,19 @@ export const API_PROBLEMS = problemTypes({
     status: 409,
     title: 'This compensation does not need an operator',
     detail:
-      'Only a compensation whose compensationState is "stuck" can be retried or resolved, and only until an operator has resolved it.',
+      'Only a compensation whose compensationState is "stuck" can be retried or resolved, and only until an operator has resolved it. An order with money-kept takes a resolve of the step payment, or a refund.',
   },
   'order-not-refundable': {
     status: 409,
     title: 'The order is not confirmed',
     detail:
-      'Only a confirmed order can be refunded. Cancel an open order instead. A cancelled order keeps no money.',
+      'Only a confirmed order can be refunded, or a cancelled one whose attention has money-kept. Cancel an open order instead.',
+  },
+  'order-disputed': {
+    status: 409,
+    title: 'The payment is disputed',
+    detail:
+      "The customer's bank has taken the money back, and the provider makes no refund unless you win the dispute. Respond to it at the provider. Do not pay by other means.",
   },
   'refund-exceeds-charge': {
     status: 422,

@@ -137,7 +137,7 @@ After ctrl-c, run the same command to retry those that are still stuck.`,
 
   addAction(
     'resolve',
-    'Stop retrying a stuck compensation, to settle it by other means.',
+    'Stop retrying a stuck compensation, or clear money-kept, to settle it by other means.',
     `${AFTER_RESOLVE}
 
 Example:

@@ -9,6 +9,7 @@ import type { Context } from './command.js';
 import { EXIT, usageError } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import type { OrderPage } from './orders.js';
+import { plain } from './terminal.js';
 import type { Terminal } from './terminal.js';
 
 export interface RetryOptions extends OperatorAction {
@@ -50,10 +51,17 @@ export async function settle(
   if (response.status >= 400) throw failureOf(api, response);
   if (terminal.json) terminal.out(JSON.stringify(response.json));
   else {
+    const { status, warning } = response.json;
+    const advice =
+      typeof warning === 'string'
+        ? plain(warning)
+        : status === 'cancelled'
+          ? 'Return the money by other means.'
+          : AFTER_RESOLVE;
     terminal.out(
       action === 'retry'
         ? `${orderId}: the ${step} compensation is retried now.`
-        : `${orderId}: the resolve of the ${step} compensation is stored. ${AFTER_RESOLVE}`,
+        : `${orderId}: the resolve of the ${step} compensation is stored. ${advice}`,
     );
     const next = action === 'retry' ? 'watch' : 'status';
     terminal.note(`Next: npx order-saga ${next} ${orderId} --operator`);

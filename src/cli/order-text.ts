@@ -2,10 +2,10 @@ import { moneyStatement } from '../domain/money-statement.js';
 import type { NextAction } from '../domain/payment.js';
 import type { RefundDocument, StepDocument } from '../orders/documents.js';
 import { orderSaga } from '../workflows/order-saga.js';
-import { compensationAdvice, overdueAdvice } from '../client/advice.js';
+import { compensationAdvice, moneyAdvice, overdueAdvice } from '../client/advice.js';
 import { actorOf, isOverdue, money, stateOf, STATUS_WORDS } from '../client/order.js';
 import type { OrderDocument } from '../client/order.js';
-import { isWaiting } from '../saga/model/index.js';
+import { isFinal, isWaiting } from '../saga/model/index.js';
 import type { SagaStatus } from '../saga/model/index.js';
 import { refundLines } from './refund-text.js';
 import { indented, plain, table } from './terminal.js';
@@ -35,9 +35,9 @@ export function orderLines(
     table(factsOf(order)),
     table(order.steps.flatMap(stepRows).map((row) => row.map(plain))),
     order.steps.flatMap(errorLines),
-    order.steps.flatMap((step) => adviceLines(step, order.steps)),
+    order.steps.flatMap((step) => adviceLines(step, order)),
     refundLines(terminal, refunds),
-    [moneyStatement(order, refunds)],
+    [moneyStatement(order, refunds), ...moneyAdvice(order), ...keptHints(order)].map(plain),
     nextLines(order),
   ].filter((lines) => lines.length > 0);
   return [
@@ -47,13 +47,20 @@ export function orderLines(
 }
 
 function factsOf(order: OrderDocument): readonly (readonly string[])[] {
-  const { amountRefunded = 0, currency, failure, metadata = {}, cancelRequest } = order;
+  const { amountRefunded = 0, currency, failure, metadata = {}, cancelRequest, dispute } = order;
   const canceller = cancelRequest?.who ?? cancelRequest?.operator;
   const by = canceller === undefined ? '' : ` by ${actorOf({ ...cancelRequest, who: canceller })}`;
   const facts: readonly (readonly [string, string | null | undefined])[] = [
     ['attention', order.attention?.join(', ')],
     ['amount', money(order.amount, currency)],
     ['refunded', amountRefunded > 0 ? money(amountRefunded, currency) : null],
+    [
+      'dispute',
+      dispute &&
+        [dispute.status, money(dispute.amount, currency), dispute.reason, dispute.id]
+          .filter(Boolean)
+          .join(', '),
+    ],
     ['tenant', order.tenant],
     ['user', order.userId],
     ['reference', order.reference],
@@ -99,15 +106,23 @@ const errorLines = ({ name, lastError, compensationLastError }: StepDocument): r
       : []),
   ].map(plain);
 
-function adviceLines(step: StepDocument, steps: readonly StepDocument[]): readonly string[] {
-  const advice = compensationAdvice(step, steps);
+function adviceLines(step: StepDocument, order: OrderDocument): readonly string[] {
+  const advice = compensationAdvice(step, order.steps, order);
   return advice === undefined ? [] : [`${plain(step.name)} compensation: ${advice}`];
 }
+
+const keptHints = ({ orderId, amountKept }: OrderDocument): readonly string[] =>
+  amountKept
+    ? [
+        `  npx order-saga refund ${orderId} --operator`,
+        `  npx order-saga ops resolve ${orderId} payment --why "…"`,
+      ]
+    : [];
 
 /** The row of an overdue order may still show a wait that the customer has finished. */
 function nextLines(order: OrderDocument): readonly string[] {
   if (isOverdue(order)) {
-    return [overdueAdvice(order.status === 'confirmed' ? 'refund' : 'order')];
+    return [overdueAdvice(isFinal(order.status) ? 'refund' : 'order')];
   }
   return isPaymentPending(order) ? pendingPaymentLines(order.orderId, order.nextAction) : [];
 }

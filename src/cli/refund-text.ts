@@ -1,5 +1,5 @@
 import type { RefundDocument, StepDocument } from '../orders/documents.js';
-import { adviceFor, hasResolve } from '../client/advice.js';
+import { hasResolve, refundAdvice } from '../client/advice.js';
 import { actorOf, money } from '../client/order.js';
 import { plain, table } from './terminal.js';
 import type { Terminal } from './terminal.js';
@@ -32,19 +32,24 @@ export function refundLines(
   ]);
 }
 
-function detailsOf({ reason, failureCode, who, operator, steps }: RefundDocument): string[] {
+function detailsOf(refund: RefundDocument): string[] {
+  const { origin, reason, pendingReason, warning, failureCode, who, operator, steps } = refund;
   const actor = who ?? operator;
   return [
+    origin === 'provider' && `made at the provider: ${refund.providerRefundId ?? ''}`,
+    origin === 'api' && steps.length === 0 && reason && 'made by the compensation',
+    pendingReason && `pending at the provider: ${pendingReason}`,
     reason && `reason: ${reason}`,
     actor && `requested by ${actorOf({ who: actor, operator: operator ?? actor })}`,
     failureCode && `failure code: ${failureCode}`,
-    ...steps.flatMap(stepDetailsOf),
+    ...steps.flatMap((step) => stepDetailsOf(step, refund)),
+    steps.length === 0 && warning,
   ].filter((line): line is string => Boolean(line));
 }
 
-function stepDetailsOf(step: StepDocument): (string | undefined)[] {
+function stepDetailsOf(step: StepDocument, refund: RefundDocument): (string | undefined)[] {
   const { name, state, lastError, interventions = [] } = step;
-  const advice = adviceFor(step, 'state');
+  const advice = refundAdvice(step, refund);
   const isNotable = name === 'restock' || interventions.length > 0 || advice !== undefined;
   return [
     isNotable ? `${name}: ${state}` : undefined,

@@ -87,6 +87,7 @@ function show(
   out(`${paint('bold', String(json['refundId']))}  ${label}${code}`);
   out(`  order     ${String(json['orderId'])}`);
   if (typeof amount === 'number') out(`  amount    ${money(amount, String(currency))}`);
+  if (current?.pendingReason) out(`  pending   ${plain(current.pendingReason)}`);
   out(`  key       ${key}`);
   if (isReplayed) out('  replayed  the key was used before, so no second refund was made');
   if (status === 'failed') note('The money was not returned. To try again, use a new key.');
@@ -163,10 +164,12 @@ export async function settleRefund(
     terminal.out(JSON.stringify(response.json));
     return EXIT.done;
   }
+  const { warning } = response.json;
+  const advice = typeof warning === 'string' ? plain(warning) : AFTER_RESOLVE;
   terminal.out(
     action === 'retry'
       ? `${refundId}: the stuck call is repeated now, under the same key.`
-      : `${refundId}: the resolve is stored. ${AFTER_RESOLVE}`,
+      : `${refundId}: the resolve is stored. ${advice}`,
   );
   terminal.note(`Next: npx order-saga list-refunds ${orderId} --operator`);
   return EXIT.done;

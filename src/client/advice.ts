@@ -1,12 +1,16 @@
 /** What the CLI and the console tell an operator to do. It follows the runbook in docs/operations.md. */
 import type { Attention } from '../domain/attention.js';
+import { rulesOutRefunds } from '../domain/dispute.js';
 import { isKnownCharged } from '../domain/money-statement.js';
+import type { OrderMoney } from '../domain/money-statement.js';
+import { formatMoney } from '../domain/money.js';
 import type { StateField, StepRecord } from '../saga/model/index.js';
 
 const ATTENTION_LABELS: Readonly<Record<string, string>> = {
   'compensation-stuck': 'Compensation stuck',
   'refund-stuck': 'Refund stuck',
   overdue: 'Overdue',
+  'money-kept': 'Money kept',
 } satisfies Record<Attention, string>;
 
 /** A newer API may send a value that this release does not know. */
@@ -18,6 +22,25 @@ export const overdueAdvice = (subject: 'order' | 'refund'): string =>
 export const AFTER_RESOLVE =
   'Wait until the step is no longer stuck. If it is done, the service has settled it. If it is resolved, settle it by hand, but check the provider first if its outcome is unknown or if nothing may have been charged.';
 
+export const keptAdvice = (amountKept: number, currency: string): string =>
+  `The order is cancelled, but the provider holds ${formatMoney(amountKept, currency)} of the customer's money. Unless someone has returned it by hand, refund it. If that fails too, resolve the payment and return it by other means.`;
+
+export function disputeAdvice(dispute: NonNullable<OrderMoney['dispute']>): string {
+  if (dispute.status === 'lost')
+    return "The dispute is lost, so the customer's bank has returned the money. Do not return it again.";
+  if (rulesOutRefunds(dispute))
+    return "The customer's bank has taken the money back. Accept or counter the dispute at the provider. Do not refund or pay by other means while it is open.";
+  return /^warning_(?!closed)/.test(dispute.status)
+    ? 'The bank has opened an inquiry. Respond at the provider, or refund the payment before it becomes a dispute.'
+    : 'The dispute is closed, and the payment can be refunded.';
+}
+
+/** What to do about the provider's state of an order's money. */
+export const moneyAdvice = ({ amountKept, currency, dispute }: OrderMoney): readonly string[] => [
+  ...(amountKept ? [keptAdvice(amountKept, currency)] : []),
+  ...(dispute ? [disputeAdvice(dispute)] : []),
+];
+
 /** Once a resolve is stored, the API rejects any other action on the step. */
 export const hasResolve = ({ interventions = [] }: StepRecord): boolean =>
   interventions.some(({ action }) => action === 'resolve');
@@ -26,10 +49,42 @@ export const hasResolve = ({ interventions = [] }: StepRecord): boolean =>
 export function compensationAdvice(
   step: StepRecord,
   steps: readonly StepRecord[],
+  money: Pick<
+    OrderMoney,
+    'amountRefunded' | 'amountPending' | 'amountKept' | 'amountSettled' | 'dispute'
+  > = {},
 ): string | undefined {
+  if (step.name === 'payment' && step.compensationState === 'resolved') {
+    if (money.amountKept) return undefined;
+    if (money.amountSettled)
+      return 'Unless someone already has, return the settled amount by hand.';
+    if (money.amountRefunded || money.amountPending || rulesOutRefunds(money.dispute ?? null))
+      return 'The provider has returned money, or is about to. Pay by hand only what remains. If someone has already paid, the customer may get it twice.';
+  }
   return step.name === 'payment' && step.compensationState === 'resolved' && !isKnownCharged(steps)
     ? 'The payment is not known to have been charged. Check the provider: cancel it if it is pending or only held, and pay by hand only if it was charged and not refunded.'
     : adviceFor(step, 'compensationState');
+}
+
+/** As `adviceFor`, for a step of a refund. The provider may have a refund that makes a payment by hand a second one. */
+export function refundAdvice(
+  step: StepRecord,
+  { warning, providerRefundId, failureCode }: RefundAtProvider,
+): string | undefined {
+  if (step.name !== 'refund') return adviceFor(step, 'state');
+  const isMade = step.state === 'resolved' && providerRefundId !== undefined && !failureCode;
+  return (
+    warning ??
+    (isMade
+      ? `The provider has this refund as ${providerRefundId}. Do not return the money by hand.`
+      : adviceFor(step, 'state'))
+  );
+}
+
+interface RefundAtProvider {
+  readonly warning?: string;
+  readonly providerRefundId?: string;
+  readonly failureCode?: string | null;
 }
 
 /** @returns what to do about a call that was resolved or whose result is lost, or undefined for any other call. */

@@ -12,6 +12,7 @@ type LaterField =
   | 'reference'
   | 'metadata'
   | 'amountRefunded'
+  | 'dispute'
   | 'paymentId'
   | 'nextAction'
   | 'failure'

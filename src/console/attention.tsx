@@ -3,6 +3,7 @@ import { attentionLabel } from '../client/advice.js';
 import { need } from './api.js';
 import type { RefundDocument } from './documents.js';
 import { Failure, Time } from './labels.js';
+import { keptMoney } from './money-notices.js';
 import { OrderLink } from './order-list.js';
 import type { ListedOrders } from './order-list.js';
 import { LINKS } from './route.js';
@@ -36,7 +37,10 @@ export function useAttention(token: string): Polled<Attention> {
       need<{ refunds: readonly RefundDocument[] }>('/refunds/needing-attention', { token, signal }),
     ]);
     const byOrder = new Map<string, Case>(
-      orders.map((order) => [order.orderId, { ...order, stuck: stuckCompensations(order) }]),
+      orders.map((order) => [
+        order.orderId,
+        { ...order, stuck: [...stuckCompensations(order), ...keptMoney(order)] },
+      ]),
     );
     for (const refund of refunds) {
       // After a restore, a refund's order may be missing for a while.
@@ -74,8 +78,8 @@ export function AttentionPage({ data, failure }: Polled<Attention>) {
     <>
       <h1>Needs an operator</h1>
       <p class="quiet">
-        Orders that are overdue, or whose compensation or refund is stuck, oldest first. Open one to
-        see what to do.
+        Orders that are overdue, keep a customer's money, or have a stuck compensation or refund,
+        oldest first. Open one to see what to do.
       </p>
       <Failure text={failure} />
       {data?.cases.length === 0 && failure === '' && (

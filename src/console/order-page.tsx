@@ -1,11 +1,13 @@
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { moneyStatement, pendingAmount } from '../domain/money-statement.js';
+import { rulesOutRefunds } from '../domain/dispute.js';
+import { moneyStatement } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { isOverdue } from '../client/order.js';
 import { CancelDialog } from './cancel-dialog.js';
 import type { DialogProps } from './confirm-dialog.js';
 import { Failure, Status } from './labels.js';
+import { DisputeNotice, KeptNotice } from './money-notices.js';
 import { Details, Items, Metadata, Timeline } from './order-sections.js';
 import { RefundDialog } from './refund-dialog.js';
 import {
@@ -46,8 +48,10 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
   }
 
   const { order, refunds, deliveries } = data;
-  const refundable = order.amount - order.amountRefunded - pendingAmount(refunds);
-  const allStuck = [...stuckCompensations(order), ...refunds.flatMap(stuckRefundSteps)];
+  const { amount, amountRefunded, amountPending = 0, amountKept = 0 } = order;
+  const refundable =
+    order.status === 'confirmed' ? amount - amountRefunded - amountPending : amountKept;
+  const allStuck = [...stuckCompensations(order, refunds), ...refunds.flatMap(stuckRefundSteps)];
   const props: DialogProps = {
     token,
     onClose: (done) => {
@@ -79,7 +83,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
             Cancel order
           </button>
         )}
-        {order.status === 'confirmed' && refundable > 0 && (
+        {refundable > 0 && !rulesOutRefunds(order.dispute) && (
           <button
             type="button"
             onClick={() =>
@@ -95,6 +99,12 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
       </p>
       <Failure text={failure && `This page may be out of date. ${failure}`} />
       {isOverdue(order) && <OverdueNotice order={order} refunds={refunds} />}
+      <DisputeNotice order={order} />
+      <KeptNotice
+        order={order}
+        isOperator={tokens.operator !== ''}
+        onResolve={(stuck) => setDialog(<StuckDialog stuck={stuck} action="resolve" {...props} />)}
+      />
       {allStuck.map((stuck) => (
         <StuckNotice
           key={`${stuck.path} ${stuck.name}`}

@@ -148,7 +148,7 @@ export function RefundDialog({ order, refundable: current, token, onClose }: Ref
             name="restock"
             type="checkbox"
             defaultChecked={first?.restock === true}
-            disabled={amount !== refundable}
+            disabled={amount !== refundable || order.status !== 'confirmed'}
           />
           Restock the items (only if nothing remains charged)
         </label>

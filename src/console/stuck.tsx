@@ -1,7 +1,9 @@
 /** What needs an operator on an order's page, and what they can do about it. */
 import { ORDER_LIMITS } from '../domain/limits.js';
+import { paymentWarning } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { adviceFor, compensationAdvice, AFTER_RESOLVE, overdueAdvice } from '../client/advice.js';
+import { isFinal } from '../saga/model/index.js';
 import type { Intervention } from '../saga/model/index.js';
 import { need } from './api.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
@@ -16,6 +18,8 @@ export interface Stuck {
   /** Such as "Refund of $45.00". */
   readonly name: string;
   readonly isMoney: boolean;
+  /** Set for `money-kept`, where no call is left to stop. */
+  readonly isKept?: true;
   readonly lastError: string | undefined;
   readonly lastAction: Intervention | undefined;
   /** The path that takes `/retry` and `/resolve`. */
@@ -23,9 +27,14 @@ export interface Stuck {
   readonly step: string;
   /** Set if a resolve is stored, after which the step takes no other action. */
   readonly advice: string | undefined;
+  /** Why paying by other means could return the money twice. */
+  readonly warning?: string | undefined;
 }
 
-export function stuckCompensations(order: OrderDocument): Stuck[] {
+export function stuckCompensations(
+  order: OrderDocument,
+  refunds: readonly RefundDocument[] = [],
+): Stuck[] {
   const steps = order.steps.filter(({ compensationState }) => compensationState === 'stuck');
   return steps.map((step) => {
     const isMoney = step.name === 'payment';
@@ -37,7 +46,8 @@ export function stuckCompensations(order: OrderDocument): Stuck[] {
       lastAction: step.interventions?.at(-1),
       path: `/orders/${order.orderId}/undo`,
       step: step.name,
-      advice: compensationAdvice(step, order.steps),
+      advice: compensationAdvice(step, order.steps, order),
+      warning: isMoney ? paymentWarning(refunds, order.dispute, order.currency) : undefined,
     };
   });
 }
@@ -55,6 +65,7 @@ export function stuckRefundSteps(refund: RefundDocument): Stuck[] {
       path: `/orders/${orderId}/refunds/${refundId}`,
       step: step.name,
       advice: adviceFor(step, 'state'),
+      warning: isMoney ? refund.warning : undefined,
     };
   });
 }
@@ -66,11 +77,12 @@ interface StuckNoticeProps {
 }
 
 export function StuckNotice({ stuck, isOperator, onAction }: StuckNoticeProps) {
-  const { name, lastError, lastAction, advice } = stuck;
+  const { name, lastError, lastAction, advice, warning } = stuck;
   return (
     <div class="card stuck">
       <h2>{name} needs an operator</h2>
       {lastError !== undefined && <p>Last error: {lastError}</p>}
+      {warning !== undefined && <p>{warning}</p>}
       {lastAction?.action === 'retry' && (
         <p>
           It is still stuck after the retry of <Time at={lastAction.at} />.
@@ -100,7 +112,7 @@ interface OverdueNoticeProps {
 }
 
 export function OverdueNotice({ order, refunds }: OverdueNoticeProps) {
-  const subject = order.status === 'confirmed' ? 'refund' : 'order';
+  const subject = isFinal(order.status) ? 'refund' : 'order';
   const open =
     subject === 'order'
       ? [order]
@@ -138,6 +150,11 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
   return (
     <ConfirmDialog title={`${verb}: ${stuck.name}`} confirm={verb} send={send} onClose={onClose}>
       <p>{consequenceOf(stuck, action)}</p>
+      {action === 'resolve' && stuck.warning !== undefined && (
+        <p>
+          <strong>{stuck.warning}</strong>
+        </p>
+      )}
       <label>
         Reason
         <input
@@ -153,7 +170,9 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
   );
 }
 
-function consequenceOf({ isMoney, step }: Stuck, action: Action): string {
+function consequenceOf({ isMoney, isKept, step }: Stuck, action: Action): string {
+  if (isKept)
+    return 'This moves no money, and you cannot reverse it. The amount can then no longer be refunded here, so return it by other means.';
   if (action === 'retry') {
     return 'This repeats the call under the same idempotency key, so it cannot take effect twice. Fix the cause first.';
   }

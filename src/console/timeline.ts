@@ -1,7 +1,7 @@
 /** Puts everything that happened to an order into one list. */
 import { formatMoney } from '../domain/money.js';
 import { labelsOf } from '../workflows/order-saga.js';
-import { adviceFor, compensationAdvice } from '../client/advice.js';
+import { compensationAdvice, refundAdvice } from '../client/advice.js';
 import { verbsOf } from '../client/order.js';
 import { isFinal } from '../saga/model/index.js';
 import type { DeliveryDocument, OrderDocument, RefundDocument, StepDocument } from './documents.js';
@@ -119,13 +119,15 @@ function ofCompensation(order: OrderDocument, step: StepDocument): Entry[] {
   if (result === undefined || tone === undefined) return [];
   const name = compensationName(order, step);
   const title =
-    step.compensationOutcome === 'voided' ? `${stepName(order, step)} voided` : `${name} ${result}`;
+    step.compensationOutcome === 'voided' && step.compensationState === 'done'
+      ? `${stepName(order, step)} voided`
+      : `${name} ${result}`;
   const entry = {
     at: step.compensationEndedAt ?? step.compensationStartedAt,
     title: `${title} (compensation)`,
     tone,
     facts: {
-      'What to do': compensationAdvice(step, order.steps),
+      'What to do': compensationAdvice(step, order.steps, order),
       'Last error': step.compensationLastError,
       Key: step.compensationKey,
     },
@@ -138,9 +140,19 @@ function ofRefund(refund: RefundDocument): Entry[] {
   const name = `Refund of ${formatMoney(refund.amount, refund.currency)}`;
   const request: Entry = {
     at: refund.createdAt,
-    title: `${name} requested${restock ? ', with restock' : ''}`,
-    tone: 'calm',
-    facts: { By: actorOf(refund), Reason: reason, ID: refundId },
+    title:
+      refund.origin === 'provider'
+        ? `${name} made at the provider`
+        : `${name} requested${restock ? ', with restock' : ''}`,
+    tone: refund.origin === 'provider' && status === 'succeeded' ? 'good' : 'calm',
+    facts: {
+      By: actorOf(refund),
+      Reason: reason,
+      'Pending at the provider':
+        refund.pendingReason ?? (status === 'pending' && steps.length === 0 ? 'yes' : undefined),
+      ID: refundId,
+      'Provider ID': refund.providerRefundId,
+    },
   };
   const failure: Entry = {
     at: refund.updatedAt,
@@ -157,7 +169,7 @@ function ofRefund(refund: RefundDocument): Entry[] {
     const entries = ofStep(
       what,
       isInFlight ? { ...step, state: 'running' } : step,
-      adviceFor(step, 'state'),
+      refundAdvice(step, refund),
     );
     return withActions(what, step, entries, step.state === 'stuck');
   });

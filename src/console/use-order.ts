@@ -1,4 +1,3 @@
-import { paidAmount } from '../domain/money-statement.js';
 import { watchOrder } from '../client/watch-order.js';
 import { isFinal } from '../saga/model/index.js';
 import { API_BASE, need } from './api.js';
@@ -27,13 +26,7 @@ export function useOrder(orderId: string, token: string): Polled<OrderDetails> {
         need<Pick<OrderDetails, 'refunds'>>(`${path}/refunds`, { token, signal }),
         need<Pick<OrderDetails, 'deliveries'>>(`${path}/deliveries`, { token, signal }),
       ]);
-      // A refund may have ended between the reads, and the total must agree with the list.
-      const amountRefunded = paidAmount(refunds);
-      return {
-        order: { ...order, ...(refunds.length > 0 && { amountRefunded }) },
-        refunds,
-        deliveries,
-      };
+      return { order, refunds, deliveries };
     },
     (details) =>
       details?.refunds.some(({ status }) => status === 'pending') ? PENDING_REFRESH_MS : REFRESH_MS,

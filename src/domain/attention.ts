@@ -1,3 +1,8 @@
 /** Why an order needs an operator. `src/orders/store/attention.ts` defines when each value applies. */
-export const ATTENTION_VALUES = ['compensation-stuck', 'refund-stuck', 'overdue'] as const;
+export const ATTENTION_VALUES = [
+  'compensation-stuck',
+  'refund-stuck',
+  'overdue',
+  'money-kept',
+] as const;
 export type Attention = (typeof ATTENTION_VALUES)[number];

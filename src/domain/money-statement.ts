@@ -1,6 +1,8 @@
 import type { SagaStatus, StepRecord } from '../saga/model/index.js';
 import { formatMoney } from './money.js';
 import type { Order } from './order.js';
+import { rulesOutRefunds } from './dispute.js';
+import type { OrderDispute } from './payment.js';
 import type { RefundStatus } from './refund.js';
 
 type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown'>;
@@ -15,6 +17,10 @@ export interface OrderMoney {
   readonly status: SagaStatus;
   readonly amount: number;
   readonly amountRefunded?: number;
+  readonly amountPending?: number;
+  readonly amountKept?: number;
+  readonly amountSettled?: number;
+  readonly dispute?: OrderDispute | null;
   readonly currency: string;
   readonly steps: readonly Step[];
 }
@@ -22,6 +28,7 @@ export interface OrderMoney {
 export interface RefundMoney {
   readonly status: RefundStatus;
   readonly amount: number;
+  readonly pendingReason?: string | null;
   readonly steps?: readonly Call[];
 }
 
@@ -36,7 +43,65 @@ const UNKNOWN = 'outcome unknown: check the provider';
  * @param refunds the order's refunds. If given, they replace `amountRefunded`, which may have been read at another time.
  */
 export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[] = []): string {
-  if (order.status === 'confirmed') return confirmedStatement(order, refunds);
+  const { status, dispute, currency } = order;
+  const statement =
+    status === 'confirmed'
+      ? confirmedStatement(order, refunds)
+      : (mirroredStatement(order, refunds) ?? stepStatement(order));
+  if (!dispute) return statement;
+  return `${statement}, dispute of ${formatMoney(dispute.amount, currency)} (${dispute.status})`;
+}
+
+/** Why money that an operator returns by other means could reach the customer twice. Undefined if there is no sign. */
+export function paymentWarning(
+  refunds: readonly RefundMoney[],
+  dispute: OrderDispute | null | undefined,
+  currency: string,
+): string | undefined {
+  const pending = refunds.filter(({ status }) => status === 'pending');
+  if (pending.length > 0) {
+    return `A refund of ${formatMoney(totalOf(pending), currency)} is pending at the provider${reasonsOf(pending)}. A resolve does not stop it. Do not pay by other means unless it fails or you cancel it there.`;
+  }
+  return dispute && rulesOutRefunds(dispute)
+    ? `The payment is disputed (${dispute.status}), so the customer's bank has taken back ${formatMoney(dispute.amount, currency)}. Do not pay that amount by other means unless you win the dispute.`
+    : undefined;
+}
+
+/** For an order that is not confirmed. Undefined unless the provider's state differs from what the steps say. */
+function mirroredStatement(order: OrderMoney, refunds: readonly RefundMoney[]): string | undefined {
+  const { amount, amountPending = 0, amountKept = 0, amountSettled = 0 } = order;
+  const step = order.steps.find(({ name }) => name === 'payment');
+  const saysRefunded =
+    step?.compensationOutcome === 'refunded' ||
+    (step?.compensationState === 'done' &&
+      step.compensationOutcome === undefined &&
+      isKnownCharged(order.steps));
+  const { amountRefunded = saysRefunded ? amount : 0 } = order;
+  const agrees = amountRefunded === (saysRefunded ? amount : 0) && (saysRefunded || !order.dispute);
+  if (agrees && amountPending + amountKept + amountSettled === 0) return undefined;
+  const money = (part: number): string => formatMoney(part, order.currency);
+  const isResolved = step?.compensationState === 'resolved' && amountKept + amountSettled === 0;
+  return [
+    amountRefunded >= amount ? `Refunded ${money(amount)}` : `Charged ${money(amount)}`,
+    ...(amountRefunded > 0 && amountRefunded < amount ? [`refunded ${money(amountRefunded)}`] : []),
+    ...(amountPending > 0
+      ? [`refund of ${money(amountPending)} pending${reasonsOf(refunds)}`]
+      : []),
+    ...(amountSettled > 0 ? [`${money(amountSettled)} settled by an operator`] : []),
+    ...(amountKept > 0 ? [`${money(amountKept)} not returned: needs an operator`] : []),
+    ...(isResolved ? ['compensation resolved by an operator'] : []),
+    ...(step?.compensationState === 'stuck' && amountPending === 0 && amountRefunded < amount
+      ? ['refund needs an operator']
+      : []),
+  ].join(', ');
+}
+
+function reasonsOf(refunds: readonly RefundMoney[]): string {
+  const reasons = new Set(refunds.flatMap(({ pendingReason }) => pendingReason ?? []));
+  return reasons.size === 0 ? '' : ` (${[...reasons].join(', ')})`;
+}
+
+function stepStatement(order: OrderMoney): string {
   const amount = formatMoney(order.amount, order.currency);
   const step = order.steps.find(({ name }) => name === 'payment');
   const payment = paymentOf(order.steps);
@@ -144,12 +209,12 @@ function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]):
   const money = (amount: number): string => formatMoney(amount, order.currency);
   const inDoubt = totalOf(refunds.filter(isInDoubt));
   const refunded = refunds.length > 0 ? paidAmount(refunds) - inDoubt : (order.amountRefunded ?? 0);
-  if (refunded === order.amount) return `Refunded ${money(refunded)}`;
-  const pending = pendingAmount(refunds);
+  if (refunded >= order.amount) return `Refunded ${money(order.amount)}`;
+  const pending = refunds.length > 0 ? pendingAmount(refunds) : (order.amountPending ?? 0);
   return [
     `Charged ${money(order.amount)}`,
     ...(refunded > 0 ? [`refunded ${money(refunded)}`] : []),
-    ...(pending > 0 ? [`refund of ${money(pending)} pending`] : []),
+    ...(pending > 0 ? [`refund of ${money(pending)} pending${reasonsOf(refunds)}`] : []),
     ...(inDoubt > 0 ? [`refund of ${money(inDoubt)} with ${UNKNOWN}`] : []),
   ].join(', ');
 }

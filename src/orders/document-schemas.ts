@@ -6,7 +6,7 @@ import { Type } from 'typebox';
 import { ATTENTION_VALUES } from '../domain/attention.js';
 import type { Attention } from '../domain/attention.js';
 import type { NextAction } from '../domain/payment.js';
-import { REFUND_STATUSES } from '../domain/refund.js';
+import { REFUND_ORIGINS, REFUND_STATUSES } from '../domain/refund.js';
 import type { StepState } from '../saga/model/index.js';
 import {
   COMPENSATION_STATES,
@@ -92,6 +92,11 @@ export const NextActionSchema = Type.Unsafe<NextAction>(
   ),
 );
 
+const amountIfAny = (description: string) =>
+  Type.Optional(
+    Type.Integer({ minimum: 1, format: 'int64', description: `${description} Absent if 0.` }),
+  );
+
 export const OrderSchema = Type.Object({
   orderId,
   sagaId,
@@ -102,7 +107,7 @@ export const OrderSchema = Type.Object({
     Type.Unsafe<Attention>({ type: 'string', examples: [...ATTENTION_VALUES] }),
     {
       description:
-        'Why the order needs an operator. It is empty for a healthy order. `overdue` means that the order or one of its refunds is open past all its deadlines. Later releases may add values.',
+        'Why the order needs an operator. It is empty for a healthy order. `overdue` means that the order or one of its refunds is open past all its deadlines, and `money-kept` that the provider holds the money of a cancelled order. Later releases may add values.',
     },
   ),
   userId: orNull(Type.String({ description: 'Null if the order was rebuilt from Temporal.' })),
@@ -116,8 +121,25 @@ export const OrderSchema = Type.Object({
     minimum: 0,
     format: 'int64',
     description:
-      'The sum of the refunds whose step `refund` is `done` or `resolved` and has not failed since, or the amount that the compensation refunded.',
+      'What the provider has paid back, whoever made the refund, plus the refunds of a confirmed order that an operator has resolved.',
   }),
+  amountPending: amountIfAny('The sum of the pending refunds.'),
+  amountKept: amountIfAny('What a cancelled order still owes its customer.'),
+  amountSettled: amountIfAny(
+    'What operators have resolved of the money that a cancelled order kept.',
+  ),
+  dispute: orNull(
+    Type.Object({
+      id: Type.String({ description: 'The provider’s id of the dispute.' }),
+      status: Type.String({
+        description:
+          'One of Stripe’s. Only `won`, `prevented` and an inquiry (`warning_…`) allow refunds.',
+        examples: ['needs_response', 'under_review', 'won', 'lost'],
+      }),
+      amount: Type.Integer({ minimum: 0, format: 'int64', description: 'Minor units.' }),
+      reason: orNull(Type.String()),
+    }),
+  ),
   currency: Type.String({ description: 'ISO 4217.' }),
   paymentId: orNull(Type.String({ description: 'The provider’s id of the payment.' })),
   nextAction: orNull(NextActionSchema),
@@ -158,8 +180,21 @@ export const PlacedRefundSchema = Type.Object({
   status: oneOf(REFUND_STATUSES, 'A provider may turn `succeeded` into `failed` later.'),
 });
 
+export const Warning = Type.String({
+  description: 'Why paying by other means could return the money twice.',
+});
+
 export const RefundSchema = Type.Object({
   ...PlacedRefundSchema.properties,
+  origin: oneOf(
+    REFUND_ORIGINS,
+    '`provider` means that it was made there, such as in Stripe’s Dashboard.',
+  ),
+  providerRefundId: Type.Optional(
+    Type.String({ description: 'The provider’s id, if it is known.' }),
+  ),
+  pendingReason: orNull(Type.String({ description: 'The provider’s reason why it is pending.' })),
+  warning: Type.Optional(Warning),
   needsAttention: Type.Boolean({ description: 'Whether a step is stuck and needs an operator.' }),
   failureCode: orNull(Type.String({ description: 'The provider’s code for the failure.' })),
   reason: orNull(Type.String()),
@@ -174,7 +209,7 @@ export const RefundSchema = Type.Object({
     }),
     {
       description:
-        'The steps as they were when the refund last ended, became pending or got stuck.',
+        'The steps as they were when the refund last ended, became pending or got stuck. Empty for a refund made at the provider or by a compensation.',
     },
   ),
   createdAt: time('When the refund was requested.'),

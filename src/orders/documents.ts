@@ -1,10 +1,13 @@
 /** Orders and refunds as clients see them: in responses, in event streams and in webhooks. */
-import { compensationOutcomeOf } from '../domain/money-statement.js';
-import type { Order } from '../domain/order.js';
-import type { RefundStatus } from '../domain/refund.js';
+import { compensationOutcomeOf, paymentWarning } from '../domain/money-statement.js';
+import type { Settlement } from '../domain/order-money.js';
+import type { ReportedRefund } from '../domain/payment.js';
+import { digestOf } from '../saga/client/index.js';
 import { pendingSteps, withNotes } from '../saga/model/index.js';
 import type { StepRecord } from '../saga/model/index.js';
+import { withPayment } from './store/order-rows.js';
 import type { OrderRow } from './store/order-rows.js';
+import { refundKeyOf, refundStatusOf } from './store/refund-rows.js';
 import type { RefundRow } from './store/refund-rows.js';
 import { refundSaga } from '../workflows/refund-saga.js';
 import type { OrderSchema, RefundSchema, StepSchema } from './document-schemas.js';
@@ -25,8 +28,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
   const { input: order, workflowId, status, cancelRequestedAt } = row;
   const steps = withNotes(stepsOf(row), row);
   const { paymentId, declineCode, skus } = detailsOf(steps);
-  const payment = steps.find(({ name }) => name === 'payment');
-  const isCompensated = payment !== undefined && wasRefunded(payment, order);
+  const { amountRefunded, amountPending, amountKept, amountSettled, dispute } = row.money;
   return {
     orderId: order.orderId,
     sagaId: workflowId,
@@ -37,12 +39,16 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     reference: row.reference,
     metadata: row.metadata,
     amount: order.amountMinor,
-    amountRefunded: isCompensated ? order.amountMinor : row.amountRefunded,
+    amountRefunded,
+    ...(amountPending > 0 && { amountPending }),
+    ...(amountKept > 0 && { amountKept }),
+    ...(amountSettled > 0 && { amountSettled }),
+    dispute,
     currency: order.currency,
     items: order.items,
     paymentId: paymentId ?? null,
     nextAction: null,
-    steps: steps.map(documentOfStep),
+    steps: steps.map((step) => documentOfStep(withSettlements(step, row.payment?.settlements))),
     reason: status === 'cancelled' ? row.reason : null,
     failure:
       (declineCode ?? skus) === undefined
@@ -59,14 +65,20 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
   const { refundId, orderId, amountMinor, currency, restock } = row.input;
   const { reason = null, operator = null, who = null } = row.request;
   const steps = withNotes(row.steps ?? pendingSteps(refundSaga, refundId, row.plan ?? []), row);
+  const { reported } = row;
+  const state = steps.find(({ name }) => name === 'refund')?.state;
+  const isInOperatorsHands = state === 'stuck' || state === 'resolved';
   return {
     refundId,
     orderId,
     amount: amountMinor,
     currency,
-    status: refundStatusOf(row),
+    status:
+      state === 'refused' && reported?.status === 'succeeded' ? 'succeeded' : refundStatusOf(row),
+    origin: 'api',
+    ...providerFieldsOf(reported, currency, isInOperatorsHands),
     needsAttention: row.status === 'needs_attention',
-    failureCode: row.failedLaterCode ?? detailsOf(steps).failureCode ?? null,
+    failureCode: row.failedLaterCode ?? detailsOf(steps).failureCode ?? failureCodeOf(reported),
     reason,
     restock,
     operator,
@@ -78,9 +90,64 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
   };
 }
 
-export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundStatus {
-  if (status === 'cancelled' || hasFailedLater) return 'failed';
-  return status === 'confirmed' ? 'succeeded' : 'pending';
+/** A refund that the provider has, and that no request to this order accounts for. */
+export function documentOfReported(order: OrderRow, reported: ReportedRefund): RefundDocument {
+  const { id, refundKey, isCompensation, amount, status, createdAt } = reported;
+  const { orderId, currency } = order.input;
+  // A restore may have lost the row of a refund that was requested here.
+  const ownId = /^REF-[0-9a-f]{32}/.exec(refundKey ?? '')?.[0];
+  const isOwn = ownId !== undefined && refundKey === refundKeyOf(ownId);
+  return {
+    refundId: isOwn ? ownId : `REF-${digestOf(`${orderId}:${id}`).slice(0, 32)}`,
+    ...{ orderId, amount, currency, status },
+    origin: isOwn || isCompensation ? 'api' : 'provider',
+    ...providerFieldsOf(reported, currency, isCompensation),
+    needsAttention: false,
+    failureCode: failureCodeOf(reported),
+    reason: isCompensation ? order.reason : null,
+    ...{ restock: false, operator: null, who: null, steps: [] },
+    ...{ createdAt, updatedAt: createdAt, temporalUi: null },
+  };
+}
+
+/** All refunds of an order, oldest first. A compensation that has succeeded shows in the order's steps instead. */
+export function refundDocuments(
+  ui: TemporalUi,
+  order: OrderRow,
+  rows: readonly RefundRow[],
+  { withCompensation = false } = {},
+): RefundDocument[] {
+  const { matched, others } = withPayment(order, rows, order.payment).money;
+  const own = rows.map((row) => documentOfRefund(ui, { ...row, reported: matched.get(row.id) }));
+  const outside = others
+    .filter((one) => withCompensation || !one.isCompensation || one.status !== 'succeeded')
+    .map((one) => documentOfReported(order, one));
+  return [...own, ...outside].sort((one, other) => one.createdAt.localeCompare(other.createdAt));
+}
+
+/** What an operator must know before they return an order's money by other means, if anything. */
+export const resolveWarning = ({ payment, input }: OrderRow): string | undefined =>
+  paymentWarning(payment?.view.providerRefunds ?? [], payment?.view.dispute, input.currency);
+
+const failureCodeOf = (reported: ReportedRefund | undefined): string | null =>
+  reported?.status === 'failed' ? (reported.failureCode ?? reported.status) : null;
+
+function providerFieldsOf(reported: ReportedRefund | undefined, currency: string, warns: boolean) {
+  const warning = warns && reported && paymentWarning([reported], null, currency);
+  return {
+    ...(reported && { providerRefundId: reported.id }),
+    pendingReason: reported?.pendingReason ?? null,
+    ...(warning && { warning }),
+  };
+}
+
+/** A resolve of `money-kept` comes after the saga has ended, so the step's own record does not have it. */
+function withSettlements(step: StepRecord, settlements: readonly Settlement[] = []): StepRecord {
+  if (step.name !== 'payment' || settlements.length === 0) return step;
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the order has the sum
+  const resolves = settlements.map(({ amount, ...resolve }) => resolve);
+  const interventions = [...(step.interventions ?? []), ...resolves];
+  return { ...step, compensationState: 'resolved', interventions };
 }
 
 export function documentOfStep(step: StepRecord): StepDocument {
@@ -100,12 +167,6 @@ interface Details {
 
 const detailsOf = (steps: readonly StepRecord[]): Details =>
   Object.assign({}, ...steps.map(({ details }) => details)) as Details;
-
-/** Workflow version 1 stores no outcome. There, a charge that was compensated was refunded. */
-function wasRefunded(payment: StepRecord, { capture }: Order): boolean {
-  const isReversed = payment.state === 'done' && payment.compensationState === 'done' && !capture;
-  return (compensationOutcomeOf(payment) ?? (isReversed && 'refunded')) === 'refunded';
-}
 
 function linkTo({ namespace, temporalUiUrl }: TemporalUi, workflowId: string): string | null {
   if (temporalUiUrl === undefined) return null;

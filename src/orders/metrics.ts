@@ -51,8 +51,22 @@ export const refundsEnded = new Counter({
   registers: [registry],
 });
 
+export const moneyChanges = new Counter({
+  name: 'order_saga_money_changes_total',
+  help: 'Changes at the payment provider that an order has mirrored, by the event that reports them.',
+  labelNames: ['event'],
+  registers: [registry],
+});
+
 // Start each series at 0, because a rate needs a sample before the first event.
 for (const outcome of ['succeeded', 'failed', 'failed-later']) refundsEnded.inc({ outcome }, 0);
+for (const event of [
+  'refund.succeeded',
+  'refund.failed',
+  'order.disputed',
+  'order.needs_attention',
+])
+  moneyChanges.inc({ event }, 0);
 for (const kind of REQUEST_KINDS) keyedRequests.inc({ kind: requestLabel(kind) }, 0);
 ordersEnded.inc({ outcome: 'confirmed', reason: 'none' }, 0);
 for (const reason of Object.keys(OUTCOME_PROBLEMS)) {

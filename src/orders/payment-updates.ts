@@ -1,30 +1,34 @@
 import type { FastifyBaseLogger } from 'fastify';
+import { paymentStepOf } from '../domain/order-money.js';
 import type { NextAction } from '../domain/payment.js';
 import type { Service } from '../platform/config.js';
 import { readCharge } from '../platform/downstream/charges.js';
-import { isSettled, stepKeys } from '../saga/model/index.js';
+import { isSettled } from '../saga/model/index.js';
 import type { SagaRef } from '../saga/model/index.js';
-import type { OrderRow } from './store/order-rows.js';
-import type { RefundStore } from './store/refunds.js';
 import { keyOf } from '../workflows/order-saga.js';
-import { refundSaga } from '../workflows/refund-saga.js';
 import type { Orders } from './bind-orders.js';
 import type { Refunds } from './bind-refunds.js';
-import { refundsEnded } from './metrics.js';
+import { reportFailedLater } from './payment-mirror.js';
+import type { PaymentMirror } from './payment-mirror.js';
+import type { OrderRow } from './store/order-rows.js';
+import type { RefundStore } from './store/refunds.js';
 
 export interface PaymentUpdateDependencies {
   readonly payment: Service;
   readonly orders: Orders;
   readonly refunds: Refunds;
   readonly refundStore: RefundStore;
+  readonly mirror: PaymentMirror;
+  /** Whether the service has the capability `changes`. Without it, its view is not stored. */
+  readonly hasChanges: boolean;
   readonly logger: FastifyBaseLogger;
 }
 
 export type PaymentUpdates = ReturnType<typeof createPaymentUpdates>;
 
-/** Tracks a payment between the workflow's calls. Its state always comes from the payment service. */
+/** Tracks a payment between and after the workflow's calls. Its state always comes from the payment service. */
 export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
-  const { payment, orders, refunds, refundStore, logger } = dependencies;
+  const { payment, orders, refunds, refundStore, mirror, hasChanges, logger } = dependencies;
 
   return {
     /**
@@ -47,41 +51,74 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
     /**
      * Handles a notification. It says only that something may have changed.
      *
+     * @param isAfterCharge whether it may be about a refund or a dispute. If not, only a compensated payment is read.
      * @returns false if the sender should repeat it.
      */
-    async refresh(order: OrderRow, isAboutRefund: boolean): Promise<boolean> {
+    async refresh(order: OrderRow, isAfterCharge: boolean): Promise<boolean> {
       if (order.decision === null) await wake(orders, order);
-      if (order.decision === null || (order.decision === 'keep' && !isAboutRefund)) return true;
+      const needsRead = isAfterCharge && (hasChanges || order.decision !== null);
+      if (order.decision !== 'undo' && !needsRead) return true;
       try {
-        // The read also lets the service raise an alert about money on a cancelled order.
-        const charge = await readCharge(payment, keyOf(order.id, 'payment'));
-        return await refreshRefunds(order, charge?.failedRefunds ?? new Map());
+        const { current, failed } = await read(order);
+        await wakeCompensation(current);
+        return await refreshRefunds(order, failed);
       } catch (err) {
         logger.warn({ err, orderId: order.id }, 'could not read a payment after a notification');
         return false;
       }
     },
+
+    /** The order with a fresh view, before a refund or a resolve. Neither depends on the read, so the sweep repeats it. */
+    async current(order: OrderRow): Promise<OrderRow> {
+      if (!hasChanges || order.decision === null) return order;
+      try {
+        return (await read(order)).current;
+      } catch (err) {
+        logger.warn({ err, orderId: order.id }, 'could not read a payment; using its last state');
+        await mirror.store.requestRead(order.id);
+        return order;
+      }
+    },
   };
+
+  /** @returns the refunds that have failed, unless a stored view accounts for them. */
+  async function read(order: OrderRow) {
+    const before = hasChanges ? await mirror.store.read(order.id) : undefined;
+    // The read also lets the service raise an alert about money on a cancelled order.
+    const charge = await readCharge(payment, keyOf(order.id, 'payment'));
+    const view = before && charge?.view();
+    return before && view
+      ? { current: await mirror.add(before, view), failed: undefined }
+      : { current: order, failed: charge?.failedRefunds };
+  }
 
   /** @returns false if a failed refund has no result yet: its workflow may be about to store an earlier success. */
   async function refreshRefunds(
     { tenant, id: orderId }: OrderRow,
-    failed: ReadonlyMap<unknown, string | undefined>,
+    failed: ReadonlyMap<unknown, string | undefined> = new Map(),
   ): Promise<boolean> {
     let isDone = true;
     for (const refund of await refundStore.ofOrder(tenant, orderId)) {
-      const { key } = stepKeys(refundSaga, refund.id, 'refund');
       if (refund.decision === null) await wake(refunds, refund);
-      if (!failed.has(key)) continue;
+      if (!failed.has(refund.key)) continue;
       isDone &&=
-        refund.steps?.some((step) => step.key === key && isSettled(step, 'state')) === true ||
-        refund.decision !== null;
-      if (await refundStore.markFailedLater(tenant, refund.id, failed.get(key))) {
-        refundsEnded.inc({ outcome: 'failed-later' });
-        logger.error(refund.input, 'a refund has failed after it had succeeded');
-      }
+        refund.steps?.some((step) => step.key === refund.key && isSettled(step, 'state')) ===
+          true || refund.decision !== null;
+      if (await refundStore.markFailedLater(tenant, refund.id, failed.get(refund.key)))
+        reportFailedLater(logger, refund.input);
     }
     return isDone;
+  }
+
+  /** A stuck compensation retries rarely, or never. Once the provider holds nothing, a call can only finish it. */
+  async function wakeCompensation(order: OrderRow): Promise<void> {
+    const { state, amountCharged = 0 } = order.payment?.view ?? {};
+    const isReturned =
+      state === 'voided' ||
+      state === 'declined' ||
+      (amountCharged > 0 && order.money.amountRefunded >= amountCharged);
+    if (!isReturned || paymentStepOf(order)?.compensationState !== 'stuck') return;
+    await orders.releaseOtherRuns(order, ['payment'], '');
   }
 
   async function wake(

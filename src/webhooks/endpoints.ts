@@ -4,7 +4,7 @@ import type pg from 'pg';
 import { inTransaction } from '../saga/postgres/index.js';
 import { newSecret } from './signature.js';
 
-/** The triggers in `migrations/orders/0010.do.webhooks.sql` write these. */
+/** Triggers write the events of a saga's own state, and `src/orders/money-events.ts` those of the provider's. */
 export const EVENT_TYPES = [
   'order.confirmed',
   'order.cancelled',
@@ -12,6 +12,8 @@ export const EVENT_TYPES = [
   'order.needs_attention',
   'refund.succeeded',
   'refund.failed',
+  'refund.needs_attention',
+  'order.disputed',
 ] as const;
 export type EventType = (typeof EVENT_TYPES)[number];
 

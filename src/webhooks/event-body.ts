@@ -7,7 +7,7 @@ import type { Limits } from '../saga/model/index.js';
 import type { PendingDelivery, Query } from './queue.js';
 
 const readSnapshot = (table: string, columns: string): string => `
-  select ${columns}, v.created_at as event_created_at
+  select ${columns}, v.snapshot -> 'payment' as payment, v.created_at as event_created_at
   from webhook_events v, jsonb_populate_record(null::${table}, v.snapshot) o
   where v.event_id = $1 and v.body is null`;
 

@@ -26,6 +26,7 @@ import type { StepExecution } from '../saga/model/index.js';
 import { sagaPlugin } from '../saga/worker/index.js';
 import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
+import { runPaymentSweep } from './payment-sweep.js';
 import { measureAttempt } from './step-metrics.js';
 
 /** Lets a running call end during a shutdown, so that it is not aborted and sent again. */
@@ -105,6 +106,8 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     config.payments.capabilities,
   );
   const webhooks = createWebhookWorker(config, logger, pool, client);
+  const orders = bindOrders(config, logger, pool, client);
+  const refunds = bindRefunds(config, logger, pool, client);
   /** Undefined until Temporal is reached. A stop may come before that. */
   let worker: Worker | undefined;
   let eagerClient: OrderWorker['eagerClient'] | undefined;
@@ -128,6 +131,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
         keepRegistering(client.connection, namespace, logger, stopping.signal),
         watchRetention(client, namespace, config.idempotencyTtlSeconds, logger, stopping.signal),
         webhooks.run(stopping.signal),
+        runPaymentSweep({ config, logger, pool, namespace, orders, refunds }, stopping.signal),
       ]);
       logger.info({ taskQueue, namespace }, 'worker is running');
       await running;
@@ -142,9 +146,8 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   };
 
   function createWorker(connection: NativeConnection): Promise<Worker> {
-    const orders = bindOrders(config, logger, pool, client);
     const sagas = sagaPlugin({
-      sagas: [orders, bindRefunds(config, logger, pool, client)],
+      sagas: [orders, refunds],
       reconcileSeconds: config.reconcileIntervalSeconds,
       schedules: {
         everySeconds: {

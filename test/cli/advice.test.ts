@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { documentOfRefund, documentOfRow } from '../../src/orders/documents.js';
+import { withPayment } from '../../src/orders/store/order-rows.js';
 import type { OrderDocument } from '../../src/orders/documents.js';
 import type { StepRecord } from '../../src/saga/common/index.js';
 import { changes } from '../../src/client/order.js';
@@ -38,12 +39,20 @@ function refundWith(fields: Partial<StepRecord>): RefundEvidence {
       restock: false,
     },
     steps: [step('refund', fields)],
-    ...{ request: {}, hasFailedLater: false, failedLaterCode: null, workflow: undefined },
+    ...{
+      key: 'REF-1:refund',
+      request: {},
+      hasFailedLater: false,
+      failedLaterCode: null,
+      workflow: undefined,
+    },
   };
 }
 
-const documentOf = ({ order }: Evidence): OrderDocument => documentOfRow(UI, order);
-const explained = (evidence: Evidence): string => evidenceLines(TERMINAL, evidence).join('\n');
+const documentOf = ({ order }: Evidence): OrderDocument =>
+  documentOfRow(UI, withPayment(order, [], null));
+const explained = (evidence: Evidence): string =>
+  evidenceLines(TERMINAL, { ...evidence, order: withPayment(evidence.order, [], null) }).join('\n');
 
 describe('the CLI’s advice after a resolve', () => {
   for (const [state, fields, advice] of [

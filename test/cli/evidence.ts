@@ -1,4 +1,5 @@
 /** Records of orders that agree with each other, for tests that plant a fault in them. */
+import { moneyOf } from '../../src/domain/order-money.js';
 import { responseOf } from '../../src/orders/responses.js';
 import { stepKeys, stepsAfter } from '../../src/saga/common/index.js';
 import type { SagaOutcome } from '../../src/saga/common/index.js';
@@ -43,18 +44,21 @@ export const SOLD_OUT: SagaOutcome = {
 /** Consistent records of an order with this outcome. */
 export function evidenceOf(outcome: SagaOutcome): Evidence {
   const isConfirmed = outcome.status === 'confirmed';
+  const steps = stepsAfter(orderSaga, orderId, PLAN, outcome);
   const response = responseOf(outcome, orderId, WORKFLOW, ORDER);
   return {
     order: {
       ...{ input: ORDER, id: orderId, tenant: ORDER.tenant, plan: PLAN },
       workflowId: WORKFLOW,
       userId: 'u',
-      ...{ reference: null, metadata: {}, amountRefunded: 0, cancelledBy: {}, stepNotes: null },
+      ...{ reference: null, metadata: {}, cancelledBy: {}, stepNotes: null },
       attention: [],
+      payment: null,
+      money: moneyOf({ input: ORDER, status: outcome.status, steps }, [], null),
       status: outcome.status,
       decision: isConfirmed ? 'keep' : 'undo',
       reason: isConfirmed ? null : outcome.reason,
-      steps: stepsAfter(orderSaga, orderId, PLAN, outcome),
+      steps,
       compensatedBy: isConfirmed ? null : WORKFLOW,
       cancelRequestedAt: null,
       createdAt: PLACED,

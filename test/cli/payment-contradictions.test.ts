@@ -68,6 +68,7 @@ function refund(
     ...confirmedOrder.order,
     ...{
       id,
+      key: `${id}:refund`,
       status,
       plan,
       workflow: undefined,

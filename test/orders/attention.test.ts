@@ -234,7 +234,7 @@ describe('what needs an operator', () => {
         const orderId = await order();
         await refund(orderId, { ...columns, amount_minor: 300 });
 
-        assert.equal((await read(orderId)).amountRefunded, counts ? 300 : 0);
+        assert.equal((await read(orderId)).money.amountRefunded, counts ? 300 : 0);
       });
     }
   });

@@ -8,6 +8,7 @@ import { createPaymentUpdates } from '../../src/orders/payment-updates.js';
 import type { PaymentUpdateDependencies } from '../../src/orders/payment-updates.js';
 import { createLogger } from '../../src/platform/logger.js';
 import { digestOf } from '../../src/saga/client/index.js';
+import { withPayment } from '../../src/orders/store/order-rows.js';
 import type { OrderRow } from '../../src/orders/store/order-rows.js';
 import { createRefundStore } from '../../src/orders/store/refunds.js';
 import type { RefundStore } from '../../src/orders/store/refunds.js';
@@ -37,7 +38,7 @@ describe('the guards of a refund of an order of 1000', () => {
   beforeEach(() => {
     const input = anOrder({ amountMinor: 1_000 });
     const row = { tenant: 'demo', id: input.orderId, input, status: 'confirmed', decision: 'keep' };
-    order = row as OrderRow;
+    order = { ...row, attention: [] } as unknown as OrderRow;
   });
   after(() => database.drop());
 
@@ -59,7 +60,10 @@ describe('the guards of a refund of an order of 1000', () => {
     const refund = { refundId: 'new', orderId: order.id, amountMinor, currency: 'JPY', restock };
     const others = await store.ofOrder('demo', order.id);
     const supported = { isSupported: true, isUpgraded: true, ...support };
-    return whyNotRefundable(refund, order, others, supported)?.type.slug ?? 'admitted';
+    return (
+      whyNotRefundable(refund, withPayment(order, others, null), others, supported)?.type.slug ??
+      'admitted'
+    );
   }
 
   it('admit the remainder and no more, counting pending refunds but not rejected ones', async () => {

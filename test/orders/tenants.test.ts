@@ -12,6 +12,7 @@ import { createOrderEvidence } from '../../src/orders/store/order-evidence.js';
 import { createOrderLists } from '../../src/orders/store/order-lists.js';
 import { createOrderNotes } from '../../src/orders/store/order-notes.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
+import { createPaymentStore } from '../../src/orders/store/payments.js';
 import { createRefundStore } from '../../src/orders/store/refunds.js';
 import { cancelledOutcome, CONFIRMED, SAGA_STATUSES } from '../../src/saga/common/index.js';
 import { anInput, anOrder, LIMITS, orderStore, workflowIdOf } from '../support/orders.js';
@@ -126,6 +127,7 @@ const INTRUSIONS: {
     readOfAnyTenant: () => Promise.resolve(),
     countByStatus: () => Promise.resolve(),
     countByAttention: () => Promise.resolve(),
+    mirrorHealth: () => Promise.resolve(),
   },
   changes: {
     since: async ({ orders, changes }, { owned, wanted }) => {
@@ -170,6 +172,7 @@ const OF_ALL_TENANTS = [
   'purge',
   'countByStatus',
   'countByAttention',
+  'mirrorHealth',
   'withoutRow',
   'comparedUntil',
   'setComparedUntil',
@@ -286,6 +289,8 @@ describe('every statement on idempotency records and orders', () => {
     await stores.sagas.decideToCompensate(anInput(owned), [], 'order-cancelled', 'repair');
     await stores.orders.countByStatus();
     await stores.orders.countByAttention();
+    await stores.orders.mirrorHealth();
+    await createPaymentStore(recording(database.pool, executed), LIMITS).requestOutdated();
     await stores.claims.purge(1);
   }
 
@@ -351,6 +356,7 @@ describe('statements on idempotency records and orders', () => {
       'orders/store/order-lists.ts',
       'orders/store/order-notes.ts',
       'orders/store/orders.ts',
+      'orders/store/payments.ts',
       'orders/store/refunds.ts',
       'saga/postgres/records.ts',
       'saga/postgres/statements.ts',

@@ -13,10 +13,14 @@ const OPEN_STATUSES = ['processing', 'compensating', 'needs_attention'];
  *
  * @returns a function that returns the metrics as text, or throws the error of Postgres.
  */
-export function createOpenOrderMetrics({
-  countByStatus,
-  countByAttention,
-}: Pick<OrderReader, 'countByStatus' | 'countByAttention'>): () => Promise<string> {
+export function createOpenOrderMetrics(
+  {
+    countByStatus,
+    countByAttention,
+    mirrorHealth,
+  }: Pick<OrderReader, 'countByStatus' | 'countByAttention' | 'mirrorHealth'>,
+  hasChanges = false,
+): () => Promise<string> {
   const registry = new Registry();
   const registers = [registry];
   const open = new Gauge({
@@ -48,6 +52,11 @@ export function createOpenOrderMetrics({
     help: 'Refunds of confirmed orders that need an operator.',
     registers,
   });
+  const lag = new Gauge({
+    name: 'order_saga_payment_sweep_lag_seconds',
+    help: 'How far orders may be behind the payment service if notifications are lost. 0 without the capability changes.',
+    registers,
+  });
   let last: { readonly at: number; readonly text: Promise<string> } | undefined;
 
   async function read(): Promise<string> {
@@ -70,6 +79,10 @@ export function createOpenOrderMetrics({
     for (const { status, currency, amountMinor } of rows) {
       if (status === 'needs_attention') amount.set({ currency }, amountMinor);
     }
+    const { kept, lagSeconds } = await mirrorHealth();
+    for (const [currency, amountMinor] of Object.entries(kept))
+      amount.inc({ currency }, amountMinor);
+    lag.set(hasChanges ? Math.max(0, lagSeconds) : 0);
     return registry.metrics();
   }
 

@@ -3,6 +3,7 @@ import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import { bindOrders } from '../../orders/bind-orders.js';
 import { bindRefunds } from '../../orders/bind-refunds.js';
+import { createPaymentMirror } from '../../orders/payment-mirror.js';
 import { createPaymentUpdates } from '../../orders/payment-updates.js';
 import { createOrderReader } from '../../orders/store/orders.js';
 import { createRefundStore } from '../../orders/store/refunds.js';
@@ -45,6 +46,9 @@ export function createRouteContext(dependencies: ApiDependencies) {
   const reader = createOrderReader(pool, limitsOf(config));
   const refunds = bindRefunds(config, logger, pool, client);
   const refundStore = createRefundStore(pool);
+  const documents = { namespace, temporalUiUrl };
+  const mirror = createPaymentMirror(pool, limitsOf(config), documents, logger);
+  const hasChanges = config.payments.capabilities.includes('changes');
   return {
     ...dependencies,
     limits,
@@ -54,8 +58,17 @@ export function createRouteContext(dependencies: ApiDependencies) {
     readOrder: createReadOrder(authentication, reader),
     refunds,
     refundStore,
-    payments: createPaymentUpdates({ payment, orders, refunds, refundStore, logger }),
-    documents: { namespace, temporalUiUrl },
+    mirror,
+    payments: createPaymentUpdates({
+      payment,
+      orders,
+      refunds,
+      refundStore,
+      mirror,
+      hasChanges,
+      logger,
+    }),
+    documents,
     addressOf: publicAddresses(config),
   };
 }

@@ -2,6 +2,8 @@ import type { FastifyReply } from 'fastify';
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
 import type { Orders } from '../../orders/bind-orders.js';
+import { Warning } from '../../orders/document-schemas.js';
+import { resolveWarning } from '../../orders/documents.js';
 import { pendingResponse } from '../../orders/responses.js';
 import { oneOf, orderId, sagaId } from '../../orders/schema-parts.js';
 import { createOrderNotes } from '../../orders/store/order-notes.js';
@@ -55,6 +57,7 @@ const AcceptedRequest = component(
       ['processing', 'cancelled'],
       '`cancelled` means that the order has already ended.',
     ),
+    warning: Type.Optional(Warning),
   }),
 );
 
@@ -68,13 +71,13 @@ const ACTIONS = {
   resolve: {
     operationId: 'resolveUndo',
     summary: 'Stop a stuck compensation, to settle it by other means',
-    description: `${AFTER_RESOLVE} The order records who asked and why.`,
+    description: `${AFTER_RESOLVE} The order records who asked and why. On an order with \`money-kept\`, a resolve of the step \`payment\` settles that money.`,
   },
 };
 
 /** `POST /orders/{orderId}/cancel`, and for operators `…/undo/retry` and `…/undo/resolve`. */
 export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void {
-  const { authentication, orders, readOrder, pool } = context;
+  const { authentication, orders, readOrder, pool, payments, mirror } = context;
   const notes = createOrderNotes(pool);
 
   app.post(
@@ -139,12 +142,19 @@ export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void 
       },
       async (request, reply) => {
         const { orderId } = request.params;
-        const row = await readOrder(request, orderId);
+        const stored = await readOrder(request, orderId);
         const operator = authentication.operatorOf(request) ?? '';
         const { step, why, who = operator } = request.body;
-        const isStuck = await orders.signalOperator(row, action, { step, who, operator, why });
-        if (!isStuck) throw new Problem(API_PROBLEMS['undo-not-stuck'], { fields: { orderId } });
-        return reply.code(202).send(stateOf(row));
+        const settlesMoney = action === 'resolve' && step === 'payment';
+        // A resolve covers only the money that the provider is known to hold by now.
+        const row = settlesMoney ? await payments.current(stored) : stored;
+        const isAccepted =
+          row.status === 'cancelled'
+            ? settlesMoney && (await mirror.settle(row, { who, operator, why }))
+            : await orders.signalOperator(row, action, { step, who, operator, why });
+        if (!isAccepted) throw new Problem(API_PROBLEMS['undo-not-stuck'], { fields: { orderId } });
+        const warning = settlesMoney && resolveWarning(row);
+        return reply.code(202).send({ ...stateOf(row), ...(warning && { warning }) });
       },
     );
   }

@@ -1,36 +1,33 @@
 /** The routes that payment providers call. A notification only leads to a fresh read, so none can do harm. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import type Stripe from 'stripe';
 import { Type } from 'typebox';
 import { isOrderId } from '../../domain/order-id.js';
+import { orderIdOfObject } from '../../platform/downstream/charges.js';
+import type { Body } from '../../platform/downstream/response.js';
 import { RETRY_AFTER_SECONDS } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { createTokenCheck, unauthorized } from '../../platform/http/bearer-token.js';
 import { Problem } from '../../platform/http/problem.js';
-import type { RateLimits } from '../hooks/rate-limits.js';
 import { API_PROBLEMS } from '../problems.js';
 import type { RouteContext } from './context.js';
 
 /** Only requests without a valid token or signature are limited, because a provider sends from few addresses. */
 const POLICY = { access: 'custom', limitBy: 'custom' } as const;
 
-type Refresh = (orderId: unknown, isAboutRefund: boolean) => Promise<void>;
+/** The IDs of Stripe's payments, charges, refunds and disputes. */
+const OBJECT_ID = /^(?:pi|ch|py|re|pyr|du|dp)_\w{1,200}$/;
+
+const deferred = (cause?: unknown): Problem =>
+  new Problem(API_PROBLEMS['notification-deferred'], {
+    headers: { 'retry-after': String(RETRY_AFTER_SECONDS) },
+    cause,
+  });
 
 /** `POST /payment-notifications` for a payment service, and `POST /stripe/webhook` if its secret is set. */
 export function addPaymentNotificationRoutes(app: HttpApp, context: RouteContext): void {
-  const { config, reader, payments, limits } = context;
+  const { config, limits } = context;
   const hasToken =
     config.paymentToken === undefined ? undefined : createTokenCheck(config.paymentToken);
-
-  /** An unknown order is no error: a provider's account may serve other systems too. */
-  const refresh: Refresh = async (orderId, isAboutRefund) => {
-    const isOurs = typeof orderId === 'string' && isOrderId(orderId);
-    const order = isOurs ? await reader.readOfAnyTenant(orderId) : undefined;
-    if (order === undefined || (await payments.refresh(order, isAboutRefund))) return;
-    throw new Problem(API_PROBLEMS['notification-deferred'], {
-      headers: { 'retry-after': String(RETRY_AFTER_SECONDS) },
-    });
-  };
 
   app.post(
     '/payment-notifications',
@@ -44,21 +41,53 @@ export function addPaymentNotificationRoutes(app: HttpApp, context: RouteContext
       },
     },
     async (request, reply) => {
-      await refresh(request.body.orderId, true);
+      await refresh(context, request.body.orderId, undefined);
       return reply.code(204).send();
     },
   );
 
   const secret = config.payments.stripe.webhookSecret;
-  if (secret !== undefined)
-    void app.register((scope) => addStripeWebhook(scope, secret, refresh, limits));
+  if (secret !== undefined) void app.register((scope) => addStripeWebhook(scope, secret, context));
 }
+
+/**
+ * An unknown order is no error: a provider's account may serve other systems too.
+ *
+ * @param isAfterCharge whether it is about a refund or a dispute. If that is unknown, an undecided order is only woken.
+ */
+async function refresh(
+  { reader, payments }: RouteContext,
+  orderId: unknown,
+  isAfterCharge: boolean | undefined,
+): Promise<void> {
+  const isOurs = typeof orderId === 'string' && isOrderId(orderId);
+  const order = isOurs ? await reader.readOfAnyTenant(orderId) : undefined;
+  if (order && !(await payments.refresh(order, isAfterCharge ?? order.decision !== null)))
+    throw deferred();
+}
+
+/**
+ * A payment's own metadata names its order. A refund or a dispute belongs to the order of its payment, whatever its
+ * metadata says. A thin event has only an ID.
+ */
+async function orderIdOfEvent({ config }: RouteContext, event: Body): Promise<unknown> {
+  const object = fieldsOf(fieldsOf(event['data'])['object']);
+  const named = fieldsOf(object['metadata'])['order_id'];
+  const id = object['payment_intent'] ?? object['id'] ?? fieldsOf(event['related_object'])['id'];
+  if (object['object'] === 'payment_intent' || typeof id !== 'string' || !OBJECT_ID.test(id))
+    return named;
+  const found = await orderIdOfObject(config.payment, id).catch((error: unknown) => {
+    throw deferred(error);
+  });
+  return found ?? named;
+}
+
+const fieldsOf = (value: unknown): Body => Object(value) as Body;
 
 async function addStripeWebhook(
   app: FastifyInstance,
   secret: string,
-  refresh: Refresh,
-  limits: RateLimits,
+  context: RouteContext,
 ): Promise<void> {
   const { webhooks } = (await import('stripe')).default;
   // The signature covers the bytes as they were sent.
@@ -66,20 +95,31 @@ async function addStripeWebhook(
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
 
   app.post('/stripe/webhook', { config: POLICY, schema: { hide: true } }, async (request) => {
-    const { type, data } = verify(request) as Partial<Stripe.Event>;
-    const { metadata } = Object(data?.object) as { readonly metadata?: Stripe.Metadata | null };
-    await refresh(metadata?.['order_id'], type?.includes('refund') === true);
+    const event = verify(request);
+    const type = String(event['type']);
+    const isAfterCharge = /refund|dispute/.test(type);
+    if (isAfterCharge || type.includes('payment_intent.'))
+      await refresh(context, await orderIdOfEvent(context, event), isAfterCharge);
     return { received: true };
   });
 
-  function verify(request: FastifyRequest): unknown {
+  function verify(request: FastifyRequest): Body {
     const { body, headers } = request;
     try {
-      return Object(
-        webhooks.constructEvent(body as Buffer, headers['stripe-signature'] ?? '', secret),
-      );
+      // `constructEvent` rejects thin events.
+      const header = headers['stripe-signature'] ?? '';
+      if (
+        !webhooks.signature?.verifyHeader(
+          body as Buffer,
+          header,
+          secret,
+          webhooks.DEFAULT_TOLERANCE,
+        )
+      )
+        throw new Error('The signature was not verified.');
+      return fieldsOf(JSON.parse(String(body)));
     } catch {
-      limits.countUnknown(request);
+      context.limits.countUnknown(request);
       // The SDK's error holds the whole body, which may have a client secret.
       throw new Problem(API_PROBLEMS['signature-invalid']);
     }

@@ -1,5 +1,5 @@
 import { Type } from 'typebox';
-import { documentOfRefund } from '../../orders/documents.js';
+import { resolveWarning } from '../../orders/documents.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
@@ -49,7 +49,7 @@ const ACTIONS = {
 
 /** Lets an operator retry or resolve a stuck refund. */
 export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void {
-  const { authentication, refunds, documents } = context;
+  const { authentication, refunds, readOrder, payments } = context;
 
   for (const action of ['retry', 'resolve'] as const) {
     app.post(
@@ -70,12 +70,19 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
         preValidation: rejectCardData(),
       },
       async (request, reply) => {
-        const row = await readRefund(context, request);
+        const stored = await readOrder(request, request.params.orderId);
+        const order = action === 'resolve' ? await payments.current(stored) : stored;
+        const refund = await readRefund(context, request);
+        const row = { tenant: order.tenant, id: refund.refundId };
         const operator = authentication.operatorOf(request) ?? '';
         const { step, why, who = operator } = request.body;
         const isStuck = await refunds.signalOperator(row, action, { step, who, operator, why });
         if (!isStuck) throw new Problem(API_PROBLEMS['refund-not-stuck']);
-        return reply.code(202).send(documentOfRefund(documents, row));
+        const isMoney = refund.steps.some(
+          ({ name, state }) => name === 'refund' && state === 'stuck',
+        );
+        const warning = action === 'resolve' && isMoney && resolveWarning(order);
+        return reply.code(202).send({ ...refund, ...(warning && { warning }) });
       },
     );
   }

@@ -1,8 +1,8 @@
 import type { FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
-import { documentOfRefund } from '../../orders/documents.js';
-import type { RefundRow } from '../../orders/store/refund-rows.js';
+import { documentOfRefund, refundDocuments } from '../../orders/documents.js';
+import type { RefundDocument } from '../../orders/documents.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
@@ -20,9 +20,6 @@ const RefundList = component('RefundList', Type.Object({ refunds: Type.Array(Ref
 export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
   const { authentication, readOrder, refundStore, documents } = context;
   const { operatorOf, tenantOf } = authentication;
-  const listOf = (rows: readonly RefundRow[]): Static<typeof RefundList> => ({
-    refunds: rows.map((row) => documentOfRefund(documents, row)),
-  });
 
   app.get(
     '/orders/:orderId/refunds',
@@ -34,13 +31,19 @@ export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
         summary: 'List an order’s refunds, oldest first',
         params: OrderParams,
         querystring: NoQuery,
-        response: { 200: jsonResponse('All refunds of the order.', RefundList) },
+        response: {
+          200: jsonResponse(
+            'All refunds of the order, also those made at the provider.',
+            RefundList,
+          ),
+        },
         problems: ['not-found'],
       },
     },
     async (request) => {
-      const { tenant, id } = await readOrder(request, request.params.orderId);
-      return listOf(await refundStore.ofOrder(tenant, id));
+      const order = await readOrder(request, request.params.orderId);
+      const rows = await refundStore.ofOrder(order.tenant, order.id);
+      return { refunds: refundDocuments(documents, order, rows) };
     },
   );
 
@@ -58,7 +61,7 @@ export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
         problems: ['not-found'],
       },
     },
-    async (request) => documentOfRefund(documents, await readRefund(context, request)),
+    (request) => readRefund(context, request),
   );
 
   app.get(
@@ -74,21 +77,25 @@ export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
         response: { 200: jsonResponse('The oldest 100 such refunds.', RefundList) },
       },
     },
-    async (request) =>
-      listOf(
-        await refundStore.needingAttention(operatorOf(request) ? undefined : tenantOf(request)),
-      ),
+    async (request) => {
+      const rows = await refundStore.needingAttention(
+        operatorOf(request) ? undefined : tenantOf(request),
+      );
+      return { refunds: rows.map((row) => documentOfRefund(documents, row)) };
+    },
   );
 }
 
 /** @throws Problem `not-found` */
 export async function readRefund(
-  { readOrder, refundStore }: RouteContext,
+  { readOrder, refundStore, documents }: RouteContext,
   request: FastifyRequest<{ Params: Static<typeof RefundParams> }>,
-): Promise<RefundRow> {
+): Promise<RefundDocument> {
   const { orderId, refundId } = request.params;
   const order = await readOrder(request, orderId);
-  const row = (await refundStore.ofOrder(order.tenant, order.id)).find(({ id }) => id === refundId);
-  if (row === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
-  return row;
+  const rows = await refundStore.ofOrder(order.tenant, order.id);
+  const all = refundDocuments(documents, order, rows, { withCompensation: true });
+  const refund = all.find((one) => one.refundId === refundId);
+  if (refund === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
+  return refund;
 }

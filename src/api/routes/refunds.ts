@@ -13,7 +13,7 @@ import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';
 import { REFUND_LOCATION } from '../openapi/headers.js';
 import { jsonResponse } from '../openapi/responses.js';
-import { remainderOf, whyNotRefundable } from '../orders/refund-rules.js';
+import { whyNotRefundable } from '../orders/refund-rules.js';
 import { closed, NoQuery, optional, OrderParams, text, Who } from '../schemas/common.js';
 import type { RouteContext } from './context.js';
 
@@ -57,7 +57,8 @@ export function addRefundRoutes(app: HttpApp, context: RouteContext): void {
         operationId: 'refundOrder',
         tags: ['orders'],
         summary: 'Refund a confirmed order',
-        description: 'A key belongs to one order and never expires. The order stays `confirmed`.',
+        description:
+          'A key belongs to one order and never expires. The order keeps its status. A cancelled order with `money-kept` takes a refund too, without `restock`.',
         params: OrderParams,
         querystring: NoQuery,
         body: RefundBody,
@@ -76,6 +77,7 @@ export function addRefundRoutes(app: HttpApp, context: RouteContext): void {
           'request-in-progress',
           'engine-unavailable',
           'order-not-refundable',
+          'order-disputed',
           'refund-exceeds-charge',
           'refunds-not-supported',
           'refund-failed',
@@ -94,17 +96,19 @@ async function startRefund(
   request: RefundRequest,
   reply: FastifyReply,
 ): Promise<FastifyReply> {
-  const { authentication, readOrder, orders, refunds, refundStore, config } = context;
+  const { authentication, readOrder, orders, refunds, refundStore, mirror, payments, config } =
+    context;
   const { amount, reason, restock = false, who } = request.body;
-  const order = await readOrder(request, request.params.orderId);
-  const { tenant, id: orderId } = order;
+  const stored = await readOrder(request, request.params.orderId);
+  const { tenant, id: orderId } = stored;
   const scope = refundScopeOf(orderId);
   const refundId = refundIdOf({ scope, keyDigest: digestOf(readIdempotencyKey(request.raw)) });
   const known = await refundStore.ofOrder(tenant, orderId);
   const earlier = known.find(({ id }) => id === refundId)?.input;
+  const order = earlier === undefined ? await payments.current(stored) : stored;
   const refund: Refund = earlier ?? {
     ...{ refundId, orderId, currency: order.input.currency, restock },
-    amountMinor: amount ?? remainderOf(order, known),
+    amountMinor: amount ?? order.money.remainder,
   };
   const isRemainder = earlier === undefined && amount === undefined;
   const isSupported = config.payments.capabilities.includes('refunds');
@@ -116,11 +120,10 @@ async function startRefund(
       scope,
       columns: { request: { reason, who, operator: authentication.operatorOf(request) } },
       admit: async (tx) => {
-        const all = await refundStore.lockOfOrder(tx, tenant, orderId);
-        const others = all.filter(({ id }) => id !== refundId);
-        if (isRemainder && remainderOf(order, others) !== refund.amountMinor)
+        const { order: locked, others } = await mirror.lockForRefund(tx, order, refundId);
+        if (isRemainder && locked.money.remainder !== refund.amountMinor)
           throw new RemainderChanged();
-        const problem = whyNotRefundable(refund, order, others, support);
+        const problem = whyNotRefundable(refund, locked, others, support);
         if (problem !== undefined) throw problem;
       },
     });

@@ -13,7 +13,10 @@ export function addServerRoutes(app: HttpApp, { config, reader, metrics }: Route
     app,
     {
       token: config.metricsToken,
-      sources: [createOpenOrderMetrics(reader), ...(metrics ? [metrics] : [])],
+      sources: [
+        createOpenOrderMetrics(reader, config.payments.capabilities.includes('changes')),
+        ...(metrics ? [metrics] : []),
+      ],
     },
     {
       config: { access: 'custom', limitBy: 'none', noStore: true },

@@ -2,25 +2,44 @@ import { limitsOf } from '../../platform/config.js';
 import type { Config } from '../../platform/config.js';
 import { createPool } from '../../platform/postgres/pool.js';
 import { createOrderReader } from '../../orders/store/orders.js';
-import type { AttentionCount } from '../../orders/store/orders.js';
+import type { AttentionCount, OrderReader } from '../../orders/store/orders.js';
 import { TIMEOUT_MS } from './api-checks.js';
 import { check, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
+
+/** As in the alert PaymentSweepBehind. */
+const MAX_SWEEP_LAG_SECONDS = 900;
 
 const NONE = ok('none needs an operator');
 
 /** Reports the orders and the stuck refunds that need an operator. */
 export function attentionChecks(config: Config): readonly Promise<Check>[] {
   const { databaseUrl } = config;
-  const counts = databaseUrl === undefined ? undefined : countByAttention(databaseUrl, config);
-  return Object.entries({ orders: ofOrders, refunds: ofRefunds }).map(([name, resultOf]) =>
+  const counts =
+    databaseUrl === undefined
+      ? undefined
+      : withReader(databaseUrl, config, (reader) => reader.countByAttention());
+  const checks = Object.entries({ orders: ofOrders, refunds: ofRefunds }).map(([name, resultOf]) =>
     check(name, 'See "schema of orders".', async () =>
       counts === undefined
         ? warn('DATABASE_URL is not set: not checked', 'Set DATABASE_URL.')
         : resultOf(await counts),
     ),
   );
+  if (databaseUrl === undefined || !config.payments.capabilities.includes('changes')) return checks;
+  const sweep = check('payment sweep', 'See "schema of orders".', async () =>
+    ofSweep((await withReader(databaseUrl, config, (reader) => reader.mirrorHealth())).lagSeconds),
+  );
+  return [...checks, sweep];
 }
+
+const ofSweep = (lagSeconds: number): Result =>
+  lagSeconds <= MAX_SWEEP_LAG_SECONDS
+    ? ok('orders follow the changes at the payment service')
+    : warn(
+        `${Math.round(lagSeconds / 60)} minutes behind, so orders may miss refunds and disputes`,
+        'Check that a worker runs with "changes" in PAYMENT_CAPABILITIES, and see its log for why it cannot read the payment service.',
+      );
 
 function ofOrders(counts: readonly AttentionCount[]): Result {
   if (counts.length === 0) return NONE;
@@ -40,7 +59,11 @@ function ofRefunds(counts: readonly AttentionCount[]): Result {
   );
 }
 
-async function countByAttention(url: string, config: Config): Promise<readonly AttentionCount[]> {
+async function withReader<T>(
+  url: string,
+  config: Config,
+  read: (reader: OrderReader) => Promise<T>,
+): Promise<T> {
   const pool = createPool({
     connectionString: url,
     max: 1,
@@ -49,7 +72,7 @@ async function countByAttention(url: string, config: Config): Promise<readonly A
     connectTimeoutMs: TIMEOUT_MS,
   });
   try {
-    return await createOrderReader(pool, limitsOf(config)).countByAttention();
+    return await read(createOrderReader(pool, limitsOf(config)));
   } finally {
     await pool.end();
   }

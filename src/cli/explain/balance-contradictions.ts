@@ -3,6 +3,7 @@ import type { StepRecord } from '../../saga/model/index.js';
 import { orderSaga } from '../../workflows/order-saga.js';
 import { entriesOf, totalOf } from './evidence.js';
 import type { BundledStep, Evidence } from './evidence.js';
+import { isMirrored } from './mirror-contradictions.js';
 
 /** The ledger entries of each step, and what people call them. */
 const WORDS = {
@@ -48,6 +49,7 @@ function ofCancelled(evidence: Evidence, name: BundledStep): readonly string[] {
   const found: string[] = [];
   if (maker?.state === 'done' && !isInLedger)
     found.push(`the ${done} is recorded as done, but is not in the ledger`);
+  if (name === 'payment' && isMirrored(evidence)) return found;
   if (maker?.state === 'refused' && isInLedger)
     found.push(`the ${done} is recorded as rejected, but is in the ledger`);
   if (
@@ -73,10 +75,11 @@ function ofReturnedPayment(evidence: Evidence): readonly string[] {
     found.push('the order is cancelled and its hold was not voided');
   }
   const [refunded, { amountMinor }] = [totalOf(entriesOf(payment, 'refund')), order.input];
+  const { state = '' } = charge;
+  if (isMirrored(evidence) && has('charge')) return found;
   if (refunded > 0 && refunded < amountMinor) {
     found.push(`the order is cancelled and only ${refunded} of ${amountMinor} was refunded`);
   }
-  const { state = '' } = charge;
   if (['pending', 'authorized', 'charged'].includes(state)) {
     found.push(`the order is cancelled, and its payment is still ${state}`);
   }

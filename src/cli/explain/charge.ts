@@ -1,4 +1,5 @@
 import type { Service } from '../../platform/config.js';
+import { paymentViewOf } from '../../platform/downstream/charges.js';
 import type { Body } from '../../platform/downstream/response.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { keyOf } from '../../workflows/order-saga.js';
@@ -12,19 +13,23 @@ export async function readChargeEvidence(
 ): Promise<ChargeEvidence> {
   const path = `/charges/${encodeURIComponent(keyOf(orderId, 'payment'))}`;
   try {
-    const { state, paymentId, declineCode, nextAction, refunds } = fieldsOf(
-      await callForJson(payment, { method: 'GET', path }),
-    );
-    return {
-      state: textOf(state),
-      paymentId: textOf(paymentId),
-      declineCode: textOf(declineCode),
-      nextActionType: textOf(fieldsOf(nextAction)['type']),
-      refunds: Array.isArray(refunds) ? refunds.map(toRefund) : [],
-    };
+    return chargeEvidenceOf(await callForJson(payment, { method: 'GET', path }));
   } catch (error) {
     return { refunds: [], error: reasonOf(error) };
   }
+}
+
+/** @param json the body of `GET /charges/{key}`. @throws Error if the fields of the capability `changes` are malformed. */
+export function chargeEvidenceOf(json: unknown): ChargeEvidence {
+  const { state, paymentId, declineCode, nextAction, refunds } = fieldsOf(json);
+  return {
+    state: textOf(state),
+    paymentId: textOf(paymentId),
+    declineCode: textOf(declineCode),
+    nextActionType: textOf(fieldsOf(nextAction)['type']),
+    refunds: Array.isArray(refunds) ? refunds.map(toRefund) : [],
+    view: paymentViewOf(fieldsOf(json)),
+  };
 }
 
 function toRefund(value: unknown): ReportedRefund {

@@ -6,6 +6,7 @@ import type { SagaOutcome } from '../../saga/model/index.js';
 import { balanceContradictions } from './balance-contradictions.js';
 import type { Evidence, WorkflowEvidence } from './evidence.js';
 import { ledgerContradictions } from './ledger-contradictions.js';
+import { mirrorContradictions } from './mirror-contradictions.js';
 import { refundContradictions } from './refund-contradictions.js';
 
 /**
@@ -20,6 +21,7 @@ export function contradictionsIn(evidence: Evidence): readonly string[] {
     ...ledgerContradictions(evidence),
     ...balanceContradictions(evidence),
     ...refundContradictions(evidence),
+    ...mirrorContradictions(evidence),
   ];
 }
 

@@ -1,6 +1,7 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import type { OrderItem } from '../../domain/order.js';
+import type { PaymentView } from '../../domain/payment.js';
 import type { Service } from '../../platform/config.js';
 import { withinTimeLimit } from '../../saga/client/index.js';
 import type { RecordEvidence } from '../../orders/store/order-evidence.js';
@@ -68,6 +69,8 @@ export interface ChargeEvidence {
   readonly nextActionType?: string | undefined;
   /** All but the compensation's, including those made at the provider directly. */
   readonly refunds: readonly ReportedRefund[];
+  /** Undefined for a service without the capability `changes`. */
+  readonly view?: PaymentView | undefined;
   /** Why the payment could not be read. */
   readonly error?: string;
 }

@@ -31,7 +31,9 @@ function entryContradictions(evidence: Evidence, name: BundledStep): readonly st
     ...(name === 'payment' ? evidence.charge.refunds.map(({ refundKey }) => refundKey) : []),
   ];
   const { ledger } = evidence[name];
-  const isSplit = entriesOf(evidence[name], 'refund').length > 1;
+  const isSplit =
+    entriesOf(evidence[name], 'refund').length > 1 ||
+    (evidence.charge.view?.providerRefunds.length ?? 0) > 1;
   const found: string[] = [];
   for (const entry of ledger) {
     const isCompensation = entry.kind === KINDS[name].compensation;
@@ -98,6 +100,8 @@ function callContradictions(evidence: Evidence, name: BundledStep): readonly str
     );
   // A refund that fails later loses its entry.
   const hasFailed = (call: RecordedCall): boolean =>
+    (call.key === compensationKey &&
+      charge.view?.providerRefunds.some(({ status }) => status === 'failed') === true) ||
     charge.refunds.some(({ refundKey, status }) => refundKey === call.key && status === 'failed') ||
     evidence.refunds.some(({ id, hasFailedLater }) => hasFailedLater && call.key.startsWith(id));
   const unexpected = calls.filter((call) => !keys.includes(call.key));

@@ -1,10 +1,11 @@
-import { refundStatusOf } from '../../orders/documents.js';
+import { refundStatusOf } from '../../orders/store/refund-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
 import { stepKeys } from '../../saga/model/index.js';
 import type { StepRecord } from '../../saga/model/index.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
 import { entriesOf, totalOf } from './evidence.js';
 import type { BundledStep, Evidence } from './evidence.js';
+import { isMirrored } from './mirror-contradictions.js';
 
 /** A refund's row has no steps until it waits, gets stuck or ends. */
 export const refundStep = ({ id, steps }: RefundRow, name: 'refund' | 'restock'): StepRecord =>
@@ -82,7 +83,8 @@ function totalContradictions({ order, refunds, payment }: Evidence): readonly st
     found.push(`the ledger has refunds of ${inLedger}, more than the charge of ${amountMinor}`);
   if (accepted > amountMinor)
     found.push(`the order has refunds of ${accepted}, more than its amount of ${amountMinor}`);
-  if (refunds.length > 0 && order.status !== 'confirmed')
+  // A cancelled order takes refunds of the money that it has kept.
+  if (refunds.length > 0 && order.status !== 'confirmed' && !order.payment?.followsCompensation)
     found.push(`the order is ${order.status} and has refunds`);
   return found;
 }
@@ -90,7 +92,7 @@ function totalContradictions({ order, refunds, payment }: Evidence): readonly st
 /** A compensation refunds whatever remains, so a refund made at the provider only matters to a confirmed order. */
 function outsideContradictions(evidence: Evidence): readonly string[] {
   const { order, refunds, charge } = evidence;
-  if (order.status !== 'confirmed') return [];
+  if (order.status !== 'confirmed' || isMirrored(evidence)) return [];
   const keys = refundKeysOf(evidence, 'payment');
   const live = charge.refunds.filter(({ status }) => status !== 'failed');
   const outside = live.filter(({ refundKey }) => !keys.includes(refundKey));

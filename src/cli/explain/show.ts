@@ -1,12 +1,15 @@
-import { documentOfStep, refundStatusOf } from '../../orders/documents.js';
+import { moneyStatement } from '../../domain/money-statement.js';
+import { documentOfRow, documentOfStep, refundDocuments } from '../../orders/documents.js';
+import type { RefundDocument } from '../../orders/documents.js';
+import { refundStatusOf } from '../../orders/store/refund-rows.js';
 import { stepsOf } from '../../orders/steps.js';
 import { orderSaga } from '../../workflows/order-saga.js';
-import { adviceFor, compensationAdvice } from '../../client/advice.js';
+import { compensationAdvice, moneyAdvice, refundAdvice } from '../../client/advice.js';
 import { actorOf, money, stateOf, verbsOf } from '../../client/order.js';
 import { stepKeys } from '../../saga/model/index.js';
 import type { StepRecord } from '../../saga/model/index.js';
 import { paintedStatus } from '../order-text.js';
-import { paintedRefundStatus } from '../refund-text.js';
+import { paintedRefundStatus, refundLines as listedRefundLines } from '../refund-text.js';
 import { indented, plain, table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
 import type {
@@ -24,6 +27,9 @@ import { refundStep } from './refund-contradictions.js';
 export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly string[] {
   const { paint } = terminal;
   const { order, others, refunds } = evidence;
+  const ui = { namespace: '', temporalUiUrl: undefined };
+  const [document, listed] = [documentOfRow(ui, order), refundDocuments(ui, order, refunds)];
+  const outside = listed.filter(({ refundId }) => !refunds.some(({ id }) => id === refundId));
   const head = (title: string): string => paint('bold', title);
   return [
     head('Idempotency record'),
@@ -37,6 +43,9 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
         ['amount', money(order.input.amountMinor, order.input.currency), ''],
       ]),
     ),
+    ...indented(
+      order.payment ? [moneyStatement(document, listed), ...moneyAdvice(document)].map(plain) : [],
+    ),
     ...indented(others.map((other) => `another order of this key: ${other.id}, ${other.status}`)),
     head('Workflow'),
     ...indented(workflowLines(evidence)),
@@ -44,8 +53,18 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
     ...indented([...stepLines(evidence, 'payment'), ...chargeLines(evidence)].map(plain)),
     head('Inventory'),
     ...indented(stepLines(evidence, 'inventory').map(plain)),
-    ...(refunds.length > 0 ? [head('Refunds')] : []),
-    ...indented(refunds.flatMap((refund) => refundLines(terminal, evidence, refund))),
+    ...(listed.length > 0 ? [head('Refunds')] : []),
+    ...indented(
+      refunds.flatMap((refund) =>
+        refundLines(
+          terminal,
+          evidence,
+          refund,
+          listed.find(({ refundId }) => refundId === refund.id),
+        ),
+      ),
+    ),
+    ...indented(listedRefundLines(terminal, outside)),
   ];
 }
 
@@ -90,13 +109,14 @@ function stepLines({ order, ...services }: Evidence, name: BundledStep): readonl
   const { key, compensationKey } = stepKeys(orderSaga, order.id, name);
   const { run, compensate } = verbsOf(steps.map(documentOfStep), name);
   const service = services[name];
+  const advice = record && compensationAdvice(record, steps, order.money);
   return [
     ...table([
       callRow(service, run, stateOf(record), key),
       ...(capture ? [callRow(service, 'Capture', capture.state, capture.key)] : []),
       callRow(service, compensate, record?.compensationState ?? '', compensationKey),
     ]),
-    ...(record ? operatorLines(record, compensationAdvice(record, steps)) : []),
+    ...(record ? operatorLines(record, advice) : []),
     ...ledgerLines(service.ledger),
   ];
 }
@@ -127,6 +147,7 @@ function chargeLines({ charge, order }: Evidence): readonly string[] {
     state,
     paymentId && `payment id ${paymentId}`,
     declineCode && `decline code ${declineCode}`,
+    charge.view?.dispute && `dispute ${charge.view.dispute.id} ${charge.view.dispute.status}`,
     nextActionType && `waits for the customer (${nextActionType})`,
   ];
   // The ledger has those that succeeded.
@@ -144,6 +165,7 @@ function refundLines(
   terminal: Terminal,
   { payment, inventory }: Evidence,
   refund: RefundEvidence,
+  shown: RefundDocument | undefined,
 ): readonly string[] {
   const { amountMinor, currency, restock } = refund.input;
   const status = paintedRefundStatus(terminal, {
@@ -158,7 +180,7 @@ function refundLines(
       callRow(payment, 'Refund', stateOf(repaid), repaid.key),
       ...(restock ? [callRow(inventory, 'Restock', restocked.state, restocked.key)] : []),
     ]),
-    ...[repaid, restocked].flatMap((step) => operatorLines(step, adviceFor(step, 'state'))),
+    ...[repaid, restocked].flatMap((step) => operatorLines(step, refundAdvice(step, shown ?? {}))),
   ];
   return [
     `${refund.id}  ${money(amountMinor, currency)}  ${status}${later}`,

@@ -42,7 +42,16 @@ function attentionOfRefund(limits: Limits): string {
   return valueOf('r', 'refund-stuck', allowedMs, 'now()');
 }
 
-/** The sorted values of an order and its refunds, for the alias `o`. */
+/** `moneyOf` gives the amount that is owed. A refund takes it from the moment of its admission, unless it fails. */
+export const MONEY_KEPT = `(
+  select * from (
+    select p.order_id, k.currency, p.owed_minor - (
+      select coalesce(sum(r.amount_minor), 0) from order_refunds r
+      where r.order_id = p.order_id and r.status <> 'cancelled' and r.failed_later_at is null) as amount_minor
+    from order_payments p join orders k using (order_id) where p.owed_minor > 0 and k.status = 'cancelled'
+  ) owed where amount_minor > 0) kept`;
+
+/** The sorted values of an order's saga and its refunds, for the alias `o`. `toOrderRow` adds `money-kept`. */
 export const attentionList = (limits: Limits): string => `array(
   select ${attentionOfOrder(limits)} as attention
   union select ${attentionOfRefund(limits)} from order_refunds r where r.order_id = o.order_id
@@ -50,13 +59,15 @@ export const attentionList = (limits: Limits): string => `array(
 
 /**
  * A table with `order_id` and `attention` for each order and each refund that needs an operator. It reads only open
- * rows. A refund is in it even if its order's row is missing, as it may be after a restore.
+ * rows, and cancelled orders that have owed money. A refund is in it even if its order's row is missing, as it may be after a restore.
  */
 export const attentionCases = (limits: Limits): string => `(
   select * from (
     select o.order_id, ${attentionOfOrder(limits)} as attention from orders o where ${isOpen('o')}
     union all
     select r.order_id, ${attentionOfRefund(limits)} from order_refunds r where ${isOpen('r')}
+    union all
+    select order_id, 'money-kept' from ${MONEY_KEPT}
   ) open_sagas where attention is not null) cases`;
 
 /** A stuck saga has no deadline. Any other open one is overdue once its row has not changed for `allowedMs`. */

@@ -23,6 +23,7 @@ export function createOrderChanges(pool: pg.Pool, limits: Limits) {
         seen.map(({ updatedAt }) => updatedAt.toISOString()),
         seen.map(({ stepNotes }) => JSON.stringify(stepNotes ?? {})),
         seen.map(({ attention }) => attention.join()),
+        seen.map(({ payment }) => payment?.view.version),
       ]);
       return new Map(
         rows.map((row) => [row.seen_id, row['order_id'] === null ? null : toOrderRow(row)]),
@@ -40,9 +41,10 @@ type ChangedRow = Columns & { readonly seen_id: string };
  */
 const changedRows = (limits: Limits): string => `
   select seen.order_id as seen_id, ${orderColumns(limits)}
-  from unnest($1::text[], $2::text[], $3::timestamptz[], $4::jsonb[], $5::text[])
-    as seen (tenant, order_id, updated_at, step_notes, attention)
+  from unnest($1::text[], $2::text[], $3::timestamptz[], $4::jsonb[], $5::text[], $6::numeric[])
+    as seen (tenant, order_id, updated_at, step_notes, attention, version)
   left join orders o on o.tenant = seen.tenant and o.order_id = seen.order_id
   where o.order_id is null or date_trunc('milliseconds', o.updated_at) <> seen.updated_at
     or coalesce(o.step_notes, '{}') <> seen.step_notes
-    or array_to_string(${attentionList(limits)}, ',') <> seen.attention`;
+    or array_to_string(${attentionList(limits)}, ',') <> seen.attention
+    or (select (p.view -> 'version')::numeric from order_payments p where p.order_id = o.order_id) is distinct from seen.version`;

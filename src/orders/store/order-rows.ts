@@ -1,4 +1,6 @@
 import type { Attention } from '../../domain/attention.js';
+import { moneyOf } from '../../domain/order-money.js';
+import type { Money, PaymentRecord } from '../../domain/order-money.js';
 import type { Order } from '../../domain/order.js';
 import { amountColumns, amountOf } from '../../platform/amount-columns.js';
 import type { Limits } from '../../saga/model/index.js';
@@ -6,6 +8,8 @@ import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
 import { attentionList, attentionOfOrder } from './attention.js';
 import { column, derived, mappingOf, nullable, optional, required } from './columns.js';
+import { PAYMENT_COLUMN, toOwnRefund, toRefundRow } from './refund-rows.js';
+import type { Actor, RefundRow } from './refund-rows.js';
 import { SUPPORT_TABLES } from './support-tables.js';
 
 /** The workflow's input. The API builds it with its fields in this same order. */
@@ -52,38 +56,52 @@ export const ORDERS_TABLE: SagaTable<Order> = {
 
 const OWN_COLUMNS = `${columnsOf(ORDERS_TABLE)}, o.cancelled_by`;
 
-/** The money has left once the step `refund` is settled, even if the restock is still open. */
-const AMOUNT_REFUNDED = `
-  select sum(r.amount_minor) from order_refunds r
-  where r.order_id = o.order_id and r.status <> 'cancelled' and r.failed_later_at is null
-    and (r.status = 'confirmed'
-      or r.steps @? '$[*] ? (@.name == "refund" && (@.state == "done" || @.state == "resolved"))')`;
+const REFUNDS = `
+  select jsonb_agg(r order by r.created_at, r.refund_id) from order_refunds r where r.order_id = o.order_id`;
 
 /** The select list of an `OrderRow`, for the alias `o`. */
 export const orderColumns = (limits: Limits): string =>
-  `${OWN_COLUMNS}, (${AMOUNT_REFUNDED}) as amount_refunded, ${attentionList(limits)} as attention`;
+  `${OWN_COLUMNS}, ${PAYMENT_COLUMN}, (${REFUNDS}) as refunds, ${attentionList(limits)} as attention`;
 
-/** The same for a copy of the row from before the order had refunds. @param at the SQL of the copy's time. */
+/** The same for a copy of the row from before the order had refunds, without `payment`. @param at the SQL of the copy's time. */
 export const snapshotColumns = (limits: Limits, at: string): string =>
   `${OWN_COLUMNS}, array_remove(array[${attentionOfOrder(limits, at)}], null) as attention`;
 
-/** Who acted: the name of an operator's token, and the name that the caller gave. */
-export interface Actor {
-  readonly operator?: string;
-  readonly who?: string;
-}
-
 export interface OrderRow extends SagaRow<Order>, PrivateFields {
-  /** What refunds have returned since the order was confirmed. */
-  readonly amountRefunded: number;
+  /** Null unless the payment was read under the capability `changes`. */
+  readonly payment: PaymentRecord | null;
+  readonly money: Money;
   readonly attention: readonly Attention[];
   readonly cancelledBy: Actor;
 }
 
-export const toOrderRow = (row: Columns): OrderRow => ({
-  ...toSagaRow(ORDERS_TABLE, row),
-  ...PRIVATE_FIELDS.fromRow(row),
-  amountRefunded: Number(row['amount_refunded'] ?? 0),
-  attention: row['attention'] as readonly Attention[],
-  cancelledBy: row['cancelled_by'] ?? {},
+export function toOrderRow(row: Columns): OrderRow {
+  const order = {
+    ...toSagaRow(ORDERS_TABLE, row),
+    ...PRIVATE_FIELDS.fromRow(row),
+    attention: row['attention'] as readonly Attention[],
+    cancelledBy: row['cancelled_by'] ?? {},
+  };
+  const refunds = ((row['refunds'] ?? []) as Columns[]).map(toRefundRow);
+  const payment = row['payment'] as Columns | null | undefined;
+  return withPayment(order, refunds, payment ? PAYMENT.fromRow(payment) : null);
+}
+
+/** An order with the money that follows from these refunds and this view. */
+export function withPayment(
+  order: Omit<OrderRow, 'payment' | 'money'>,
+  refunds: readonly RefundRow[],
+  payment: PaymentRecord | null,
+): OrderRow {
+  const money = moneyOf(order, refunds.map(toOwnRefund), payment);
+  const attention: Attention[] = order.attention.filter((value) => value !== 'money-kept');
+  if (money.amountKept > 0) attention.push('money-kept');
+  return { ...order, payment, money, attention: attention.sort() };
+}
+
+const PAYMENT = mappingOf<PaymentRecord>({
+  view: required('view'),
+  seenAt: required('seen_at'),
+  followsCompensation: required('follows_compensation'),
+  settlements: required('settlements'),
 });

@@ -3,7 +3,7 @@ import type { Attention } from '../../domain/attention.js';
 import type { Limits, SagaStatus } from '../../saga/model/index.js';
 import { prepared } from '../../saga/postgres/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
-import { attentionCases, interval, isWaitingRow, orderWaitMs } from './attention.js';
+import { attentionCases, interval, isWaitingRow, MONEY_KEPT, orderWaitMs } from './attention.js';
 import { orderColumns, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
 
@@ -20,6 +20,13 @@ export interface AttentionCount {
   readonly orders: number;
   /** The orders and refunds that cause the value. One order may have several such refunds. */
   readonly sagas: number;
+}
+
+export interface MirrorHealth {
+  /** What cancelled orders keep, in minor units by currency. */
+  readonly kept: Readonly<Record<string, number>>;
+  /** How far the sweep is behind: since it last read the feed, or since the oldest read of a known order was requested. */
+  readonly lagSeconds: number;
 }
 
 export type OrderReader = ReturnType<typeof createOrderReader>;
@@ -41,8 +48,17 @@ export function createOrderReader(pool: pg.Pool, limits: Limits) {
     /** Counts across all tenants. A value that no order has is left out. */
     countByAttention: async (): Promise<readonly AttentionCount[]> =>
       (await pool.query<AttentionCount>(countByAttention(limits))).rows,
+    mirrorHealth: async (): Promise<MirrorHealth> =>
+      (await pool.query<MirrorHealth>(MIRROR_HEALTH)).rows[0] ?? { kept: {}, lagSeconds: 0 },
   };
 }
+
+const MIRROR_HEALTH = `
+  select (select coalesce(jsonb_object_agg(currency, total), '{}')
+      from (select currency, sum(amount_minor) as total from ${MONEY_KEPT} group by currency) totals) as kept,
+    extract(epoch from now() - least(f.read_at,
+      (select min(d.created_at) from payment_reads d join orders using (order_id))))::float8 as "lagSeconds"
+  from payment_feed f`;
 
 const countByAttention = (limits: Limits): string => `
   select attention, count(distinct order_id)::int as orders, count(*)::int as sagas

@@ -1,8 +1,11 @@
-import type { Refund } from '../../domain/refund.js';
+import type { OwnRefund } from '../../domain/order-money.js';
+import type { PaymentView, ReportedRefund } from '../../domain/payment.js';
+import type { Refund, RefundStatus } from '../../domain/refund.js';
+import { stepKeys } from '../../saga/model/index.js';
 import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
+import { refundSaga } from '../../workflows/refund-saga.js';
 import { column, derived, mappingOf, required } from './columns.js';
-import type { Actor } from './order-rows.js';
 import { SUPPORT_TABLES } from './support-tables.js';
 
 /** The workflow's input. */
@@ -13,6 +16,12 @@ const INPUT = mappingOf<Refund>({
   currency: required('currency'),
   restock: required('restock'),
 });
+
+/** Who acted: the name of an operator's token, and the name that the caller gave. */
+export interface Actor {
+  readonly operator?: string;
+  readonly who?: string;
+}
 
 /** The fields of a request that stay in Postgres. */
 interface PrivateRefundFields {
@@ -31,17 +40,48 @@ export const REFUNDS_TABLE: SagaTable<Refund> = {
   columns: [...INPUT.columns, ...PRIVATE_FIELDS.columns],
 };
 
-/** The select list of a `RefundRow`, for the alias `o`. */
+/** The select list of a `RefundRow`, for the alias `o`. Add the column `payment` for what the provider reports. */
 export const REFUND_COLUMNS = `${columnsOf(REFUNDS_TABLE)}, o.failed_later_at, o.failed_later_code`;
 
+/** The column `payment`, for an order or a refund with the alias `o`. */
+export const PAYMENT_COLUMN = `(select to_jsonb(p) from order_payments p where p.order_id = o.order_id) as payment`;
+
 export interface RefundRow extends SagaRow<Refund>, PrivateRefundFields {
+  /** The key of its call to the payment service. */
+  readonly key: string;
   readonly hasFailedLater: boolean;
   readonly failedLaterCode: string | null;
+  /** What the stored view of the payment has under that key. */
+  readonly reported?: ReportedRefund | undefined;
 }
 
-export const toRefundRow = (row: Columns): RefundRow => ({
-  ...toSagaRow(REFUNDS_TABLE, row),
-  ...PRIVATE_FIELDS.fromRow(row),
-  hasFailedLater: row['failed_later_at'] !== null,
-  failedLaterCode: row['failed_later_code'] as string | null,
+export function toRefundRow(row: Columns): RefundRow {
+  const saga = toSagaRow(REFUNDS_TABLE, row);
+  const key = refundKeyOf(saga.id);
+  const payment = row['payment'] as { readonly view: PaymentView } | null | undefined;
+  return {
+    ...saga,
+    ...PRIVATE_FIELDS.fromRow(row),
+    key,
+    hasFailedLater: row['failed_later_at'] !== null,
+    failedLaterCode: row['failed_later_code'] as string | null,
+    reported: payment?.view.providerRefunds.find(({ refundKey }) => refundKey === key),
+  };
+}
+
+export const refundKeyOf = (refundId: string): string =>
+  stepKeys(refundSaga, refundId, 'refund').key;
+
+export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundStatus {
+  if (status === 'cancelled' || hasFailedLater) return 'failed';
+  return status === 'confirmed' ? 'succeeded' : 'pending';
+}
+
+export const toOwnRefund = (row: RefundRow): OwnRefund => ({
+  id: row.id,
+  key: row.key,
+  amount: row.input.amountMinor,
+  status: refundStatusOf(row),
+  state: row.steps?.find(({ name }) => name === 'refund')?.state,
+  createdAt: new Date(row.createdAt),
 });

@@ -1,6 +1,6 @@
 import type pg from 'pg';
 import type { Columns } from '../../saga/postgres/index.js';
-import { REFUND_COLUMNS, toRefundRow } from './refund-rows.js';
+import { PAYMENT_COLUMN, REFUND_COLUMNS, toRefundRow } from './refund-rows.js';
 import type { RefundRow } from './refund-rows.js';
 
 /** An operator works through the oldest ones first. */
@@ -35,14 +35,15 @@ export function createRefundStore(pool: pg.Pool) {
       tenant: string,
       refundId: string,
       code: string | undefined,
+      db: Pick<pg.Pool, 'query'> = pool,
     ): Promise<boolean> {
-      return (await pool.query(MARK_FAILED_LATER, [tenant, refundId, code])).rowCount === 1;
+      return (await db.query(MARK_FAILED_LATER, [tenant, refundId, code])).rowCount === 1;
     },
   };
 }
 
 const OF_ORDER = `
-  select ${REFUND_COLUMNS} from order_refunds o where o.tenant = $1 and o.order_id = $2
+  select ${REFUND_COLUMNS}, ${PAYMENT_COLUMN} from order_refunds o where o.tenant = $1 and o.order_id = $2
   order by o.created_at, o.refund_id`;
 
 const LOCK_ORDER = `select from orders where tenant = $1 and order_id = $2 for no key update`;
@@ -51,7 +52,8 @@ const LOCK_ORDER = `select from orders where tenant = $1 and order_id = $2 for n
 const NEEDS_ATTENTION = `status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is true`;
 
 const NEEDING_ATTENTION = `
-  select ${REFUND_COLUMNS} from order_refunds o where ${NEEDS_ATTENTION} and ($1::text is null or o.tenant = $1)
+  select ${REFUND_COLUMNS}, ${PAYMENT_COLUMN} from order_refunds o
+  where ${NEEDS_ATTENTION} and ($1::text is null or o.tenant = $1)
   order by o.created_at limit $2`;
 
 /** Only a refund that the service has made. An operator who resolved one has returned the money by other means. */

@@ -1,4 +1,9 @@
-import type { NextAction } from '../../domain/payment.js';
+/** Reads from the payment service. None of these calls moves money. */
+import { Type } from 'typebox';
+import type { Static, TSchema } from 'typebox';
+import { Value } from 'typebox/value';
+import type { NextAction, PaymentView } from '../../domain/payment.js';
+import { REFUND_STATUSES } from '../../domain/refund.js';
 import { callService } from './client.js';
 import { factsOf, summaryOf } from './meaning.js';
 import type { Body } from './response.js';
@@ -7,11 +12,46 @@ import type { Service } from './service.js';
 /** A client waits for the response, and the service may ask its provider. */
 const TIMEOUT_MS = 5_000;
 
+/** Postgres stores no NUL and no half of a surrogate pair. */
+const Text = Type.String({ minLength: 1, maxLength: 255, pattern: '^[^\\0\\p{Cs}]*$' });
+const MaybeText = Type.Optional(Type.Union([Text, Type.Null()]));
+const Amount = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
+
+const View = Type.Object({
+  version: Type.Integer(),
+  state: Text,
+  amountCharged: Amount,
+  providerRefunds: Type.Array(
+    Type.Object({
+      id: Text,
+      refundKey: MaybeText,
+      isCompensation: Type.Boolean(),
+      amount: Amount,
+      status: Type.Enum(REFUND_STATUSES),
+      pendingReason: MaybeText,
+      failureCode: MaybeText,
+      createdAt: Type.String({ format: 'date-time' }),
+    }),
+  ),
+  dispute: Type.Union([
+    Type.Object({ id: Text, status: Text, amount: Amount, reason: MaybeText }),
+    Type.Null(),
+  ]),
+});
+
+const Changes = Type.Object({
+  changes: Type.Array(Type.Object({ orderId: Type.String() })),
+  cursor: Text,
+  hasMore: Type.Boolean(),
+});
+
 export interface ChargeStatus {
   readonly isPending: boolean;
   readonly nextAction: NextAction | null;
   /** By downstream key, the failure code of each refund that has failed. */
   readonly failedRefunds: ReadonlyMap<unknown, string | undefined>;
+  /** As `paymentViewOf`. It is parsed on demand, because only the capability `changes` defines its fields. */
+  readonly view: () => PaymentView | undefined;
 }
 
 /** Asks the payment service for the current state of a charge. @returns undefined if it has none. @throws Error */
@@ -19,11 +59,9 @@ export async function readCharge(
   payment: Service,
   chargeKey: string,
 ): Promise<ChargeStatus | undefined> {
-  const call = { method: 'GET', path: `/charges/${encodeURIComponent(chargeKey)}` } as const;
-  const response = await callService(payment, call, AbortSignal.timeout(TIMEOUT_MS));
-  if (response.status === 404) return undefined;
-  if (response.status !== 200) throw new Error(`${call.path} returned ${summaryOf(response)}`);
-  const { state = 'pending', nextAction, refunds } = response.body ?? {};
+  const body = await get(payment, `/charges/${encodeURIComponent(chargeKey)}`);
+  if (body === undefined) return undefined;
+  const { state = 'pending', nextAction, refunds } = body;
   const failed = [refunds]
     .flat()
     .map((refund) => Object(refund) as Body)
@@ -32,7 +70,63 @@ export async function readCharge(
     isPending: state === 'pending',
     nextAction: state === 'pending' ? toNextAction(Object(nextAction) as Body) : null,
     failedRefunds: new Map(failed.map((one) => [one['refundKey'], factsOf(one).failureCode])),
+    view: () => paymentViewOf(body),
   };
+}
+
+/**
+ * Copies the fields of the capability `changes` one by one, so that no client secret is stored.
+ *
+ * @returns undefined for a service without the capability. @throws Error that names a malformed field.
+ */
+export function paymentViewOf(body: Body): PaymentView | undefined {
+  if (body['providerRefunds'] === undefined) return undefined;
+  const { version, state, amountCharged, providerRefunds, dispute } = parse(View, body, 'a charge');
+  return {
+    ...{ version, state, amountCharged },
+    providerRefunds: providerRefunds.map((one) => ({
+      ...{ id: one.id, refundKey: one.refundKey ?? null, isCompensation: one.isCompensation },
+      ...{ amount: one.amount, status: one.status },
+      pendingReason: (one.status === 'pending' && one.pendingReason) || null,
+      failureCode: one.failureCode ?? null,
+      createdAt: new Date(one.createdAt).toISOString(),
+    })),
+    dispute: dispute && {
+      ...{ id: dispute.id, status: dispute.status, amount: dispute.amount },
+      reason: dispute.reason ?? null,
+    },
+  };
+}
+
+/** One page of the charges that have changed. @param cursor null for the first page. @throws Error */
+export async function readChanges(
+  payment: Service,
+  cursor: string | null,
+): Promise<Static<typeof Changes>> {
+  const query = cursor === null ? '' : `?cursor=${encodeURIComponent(cursor)}`;
+  const body = await get(payment, `/changes${query}`);
+  if (body !== undefined) return parse(Changes, body, 'the changes');
+  throw new Error('/changes returned 404, although PAYMENT_CAPABILITIES lists "changes"');
+}
+
+/** The order that a provider's payment, charge, refund or dispute belongs to, if any. @throws Error */
+export const orderIdOfObject = async (payment: Service, id: string): Promise<unknown> =>
+  (await get(payment, `/provider/objects/${encodeURIComponent(id)}`))?.['orderId'];
+
+async function get(payment: Service, path: string): Promise<Body | undefined> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const response = await callService(payment, { method: 'GET', path }, signal);
+  if (response.status === 404) return undefined;
+  if (response.status !== 200) throw new Error(`${path} returned ${summaryOf(response)}`);
+  return response.body ?? {};
+}
+
+function parse<Schema extends TSchema>(schema: Schema, body: Body, what: string): Static<Schema> {
+  const [error] = Value.Errors(schema, body);
+  if (error === undefined) return body as Static<Schema>;
+  throw new Error(
+    `The payment service returned ${what} in another form: body${error.instancePath} ${error.message}`,
+  );
 }
 
 function toNextAction({ type, url, clientSecret }: Body): NextAction | null {

@@ -72,7 +72,7 @@ export const DOWNSTREAM = {
 };
 
 /** What a payment service may offer beyond charges and their compensation. */
-export const PAYMENT_CAPABILITIES = ['pending', 'capture', 'refunds'] as const;
+export const PAYMENT_CAPABILITIES = ['pending', 'capture', 'refunds', 'changes'] as const;
 export type PaymentCapability = (typeof PAYMENT_CAPABILITIES)[number];
 
 /** A bank debit is out of scope, and a card's hold lasts about a week. */
@@ -117,8 +117,8 @@ export const PAYMENTS = {
     {
       usedBy: API_AND_WORKER,
       description: [
-        'What the service at PAYMENT_URL offers: none, or a list of pending, capture and refunds.',
-        'Unset: all three with Stripe, and otherwise none. `npm start` and Compose set all three for the demo service.',
+        'What the service at PAYMENT_URL offers: none, or a list of pending, capture, refunds and changes.',
+        'Unset: all four with Stripe, and otherwise none. `npm start` and Compose set all four for the demo service.',
       ],
       compose: 'own default',
     },

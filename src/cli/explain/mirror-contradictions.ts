@@ -1,0 +1,33 @@
+import { hasCompensationEnded, withView } from '../../domain/order-money.js';
+import type { Money } from '../../domain/order-money.js';
+import { withPayment } from '../../orders/store/order-rows.js';
+import type { Evidence } from './evidence.js';
+
+const FACTS: Readonly<Record<string, (money: Money) => string | number>> = {
+  amountRefunded: ({ amountRefunded }) => amountRefunded,
+  amountPending: ({ amountPending }) => amountPending,
+  amountKept: ({ amountKept }) => amountKept,
+  dispute: ({ dispute }) => (dispute ? `${dispute.status} of ${dispute.amount}` : 'none'),
+};
+
+/** Whether the order accounts for its payment through a stored view, which `mirrorContradictions` checks. */
+export const isMirrored = ({ order, charge }: Evidence): boolean =>
+  order.payment !== null && charge.view !== undefined;
+
+/** Compares what an order shows with what it would show after a read of the payment now. */
+export function mirrorContradictions({ order, refunds, charge }: Evidence): readonly string[] {
+  if (
+    charge.view === undefined ||
+    !['confirmed', 'cancelled', 'needs_attention'].includes(order.status)
+  )
+    return [];
+  const view = { ...charge.view, version: Infinity };
+  const read = { view, followsCompensation: hasCompensationEnded(order) };
+  const shown = withPayment(order, refunds, order.payment).money;
+  const current = withPayment(order, refunds, withView(order.payment, read, new Date())).money;
+  return Object.entries(FACTS).flatMap(([name, of]) =>
+    of(shown) === of(current)
+      ? []
+      : [`the order shows ${name} ${of(shown)}, and the payment service ${of(current)}`],
+  );
+}

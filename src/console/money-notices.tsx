@@ -1,0 +1,55 @@
+/** What has happened to an order's money at the provider, and what to do about it. */
+import { rulesOutRefunds } from '../domain/dispute.js';
+import { formatMoney } from '../domain/money.js';
+import { disputeAdvice, keptAdvice } from '../client/advice.js';
+import type { OrderDocument } from './documents.js';
+import type { Stuck } from './stuck.js';
+
+export function DisputeNotice({ order: { dispute, currency } }: { readonly order: OrderDocument }) {
+  if (dispute === null) return null;
+  return (
+    <div class={rulesOutRefunds(dispute) ? 'card stuck' : 'card'}>
+      <h2>Dispute of {formatMoney(dispute.amount, currency)}</h2>
+      <p>{[dispute.status, dispute.reason, dispute.id].filter(Boolean).join(' · ')}</p>
+      <p>{disputeAdvice(dispute)}</p>
+    </div>
+  );
+}
+
+/** `money-kept` is resolved in the same way as the payment's compensation. */
+export function keptMoney({ orderId, amountKept, currency }: OrderDocument): Stuck[] {
+  if (amountKept === undefined) return [];
+  return [
+    {
+      name: `Return of ${formatMoney(amountKept, currency)}`,
+      ...{ isMoney: true, isKept: true, path: `/orders/${orderId}/undo`, step: 'payment' },
+      ...{ lastError: undefined, lastAction: undefined, advice: undefined },
+    },
+  ];
+}
+
+interface KeptNoticeProps {
+  readonly order: OrderDocument;
+  readonly isOperator: boolean;
+  readonly onResolve: (stuck: Stuck) => void;
+}
+
+export function KeptNotice({ order, isOperator, onResolve }: KeptNoticeProps) {
+  const [kept] = keptMoney(order);
+  if (kept === undefined) return null;
+  return (
+    <div class="card stuck">
+      <h2>{kept.name} needs an operator</h2>
+      <p>{keptAdvice(order.amountKept ?? 0, order.currency)}</p>
+      {isOperator ? (
+        <div class="buttons">
+          <button type="button" onClick={() => onResolve(kept)}>
+            Resolve
+          </button>
+        </div>
+      ) : (
+        <p>Enter an operator token to resolve it.</p>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,66 @@
+/** The events that follow from the payment service's view. Triggers write those that follow from a saga's own state. */
+import { documentOfReported, documentOfRow } from './documents.js';
+import type { OrderDocument, RefundDocument, TemporalUi } from './documents.js';
+import type { OrderRow } from './store/order-rows.js';
+import type { Announced, NewEvent } from './store/payments.js';
+import type { RefundRow } from './store/refund-rows.js';
+
+interface Topic {
+  readonly subject: string;
+  readonly state: string;
+  /** Absent for a state that sends no event. */
+  readonly event?: { readonly type: string; readonly data: OrderDocument | RefundDocument };
+}
+
+/** @returns an event for each subject whose state differs from the last one that was announced. */
+export function moneyEvents(
+  ui: TemporalUi,
+  order: OrderRow,
+  refunds: readonly RefundRow[],
+  before: Announced,
+  now: Date,
+): { readonly events: readonly NewEvent[]; readonly announced: Announced } {
+  const announced = { ...before };
+  const events: NewEvent[] = [];
+  for (const { subject, state, event } of topicsOf(ui, order, refunds)) {
+    const states = before[subject] ?? [];
+    if (states.at(-1) === state) continue;
+    announced[subject] = [...states, state];
+    if (event === undefined) continue;
+    const { type, data } = event;
+    const nth = states.filter((one) => one === state).length;
+    events.push({
+      type,
+      // A refund's events keep the IDs that the triggers give them, in case a restore has lost its row for now.
+      source:
+        'refundId' in data ? `${subject}:${type}` : [order.id, type, subject, state, nth].join(':'),
+      body: JSON.stringify({ type, timestamp: now, data }),
+    });
+  }
+  return { events, announced };
+}
+
+function topicsOf(ui: TemporalUi, order: OrderRow, refunds: readonly RefundRow[]): Topic[] {
+  const { dispute, others, amountKept } = order.money;
+  const data = documentOfRow(ui, order);
+  const topics = others.map((reported): Topic => {
+    const refund = documentOfReported(order, reported);
+    // `order.cancelled` reports a compensation that has succeeded.
+    const isNews =
+      reported.status === 'failed' || (reported.status === 'succeeded' && !reported.isCompensation);
+    return {
+      subject: refund.refundId,
+      state: refund.status,
+      ...(isNews && { event: { type: `refund.${refund.status}`, data: refund } }),
+    };
+  });
+  if (dispute !== null) {
+    const event = { type: 'order.disputed', data };
+    topics.push({ subject: 'dispute', state: `${dispute.id}:${dispute.status}`, event });
+  }
+  if (amountKept === 0) return [...topics, { subject: 'money-kept', state: 'none' }];
+  // A refund that was meant to clear it may have been admitted and have failed between two reads.
+  const failures = refunds.filter((one) => one.status === 'cancelled' || one.hasFailedLater);
+  const event = { type: 'order.needs_attention', data };
+  return [...topics, { subject: 'money-kept', state: String(failures.length), event }];
+}

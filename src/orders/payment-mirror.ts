@@ -1,0 +1,119 @@
+/** Stores the payment service's view with an order, together with everything that follows from it. */
+import type { FastifyBaseLogger } from 'fastify';
+import type pg from 'pg';
+import { hasCompensationEnded, withView } from '../domain/order-money.js';
+import type { PaymentRecord } from '../domain/order-money.js';
+import type { PaymentView } from '../domain/payment.js';
+import type { Intervention, Limits } from '../saga/model/index.js';
+import { inTransaction } from '../saga/postgres/index.js';
+import type { TemporalUi } from './documents.js';
+import { moneyChanges, refundsEnded } from './metrics.js';
+import { moneyEvents } from './money-events.js';
+import { withPayment } from './store/order-rows.js';
+import type { OrderRow } from './store/order-rows.js';
+import { createPaymentStore } from './store/payments.js';
+import type { MirrorState, NewEvent } from './store/payments.js';
+import type { RefundRow } from './store/refund-rows.js';
+import { createRefundStore } from './store/refunds.js';
+
+export type PaymentMirror = ReturnType<typeof createPaymentMirror>;
+
+export function createPaymentMirror(
+  pool: pg.Pool,
+  limits: Limits,
+  ui: TemporalUi,
+  logger: FastifyBaseLogger,
+) {
+  const store = createPaymentStore(pool, limits);
+  const refundStore = createRefundStore(pool);
+
+  return {
+    store,
+
+    /** @param before the state from before the read began, which is all that the view is sure to include. */
+    async add(before: MirrorState, view: PaymentView): Promise<OrderRow> {
+      const { tenant, id: orderId } = before.order;
+      const read = { view, followsCompensation: hasCompensationEnded(before.order) };
+      const failedLater: RefundRow[] = [];
+      const { order, events } = await inTransaction(pool, async (tx) => {
+        const refunds = await refundStore.lockOfOrder(tx, tenant, orderId);
+        const state = (await store.read(orderId, tx)) ?? before;
+        const record = withView(state.order.payment, read, state.now);
+        for (const refund of refunds) {
+          const same = record.view.providerRefunds.find(
+            ({ refundKey }) => refundKey === refund.key,
+          );
+          const code = same?.failureCode ?? undefined;
+          if (
+            same?.status === 'failed' &&
+            (await refundStore.markFailedLater(tenant, refund.id, code, tx))
+          )
+            failedLater.push(refund);
+        }
+        const current = refunds.map((one) =>
+          failedLater.includes(one) ? { ...one, hasFailedLater: true } : one,
+        );
+        return save(
+          tx,
+          { ...state, openState: before.openState ?? state.openState },
+          current,
+          record,
+        );
+      });
+      for (const { input } of failedLater) reportFailedLater(logger, input);
+      for (const { type } of events) {
+        moneyChanges.inc({ event: type });
+        const level = type === 'refund.succeeded' ? 'info' : 'error';
+        logger[level](
+          { orderId, event: type },
+          'the money of an order has changed at the provider',
+        );
+      }
+      return order;
+    },
+
+    /** Records that an operator settles `money-kept` by other means. @returns false if the order keeps none. */
+    settle: ({ tenant, id }: OrderRow, by: Omit<Intervention, 'action' | 'at'>): Promise<boolean> =>
+      inTransaction(pool, async (tx) => {
+        const refunds = await refundStore.lockOfOrder(tx, tenant, id);
+        const state = await store.read(id, tx);
+        const { payment, money } = state?.order ?? {};
+        if (!state || !payment || !money?.amountKept) return false;
+        const at = state.now.toISOString();
+        const settlement = { action: 'resolve', ...by, at, amount: money.amountKept } as const;
+        await save(tx, state, refunds, {
+          ...payment,
+          settlements: [...payment.settlements, settlement],
+        });
+        return true;
+      }),
+
+    /** Locks an order for the admission of a refund. @returns the order with the money of its other refunds. */
+    async lockForRefund(tx: pg.ClientBase, known: OrderRow, refundId: string) {
+      const all = await refundStore.lockOfOrder(tx, known.tenant, known.id);
+      const others = all.filter(({ id }) => id !== refundId);
+      const { order } = (await store.read(known.id, tx)) ?? { order: known };
+      // If the refund is rejected, `money-kept` returns, and its event needs a read.
+      if (order.status === 'cancelled') await store.requestRead(order.id, tx);
+      return { order: withPayment(order, others, order.payment), others };
+    },
+  };
+
+  async function save(
+    tx: pg.ClientBase,
+    { order: stored, announced: before, openState, now }: MirrorState,
+    refunds: readonly RefundRow[],
+    payment: PaymentRecord,
+  ): Promise<{ readonly order: OrderRow; readonly events: readonly NewEvent[] }> {
+    const order = { ...withPayment(stored, refunds, payment), payment };
+    const { events, announced } = moneyEvents(ui, order, refunds, before, now);
+    await store.save(tx, order, announced, openState);
+    for (const event of events) await store.addEvent(tx, order, event);
+    return { order, events };
+  }
+}
+
+export function reportFailedLater(logger: FastifyBaseLogger, refund: RefundRow['input']): void {
+  refundsEnded.inc({ outcome: 'failed-later' });
+  logger.error(refund, 'a refund has failed after it had succeeded');
+}

@@ -1,0 +1,74 @@
+/** Reads the payments that the payment service lists as changed, so that a lost notification is only a delay. */
+import type { FastifyBaseLogger } from 'fastify';
+import { isOrderId } from '../domain/order-id.js';
+import type { Service } from '../platform/config.js';
+import { readChanges } from '../platform/downstream/charges.js';
+import type { Leases } from '../saga/postgres/index.js';
+import { keepDoing } from '../util/keep-doing.js';
+import type { PaymentUpdates } from './payment-updates.js';
+import type { DueRead, PaymentStore } from './store/payments.js';
+
+/** The service answers from its own database, and limits how often it asks its provider. */
+export const SWEEP_SECONDS = 5;
+
+/** Reads at a time. Each holds one of the worker's connections briefly, and costs calls at the provider. */
+const BATCH = 3;
+
+/** After a restore, the reconciler may rebuild an order later. One that stays unknown is another deployment's. */
+const UNKNOWN_ORDER_SECONDS = 86_400;
+
+export interface PaymentSweep {
+  readonly payment: Service;
+  readonly store: PaymentStore;
+  readonly updates: Pick<PaymentUpdates, 'refresh'>;
+  readonly leases: Leases;
+  readonly everySeconds: number;
+  readonly logger: FastifyBaseLogger;
+}
+
+/** Runs a round at each interval in one of the workers, until the signal aborts. It never rejects. */
+export function keepSweeping(sweep: PaymentSweep, signal: AbortSignal): Promise<void> {
+  const { leases, everySeconds, logger } = sweep;
+  const intervalMs = everySeconds * 1_000;
+  return keepDoing(
+    async () => {
+      const { isTaken } = await leases.take('payment-sweep', everySeconds);
+      if (isTaken) await sweepOnce(sweep, signal);
+    },
+    { intervalMs, retryMs: intervalMs },
+    (err) => logger.warn({ err }, 'cannot read the changes of payments now'),
+    signal,
+  );
+}
+
+/** Rounds are safe to overlap. A payment that cannot be read holds up neither the cursor nor the other payments. */
+export async function sweepOnce(sweep: PaymentSweep, signal: AbortSignal): Promise<void> {
+  try {
+    await followFeed(sweep, signal);
+  } finally {
+    await sweep.store.requestOutdated();
+    while (!signal.aborted) {
+      const due = await sweep.store.takeDue(BATCH);
+      const results = await Promise.all(due.map((one) => read(sweep, one)));
+      // If all have failed, the service is probably down.
+      if (!results.includes(true)) break;
+    }
+  }
+}
+
+async function followFeed({ payment, store }: PaymentSweep, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    const from = await store.cursor();
+    const { changes, cursor, hasMore } = await readChanges(payment, from);
+    const orderIds = changes.map(({ orderId }) => orderId).filter(isOrderId);
+    if (!(await store.advance(from, cursor, orderIds)) || !hasMore || cursor === from) return;
+  }
+}
+
+/** @returns false if the payment could not be read. */
+async function read({ store, updates }: PaymentSweep, due: DueRead): Promise<boolean> {
+  const order = (await store.read(due.orderId))?.order;
+  if (order !== undefined && !(await updates.refresh(order, true))) return false;
+  if (order !== undefined || due.ageSeconds > UNKNOWN_ORDER_SECONDS) await store.finish(due);
+  return true;
+}

@@ -1,0 +1,137 @@
+/** The SQL of the payment mirror: the stored views, and the reads that the sweep owes. */
+import type pg from 'pg';
+import type { PaymentRecord } from '../../domain/order-money.js';
+import type { Limits } from '../../saga/model/index.js';
+import type { Columns } from '../../saga/postgres/index.js';
+import { orderColumns, toOrderRow } from './order-rows.js';
+import type { OrderRow } from './order-rows.js';
+
+type Db = Pick<pg.ClientBase, 'query'>;
+
+/** By subject, the states that events have reported, oldest first. */
+export type Announced = Readonly<Record<string, readonly string[]>>;
+
+export interface MirrorState {
+  readonly order: OrderRow;
+  readonly announced: Announced;
+  /** Changes whenever the order or one of its refunds does. Null if all have ended. */
+  readonly openState: string | null;
+  readonly now: Date;
+}
+
+export interface NewEvent {
+  readonly type: string;
+  /** The event's ID derives from it. */
+  readonly source: string;
+  readonly body: string;
+}
+
+export interface DueRead {
+  readonly orderId: string;
+  /** The newest request that this read answers. */
+  readonly readId: string;
+  readonly ageSeconds: number;
+}
+
+export type PaymentStore = ReturnType<typeof createPaymentStore>;
+
+export function createPaymentStore(pool: pg.Pool, limits: Limits) {
+  const readState = `
+    select ${orderColumns(limits)}, ${OPEN_STATE} as open_state, clock_timestamp() as now
+    from orders o where o.order_id = $1`;
+  return {
+    async read(orderId: string, db: Db = pool): Promise<MirrorState | undefined> {
+      const [row] = (await db.query<Columns>(readState, [orderId])).rows;
+      if (row === undefined) return undefined;
+      return {
+        order: toOrderRow(row),
+        announced: (row['payment'] as { announced: Announced } | null)?.announced ?? {},
+        openState: row['open_state'] as string | null,
+        now: row['now'] as Date,
+      };
+    },
+
+    /** The caller holds the order's lock. @param order with the record to store, and the money that follows from it. */
+    async save(
+      tx: Db,
+      { id, payment, money }: OrderRow & { readonly payment: PaymentRecord },
+      announced: Announced,
+      openState: string | null,
+    ): Promise<void> {
+      const { view, seenAt, followsCompensation, settlements } = payment;
+      const json = [view, seenAt, settlements, announced].map((one) => JSON.stringify(one));
+      await tx.query(SAVE, [id, ...json, followsCompensation, money.owed, openState]);
+    },
+
+    async addEvent(tx: Db, { tenant, id }: OrderRow, event: NewEvent): Promise<void> {
+      await tx.query(ADD_EVENT, [tenant, event.type, id, event.source, event.body]);
+    },
+
+    /** Makes the sweep read this payment. */
+    async requestRead(orderId: string, db: Db = pool): Promise<void> {
+      await db.query('insert into payment_reads (order_id) values ($1)', [orderId]);
+    },
+
+    cursor: async (): Promise<string | null> =>
+      (await pool.query<{ cursor: string | null }>('select cursor from payment_feed')).rows[0]
+        ?.cursor ?? null,
+
+    /** Moves the cursor, and requests the page's reads in the same statement. @returns false if another sweep did. */
+    async advance(from: string | null, to: string, orderIds: readonly string[]): Promise<boolean> {
+      return (await pool.query(ADVANCE, [from, to, orderIds])).rowCount === 1;
+    },
+
+    /** Requests a read for each view whose order or refunds have changed since it was read. */
+    async requestOutdated(): Promise<void> {
+      await pool.query(REQUEST_OUTDATED);
+    },
+
+    /** Takes due reads. One that is not finished comes due again, later the older it is. */
+    takeDue: async (limit: number): Promise<readonly DueRead[]> =>
+      (await pool.query<DueRead>(TAKE_DUE, [limit])).rows,
+
+    async finish({ orderId, readId }: DueRead): Promise<void> {
+      await pool.query(FINISH, [orderId, readId]);
+    },
+  };
+}
+
+/** For the alias `o`. */
+const OPEN_STATE = `(
+  select case when bool_or(s.status not in ('confirmed', 'cancelled'))
+    then md5(string_agg(concat(s.status, jsonb_path_query_array(s.steps, '$[*].state'),
+      jsonb_path_query_array(s.steps, '$[*].compensationState')), ',' order by s.id)) end
+  from (select o.order_id as id, o.status, o.steps
+    union all select r.refund_id, r.status, r.steps from order_refunds r where r.order_id = o.order_id) s)`;
+
+const SAVE = `
+  insert into order_payments (order_id, view, seen_at, settlements, announced, follows_compensation, owed_minor, open_state)
+  values ($1, $2, $3, $4, $5, $6, $7, $8)
+  on conflict (order_id) do update set view = $2, seen_at = $3, settlements = $4, announced = $5,
+    follows_compensation = $6, owed_minor = $7, open_state = $8`;
+
+const ADD_EVENT = 'select webhook_add_event($1, $2, $3, $4, null, $5)';
+
+const ADVANCE = `
+  with moved as (update payment_feed set cursor = $2, read_at = now() where cursor is not distinct from $1 returning 1),
+  requested as (insert into payment_reads (order_id) select distinct unnest($3::text[]) from moved)
+  select from moved`;
+
+const REQUEST_OUTDATED = `
+  insert into payment_reads (order_id)
+  select o.order_id from order_payments p join orders o using (order_id)
+  where p.open_state is not null and p.open_state is distinct from ${OPEN_STATE}
+    and not exists (select from payment_reads d where d.order_id = o.order_id)`;
+
+/** The shortest delay outlasts a read, so that two sweeps do not make the same one. */
+const TAKE_DUE = `
+  with taken as (
+    update payment_reads set due_at = now() + least(greatest((now() - created_at) / 4, '6 seconds'), '10 minutes')
+    where read_id in (select read_id from payment_reads where due_at <= now() order by due_at limit $1 for update skip locked)
+    returning order_id, read_id, created_at
+  )
+  select order_id as "orderId", max(read_id)::text as "readId",
+    extract(epoch from now() - max(created_at))::float8 as "ageSeconds"
+  from taken group by order_id`;
+
+const FINISH = 'delete from payment_reads where order_id = $1 and read_id <= $2';

@@ -1,0 +1,374 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { moneyStatement } from '../../src/domain/money-statement.js';
+import type { PaymentView, ReportedRefund } from '../../src/domain/payment.js';
+import { documentOfRow, refundDocuments } from '../../src/orders/documents.js';
+import { createPaymentMirror } from '../../src/orders/payment-mirror.js';
+import type { PaymentMirror } from '../../src/orders/payment-mirror.js';
+import { sweepOnce } from '../../src/orders/payment-sweep.js';
+import type { PaymentSweep } from '../../src/orders/payment-sweep.js';
+import { createOrderReader } from '../../src/orders/store/orders.js';
+import { createRefundStore } from '../../src/orders/store/refunds.js';
+import { limitsOf, parseConfig } from '../../src/platform/config.js';
+import { paymentViewOf } from '../../src/platform/downstream/charges.js';
+import { createLogger } from '../../src/platform/logger.js';
+import { createEndpoints, EVENT_TYPES } from '../../src/webhooks/endpoints.js';
+import { renderBody } from '../../src/webhooks/event-body.js';
+import type { PendingDelivery, Query } from '../../src/webhooks/queue.js';
+import { startServer } from '../support/local-server.js';
+import { anOrder } from '../support/orders.js';
+import { createDatabase } from '../support/postgres.js';
+import type { TestDatabase } from '../support/postgres.js';
+import { insertOrder, insertRefund } from '../webhooks/support.js';
+import type { Event } from '../webhooks/support.js';
+
+const LIMITS = limitsOf(parseConfig({}));
+const UI = { namespace: 'default', temporalUiUrl: undefined };
+const BY = { who: 'ada', operator: 'ops', why: 'bank transfer' };
+
+const cancelled = (payment: object, status = 'cancelled') => ({
+  ...{ status, decision: 'undo', reason: 'out-of-stock' },
+  steps: [{ name: 'payment', state: 'done', ...payment }],
+});
+const REFUNDED = { compensationState: 'done', details: { outcome: 'refunded' } };
+const resolved = (state: string) => ({
+  ...{ state, compensationState: 'resolved' },
+  interventions: [{ action: 'resolve', ...BY, at: new Date().toISOString() }],
+});
+const refundIn = (state: string, status = 'confirmed') => ({
+  ...{ status, decision: { confirmed: 'keep', cancelled: 'undo' }[status] },
+  steps: [{ name: 'refund', state }],
+});
+
+const reported = (amount: number, fields: Partial<ReportedRefund> = {}): ReportedRefund => ({
+  ...{ id: `re_${randomUUID()}`, refundKey: null, isCompensation: false, amount },
+  ...{ status: 'succeeded', pendingReason: null, failureCode: null },
+  ...{ createdAt: new Date().toISOString(), ...fields },
+});
+const FAILED = { status: 'failed', failureCode: 'expired_or_canceled_card' } as const;
+const failedCompensation = () => reported(1_000, { isCompensation: true, ...FAILED });
+const dispute = (status: string) => ({ id: 'du_1', status, amount: 1_000, reason: 'fraudulent' });
+
+describe('the payment mirror of an order of ¥1,000', () => {
+  let database: TestDatabase;
+  let mirror: PaymentMirror;
+  let version = 0;
+
+  const order = (columns?: object) => insertOrder(database.pool, 'demo', columns);
+  const refund = (id: string, columns: object) => insertRefund(database.pool, 'demo', id, columns);
+  const stateOf = async (id: string) => (await mirror.store.read(id))!;
+  const viewOf = (fields: Partial<PaymentView>): PaymentView => ({
+    ...{ version: (version += 1), state: 'charged', amountCharged: 1_000 },
+    ...{ providerRefunds: [], dispute: null, ...fields },
+  });
+  const show = async (id: string, providerRefunds: ReportedRefund[], fields = {}) =>
+    mirror.add(await stateOf(id), viewOf({ providerRefunds, ...fields }));
+  const update = (table: string, set: string, ...values: unknown[]) =>
+    database.pool.query(`update ${table} set ${set}`, values);
+
+  /** It also checks that the SQL of lists and metrics agrees about `money-kept`. */
+  async function read(id: string) {
+    const { order: row } = await stateOf(id);
+    const document = documentOfRow(UI, row);
+    const rows = await createRefundStore(database.pool).ofOrder('demo', id);
+    const refunds = refundDocuments(UI, row, rows);
+    const reader = createOrderReader(database.pool, LIMITS);
+    const counted = (await reader.countByAttention()).map(({ attention }) => attention);
+    assert.deepEqual(counted, document.attention);
+    assert.equal((await reader.mirrorHealth()).kept['JPY'], document.amountKept);
+    const statement = moneyStatement(document, refunds);
+    return { ...document, refunds, statement, remainder: row.money.remainder };
+  }
+
+  async function events(...types: string[]): Promise<Event[]> {
+    const query: Query = async (sql, values) =>
+      (await database.pool.query(sql, values)).rows as never;
+    const rows = await query<PendingDelivery>(
+      'select event_id as "eventId", type from webhook_events where type = any($1) order by created_at',
+      [types],
+    );
+    const bodies = await Promise.all(rows.map((row) => renderBody(query, UI, LIMITS, row)));
+    return bodies.map((body) => JSON.parse(body!) as Event);
+  }
+
+  before(async () => {
+    database = await createDatabase('orders');
+    mirror = createPaymentMirror(database.pool, LIMITS, UI, createLogger('test', 'silent'));
+    await createEndpoints(database.pool).create('demo', 'https://shop.example/hook', EVENT_TYPES);
+  });
+  beforeEach(() =>
+    database.pool.query(
+      'delete from orders; delete from order_refunds; delete from order_payments; delete from payment_reads; delete from webhook_events',
+    ),
+  );
+  after(() => database.drop());
+
+  it('counts an outside refund beside its own, and reports each change once', async () => {
+    const id = await order();
+    const own = reported(300, { refundKey: `${await refund(id, refundIn('done'))}:refund` });
+    const outside = reported(200);
+
+    await Promise.all([show(id, [own, outside]), show(id, [own, outside])]);
+
+    const shown = await read(id);
+    assert.deepEqual([shown.amountRefunded, shown.remainder], [500, 500]);
+    assert.deepEqual(shown.refunds.map(({ origin }) => origin).sort(), ['api', 'provider']);
+    assert.equal((await events('refund.succeeded')).length, 2);
+
+    await show(id, [
+      { ...own, ...FAILED },
+      { ...outside, ...FAILED },
+    ]);
+
+    assert.deepEqual(
+      [(await read(id)).remainder, (await events('refund.failed')).length],
+      [1_000, 2],
+    );
+  });
+
+  it('ignores a read that finishes after a later one', async () => {
+    const id = await order();
+    const [before, older] = [await stateOf(id), viewOf({})];
+
+    await show(id, [reported(200)]);
+    await mirror.add(before, older);
+
+    assert.equal((await read(id)).amountRefunded, 200);
+  });
+
+  it('reserves a pending refund, and shows its reason', async () => {
+    const id = await order();
+
+    await show(id, [reported(400, { status: 'pending', pendingReason: 'insufficient_funds' })]);
+
+    const { statement, remainder } = await read(id);
+    assert.equal(statement, 'Charged ¥1,000, refund of ¥400 pending (insufficient_funds)');
+    assert.deepEqual([remainder, await events('refund.succeeded')], [600, []]);
+  });
+
+  it('counts a resolved refund and the same amount refunded later at the provider once', async () => {
+    const id = await order();
+    const earlier = reported(300);
+    await show(id, [earlier]);
+    await refund(id, refundIn('resolved'));
+    assert.equal((await read(id)).amountRefunded, 600);
+
+    const made = reported(300);
+    await show(id, [earlier, made]);
+    const linked = await read(id);
+    assert.deepEqual([linked.amountRefunded, linked.refunds.length], [600, 2]);
+    assert.equal(linked.refunds[1]?.providerRefundId, made.id);
+
+    await show(id, [earlier, made, reported(300)]);
+    assert.equal((await read(id)).amountRefunded, 900);
+  });
+
+  it('never frees an amount that an operator has settled', async () => {
+    const id = await order();
+    const refundKey = `${await refund(id, refundIn('resolved'))}:refund`;
+
+    await show(id, [reported(300, { refundKey, ...FAILED }), reported(300, FAILED)]);
+
+    const { amountRefunded, remainder } = await read(id);
+    assert.deepEqual([amountRefunded, remainder], [300, 700]);
+  });
+
+  it('sends each status of a dispute with the amounts of its time, also one that recurs', async () => {
+    const id = await order();
+    const statuses = ['needs_response', 'under_review', 'needs_response', 'won'];
+    for (const status of statuses) {
+      await show(id, [], { dispute: dispute(status) });
+      await show(id, [], { dispute: dispute(status) });
+    }
+    await show(id, [reported(200)], { dispute: dispute('won') });
+
+    assert.deepEqual(
+      (await events('order.disputed')).map(({ data }) => [data['dispute'], data['amountRefunded']]),
+      statuses.map((status) => [dispute(status), 0]),
+    );
+  });
+
+  it('gives an event of the saga the amounts of its time', async () => {
+    const id = await order(cancelled({ compensationState: 'running' }, 'compensating'));
+    const first = reported(200);
+    await show(id, [first]);
+    await update('orders', `status = 'needs_attention'`);
+    await show(id, [first, reported(100)]);
+
+    assert.equal((await events('order.needs_attention'))[0]?.data['amountRefunded'], 200);
+  });
+
+  it('sends refund.needs_attention once for each step that gets stuck', async () => {
+    await refund(await order(), { status: 'processing' });
+
+    for (const states of [
+      ['stuck', 'pending'],
+      ['stuck', 'pending'],
+      ['done', 'stuck'],
+    ]) {
+      const steps = ['refund', 'restock'].map((name, at) => ({ name, state: states[at] }));
+      await update(
+        'order_refunds',
+        `status = 'needs_attention', steps = $1`,
+        JSON.stringify(steps),
+      );
+    }
+
+    assert.equal((await events('refund.needs_attention')).length, 2);
+  });
+
+  describe('that is cancelled', () => {
+    it('keeps the money if its refund fails later, until a refund takes it', async () => {
+      const id = await order(cancelled(REFUNDED));
+      const failed = failedCompensation();
+
+      await show(id, [failed]);
+      const kept = await read(id);
+      assert.deepEqual([kept.attention, kept.amountRefunded], [['money-kept'], 0]);
+      assert.equal(kept.statement, 'Charged ¥1,000, ¥1,000 not returned: needs an operator');
+
+      await refund(id, { amount_minor: 1_000 });
+      assert.deepEqual((await read(id)).attention, []);
+
+      await update('order_refunds', `status = 'cancelled', decision = 'undo'`);
+      await show(id, [failed]);
+      assert.deepEqual((await read(id)).attention, ['money-kept']);
+      assert.equal((await events('order.needs_attention')).length, 2);
+    });
+
+    it('takes one resolve of that money, which is then not refundable', async () => {
+      const id = await order(cancelled(REFUNDED));
+      const row = await show(id, [failedCompensation()]);
+
+      const accepted = await Promise.all([mirror.settle(row, BY), mirror.settle(row, BY)]);
+
+      const { attention, remainder, amountRefunded, statement, steps } = await read(id);
+      assert.deepEqual(
+        [accepted.sort(), attention, remainder, amountRefunded],
+        [[false, true], [], 0, 0],
+      );
+      assert.equal(statement, 'Charged ¥1,000, ¥1,000 settled by an operator');
+      assert.equal(steps[0]?.interventions?.[0]?.why, BY.why);
+    });
+
+    it('keeps nothing because of a view from before its compensation', async () => {
+      const id = await order(cancelled({ compensationState: 'running' }, 'compensating'));
+      const [before, view] = [await stateOf(id), viewOf({})];
+      await update(
+        'orders',
+        `status = 'cancelled', steps = $1`,
+        JSON.stringify(cancelled(REFUNDED).steps),
+      );
+
+      await mirror.add(before, view);
+
+      const { attention, statement } = await read(id);
+      assert.deepEqual([attention, statement], [[], 'Refunded ¥1,000']);
+    });
+
+    it('keeps nothing while a dispute has returned the money, and all of it once that is won', async () => {
+      const id = await order(cancelled(REFUNDED));
+      const failed = failedCompensation();
+
+      for (const [status, kept] of [['needs_response'], ['lost'], ['won', 1_000]] as const) {
+        await show(id, [failed], { dispute: dispute(status) });
+        assert.equal((await read(id)).amountKept, kept);
+      }
+    });
+
+    for (const [what, state, isSeenBefore, kept] of [
+      ['was known to be charged', 'done', false, undefined],
+      ['the provider had taken before', 'unknown', true, undefined],
+      ['arrives afterwards', 'unknown', false, 1_000],
+    ] as const) {
+      it(`${kept ? 'keeps' : 'has settled'} a resolved payment that ${what}`, async () => {
+        const id = await order(cancelled({ state, compensationState: 'stuck' }, 'needs_attention'));
+        await show(id, [], { amountCharged: isSeenBefore ? 1_000 : 0 });
+        await update(
+          'orders',
+          `status = 'cancelled', steps = $1`,
+          JSON.stringify(cancelled(resolved(state)).steps),
+        );
+        await database.pool.query('select pg_sleep(0.002)');
+
+        await show(id, []);
+
+        assert.equal((await read(id)).amountKept, kept);
+      });
+    }
+  });
+
+  describe('the sweep', () => {
+    /** @returns the orders that it has tried to read. */
+    async function sweep(
+      pages: readonly (readonly string[])[],
+      unreadable = '',
+    ): Promise<string[]> {
+      await update('payment_feed', 'cursor = null');
+      const server = await startServer((request, response) => {
+        const at = Number(new URL(request.url!, server.url).searchParams.get('cursor'));
+        const changes = (pages[at] ?? []).map((orderId) => ({ orderId }));
+        response.setHeader('content-type', 'application/json');
+        response.end(
+          JSON.stringify({ changes, cursor: String(at + 1), hasMore: at + 1 < pages.length }),
+        );
+      });
+      const tried: string[] = [];
+      const refresh = async ({ id }: { id: string }) => {
+        tried.push(id);
+        return id !== unreadable && Boolean(await show(id, []));
+      };
+      const given = { payment: { url: server.url }, store: mirror.store, updates: { refresh } };
+      try {
+        await sweepOnce(given as unknown as PaymentSweep, new AbortController().signal);
+      } finally {
+        server.close();
+      }
+      return tried.sort();
+    }
+    const makeDue = () => update('payment_reads', 'due_at = now()');
+
+    it('reads every page, and comes back to a payment that it could not read', async () => {
+      const ids = [await order(), await order(), await order()].sort();
+
+      assert.deepEqual(await sweep([[ids[0]!, 'not an order', ids[1]!], [ids[2]!]], ids[0]), ids);
+      await makeDue();
+      assert.deepEqual(await sweep([]), [ids[0]]);
+      await makeDue();
+      assert.deepEqual(await sweep([]), []);
+    });
+
+    it('waits for an order that a restore has lost', async () => {
+      const { orderId } = anOrder();
+      assert.deepEqual(await sweep([[orderId]]), []);
+
+      await order({ order_id: orderId });
+      await makeDue();
+
+      assert.deepEqual(await sweep([]), [orderId]);
+    });
+
+    it('reads a view again once a refund that was open has ended', async () => {
+      const id = await order();
+      await refund(id, refundIn('running', 'processing'));
+      await show(id, []);
+      assert.deepEqual(await sweep([]), []);
+
+      await update('order_refunds', `status = 'confirmed', decision = 'keep'`);
+
+      assert.deepEqual([await sweep([]), await sweep([])], [[id], []]);
+    });
+  });
+
+  it('stores only the known fields of a view, and names a malformed one', () => {
+    const view = viewOf({ providerRefunds: [reported(1)] });
+
+    assert.deepEqual(paymentViewOf({ ...view, nextAction: { clientSecret: 's' } }), view);
+    assert.equal(paymentViewOf({ state: 'charged', refunds: [] }), undefined);
+    assert.throws(
+      () => paymentViewOf({ ...view, providerRefunds: [reported(-1)] }),
+      /body\/providerRefunds\/0\/amount/,
+    );
+    assert.throws(() => paymentViewOf({ ...view, state: 'a\0' }), /body\/state/);
+  });
+});

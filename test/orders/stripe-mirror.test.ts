@@ -1,0 +1,221 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
+import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
+import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
+import { command } from '../cli/command.js';
+import { startStack } from '../support/stack.js';
+import type { RunningStack } from '../support/stack.js';
+import { until } from '../support/until.js';
+import { startReceiver } from '../webhooks/support.js';
+import type { Event, Receiver } from '../webhooks/support.js';
+
+const SECRET = 'whsec_test';
+const ORDER = { userId: 'u1', amount: 4_500, currency: 'USD', paymentMethod: 'pm_card_visa' };
+const IN_STOCK = { items: [{ sku: 'DEFAULT', quantity: 1 }] };
+const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
+const AT_ONCE = { prefer: 'respond-async, wait=0' };
+
+describe('an order whose money changes at Stripe', () => {
+  let stripe: FakeStripe;
+  let stack: RunningStack;
+  let receiver: Receiver;
+
+  const sendWebhooks = (options: { copies?: () => number; isThin?: () => boolean } = {}) =>
+    stripe.sendWebhooksTo({
+      url: `http://127.0.0.1:${stack.env['PORT']!}/stripe/webhook`,
+      secret: SECRET,
+      ...options,
+    });
+  const place = async (change: object, headers = {}) =>
+    String((await stack.post({ ...ORDER, ...change }, { headers })).json['orderId']);
+  const read = async (id: string) => (await stack.get(`/orders/${id}`)).json as OrderDocument;
+  const refundsOf = async (id: string) =>
+    (await stack.get(`/orders/${id}/refunds`)).json['refunds'] as RefundDocument[];
+  const refund = (id: string, body: object, headers = {}) =>
+    stack.send(`/orders/${id}/refunds`, {
+      body,
+      headers: { 'idempotency-key': randomUUID(), ...headers },
+    });
+  const resolve = (path: string, step: string) =>
+    stack.send(`/orders/${path}/resolve`, {
+      token: 'ops-token',
+      body: { step, why: 'bank transfer' },
+    });
+  const cli = (...args: string[]) => command({ DATA_DIR: stack.env['DATA_DIR']! }, args);
+  const intentOf = (id: string) => stripe.intentOf(id).id;
+  const inDashboard = (id: string, amount: number) =>
+    stripe.account.refund({ payment_intent: intentOf(id), amount: String(amount) });
+  const lastRefundOf = (id: string) =>
+    stripe.account.refunds().findLast(({ payment_intent }) => payment_intent === intentOf(id))!.id;
+  const untilOrder = (id: string, is: (order: OrderDocument) => boolean) =>
+    until(async () => is(await read(id)));
+  const untilKept = (id: string) =>
+    untilOrder(id, ({ attention }) => attention.join() === 'money-kept');
+
+  async function eventOf(id: string, type: string): Promise<Event['data']> {
+    const find = () =>
+      receiver.received
+        .map(({ body }) => JSON.parse(body) as Event)
+        .findLast((event) => event.type === type && event.data['orderId'] === id);
+    await until(() => find() !== undefined);
+    return find()!.data;
+  }
+
+  async function assertExplained(id: string): Promise<void> {
+    const { exitCode, out, err } = await cli('explain', id);
+    assert.equal(exitCode, 0, out + err);
+  }
+
+  before(async function () {
+    this.timeout(180_000);
+    [stripe, receiver] = await Promise.all([startFakeStripe(), startReceiver()]);
+    stack = await startStack({
+      ...{ PAYMENT_PROVIDER: 'stripe', STRIPE_SECRET_KEY: stripe.secretKey, SPLIT_ROLES: 'off' },
+      ...{ STRIPE_API_URL: stripe.url, STRIPE_WEBHOOK_SECRET: SECRET },
+      ...{ ATTENTION_AFTER_SECONDS: '3', STEP_TIMEOUT_MS: '3000', RECONCILE_INTERVAL_SECONDS: '1' },
+    });
+    await stack.send('/webhook-endpoints', { body: { url: receiver.url } });
+  });
+  beforeEach(() => sendWebhooks());
+  after(async () => {
+    await stack.stop();
+    await stripe.close();
+    receiver.close();
+  });
+
+  it('needs an operator if the refund of a sold-out order fails later, and takes a new refund', async () => {
+    const id = await place(SOLD_OUT);
+
+    stripe.account.settleRefund(lastRefundOf(id), 'failed');
+
+    await untilKept(id);
+    assert.equal((await eventOf(id, 'order.needs_attention'))['amountRefunded'], 0);
+    assert.equal((await eventOf(id, 'refund.failed'))['amount'], 4_500);
+    assert.match((await cli('list', '--operator')).out, new RegExp(`${id}.*money-kept`));
+    assert.match((await cli('status', id)).out, /\$45\.00 not returned: needs an operator/);
+    await assertExplained(id);
+
+    assert.equal((await refund(id, { restock: true })).json['type'], '/problems/validation-failed');
+    assert.equal((await refund(id, {})).status, 201);
+    const { attention, amountRefunded, status } = await read(id);
+    assert.deepEqual([status, attention, amountRefunded], ['cancelled', [], 4_500]);
+    assert.deepEqual([(await refund(id, {})).status, stripe.moneyOf(id).refunded], [409, 4_500]);
+    await assertExplained(id);
+  });
+
+  for (const [how, options] of [
+    ['a snapshot event', {}],
+    ['a thin event', { isThin: () => true }],
+    ['the sweep, if the webhook is lost', { copies: () => 0 }],
+  ] as const) {
+    it(`learns of a refund in the Dashboard from ${how}`, async () => {
+      sendWebhooks(options);
+      const id = await place(IN_STOCK);
+
+      inDashboard(id, 2_000);
+
+      const event = await eventOf(id, 'refund.succeeded');
+      assert.deepEqual([event['origin'], event['amount']], ['provider', 2_000]);
+      assert.deepEqual([await refundsOf(id), (await read(id)).amountRefunded], [[event], 2_000]);
+    });
+  }
+
+  it('counts a refund in the Dashboard before it admits another one', async () => {
+    sendWebhooks({ copies: () => 0 });
+    const id = await place(IN_STOCK);
+    inDashboard(id, 2_000);
+
+    assert.equal((await refund(id, { amount: 2_501 })).json['refundable'], 2_500);
+    assert.equal((await refund(id, { restock: true })).json['amount'], 2_500);
+    assert.deepEqual(
+      [(await read(id)).amountRefunded, stripe.moneyOf(id).refunded],
+      [4_500, 4_500],
+    );
+    await assertExplained(id);
+  });
+
+  it('shows a dispute, and takes no refund until it is won', async () => {
+    const id = await place(IN_STOCK);
+
+    stripe.account.dispute(intentOf(id));
+
+    const { dispute } = (await eventOf(id, 'order.disputed')) as OrderDocument;
+    assert.deepEqual([dispute?.status, dispute?.amount], ['needs_response', 4_500]);
+    assert.deepEqual((await read(id)).dispute, dispute);
+    const rejected = await refund(id, { amount: 1 });
+    assert.deepEqual([rejected.status, rejected.json['type']], [409, '/problems/order-disputed']);
+
+    stripe.account.dispute(intentOf(id), 'won');
+    assert.equal((await refund(id, { amount: 1 })).status, 201);
+  });
+
+  it('needs an operator if a bank debit succeeds after the resolve, and takes another resolve', async () => {
+    const id = await place({ ...IN_STOCK, paymentMethod: 'pm_processing' });
+    await stack.send(`/orders/${id}/cancel`, { body: {} });
+    await untilOrder(id, ({ status }) => status === 'needs_attention');
+    await resolve(`${id}/undo`, 'payment');
+    await untilOrder(
+      id,
+      ({ status, attention }) => status === 'cancelled' && attention.length === 0,
+    );
+
+    stripe.account.settle(intentOf(id), true);
+
+    await untilKept(id);
+    await assertExplained(id);
+    assert.equal((await resolve(`${id}/undo`, 'payment')).status, 202);
+    assert.deepEqual([(await read(id)).attention, (await refund(id, {})).status], [[], 409]);
+  });
+
+  describe('while the refund of a sold-out order is pending,', () => {
+    async function stuckOrder(): Promise<string> {
+      const id = await place({ ...SOLD_OUT, paymentMethod: 'pm_card_pendingRefund' }, AT_ONCE);
+      await untilOrder(
+        id,
+        (order) => order.status === 'needs_attention' && order.amountPending === 4_500,
+      );
+      return id;
+    }
+
+    it('shows the reason, and ends as soon as the refund does', async () => {
+      const id = await stuckOrder();
+      assert.equal(typeof (await refundsOf(id))[0]?.pendingReason, 'string');
+
+      stripe.account.settleRefund(lastRefundOf(id), 'succeeded');
+
+      await untilOrder(id, ({ status }) => status === 'cancelled');
+      assert.deepEqual([(await read(id)).amountRefunded, await refundsOf(id)], [4_500, []]);
+    });
+
+    it('warns at a resolve, and shows that the provider has paid after all', async () => {
+      const id = await stuckOrder();
+
+      const { json } = await resolve(`${id}/undo`, 'payment');
+      assert.match(String(json['warning']), /refund of \$45\.00 is pending/);
+
+      await untilOrder(id, ({ status }) => status === 'cancelled');
+      stripe.account.settleRefund(lastRefundOf(id), 'succeeded');
+      await untilOrder(id, ({ amountRefunded }) => amountRefunded === 4_500);
+    });
+  });
+
+  it('counts a refund that was resolved and made in the Dashboard once, and takes further ones', async () => {
+    const id = await place(IN_STOCK);
+    stripe.fail('refund', 'error-before');
+    const { refundId } = (await refund(id, { amount: 2_000 }, AT_ONCE)).json;
+    assert.equal((await eventOf(id, 'refund.needs_attention'))['refundId'], refundId);
+    await resolve(`${id}/refunds/${String(refundId)}`, 'refund');
+    await eventOf(id, 'refund.succeeded');
+
+    inDashboard(id, 2_000);
+
+    assert.equal((await refund(id, { amount: 1_000 })).status, 201);
+    assert.deepEqual(
+      [(await read(id)).amountRefunded, stripe.moneyOf(id).refunded],
+      [3_000, 3_000],
+    );
+    assert.equal((await refundsOf(id)).length, 2);
+    await assertExplained(id);
+  });
+});
