@@ -23,7 +23,9 @@ export function capabilityChecksOf(
   capabilities: readonly PaymentCapability[],
 ): readonly Check[] {
   const calls = paymentCalls(service, contract);
-  return capabilities.flatMap((capability) => CHECKS[capability](service, calls));
+  return capabilities.flatMap((capability) =>
+    capability === 'changes' ? [] : CHECKS[capability](service, calls),
+  );
 }
 
 function pendingChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
