@@ -18,11 +18,34 @@ groups:
           summary: '{{ $value }} orders need an operator: a refund or its restock is stuck.'
           runbook: docs/operations.md#refundneedsoperator
 
+      - alert: MoneyKept
+        expr: max(order_saga_orders_needing_attention{attention="money-kept"}) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $value }} orders need an operator: they are cancelled, but the provider holds the money.'
+          runbook: docs/operations.md#moneykept
+
+      - alert: OrderDisputed
+        expr: sum(increase(order_saga_money_changes_total{event="order.disputed"}[1h])) > 0
+        labels: { severity: warn }
+        annotations:
+          summary: 'A payment is disputed, or its dispute has a new status.'
+          runbook: docs/operations.md#orderdisputed
+
+      - alert: PaymentSweepBehind
+        expr: max(order_saga_payment_sweep_lag_seconds) > 900
+        for: 2m
+        labels: { severity: warn }
+        annotations:
+          summary: 'Orders may miss refunds and disputes of the last {{ $value | humanizeDuration }}.'
+          runbook: docs/operations.md#paymentsweepbehind
+
       - alert: PaymentNeedsOperator
         expr: sum by (reason) (increase(order_saga_payment_alerts_total[1h])) > 0
         labels: { severity: page }
         annotations:
-          summary: 'The payment provider disagrees with an order: {{ $labels.reason }}.'
+          summary: 'The payment provider needs an operator: {{ $labels.reason }}.'
           runbook: docs/operations.md#paymentneedsoperator
 
       - alert: UndoFails

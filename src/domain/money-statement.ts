@@ -75,7 +75,8 @@ function mirroredStatement(order: OrderMoney, refunds: readonly RefundMoney[]): 
     step?.compensationOutcome === 'refunded' ||
     (step?.compensationState === 'done' &&
       step.compensationOutcome === undefined &&
-      isKnownCharged(order.steps));
+      step.state === 'done' &&
+      !order.steps.some(({ name }) => name === 'capture'));
   const { amountRefunded = saysRefunded ? amount : 0 } = order;
   const agrees = amountRefunded === (saysRefunded ? amount : 0) && (saysRefunded || !order.dispute);
   if (agrees && amountPending + amountKept + amountSettled === 0) return undefined;

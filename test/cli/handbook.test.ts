@@ -13,6 +13,7 @@ import { until } from '../support/until.js';
 const NPX = 'npx() { shift; node bin/order-saga.js "$@"; }\n';
 const COMPENSATION = sectionOf('operations.md', 'A stuck compensation');
 const REFUND = sectionOf('operations.md', 'A stuck refund');
+const KEPT = sectionOf('operations.md', 'Money kept');
 
 describe('the manual, pasted into a shell,', function () {
   this.timeout(120_000);

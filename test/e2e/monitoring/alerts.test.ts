@@ -75,6 +75,21 @@ const CASES: readonly Case[] = [
     fired: { 9: [], 14: ['RefundNeedsOperator'] },
   },
   {
+    what: 'a cancelled order keeps money',
+    samples: { [needing('money-kept')]: gauge(0, 10) },
+    fired: { 9: [], 14: ['MoneyKept'] },
+  },
+  {
+    what: 'a payment is disputed',
+    samples: { 'order_saga_money_changes_total{event="order.disputed"}': '0x10 1x50' },
+    fired: { 9: [], 14: ['OrderDisputed'] },
+  },
+  {
+    what: 'the sweep cannot read the payment service',
+    samples: { order_saga_payment_sweep_lag_seconds: counter([0, 10], [60, 50]) },
+    fired: { 24: [], 30: ['PaymentSweepBehind'] },
+  },
+  {
     what: 'a refund fails after it has succeeded',
     samples: { 'order_saga_payment_alerts_total{reason="refund-failed"}': '0x10 1x50' },
     fired: { 9: [], 14: ['PaymentNeedsOperator'] },
