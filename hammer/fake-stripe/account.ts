@@ -60,6 +60,7 @@ const METHODS: Readonly<Record<string, string>> = {
   pm_card_refundFail: 'pays',
   pm_card_pendingRefund: 'pays',
   pm_card_createDispute: 'pays',
+  pm_card_createDisputeInquiry: 'pays',
   pm_card_authenticationRequired: 'requires_action',
   pm_card_threeDSecure2Required: 'requires_action',
   pm_card_chargeDeclined: 'generic_decline',
@@ -115,6 +116,9 @@ export function createAccount(world: {
     world.emit(`payment_intent.${event}`, intent);
     if (status === 'succeeded' && intent.payment_method === 'pm_card_createDispute') {
       dispute(intent.id);
+    }
+    if (status === 'succeeded' && intent.payment_method === 'pm_card_createDisputeInquiry') {
+      dispute(intent.id, 'warning_needs_response');
     }
     return intent;
   }
@@ -235,11 +239,12 @@ export function createAccount(world: {
     },
 
     confirm(id: string, params: Params): Intent {
-      requireActive();
       const intent = inState(id, 'requires_confirmation', 'requires_payment_method');
       intent.payment_method = params['payment_method'] ?? intent.payment_method;
       const result = METHODS[intent.payment_method ?? ''];
       if (result === undefined) throw invalid('payment_method', 'payment_intent_unexpected_state');
+      if (fault !== undefined) decline(intent, { type: 'invalid_request_error', code: fault });
+      requireActive();
       if (result === 'pays') return approve(intent);
       if (result === 'processing') return move(intent, result, result);
       if (result === 'requires_action') {

@@ -18,7 +18,7 @@
  * | pm_card_authenticationRequired, pm_requires_action        | `requires_action` until `account.settle`         |
  * | pm_processing                                             | `processing` until `account.settle`; no cancel   |
  * | pm_usBankAccount_success                                  | the same, if the intent allows that type         |
- * | pm_card_createDispute                                     | pays, and is disputed at once                    |
+ * | pm_card_createDispute[Inquiry]                            | pays, and is disputed at once                    |
  * | pm_card_pendingRefund                                     | refunds are pending until `account.settleRefund` |
  * | pm_card_refundFail                                        | refunds succeed, and fail `refundFailsAfterMs` later |
  *

@@ -5,6 +5,7 @@ alter table provider_payments
   add column dispute         jsonb,
   -- When the read that returned the dispute began. Of two reads, the later one wins.
   add column dispute_read_at timestamptz;
+create index provider_payments_unsettled on provider_payments (payment_id) where state in ('open', 'authorized');
 
 alter table provider_refunds
   -- The provider's reason. Null unless the refund is pending.
@@ -13,6 +14,7 @@ alter table provider_refunds
   add column made_at        timestamptz,
   -- Numbers a partial refund's idempotency keys. It goes up only if the provider has stored a rejection under one.
   add column attempt        integer not null default 0;
+create index provider_refunds_made_at on provider_refunds (made_at);
 
 -- The feed: one row per charge that has changed.
 create table provider_changes (
@@ -53,6 +55,8 @@ create table provider_status (
   -- When a replica last worked on the list of payments, and on the list of events.
   listed_at      timestamptz not null default '-infinity',
   polled_at      timestamptz not null default '-infinity',
+  -- No row of the feed has ever had a higher position.
+  last_position  bigint not null default 0,
   -- Where the next poll of events begins. Null before the first.
   events_since   timestamptz,
   -- The events that the last poll put into the feed or had already seen. Polls overlap.

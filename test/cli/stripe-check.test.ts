@@ -26,11 +26,11 @@ describe('order-saga stripe-check', () => {
   it('passes on a sandbox that behaves as documented, and leaves no money', async () => {
     const { code, output } = await check(stripe.secretKey, '--browser');
 
-    assert.match(output, /^12 passed, 0 failed, 7 to look at$/m, output);
+    assert.match(output, /^20 passed, 0 failed, 7 to look at$/m, output);
     assert.equal(code, 0);
     const kept = stripe.account
       .intents()
-      .filter(({ payment_method }) => payment_method !== 'pm_card_refundFail')
+      .filter(({ payment_method }) => !/_(?:refundFail|createDispute)$/.test(payment_method ?? ''))
       .filter(
         ({ id, status, amount }) => status !== 'canceled' && stripe.account.refunded(id) < amount,
       );
@@ -39,10 +39,12 @@ describe('order-saga stripe-check', () => {
 
   it('names the check that fails', async () => {
     stripe.fail('capture', 'error-before');
+    stripe.deny('list-events');
 
-    const { code, output } = await check(stripe.secretKey);
+    const { code, output } = await check(stripe.secretKey, '--patience', '1');
 
     assert.match(output, /^FAILED capture .*\n +Stripe responded with 500/m);
+    assert.match(output, /^FAILED permissions .*\n +The key lacks read access to Events/m);
     assert.equal(code, 1);
   });
 

@@ -2,6 +2,7 @@ import { callService } from '../../platform/downstream/client.js';
 import { summaryOf } from '../../platform/downstream/meaning.js';
 import type { Body } from '../../platform/downstream/response.js';
 import type { Service } from '../../platform/downstream/service.js';
+import { PAYMENT_CAPABILITIES } from '../../platform/payment-config.js';
 import type { PaymentConfig } from '../../platform/payment-config.js';
 import type { Deployment } from '../deployment.js';
 import { plain } from '../terminal.js';
@@ -25,15 +26,45 @@ export async function paymentChecks({ config, api }: Deployment): Promise<readon
     check('payment provider', 'See "payment".', async () => providerResult(payment, await reading)),
     ...(isStripe ? [check('Stripe webhooks', 'See "API".', () => webhooks(api))] : []),
   ]);
-  return [settings, ...checks];
+  const findings = findingChecks(await reading.catch(() => undefined));
+  return [settings, ...checks, ...findings];
 }
+
+/** What each finding of the payment service means, and whether checkout or refunds fail because of it. */
+const FEATURES: Readonly<Record<string, readonly [typeof fail, string]>> = {
+  account: [
+    fail,
+    "Fix the account in the provider's dashboard. Calls are retried, and this clears when one succeeds.",
+  ],
+  payments: [fail, 'Grant it. Until then, no order can be paid.'],
+  refunds: [fail, 'Grant it. Until then, refunds and the compensations of paid orders get stuck.'],
+  disputes: [warn, 'Grant it. Until then, orders show no disputes.'],
+  events: [
+    warn,
+    'Grant it. Until then, a refund or a dispute whose webhook is lost goes unnoticed.',
+  ],
+};
+
+function findingChecks(report: Body | undefined): readonly Check[] {
+  const findings: unknown = report?.['findings'];
+  return (Array.isArray(findings) ? findings : []).map((finding) => {
+    const { feature, problem } = Object(finding) as Body;
+    const known = Object.hasOwn(FEATURES, String(feature)) ? FEATURES[String(feature)] : undefined;
+    const [result, advice] = known ?? [warn, 'See the log of the payment service.'];
+    return { name: `provider ${plain(String(feature))}`, ...result(quoted(problem), advice) };
+  });
+}
+
+/** A provider's error may quote the key. */
+const quoted = (problem: unknown): string =>
+  typeof problem === 'string' ? plain(problem).replaceAll(/\b[sr]k_\S+/g, '[key]') : 'unknown';
 
 function settingsResult({ capabilities, capture }: PaymentConfig, hasProvider: boolean): Result {
   const detail = `capabilities: ${capabilities.join(', ') || 'none'}; capture: ${capture}`;
-  if (!hasProvider || capabilities.includes('pending')) return ok(detail);
+  if (!hasProvider || capabilities.length === PAYMENT_CAPABILITIES.length) return ok(detail);
   return warn(
     detail,
-    'The payment service offers more. Set PAYMENT_CAPABILITIES=pending,capture,refunds here, at the API and at the workers.',
+    `The payment service offers more. Set PAYMENT_CAPABILITIES=${PAYMENT_CAPABILITIES.join()} here, at the API and at the workers.`,
   );
 }
 
@@ -56,11 +87,8 @@ function providerResult({ url }: Service, report: Body | undefined): Result {
   const { provider, livemode, problem } = report;
   const name = `${plain(String(provider))}, ${livemode === true ? 'live' : 'test'} mode`;
   if (report['ok'] === true) return ok(`${name}: the key is accepted`);
-  // A provider's error may quote the key.
-  const why =
-    typeof problem === 'string' ? plain(problem).replaceAll(/\b[sr]k_\S+/g, '[key]') : 'unknown';
   return fail(
-    `${name}: a call with the key failed: ${why}`,
+    `${name}: a call with the key failed: ${quoted(problem)}`,
     `Check ${provider === 'stripe' ? 'STRIPE_SECRET_KEY' : 'the key'} at the payment service, and that it can reach the provider.`,
   );
 }
@@ -75,6 +103,6 @@ async function webhooks(api: string): Promise<Result> {
     return warn(`could not be checked: ${summaryOf(response)}`, 'See "API".');
   return warn(
     'off, because the API has no STRIPE_WEBHOOK_SECRET',
-    'Set it. Without webhooks, a pending payment is polled once a minute, and a refund that fails later goes unnoticed.',
+    'Set it. Without webhooks, a pending payment is polled once a minute, and outside refunds, failed refunds and disputes take up to 15 minutes to show.',
   );
 }

@@ -8,7 +8,7 @@ export type Sandbox = ReturnType<typeof createSandbox>;
 
 export type TestPayment = NewPayment & { readonly id: string };
 
-export function createSandbox(provider: Provider, patienceMs: number) {
+export function createSandbox(provider: Required<Provider>, patienceMs: number) {
   const made: TestPayment[] = [];
 
   async function create(

@@ -6,6 +6,7 @@ import { reasonOf } from '../../util/reason-of.js';
 import type { Context } from '../command.js';
 import { EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
+import { changeChecks } from './change-checks.js';
 import { browserCheck, CHECKS } from './checks.js';
 import type { Check } from './checks.js';
 import { currencyChecks } from './currency-checks.js';
@@ -49,7 +50,8 @@ async function runChecks(
   await provider.list(new Date());
 
   const sandbox = createSandbox(provider, patience * 1_000);
-  const checks = [...CHECKS, ...currencyChecks(createStripeClient(config), SILENT)];
+  const client = createStripeClient(config);
+  const checks = [...CHECKS, ...changeChecks(client), ...currencyChecks(client, SILENT)];
   if (browser === true) checks.push(browserCheck(ask));
   const findings: Finding[] = [];
   for (const check of checks) {

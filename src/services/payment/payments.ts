@@ -86,8 +86,9 @@ export interface ChangePage {
 /** The current totals of one of the provider's payments. */
 export interface PaymentTotals {
   readonly paymentId: string;
-  /** Both are null for a payment that another program made. */
+  /** Null for a payment that another program made. */
   readonly orderId: string | null;
+  /** Null unless this is the payment that the service has on record for a charge. */
   readonly chargeKey: string | null;
   readonly currency: string;
   readonly createdAt: Date;
@@ -164,5 +165,5 @@ export interface Payments {
   /** The charge that a payment, refund or dispute of the provider belongs to. */
   findOwner?(objectId: string): Promise<ChargeRef | undefined>;
   /** The provider's payments that were created in a period, in any order. */
-  totals?(period: Period, cursor: string | undefined): Promise<TotalsPage>;
+  totals?(period: Period, cursor: string | undefined): Promise<TotalsPage | undefined>;
 }

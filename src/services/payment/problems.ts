@@ -37,3 +37,10 @@ export function providerUnavailable(options: ProblemOptions = {}): Problem {
   const headers = { 'retry-after': String(RETRY_AFTER_SECONDS), ...options.headers };
   return new Problem(PAYMENT_PROBLEMS['provider-unavailable'], { ...options, headers });
 }
+
+/** What to do about a refund that failed with this code, if a dispute is the cause. */
+export function disputeAdvice(failureCode: string | null): string | undefined {
+  if (failureCode !== 'charge_disputed' && failureCode !== 'charge_for_pending_refund_disputed')
+    return undefined;
+  return 'The charge is disputed. Accept or contest the dispute at the provider, and do not pay the customer by other means.';
+}

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
-import { metricsText } from '../../../src/platform/metrics/registry.js';
 import { startServer } from '../../support/local-server.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
-import { backUp, definite, newOrder, startStripeService, TOKEN } from './service.js';
+import { alertCount, backUp, definite, newOrder, startStripeService, TOKEN } from './service.js';
 import type { StripeService } from './service.js';
 
 const NEEDS_ACTION = { paymentMethod: 'pm_card_authenticationRequired' };
@@ -31,8 +30,6 @@ describe('the payment service in Stripe mode', () => {
     stripe.account.refund({ payment_intent: paymentId(), amount: String(amount) });
   const settleRefund = (status: 'succeeded' | 'failed'): void =>
     stripe.account.settleRefund(stripe.account.refundsOf(paymentId()).at(-1)!.id, status);
-  const alerts = async (reason: string): Promise<number> =>
-    Number(new RegExp(`alerts_total{reason="${reason}"} (\\d+)`).exec(await metricsText())![1]);
   const summaryOf = async (call: Promise<{ summary: string }>) => (await call).summary;
 
   before(async () => {
@@ -285,7 +282,7 @@ describe('the payment service in Stripe mode', () => {
       assert.equal(await summaryOf(service.compensate(order)), '200 refunded');
     });
 
-    it('needs an operator while the charge is disputed', async () => {
+    it('needs an operator while the charge is disputed, and refunds once the dispute is won', async () => {
       await service.charge(order, { paymentMethod: 'pm_card_createDispute' });
 
       for (const { summary, body } of [
@@ -297,7 +294,9 @@ describe('the payment service in Stripe mode', () => {
           ['422 refund-needs-operator', 'charge_disputed'],
         );
       }
-      assert.equal(keysOf('refund').size, 1);
+      stripe.account.dispute(paymentId(), 'won');
+      assert.equal(await summaryOf(service.compensate(order)), '200 refunded');
+      assert.deepEqual(stripe.moneyOf(order), REFUNDED);
     });
 
     it('rejects the key of another order', async () => {
@@ -370,7 +369,7 @@ describe('the payment service in Stripe mode', () => {
     });
 
     it('may be pending, succeed and then fail, which alerts once', async () => {
-      const before = await alerts('refund-failed');
+      const before = await alertCount('refund-failed');
       await service.charge(order, { paymentMethod: 'pm_card_pendingRefund' });
       assert.equal(await summaryOf(service.refund(order, 300)), '202 pending');
       settleRefund('succeeded');
@@ -382,7 +381,7 @@ describe('the payment service in Stripe mode', () => {
         { refundKey: `${order}:first:refund`, amount: 300, status: 'failed', failureCode },
       ]);
       assert.equal(await summaryOf(service.refund(order, 300)), '422 refund-failed');
-      assert.equal(await alerts('refund-failed'), before + 1);
+      assert.equal(await alertCount('refund-failed'), before + 1);
       assert.match(service.log(), new RegExp(`"level":50.*${order}.*A refund failed`));
       assert.equal(requests('refund').length, 1);
     });
@@ -468,7 +467,7 @@ describe('the payment service in Stripe mode', () => {
     });
 
     it('alerts once on money that appears on a voided charge', async () => {
-      const before = await alerts('unexpected-payment');
+      const before = await alertCount('unexpected-payment');
       await service.compensate(order);
       const metadata = { 'metadata[order_id]': order, 'metadata[charge_key]': `${order}:pay` };
       const { id } = stripe.account.create({ amount: '1000', currency: 'eur', ...metadata });
@@ -476,7 +475,7 @@ describe('the payment service in Stripe mode', () => {
 
       await service.compensate(newOrder());
       await service.compensate(newOrder());
-      assert.equal(await alerts('unexpected-payment'), before + 1);
+      assert.equal(await alertCount('unexpected-payment'), before + 1);
     });
   });
 

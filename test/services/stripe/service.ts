@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
 import { parseConfig } from '../../../src/platform/config.js';
 import { createLogger } from '../../../src/platform/logger.js';
+import { metricsText } from '../../../src/platform/metrics/registry.js';
 import { buildAdapterApp } from '../../../src/services/payment/adapter/app.js';
 import { createStripeProvider } from '../../../src/services/payment/stripe/provider.js';
 
@@ -82,7 +83,16 @@ export async function definite(call: () => Promise<Response>): Promise<Response>
   }
 }
 
-const TABLES = ['provider_payments', 'provider_refunds', 'provider_checkpoint'];
+export const alertCount = async (reason: string): Promise<number> =>
+  Number(new RegExp(`alerts_total{reason="${reason}"} (\\d+)`).exec(await metricsText())![1]);
+
+const TABLES = [
+  'provider_payments',
+  'provider_refunds',
+  'provider_checkpoint',
+  'provider_changes',
+  'provider_status',
+];
 
 /** Copies the adapter's tables. @returns a function that restores the copy. */
 export async function backUp(pool: pg.Pool): Promise<() => Promise<void>> {
@@ -91,5 +101,6 @@ export async function backUp(pool: pg.Pool): Promise<() => Promise<void>> {
     await pool.query(TABLES.map((table) => sql(table, `${table}_${suffix}`)).join(';'));
   };
   await forEach((table, copy) => `create table ${copy} as table ${table}`);
+  // In this order, the feed loses the rows that the triggers add for the restored refunds.
   return () => forEach((table, copy) => `delete from ${table}; insert into ${table} table ${copy}`);
 }

@@ -7,7 +7,9 @@ import { providerUnavailable } from '../problems.js';
 import { capture, charge, read } from './charges.js';
 import { compensate } from './compensation.js';
 import type { Context } from './context.js';
+import { reportFault } from './health.js';
 import { readEntries } from './ledger-entries.js';
+import { findOwner, totals } from './money.js';
 import { StaleRow } from './payment-rows.js';
 import { createQueue } from './queue.js';
 import type { Recovery } from './recovery.js';
@@ -19,15 +21,18 @@ const MAX_RESTARTS = 6;
 export function createAdapter(context: Context, recovery: Recovery): Payments {
   return {
     charge: queued(
+      context,
       (...[chargeKey]) => chargeKey,
       (chargeKey, request, mode) =>
         charge(context, recovery, { ...request, chargeKey, capture: mode }),
     ),
-    capture: queued(byCharge, (_key, ref) => capture(context, recovery, ref)),
-    compensate: queued(byCharge, (key, ref) => compensate(context, recovery, key, ref)),
-    refund: queued(byCharge, (key, request) => refund(context, recovery, key, request)),
-    read: (chargeKey) => restarting(() => read(context, recovery, chargeKey)),
+    capture: queued(context, byCharge, (_key, ref) => capture(context, recovery, ref)),
+    compensate: queued(context, byCharge, (key, ref) => compensate(context, recovery, key, ref)),
+    refund: queued(context, byCharge, (key, request) => refund(context, recovery, key, request)),
+    read: (chargeKey) => restarting(context, () => read(context, recovery, chargeKey)),
     entries: (orderId) => readEntries(context.pool, orderId),
+    findOwner: (objectId) => findOwner(context, objectId),
+    totals: (period, cursor) => totals(context, period, cursor),
   };
 }
 
@@ -35,23 +40,24 @@ const byCharge = (_key: string, ref: { readonly chargeKey: string }): string => 
 
 /** Each operation has a queue of its own, so a compensation does not wait for a charge that hangs. */
 function queued<Args extends unknown[], Result extends { readonly isFirst: boolean }>(
+  context: Context,
   laneOf: (...args: NoInfer<Args>) => string,
   operation: (...args: Args) => Promise<Result>,
 ): (...args: Args) => Promise<Result> {
   const queue = createQueue<Result>();
   return async (...args) => {
-    const work = (): Promise<Result> => restarting(() => operation(...args));
+    const work = (): Promise<Result> => restarting(context, () => operation(...args));
     const { result, isShared } = await queue(laneOf(...args), JSON.stringify(args), work);
     return isShared ? { ...result, isFirst: false } : result;
   };
 }
 
-async function restarting<T>(operation: () => Promise<T>): Promise<T> {
+async function restarting<T>(context: Context, operation: () => Promise<T>): Promise<T> {
   for (let restarts = 0; restarts <= MAX_RESTARTS; restarts += 1) {
     try {
       return await operation();
     } catch (error) {
-      if (!(error instanceof StaleRow)) throw error;
+      if (!(error instanceof StaleRow)) throw await reportFault(context, error);
     }
   }
   throw providerUnavailable({ detail: 'Other calls keep changing this payment. Repeat the call.' });

@@ -4,7 +4,9 @@ import { registry } from '../../../platform/metrics/registry.js';
 
 const MESSAGES = {
   'refund-failed':
-    'A refund failed after the provider accepted it. Check the order before you pay by other means: the shop may refund the amount again.',
+    'A refund failed after the provider accepted it. Check the order before you pay by other means: a dispute or a new refund may have repaid the customer.',
+  'account-fault':
+    "The provider rejects calls because of the shop's account or key. They are retried.",
   'unexpected-refund': 'The provider has a refund that was reported as failed. Check the payment.',
   'unexpected-payment':
     'The provider has a payment that no order accounts for. Cancel or refund it at the provider.',
@@ -22,7 +24,7 @@ for (const reason of Object.keys(MESSAGES)) alerts.inc({ reason }, 0);
 export function alert(
   logger: FastifyBaseLogger,
   reason: keyof typeof MESSAGES,
-  facts: Readonly<Record<string, unknown>> & { readonly orderId: string },
+  facts: Readonly<Record<string, unknown>>,
 ): void {
   alerts.inc({ reason });
   logger.error({ reason, ...facts }, MESSAGES[reason]);

@@ -3,9 +3,10 @@ import { Problem } from '../../../platform/http/problem.js';
 import type { Charge, ChargeDetails, ChargeRef, Payments } from '../payments.js';
 import { PAYMENT_PROBLEMS } from '../problems.js';
 import type { Context } from './context.js';
-import { findPayment, isCreated, openPayment, savePayment } from './payment-rows.js';
+import { readMoney, syncDispute } from './money.js';
+import { findPayment, isCreated, openPayment, savePayment, StaleRow } from './payment-rows.js';
 import type { CreatedRow, PaymentRow } from './payment-rows.js';
-import { unknownOutcome } from './provider-errors.js';
+import { isOldFault, unknownOutcome } from './provider-errors.js';
 import { KeySpent, Rejected } from './provider.js';
 import type { NewPayment } from './provider.js';
 import type { Recovery } from './recovery.js';
@@ -19,7 +20,7 @@ export async function charge(
   request: NewPayment,
 ): ReturnType<Payments['charge']> {
   let before = requireLive(await openPayment(context.pool, request));
-  if (!isCreated(before) && (await recovery.catchUp())) {
+  if (!isCreated(before) && (await recovery.catchUpOn(request.chargeKey))) {
     before = requireLive(await openPayment(context.pool, request));
   }
   if (isCreated(before) && before.state === 'paid') {
@@ -52,7 +53,9 @@ async function create(
     if (error instanceof Rejected) {
       throw declined(await savePayment(pool, row, { state: 'declined', declineCode: error.code }));
     }
-    if (error instanceof KeySpent) await transitions.useNextKey(context, row);
+    // Only a stored error advances the key, so that after a restore the same keys lead to the same payment.
+    if (error instanceof KeySpent || isOldFault(error)) await transitions.useNextKey(context, row);
+    if (isOldFault(error)) throw new StaleRow();
     return unknownOutcome(error);
   });
   transitions.requireMatch(row, payment);
@@ -97,9 +100,9 @@ export async function read(
   const row = seen?.row ?? found;
   const state = STATES[row.state];
   const isPaid = isCreated(row) && (state === 'charged' || state === 'refunded');
-  const refunds = (isPaid ? await syncRefunds(context, row) : [])
-    .filter(({ kind }) => kind !== 'compensation')
-    .map(toRefund);
+  if (isPaid) await Promise.all([syncRefunds(context, row), syncDispute(context, row)]);
+  const { money, refunds: all } = await readMoney(context.pool, row);
+  const refunds = (isPaid ? all : []).filter(({ kind }) => kind !== 'compensation').map(toRefund);
   const nextAction = state === 'pending' && !row.isCompensated && seen?.payment.nextAction;
   return {
     ...toCharge(row),
@@ -107,6 +110,7 @@ export async function read(
     ...(nextAction && { nextAction }),
     ...(state === 'declined' && row.declineCode !== null && { declineCode: row.declineCode }),
     ...(refunds.length > 0 && { refunds }),
+    ...money,
   };
 }
 

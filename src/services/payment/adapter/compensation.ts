@@ -1,12 +1,12 @@
 /** Cancels, refunds or blocks a charge. `is_compensated` is committed before the provider is called. */
 import { Problem } from '../../../platform/http/problem.js';
 import type { ChargeRef, Payments } from '../payments.js';
-import { PAYMENT_PROBLEMS, providerUnavailable } from '../problems.js';
+import { disputeAdvice, PAYMENT_PROBLEMS, providerUnavailable } from '../problems.js';
 import type { Context } from './context.js';
 import { isCreated, markCompensated, savePayment, StaleRow } from './payment-rows.js';
 import type { CreatedRow } from './payment-rows.js';
-import { unknownOutcome } from './provider-errors.js';
-import { KeySpent, Rejected } from './provider.js';
+import { isStored, unknownOutcome } from './provider-errors.js';
+import { Rejected } from './provider.js';
 import type { Recovery } from './recovery.js';
 import { compensationRefundKey, refundsOf, totalOf } from './refund-rows.js';
 import type { RefundRow } from './refund-rows.js';
@@ -57,8 +57,11 @@ async function refundRemainder(context: Context, row: CreatedRow): Promise<reado
     const failure = refunds.findLast(({ status }) => status === 'failed');
     throw needsOperator(row, row.amount - totalOf(refunds), failure?.failureCode ?? 'failed');
   }
-  const detail = 'A refund is pending at the provider. Repeat the call with the same key.';
-  throw providerUnavailable({ detail });
+  const pendingReason =
+    refunds.findLast((one) => one.pendingReason !== null)?.pendingReason ?? undefined;
+  const why = pendingReason === undefined ? '' : ` (${pendingReason})`;
+  const detail = `A refund is pending at the provider${why}. Repeat the call with the same key.`;
+  throw providerUnavailable({ detail, fields: { pendingReason } });
 }
 
 /** The remainder fits into the charge only once, so unlike a partial refund this one may change its key. */
@@ -68,7 +71,7 @@ async function send(context: Context, row: CreatedRow, amount: number): Promise<
   const key = `${chargeKey}:compensate:${amount}:${attempt}`;
   const error = await sendRefund(context, row, key, request);
   if (error === undefined) return;
-  if (error instanceof KeySpent) await useNextKey(context, row);
+  if (isStored(error)) await useNextKey(context, row);
   if (!(error instanceof Rejected)) unknownOutcome(error);
   const remainder = row.amount - totalOf(await refundsOf(context.pool, chargeKey));
   // If the remainder has changed, somebody else made a refund at the same moment.
@@ -77,8 +80,9 @@ async function send(context: Context, row: CreatedRow, amount: number): Promise<
 
 function needsOperator(row: CreatedRow, remainder: number, failureCode: string): Problem {
   const { paymentId, amount } = row;
+  const advice = disputeAdvice(failureCode) ?? `Check ${paymentId} at the provider.`;
   return new Problem(PAYMENT_PROBLEMS['refund-needs-operator'], {
-    detail: `${remainder} of ${amount} could not be refunded (${failureCode}). Check ${paymentId} at the provider.`,
+    detail: `${remainder} of ${amount} could not be refunded (${failureCode}). ${advice}`,
     fields: { paymentId, failureCode },
   });
 }

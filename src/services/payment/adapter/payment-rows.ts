@@ -41,6 +41,16 @@ export async function findPayments(
   return (await pool.query<PaymentRow>(sql, [chargeKeys])).rows;
 }
 
+/** @returns the rows by the provider's id. */
+export async function findByPaymentIds(
+  pool: pg.Pool,
+  paymentIds: readonly string[],
+): Promise<ReadonlyMap<string, CreatedRow>> {
+  const sql = `select ${COLUMNS} from provider_payments where payment_id = any($1)`;
+  const { rows } = await pool.query<CreatedRow>(sql, [paymentIds]);
+  return new Map(rows.map((row) => [row.paymentId, row]));
+}
+
 /** @throws Problem `order-mismatch`. */
 export async function findPayment(
   pool: pg.Pool,

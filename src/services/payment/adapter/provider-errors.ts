@@ -1,6 +1,6 @@
 import { Problem } from '../../../platform/http/problem.js';
 import { providerUnavailable } from '../problems.js';
-import { KeySpent, Rejected } from './provider.js';
+import { AccountFault, KeySpent, Rejected } from './provider.js';
 
 /** Turns a failed provider call into a 503. */
 export function unknownOutcome(cause: unknown): never {
@@ -9,4 +9,8 @@ export function unknownOutcome(cause: unknown): never {
 
 /** Whether the provider may have stored this error under the call's idempotency key. */
 export const isStored = (error: unknown): boolean =>
-  error instanceof Rejected || error instanceof KeySpent;
+  error instanceof Rejected || error instanceof KeySpent || error instanceof AccountFault;
+
+/** Whether the key is known to hold an account fault, which may have been fixed since. */
+export const isOldFault = (error: unknown): boolean =>
+  error instanceof AccountFault && error.isReplay;

@@ -1,7 +1,8 @@
 /** What the adapter needs of a payment provider. Amounts are in minor units by ISO 4217, currencies in upper case. */
 import type { NextAction } from '../../../domain/payment.js';
+import type { Dispute, PaymentTotals, Period } from '../payments.js';
 
-export type { NextAction };
+export type { Dispute, NextAction, Period };
 
 export interface NewPayment {
   readonly chargeKey: string;
@@ -54,6 +55,41 @@ export interface ProviderRefund {
   readonly amount: number;
   readonly status: 'pending' | 'succeeded' | 'failed';
   readonly failureCode?: string | undefined;
+  /** Why it is pending, such as `insufficient_funds`. */
+  readonly pendingReason?: string | undefined;
+  readonly createdAt?: Date | undefined;
+}
+
+/** Says that a payment's refunds or dispute have changed, or that it was paid. */
+export interface ProviderEvent {
+  readonly id: string;
+  readonly paymentId: string;
+  /** Whether it only says that the payment was paid. */
+  readonly isPayment: boolean;
+}
+
+export interface EventQuery {
+  readonly since: Date;
+  /** False if no payment is open, so that the events of payments may be left out. */
+  readonly withPayments: boolean;
+}
+
+export interface EventPage {
+  readonly events: readonly ProviderEvent[];
+  readonly next?: string | undefined;
+}
+
+export type ProviderTotals = Omit<PaymentTotals, 'chargeKey'>;
+
+export interface ProviderTotalsPage {
+  readonly payments: readonly ProviderTotals[];
+  readonly next?: string | undefined;
+}
+
+/** Something that the shop's account or key cannot do. */
+export interface Finding {
+  readonly feature: 'account' | 'payments' | 'refunds' | 'disputes' | 'events';
+  readonly problem: string;
 }
 
 /**
@@ -80,6 +116,21 @@ export interface Provider {
   refund(id: string, key: string, refund: NewRefund): Promise<ProviderRefund>;
   /** All refunds of a payment, whoever made them. */
   refunds(id: string): Promise<readonly ProviderRefund[]>;
+  /** A payment's dispute. Undefined if it has none, or if the key may not read disputes. */
+  dispute?(id: string): Promise<Dispute | undefined>;
+  /** The events since a time, in any order. Undefined if the key may not read them. */
+  events?(query: EventQuery, cursor?: string): Promise<EventPage | undefined>;
+  /** The id of the payment that a refund, a dispute or a charge belongs to. */
+  paymentOf?(objectId: string): Promise<string | undefined>;
+  /** All payments of the account that were created in a period. It may take up to a minute. */
+  totals?(period: Period, cursor?: string): Promise<ProviderTotalsPage>;
+  /**
+   * The payments of one charge. Undefined if the account has no search. It may miss a payment only while a repeated
+   * `create` under the same key still returns that payment.
+   */
+  search?(chargeKey: string): Promise<readonly ProviderPayment[] | undefined>;
+  /** What the account or the key cannot do, for `doctor`. It must move no money. */
+  diagnose?(): Promise<readonly Finding[]>;
 }
 
 /** The provider definitely did not do what it was asked to. */
@@ -91,6 +142,21 @@ export class Rejected extends Error {
   constructor(code: string) {
     super(`The provider rejected the call: ${code}`);
     this.code = code;
+  }
+}
+
+/** The provider did nothing because of the shop's own account or key. The call alerts and is retried. */
+export class AccountFault extends Error {
+  override readonly name: string = 'AccountFault';
+  /** Whether the provider replayed it from the idempotency key. That proves that no call under the key took effect. */
+  readonly isReplay: boolean;
+  /** Whether the key is at fault. `diagnose` tests the key directly, so such a fault is not stored for `doctor`. */
+  readonly isAboutKey: boolean;
+
+  constructor(message: string, { isReplay = false, isAboutKey = false } = {}) {
+    super(message);
+    this.isAboutKey = isAboutKey;
+    this.isReplay = isReplay;
   }
 }
 

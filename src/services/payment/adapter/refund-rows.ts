@@ -11,6 +11,9 @@ export interface RefundRow extends ChargeRef {
   readonly status: (typeof STATUSES)[number];
   readonly refundId: string | null;
   readonly failureCode: string | null;
+  readonly pendingReason: string | null;
+  readonly attempt: number;
+  readonly createdAt: Date;
   readonly ageSeconds: number;
 }
 
@@ -18,7 +21,8 @@ export interface RefundRow extends ChargeRef {
 const STATUSES = ['sending', 'pending', 'succeeded', 'failed'] as const;
 
 const COLUMNS = `refund_key as "refundKey", charge_key as "chargeKey", order_id as "orderId", kind,
-  amount_minor::float8 as amount, status, refund_id as "refundId", failure_code as "failureCode",
+  amount_minor::float8 as amount, status, refund_id as "refundId", failure_code as "failureCode", attempt,
+  case when status = 'pending' then pending_reason end as "pendingReason", coalesce(made_at, created_at) as "createdAt",
   extract(epoch from clock_timestamp() - created_at)::float8 as "ageSeconds"`;
 
 /** Independent of the compensation's own key. It cannot collide with a caller's key, which has no spaces. */
@@ -26,6 +30,21 @@ export const compensationRefundKey = (chargeKey: string): string => `${chargeKey
 
 export const totalOf = (refunds: readonly RefundRow[]): number =>
   refunds.reduce((sum, { status, amount }) => (status === 'failed' ? sum : sum + amount), 0);
+
+/**
+ * Like `totalOf`, but later outside refunds take over the reservation of a refund whose outcome is unknown. An operator
+ * who resolves such a refund often makes it at the provider. If both are paid, the provider still caps their sum.
+ */
+function reservedOf(oldestFirst: readonly RefundRow[]): number {
+  let [total, unknown] = [totalOf(oldestFirst), 0];
+  for (const { kind, status, amount } of oldestFirst) {
+    if (status === 'sending') unknown += amount;
+    const takenOver = kind === 'outside' && status !== 'failed' ? Math.min(unknown, amount) : 0;
+    unknown -= takenOver;
+    total -= takenOver;
+  }
+  return total;
+}
 
 type Db = pg.Pool | pg.ClientBase;
 
@@ -39,14 +58,20 @@ export async function refundsOf(db: Db, chargeKey: string): Promise<readonly Ref
   return (await db.query<RefundRow>(sql, [chargeKey])).rows;
 }
 
-/** Locks the payment's row until the transaction ends. @returns how much of it partial refunds may take in all. */
-async function lockPayment(tx: pg.ClientBase, chargeKey: string): Promise<number> {
-  const { rows } = await tx.query<{ amount: number | null }>(
-    `select case when state = 'paid' and not is_compensated then amount_minor::float8 end as amount
+interface Locked {
+  readonly charged: number;
+  readonly isCompensated: boolean;
+}
+
+/** Locks the payment's row until the transaction ends. */
+async function lockPayment(tx: pg.ClientBase, chargeKey: string): Promise<Locked> {
+  const { rows } = await tx.query<Locked>(
+    `select (case when state in ('paid', 'refunded') then amount_minor else 0 end)::float8 as charged,
+       is_compensated as "isCompensated"
      from provider_payments where charge_key = $1 for update`,
     [chargeKey],
   );
-  return rows[0]?.amount ?? 0;
+  return rows[0] ?? { charged: 0, isCompensated: false };
 }
 
 /** Reserves a partial refund's amount, or stores why it cannot be made. A key that has a row keeps it. */
@@ -56,10 +81,12 @@ export function reserveRefund(
   { chargeKey, orderId, amount }: ChargeRef & { readonly amount: number },
 ): Promise<void> {
   return inTransaction(pool, async (tx) => {
-    const charged = await lockPayment(tx, chargeKey);
-    const remainder = charged - totalOf(await refundsOf(tx, chargeKey));
+    const { charged, isCompensated } = await lockPayment(tx, chargeKey);
+    const remainder = charged - reservedOf(await refundsOf(tx, chargeKey));
     const tooLarge = amount > remainder ? 'amount_too_large' : null;
-    const failureCode = charged === 0 ? 'nothing_charged' : tooLarge;
+    // A compensated charge keeps money only if its refund failed, or if it was paid late.
+    const isEmpty = charged === 0 || (isCompensated && remainder <= 0);
+    const failureCode = isEmpty ? 'nothing_charged' : tooLarge;
     await tx.query(
       `insert into provider_refunds (refund_key, charge_key, order_id, kind, amount_minor, status, failure_code)
        values ($1, $2, $3, 'partial', $4, $5, $6) on conflict do nothing`,
@@ -74,6 +101,15 @@ export async function rejectRefund(pool: pg.Pool, refundKey: string, code: strin
     `update provider_refunds set status = 'failed', failure_code = $2 where refund_key = $1 and status = 'sending'`,
     [refundKey, code],
   );
+}
+
+/** Only after the provider has proved that nothing took effect under the refund's current key. */
+export async function useNextRefundKey(
+  pool: pg.Pool,
+  { refundKey, attempt }: RefundRow,
+): Promise<void> {
+  const sql = 'update provider_refunds set attempt = $2 + 1 where refund_key = $1 and attempt = $2';
+  await pool.query(sql, [refundKey, attempt]);
 }
 
 export interface RefundChange {
@@ -92,24 +128,42 @@ export function storeRefunds(
     const known = new Map((await refundsOf(tx, chargeKey)).map((row) => [row.refundId, row]));
     const changes: RefundChange[] = [];
     for (const refund of refunds) {
-      const { id, amount, status, failureCode } = refund;
+      const { id, amount, status, failureCode, pendingReason = null, createdAt } = refund;
       const stored = known.get(id);
-      if (stored && STATUSES.indexOf(status) <= STATUSES.indexOf(stored.status)) continue;
+      if (stored && !isNewer(refund, stored)) continue;
       const { refundKey, before } = stored
         ? { refundKey: stored.refundKey, before: stored.status }
         : await rowFor(tx, chargeKey, refund);
       const own = refundKey === compensationRefundKey(chargeKey) ? 'compensation' : 'partial';
       const kind = refundKey === id ? 'outside' : own;
       await tx.query(
-        `insert into provider_refunds (refund_key, charge_key, order_id, kind, amount_minor, status, refund_id, failure_code)
-         values ($1, $2, $3, $4, $5, $6, $7, $8)
-         on conflict (refund_key) do update set amount_minor = $5, status = $6, refund_id = $7, failure_code = $8`,
-        [refundKey, chargeKey, orderId, kind, amount, status, id, failureCode],
+        `insert into provider_refunds (refund_key, charge_key, order_id, kind, amount_minor, status, refund_id, failure_code, pending_reason, made_at)
+         values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
+         on conflict (refund_key) do update set amount_minor = $5, status = $6, refund_id = $7, failure_code = $8, pending_reason = $9, made_at = $10`,
+        [
+          refundKey,
+          chargeKey,
+          orderId,
+          kind,
+          amount,
+          status,
+          id,
+          failureCode,
+          pendingReason,
+          createdAt,
+        ],
       );
       changes.push({ before, after: refund });
     }
     return changes;
   });
+}
+
+function isNewer({ status, pendingReason }: ProviderRefund, stored: RefundRow): boolean {
+  if (status !== stored.status) return STATUSES.indexOf(status) > STATUSES.indexOf(stored.status);
+  return (
+    status === 'pending' && pendingReason !== undefined && pendingReason !== stored.pendingReason
+  );
 }
 
 /** A new refund goes under its key, unless it has none or another refund has taken that key. */

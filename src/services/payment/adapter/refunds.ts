@@ -1,17 +1,24 @@
-/** Partial refunds. Only the idempotency key guards one at the provider, so its key never changes. */
+/** Partial refunds. Only the idempotency key guards one at the provider, so its key changes only after a stored rejection. */
 import { Problem } from '../../../platform/http/problem.js';
 import { KEY_REUSED } from '../../compensate.js';
 import type { ChargeRef, Payments, Refund } from '../payments.js';
-import { PAYMENT_PROBLEMS } from '../problems.js';
+import { disputeAdvice, PAYMENT_PROBLEMS } from '../problems.js';
 import { alert } from './alerts.js';
 import type { Context } from './context.js';
 import { findPayment, isCreated, markCompensated, StaleRow } from './payment-rows.js';
 import type { CreatedRow, PaymentRow } from './payment-rows.js';
-import { unknownOutcome } from './provider-errors.js';
+import { isOldFault, unknownOutcome } from './provider-errors.js';
 import { Rejected } from './provider.js';
 import type { NewRefund, ProviderRefund } from './provider.js';
 import type { Recovery } from './recovery.js';
-import { findRefund, refundsOf, rejectRefund, reserveRefund, storeRefunds } from './refund-rows.js';
+import {
+  findRefund,
+  refundsOf,
+  rejectRefund,
+  reserveRefund,
+  storeRefunds,
+  useNextRefundKey,
+} from './refund-rows.js';
 import type { RefundRow } from './refund-rows.js';
 import { isUnsettled, retrieve } from './transitions.js';
 
@@ -61,13 +68,18 @@ export async function currentPayment(
 }
 
 async function send(context: Context, row: CreatedRow, stored: RefundRow): Promise<void> {
-  const { refundKey, orderId, amount, ageSeconds } = stored;
+  const { refundKey, orderId, amount, attempt, ageSeconds } = stored;
   if (ageSeconds >= RESEND_SECONDS) {
     const detail = `The outcome of this refund is still unknown after 23 hours. Check ${row.paymentId} at the provider.`;
     throw new Problem(PAYMENT_PROBLEMS['refund-needs-operator'], { detail });
   }
   const request = { refundKey, orderId, amount, currency: row.currency };
-  const error = await sendRefund(context, row, refundKey, request);
+  const key = attempt === 0 ? refundKey : `${refundKey} ${attempt}`;
+  const error = await sendRefund(context, row, key, request);
+  if (isOldFault(error)) {
+    await useNextRefundKey(context.pool, stored);
+    throw new StaleRow();
+  }
   if (error instanceof Rejected) await rejectRefund(context.pool, refundKey, error.code);
   else if (error !== undefined) unknownOutcome(error);
 }
@@ -136,10 +148,13 @@ function requireSame(row: RefundRow | undefined, request: RefundRequest): Refund
   throw new Problem(KEY_REUSED);
 }
 
-const failed = ({ failureCode }: RefundRow): Problem =>
-  new Problem(PAYMENT_PROBLEMS['refund-failed'], {
+function failed({ failureCode }: RefundRow): Problem {
+  const detail = disputeAdvice(failureCode);
+  return new Problem(PAYMENT_PROBLEMS['refund-failed'], {
+    ...(detail !== undefined && { detail }),
     fields: { failureCode: failureCode ?? undefined },
   });
+}
 
 export function toRefund({ refundKey, amount, status, failureCode }: RefundRow): Refund {
   return {

@@ -1,11 +1,42 @@
 /** Classifies the SDK's errors (https://docs.stripe.com/error-low-level). The originals hold secrets, so none is rethrown. */
 import type { FastifyBaseLogger } from 'fastify';
 import Stripe from 'stripe';
-import { KeySpent, Rejected } from '../adapter/provider.js';
+import { AccountFault, KeySpent, Rejected } from '../adapter/provider.js';
 
 export type Log = Pick<FastifyBaseLogger, 'info' | 'error'>;
 
 const SECRETS = /\b[sr]k_(?:test|live)_\S*|_secret_\w*/g;
+
+/** The error codes that are about the shop's account, and not about the customer's payment. */
+const ACCOUNT_CODES: ReadonlySet<string> = new Set([
+  'account_invalid',
+  'api_key_expired',
+  'balance_insufficient',
+  'capability_not_active',
+  'livemode_mismatch',
+  'not_allowed_on_standard_account',
+  'payment_method_configuration_failures',
+  'payment_method_unactivated',
+  'platform_account_required',
+  'platform_api_key_expired',
+  'secret_key_required',
+  'testmode_charges_only',
+  'tls_version_unsupported',
+]);
+
+/** Stripe sends "Your account cannot currently make live charges" without a code. */
+export function isAboutAccount({
+  code,
+  message = '',
+}: {
+  readonly code?: string | undefined;
+  readonly message?: string;
+}): boolean {
+  return code === undefined ? message.startsWith('Your account ') : ACCOUNT_CODES.has(code);
+}
+
+export const isBusy = ({ code }: Stripe.errors.StripeError): boolean =>
+  code === 'rate_limit' || code === 'lock_timeout' || code === 'idempotency_key_in_use';
 
 /** @param isNotFoundDefinite for a create, where a 404 is about the payment method or the customer. */
 export function translate(error: unknown, log: Log, isNotFoundDefinite = false): Error {
@@ -14,21 +45,23 @@ export function translate(error: unknown, log: Log, isNotFoundDefinite = false):
   }
   const { statusCode: status, rawType, code, decline_code: declineCode, param } = error;
   const text = error.message.replaceAll(SECRETS, '[redacted]');
+  const isReplay = error.headers?.['idempotent-replayed'] === 'true';
   if (status === 401 || status === 403) {
     const cause = status === 401 ? 'It is wrong, expired or revoked.' : text;
     const message = `Stripe rejected STRIPE_SECRET_KEY (${status}). ${cause}`;
     log.error(message);
-    return new Error(message);
+    return new AccountFault(message, { isReplay, isAboutKey: true });
   }
   if (status === undefined) return new Error(`Stripe could not be reached. ${text}`);
   const message = `Stripe responded with ${status}. ${text}`;
   if (status >= 500 || rawType === 'idempotency_error') return new KeySpent(message);
+  if (isAboutAccount(error))
+    return new AccountFault(code === undefined ? message : `${message} (${code})`, { isReplay });
   const isDefinite = status === 400 || status === 402 || (status === 404 && isNotFoundDefinite);
-  const isBusy =
-    code === 'rate_limit' || code === 'lock_timeout' || code === 'idempotency_key_in_use';
-  if (!isDefinite || isBusy) return new Error(message);
+  if (!isDefinite || isBusy(error)) return new Error(message);
   log.info({ code, param }, message);
   const field = /^\w+$/.test(param ?? '') ? param : undefined;
   if (code === 'resource_missing' && field !== undefined) return new Rejected(`unknown_${field}`);
+  if (code === 'refund_disputed_payment') return new Rejected('charge_disputed');
   return new Rejected(declineCode || code || `invalid_${field ?? 'request'}`);
 }

@@ -1,7 +1,8 @@
 /** Reads Stripe's objects. The SDK passes on whatever JSON it gets, so a status that is not known is an error. */
 import type Stripe from 'stripe';
-import type { NextAction, ProviderPayment, ProviderRefund } from '../adapter/provider.js';
+import type { Dispute, NextAction, ProviderPayment, ProviderRefund } from '../adapter/provider.js';
 import { fromStripeAmount } from './amounts.js';
+import { isAboutAccount } from './errors.js';
 
 const PAYMENT_STATUSES: Readonly<Record<string, ProviderPayment['status']>> = {
   requires_confirmation: 'created',
@@ -22,7 +23,7 @@ const REFUND_STATUSES: Readonly<Record<string, ProviderRefund['status']>> = {
 };
 
 export function toPayment(intent: Stripe.PaymentIntent): ProviderPayment {
-  const status = PAYMENT_STATUSES[intent.status];
+  const status = hasAccountFault(intent) ? 'created' : PAYMENT_STATUSES[intent.status];
   if (status === undefined) throw unknownStatus('PaymentIntent', intent.status);
   const currency = intent.currency.toUpperCase();
   // Somebody may have captured only a part in the Dashboard.
@@ -40,6 +41,13 @@ export function toPayment(intent: Stripe.PaymentIntent): ProviderPayment {
   };
 }
 
+/** Whether its confirm failed because of the shop's account. That is no decline, so it is confirmed again. */
+export const hasAccountFault = ({
+  status,
+  last_payment_error: error,
+}: Stripe.PaymentIntent): boolean =>
+  status === 'requires_payment_method' && isAboutAccount(error ?? {});
+
 /** Whether `create` made it. Other programs may use the same account. */
 export function isOurs(intent: Stripe.PaymentIntent): boolean {
   const metadata = metadataOf(intent);
@@ -56,12 +64,29 @@ export function toRefund(refund: Stripe.Refund): ProviderRefund {
     status,
     failureCode:
       status === 'failed' ? (refund.failure_reason ?? refund.status ?? status) : undefined,
+    pendingReason: status === 'pending' ? pendingReasonOf(refund) : undefined,
+    createdAt: new Date(refund.created * 1000),
   };
+}
+
+const pendingReasonOf = ({ status, pending_reason: reason }: Stripe.Refund): string | undefined =>
+  status === 'requires_action' ? status : (reason ?? undefined);
+
+export function toDispute({ id, status, amount, currency, reason }: Stripe.Dispute): Dispute {
+  return { id, status, amount: fromStripeAmount(amount, currency.toUpperCase()), reason };
+}
+
+/** The PaymentIntent that an object is, or belongs to. */
+export function paymentIdOf(object: object): string | undefined {
+  const fields = object as Readonly<Record<string, unknown>>;
+  const id = fields['object'] === 'payment_intent' ? fields['id'] : fields['payment_intent'];
+  return typeof id === 'string' ? id : undefined;
 }
 
 function declineCodeOf(intent: Stripe.PaymentIntent): string | undefined {
   const { status, last_payment_error: error } = intent;
   if (status !== 'requires_payment_method' && status !== 'canceled') return undefined;
+  if (hasAccountFault(intent)) return undefined;
   const code = error?.decline_code ?? error?.code;
   if (code !== undefined || status !== 'canceled') return code;
   return intent.cancellation_reason === 'automatic' ? 'expired' : 'canceled';

@@ -6,16 +6,22 @@ import { isLiveKey } from '../../../platform/payment-config.js';
 import { KeySpent, Rejected } from '../adapter/provider.js';
 import type { NewPayment, Provider, ProviderPayment, ProviderRefund } from '../adapter/provider.js';
 import { toStripeAmount } from './amounts.js';
+import { changeReads } from './changes.js';
 import { createStripeClient } from './client.js';
+import { diagnose } from './diagnosis.js';
 import { translate } from './errors.js';
 import type { Log } from './errors.js';
-import { isOurs, toPayment, toRefund } from './objects.js';
+import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
+import { hasAccountFault, isOurs, toPayment, toRefund } from './objects.js';
+import { allowedTypes } from './payment-methods.js';
+import { createTotals } from './totals.js';
 
-const PAGE_SIZE = 100;
 const MAX_KEY_LENGTH = 255;
 
-export function createStripeProvider(config: Config, log: Log): Provider {
-  const { paymentIntents: intents, refunds } = createStripeClient(config);
+export function createStripeProvider(config: Config, log: Log): Required<Provider> {
+  const stripe = createStripeClient(config);
+  const { paymentIntents: intents, refunds } = stripe;
+  const isLive = isLiveKey(config.payments.stripe.secretKey);
   const fail = (error: unknown): never => {
     throw translate(error, log);
   };
@@ -27,9 +33,21 @@ export function createStripeProvider(config: Config, log: Log): Provider {
     return toPayment(intent);
   }
 
+  async function refundsOf(id: string): Promise<readonly ProviderRefund[]> {
+    const all: ProviderRefund[] = [];
+    let cursor: string | undefined;
+    do {
+      const page = await refunds.list({ payment_intent: id, ...pageAfter(cursor) }).catch(fail);
+      all.push(...itemsOf(page).map(toRefund));
+      cursor = nextOf(page);
+    } while (cursor !== undefined);
+    return all.reverse();
+  }
+
+  const changes = changeReads(stripe, fail);
   return {
     name: 'stripe',
-    isLive: isLiveKey(config.payments.stripe.secretKey),
+    isLive,
 
     async create(payment, key) {
       const intent = await intents.create(paramsOf(payment), keyed(key)).catch((error: unknown) => {
@@ -38,16 +56,25 @@ export function createStripeProvider(config: Config, log: Log): Provider {
       return isReplay(intent) ? retrieve(intent.id) : toPayment(intent);
     },
     retrieve,
-    confirm(id, key, { returnUrl }) {
+    async confirm(id, key, { returnUrl, paymentMethod }) {
       const params = returnUrl === undefined ? {} : { return_url: returnUrl };
-      return intents.confirm(id, params, keyed(key)).then(fresh, fail);
+      try {
+        return await intents.confirm(id, params, keyed(key)).then(fresh, fail);
+      } catch (error) {
+        // An earlier confirm that failed with an account fault may have detached the payment method.
+        const isDetached =
+          error instanceof Rejected && error.code === 'payment_intent_unexpected_state';
+        if (!isDetached || !hasAccountFault(await intents.retrieve(id).catch(fail))) throw error;
+        const withMethod = { ...params, payment_method: paymentMethod };
+        return intents.confirm(id, withMethod, keyed(`${key}:attach`)).then(fresh, fail);
+      }
     },
     capture: (id, key) => intents.capture(id, {}, keyed(key)).then(fresh, fail),
     cancel: (id, key) => intents.cancel(id, {}, keyed(key)).then(fresh, fail),
 
     async list(since, cursor) {
       const paging = pageAfter(cursor);
-      const created = { gte: Math.floor(since.getTime() / 1000) };
+      const created = { gte: toSeconds(since) };
       const page = await intents
         .list({ ...paging, created })
         .catch(fail)
@@ -73,16 +100,23 @@ export function createStripeProvider(config: Config, log: Log): Provider {
       };
       return refunds.create(params, keyed(key)).then(toRefund, fail);
     },
-    async refunds(id) {
-      const all: ProviderRefund[] = [];
-      let cursor: string | undefined;
-      do {
-        const page = await refunds.list({ payment_intent: id, ...pageAfter(cursor) }).catch(fail);
-        all.push(...itemsOf(page).map(toRefund));
-        cursor = nextOf(page);
-      } while (cursor !== undefined);
-      return all.reverse();
+    refunds: refundsOf,
+
+    async search(chargeKey) {
+      const query = `metadata["charge_key"]:${JSON.stringify(chargeKey)}`;
+      const page = await ifOffered(intents.search({ query, limit: 100 }), fail);
+      // Stripe's search ignores case.
+      return (
+        page &&
+        itemsOf(page)
+          .filter(isOurs)
+          .map(toPayment)
+          .filter((one) => one.chargeKey === chargeKey)
+      );
     },
+    ...changes,
+    totals: createTotals(stripe, { refunds: refundsOf, dispute: changes.dispute }, fail),
+    diagnose: () => diagnose(stripe, isLive, fail),
   };
 }
 
@@ -95,10 +129,8 @@ function paramsOf(payment: NewPayment): Stripe.PaymentIntentCreateParams {
     metadata: { order_id: payment.orderId, charge_key: payment.chargeKey },
     ...(customer !== undefined && { customer }),
     ...(payment.capture === 'manual' && { capture_method: 'manual' }),
-    // Without this, Stripe demands a return URL as soon as the account has a method that redirects.
-    ...(payment.returnUrl === undefined && {
-      automatic_payment_methods: { enabled: true, allow_redirects: 'never' },
-    }),
+    // Stripe rejects this together with `automatic_payment_methods`.
+    allowed_payment_method_types: allowedTypes(payment.returnUrl !== undefined),
   };
 }
 
@@ -109,17 +141,3 @@ const keyed = (key: string): Stripe.RequestOptions => ({
 
 const isReplay = ({ lastResponse }: Stripe.Response<object>): boolean =>
   lastResponse.headers['idempotent-replayed'] === 'true';
-
-const pageAfter = (cursor: string | undefined): Stripe.PaginationParams => ({
-  limit: PAGE_SIZE,
-  ...(cursor !== undefined && { starting_after: cursor }),
-});
-
-const nextOf = (page: Stripe.ApiList<{ id: string }>): string | undefined =>
-  page.has_more ? page.data.at(-1)?.id : undefined;
-
-/** The SDK treats a gateway's JSON error page as a success. That must not count as an empty list. */
-function itemsOf<T>({ data }: Stripe.ApiList<T>): readonly T[] {
-  if (!Array.isArray(data)) throw new Error('Stripe returned something other than a list.');
-  return data;
-}

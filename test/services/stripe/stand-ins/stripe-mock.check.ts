@@ -26,7 +26,7 @@ const FULL: NewPayment = {
 describe('the Stripe provider against stripe-mock', () => {
   let mock: StandIn;
   let config: Config;
-  let provider: Provider;
+  let provider: Required<Provider>;
   let log: unknown[];
 
   before(async function () {
@@ -57,6 +57,17 @@ describe('the Stripe provider against stripe-mock', () => {
     assert.equal((await provider.refunds('pi_1')).length, 1);
     assert.ok((await provider.list(new Date(0), 'pi_1')).newest);
     assert.deepEqual(log, []);
+  });
+
+  it('sends valid requests for disputes, events, the search and totals', async () => {
+    const query = { since: new Date(0), withPayments: true };
+
+    // Each of these returns undefined for a request that Stripe rejects.
+    assert.ok(await provider.dispute('pi_1'));
+    assert.ok(await provider.events(query, 'evt_1'));
+    assert.ok(await provider.search('ORD-1:pay'));
+    assert.equal((await provider.totals({ from: new Date(0), to: new Date() })).payments.length, 1);
+    assert.deepEqual([await provider.diagnose(), log], [[], []]);
   });
 
   it('would notice an invalid request', async () => {

@@ -1,0 +1,95 @@
+/**
+ * The feed of changes. Its reader drives a poll of the provider's events, which only puts their charges into the feed.
+ * The read of each charge then asks the provider, so the order and the content of events do not matter.
+ */
+import type { ChangePage } from '../payments.js';
+import { noteChanges, readChanges } from './change-rows.js';
+import type { Context } from './context.js';
+import { finishesWithin } from './finishes-within.js';
+import { pagesOf } from './pages.js';
+import { findByPaymentIds } from './payment-rows.js';
+import type { ProviderEvent } from './provider.js';
+import { keepTurn, takeTurn } from './schedule.js';
+import { isUnsettled } from './transitions.js';
+
+/** Covers events that reach the provider's list late, and a difference between its clock and the database's. */
+const OVERLAP_SECONDS = 300;
+/** How long the reader waits for a poll, which continues after this timeout. */
+const WAIT_MS = 2_000;
+
+interface Poll {
+  /** Null before the first poll. */
+  readonly checkpoint: Date | null;
+  /** Null if there is no payment. */
+  readonly since: Date | null;
+  readonly nextSince: Date;
+  readonly handled: readonly string[];
+  readonly hasUnsettled: boolean;
+}
+
+export function createFeed(
+  context: Context,
+  signal: AbortSignal,
+): (cursor: string | undefined) => Promise<ChangePage> {
+  const { pool, provider, logger } = context;
+  let polling: Promise<void> | undefined;
+
+  async function pollIfDue(): Promise<void> {
+    const events = provider.events?.bind(provider);
+    if (events === undefined || !(await takeTurn(pool, 'events'))) return;
+    const [poll] = (await pool.query<Poll>(START_POLL)).rows;
+    if (!poll?.since) return;
+    const query = { since: poll.since, withPayments: poll.hasUnsettled };
+    const known = new Set(poll.handled);
+    const handled: string[] = [];
+    for await (const page of pagesOf((cursor) => events(query, cursor), signal)) {
+      if (page === undefined) return;
+      handled.push(...(await handle(page.events, known)));
+      await keepTurn(pool, 'events');
+    }
+    // After a restore during the poll, the checkpoint must stay behind.
+    await pool.query(
+      'update provider_status set events_since = $1, handled_events = $2 where events_since is not distinct from $3',
+      [poll.nextSince, handled, poll.checkpoint],
+    );
+  }
+
+  /** @returns the ids of the events that concern a charge. */
+  async function handle(
+    events: readonly ProviderEvent[],
+    known: ReadonlySet<string>,
+  ): Promise<readonly string[]> {
+    const rows = await findByPaymentIds(
+      pool,
+      events.map(({ paymentId }) => paymentId),
+    );
+    const relevant = events.flatMap(({ id, paymentId, isPayment }) => {
+      const row = rows.get(paymentId);
+      return row !== undefined && (!isPayment || isUnsettled(row)) ? [{ ...row, id }] : [];
+    });
+    await noteChanges(
+      pool,
+      relevant.filter(({ id }) => !known.has(id)),
+    );
+    return relevant.map(({ id }) => id);
+  }
+
+  return async (cursor) => {
+    polling ??= pollIfDue()
+      .catch((err: unknown) => {
+        if (!signal.aborted) logger.warn({ err }, "Could not list the provider's events.");
+      })
+      .finally(() => (polling = undefined));
+    await finishesWithin(polling, WAIT_MS);
+    return readChanges(pool, cursor);
+  };
+}
+
+/** A payment in its first minute is no reason to list all paid ones. If it stays open, the overlap covers it. */
+const START_POLL = `
+  select events_since as checkpoint, handled_events as handled,
+    coalesce(events_since, (select min(created_at) from provider_payments) - interval '${OVERLAP_SECONDS} s') as since,
+    now() - interval '${OVERLAP_SECONDS} s' as "nextSince",
+    exists (select from provider_payments where state in ('open', 'authorized') and payment_id is not null
+      and (is_compensated or created_at < now() - interval '1 min')) as "hasUnsettled"
+  from provider_status`;

@@ -1,0 +1,91 @@
+/** What the provider has taken, refunded and withdrawn: for one charge, and for a period. */
+import type pg from 'pg';
+import { inTransaction } from '../../../saga/postgres/index.js';
+import type { ChargeMoney, ChargeRef, ListedRefund, Period, TotalsPage } from '../payments.js';
+import { CLOCK_MICROSECONDS } from './change-rows.js';
+import type { Context } from './context.js';
+import { findByPaymentIds, StaleRow } from './payment-rows.js';
+import type { CreatedRow, PaymentRow } from './payment-rows.js';
+import { unknownOutcome } from './provider-errors.js';
+import { refundsOf } from './refund-rows.js';
+import type { RefundRow } from './refund-rows.js';
+
+/** Updates a paid payment's dispute from the provider. If disputes cannot be read, the stored one stays. */
+export async function syncDispute({ pool, provider }: Context, row: CreatedRow): Promise<void> {
+  if (provider.dispute === undefined) return;
+  const { rows } = await pool.query<{ at: string }>('select clock_timestamp()::text as at');
+  const dispute = await provider.dispute(row.paymentId).catch(unknownOutcome);
+  if (!dispute) return;
+  await pool.query(
+    `update provider_payments set dispute = $2, dispute_read_at = $3
+     where charge_key = $1 and (dispute_read_at is null or dispute_read_at <= $3)`,
+    [row.chargeKey, dispute, rows[0]?.at],
+  );
+}
+
+/** Reads the clock under the payment's lock, so that a higher version never has older contents. */
+export function readMoney(
+  pool: pg.Pool,
+  { chargeKey, state }: PaymentRow,
+): Promise<{ readonly money: ChargeMoney; readonly refunds: readonly RefundRow[] }> {
+  return inTransaction(pool, async (tx) => {
+    const { rows } = await tx.query<Omit<ChargeMoney, 'providerRefunds'>>(
+      `with locked as materialized (select * from provider_payments where charge_key = $1 and state = $2 for share)
+       select ${CLOCK_MICROSECONDS}::float8 as version, dispute,
+         (case when state in ('paid', 'refunded') then amount_minor else 0 end)::float8 as "amountCharged"
+       from locked`,
+      [chargeKey, state],
+    );
+    if (rows[0] === undefined) throw new StaleRow();
+    const refunds = await refundsOf(tx, chargeKey);
+    return { money: { ...rows[0], providerRefunds: refunds.flatMap(toListed) }, refunds };
+  });
+}
+
+function toListed(row: RefundRow): readonly ListedRefund[] {
+  const { refundId: id, kind, amount, status, pendingReason, failureCode, createdAt } = row;
+  if (id === null || status === 'sending') return [];
+  const refundKey = kind === 'partial' ? row.refundKey : null;
+  const origin = kind === 'outside' ? 'provider' : 'api';
+  const isCompensation = kind === 'compensation';
+  return [
+    {
+      id,
+      refundKey,
+      origin,
+      isCompensation,
+      amount,
+      status,
+      pendingReason,
+      failureCode,
+      createdAt,
+    },
+  ];
+}
+
+export async function findOwner(
+  { pool, provider }: Context,
+  objectId: string,
+): Promise<ChargeRef | undefined> {
+  const paymentId = (await provider.paymentOf?.(objectId).catch(unknownOutcome)) ?? objectId;
+  const row = (await findByPaymentIds(pool, [paymentId])).get(paymentId);
+  return row && { orderId: row.orderId, chargeKey: row.chargeKey };
+}
+
+export async function totals(
+  { pool, provider }: Context,
+  period: Period,
+  cursor: string | undefined,
+): Promise<TotalsPage | undefined> {
+  const page = await provider.totals?.(period, cursor).catch(unknownOutcome);
+  if (page === undefined) return undefined;
+  const rows = await findByPaymentIds(
+    pool,
+    page.payments.map(({ paymentId }) => paymentId),
+  );
+  const payments = page.payments.map((payment) => ({
+    ...payment,
+    chargeKey: rows.get(payment.paymentId)?.chargeKey ?? null,
+  }));
+  return { payments, cursor: page.next ?? null };
+}

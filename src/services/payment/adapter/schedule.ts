@@ -1,0 +1,32 @@
+/**
+ * When the provider's lists are read. Stripe allows 500 reads per payment, and at least 10,000 a month. So the pause
+ * grows with the time since the last payment or change, and one replica reads for all.
+ */
+import type pg from 'pg';
+
+/** `share` is the pause as a share of the idle time. */
+const SCHEDULES = {
+  /** An idle deployment makes 120 reads a month. */
+  payments: { column: 'listed_at', share: 0.5, minSeconds: 60, maxSeconds: 6 * 3_600 },
+  /** An idle deployment makes 2,880 reads a month, and a single payment adds about 60. */
+  events: { column: 'polled_at', share: 0.1, minSeconds: 5, maxSeconds: 15 * 60 },
+} as const;
+
+type List = keyof typeof SCHEDULES;
+
+/** @returns whether the list is due. Only one caller gets true, and the next pause starts. */
+export async function takeTurn(pool: pg.Pool, list: List): Promise<boolean> {
+  const { column, share, minSeconds, maxSeconds } = SCHEDULES[list];
+  const { rowCount } = await pool.query(
+    `update provider_status set ${column} = now()
+     where ${column} <= now() - least($3::int * interval '1 s', greatest($2::int * interval '1 s', $1::float8 *
+       (now() - greatest((select max(created_at) from provider_payments), to_timestamp(last_position / 1e6)))))`,
+    [share, minSeconds, maxSeconds],
+  );
+  return rowCount === 1;
+}
+
+/** Starts the pause again, so that no other replica begins a listing that is in progress. */
+export async function keepTurn(pool: pg.Pool, list: List): Promise<void> {
+  await pool.query(`update provider_status set ${SCHEDULES[list].column} = now()`);
+}

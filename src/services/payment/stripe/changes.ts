@@ -1,0 +1,54 @@
+/** The reads that follow a payment after it is paid. Each needs a permission that a restricted key may lack. */
+import type Stripe from 'stripe';
+import type { Provider } from '../adapter/provider.js';
+import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
+import { paymentIdOf, toDispute } from './objects.js';
+
+const EVENT_TYPES = [
+  'refund.created',
+  'refund.updated',
+  'refund.failed',
+  'charge.dispute.created',
+  'charge.dispute.updated',
+  'charge.dispute.closed',
+];
+const PAID = 'payment_intent.succeeded';
+
+export type ChangeReads = Required<Pick<Provider, 'dispute' | 'events' | 'paymentOf'>>;
+
+export function changeReads(stripe: Stripe, fail: (error: unknown) => never): ChangeReads {
+  function retrieve(id: string): Promise<object> | undefined {
+    if (/^(?:re|pyr)_/.test(id)) return stripe.refunds.retrieve(id);
+    if (/^(?:ch|py)_/.test(id)) return stripe.charges.retrieve(id);
+    return /^(?:du|dp|pdp)_/.test(id) ? stripe.disputes.retrieve(id) : undefined;
+  }
+
+  return {
+    async dispute(id) {
+      const page = await ifOffered(stripe.disputes.list({ payment_intent: id }), fail);
+      if (page === undefined) return undefined;
+      // A payment rarely has several. The newest that holds its money comes first.
+      const all = itemsOf(page);
+      const dispute = all.find((one) => !one.is_charge_refundable) ?? all[0];
+      return dispute && toDispute(dispute);
+    },
+
+    async events({ since, withPayments }, cursor) {
+      const types = withPayments ? [...EVENT_TYPES, PAID] : EVENT_TYPES;
+      const params = { ...pageAfter(cursor), types, created: { gte: toSeconds(since) } };
+      const page = await ifOffered(stripe.events.list(params), fail);
+      if (page === undefined) return undefined;
+      const events = itemsOf(page).flatMap(({ id, type, data }) => {
+        const paymentId = paymentIdOf(data.object);
+        return paymentId === undefined ? [] : [{ id, paymentId, isPayment: type === PAID }];
+      });
+      return { events, next: nextOf(page) };
+    },
+
+    async paymentOf(objectId) {
+      const read = retrieve(objectId);
+      const object = read && (await ifOffered(read, fail));
+      return object && paymentIdOf(object);
+    },
+  };
+}

@@ -1,0 +1,67 @@
+/** The current totals of the account's payments, for `audit`. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type Stripe from 'stripe';
+import type { Provider, ProviderRefund, ProviderTotals } from '../adapter/provider.js';
+import { fromStripeAmount } from './amounts.js';
+import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
+import { isOurs } from './objects.js';
+
+/** 12.5 reads a second. That is half of a sandbox's rate limit, so checkout keeps the rest. */
+const GAP_MS = 80;
+const RETRIES = 3;
+
+export function createTotals(
+  stripe: Stripe,
+  reads: Required<Pick<Provider, 'refunds' | 'dispute'>>,
+  fail: (error: unknown) => never,
+): NonNullable<Provider['totals']> {
+  let nextReadAt = 0;
+
+  async function paced<T>(read: () => Promise<T>): Promise<T> {
+    for (let retries = 0; ; retries += 1) {
+      const now = performance.now();
+      nextReadAt = Math.max(nextReadAt + GAP_MS, now);
+      await sleep(nextReadAt - now);
+      try {
+        return await read();
+      } catch (error) {
+        if (retries === RETRIES) throw error;
+        await sleep(4 * GAP_MS * 2 ** retries);
+      }
+    }
+  }
+
+  /** The expanded charge tells which payments need further reads. Another program's payment gets none. */
+  async function totalsOf(intent: Stripe.PaymentIntent): Promise<ProviderTotals> {
+    const { id: paymentId, latest_charge: latest } = intent;
+    const currency = intent.currency.toUpperCase();
+    const charge = typeof latest === 'object' ? latest : null;
+    const isRead = isOurs(intent) && intent.status === 'succeeded';
+    const [refunds, dispute] = await Promise.all([
+      isRead && charge?.amount_refunded !== 0 ? paced(() => reads.refunds(paymentId)) : undefined,
+      isRead && charge?.disputed !== false ? paced(() => reads.dispute(paymentId)) : undefined,
+    ]);
+    const sum = (wanted: ProviderRefund['status']): number | undefined =>
+      refunds?.reduce((total, { status, amount }) => total + (status === wanted ? amount : 0), 0);
+    return {
+      paymentId,
+      orderId: isOurs(intent) ? (intent.metadata['order_id'] ?? null) : null,
+      currency,
+      createdAt: new Date(intent.created * 1000),
+      amountCharged: fromStripeAmount(intent.amount_received, currency),
+      amountRefunded: sum('succeeded') ?? fromStripeAmount(charge?.amount_refunded ?? 0, currency),
+      amountPending: sum('pending') ?? 0,
+      dispute: dispute ?? null,
+    };
+  }
+
+  return async ({ from, to }, cursor) => {
+    const created = { gte: toSeconds(from), lte: Math.ceil(to.getTime() / 1000) - 1 };
+    const params = { ...pageAfter(cursor), created };
+    const expanded = { ...params, expand: ['data.latest_charge'] };
+    const page =
+      (await paced(() => ifOffered(stripe.paymentIntents.list(expanded), fail))) ??
+      (await paced(() => stripe.paymentIntents.list(params).catch(fail)));
+    return { payments: await Promise.all(itemsOf(page).map(totalsOf)), next: nextOf(page) };
+  };
+}
