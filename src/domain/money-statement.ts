@@ -29,6 +29,9 @@ export interface RefundMoney {
   readonly status: RefundStatus;
   readonly amount: number;
   readonly pendingReason?: string | null;
+  readonly providerRefundId?: string;
+  readonly failureCode?: string | null;
+  readonly warning?: string;
   readonly steps?: readonly Call[];
 }
 
@@ -203,7 +206,10 @@ function isPaid(refund: RefundMoney): boolean {
 
 function isInDoubt(refund: RefundMoney): boolean {
   const call = callOf(refund);
-  return isPaid(refund) && (call?.state === 'unknown' || call?.outcomeUnknown === true);
+  const isAtProvider = refund.providerRefundId && !refund.failureCode && !refund.warning;
+  return (
+    !isAtProvider && isPaid(refund) && (call?.state === 'unknown' || call?.outcomeUnknown === true)
+  );
 }
 
 function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]): string {

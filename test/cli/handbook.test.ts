@@ -112,6 +112,20 @@ describe('the manual, pasted into a shell,', function () {
     }
   });
 
+  for (const [action, at, field] of [
+    ['refunds', 1, 'amountRefunded'],
+    ['resolves', 2, 'amountSettled'],
+  ] as const) {
+    it(`${action} the money that a cancelled order has kept`, async () => {
+      assert.match(await paste(KEPT[0]!), /attention +money-kept/);
+
+      await paste(KEPT[at]!);
+
+      const { json } = await stack.get(`/orders/${shell.orderId}`);
+      assert.deepEqual([json['attention'], json[field]], [[], 4200]);
+    });
+  }
+
   it('finds that the payment service keeps every clause', async () => {
     const [check = '', ...more] = sectionOf('downstream.md', 'Check it');
 

@@ -241,6 +241,39 @@ describe('support console', function () {
     await sees(page.locator('h1 .badge.good'), 'Confirmed');
   });
 
+  it('shows an outside refund and a dispute, and offers no refund during it', async () => {
+    const orderId = await place();
+    await rehearse(orderId, 'refunds', { amount: 1000 });
+    await rehearse(orderId, 'dispute', { amount: 3500 });
+
+    await open(orderId);
+
+    await moneyIs('Charged $45.00, refunded $10.00, dispute of $35.00 (needs_response)');
+    await sees(main(), 'Refund of $10.00 made at the provider', 'Do not refund');
+    assert.equal(await button('Refund').count(), 0);
+    await takeScreenshot('dispute');
+  });
+
+  it('lists an order that keeps money, refunds a part and resolves the rest', async () => {
+    const orderId = await place(SOLD_OUT);
+    await rehearse(orderId, 'refund-result', { status: 'failed' });
+    await open('attention');
+    await sees(rows().filter({ hasText: orderId.slice(-8) }), 'Money kept', 'Return of $45.00');
+    await linkTo(orderId).click();
+    await moneyIs('Charged $45.00, $45.00 not returned: needs an operator');
+    await takeScreenshot('money-kept');
+
+    await button('Refund').click();
+    await page.getByLabel('Amount').fill('5');
+    await page.keyboard.press('Enter');
+    await sees(main(), 'Return of $40.00 needs an operator');
+    await button('Resolve').click();
+    await dialog().getByLabel('Reason').fill('bank transfer');
+    await page.keyboard.press('Enter');
+
+    await moneyIs('Charged $45.00, refunded $5.00, $40.00 settled by an operator');
+  });
+
   it('lists an overdue order, and says what to do', async () => {
     const orderId = await place({ paymentMethod: 'pm_requires_action' });
     const sql = `update orders set updated_at = now() - interval '1 day' where order_id = $1`;
@@ -567,6 +600,14 @@ describe('support console', function () {
 
   async function open(fragment = ''): Promise<void> {
     await page.goto(`${apiUrl()}/#${fragment}`);
+  }
+
+  /** Makes the demo service act as a provider would. */
+  async function rehearse(orderId: string, what: string, body: object): Promise<void> {
+    const url = `http://127.0.0.1:${stack.env['PAYMENT_PORT']!}/demo/orders/${orderId}/${what}`;
+    const headers = { 'content-type': 'application/json' };
+    const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) });
+    assert.equal(response.status, 200, await response.text());
   }
 
   async function place(fields: object = {}): Promise<string> {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import Stripe from 'stripe';
 import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
@@ -21,9 +22,10 @@ describe('an order whose money changes at Stripe', () => {
   let stack: RunningStack;
   let receiver: Receiver;
 
+  const webhookUrl = () => `http://127.0.0.1:${stack.env['PORT']!}/stripe/webhook`;
   const sendWebhooks = (options: { copies?: () => number; isThin?: () => boolean } = {}) =>
     stripe.sendWebhooksTo({
-      url: `http://127.0.0.1:${stack.env['PORT']!}/stripe/webhook`,
+      url: webhookUrl(),
       secret: SECRET,
       ...options,
     });
@@ -120,6 +122,31 @@ describe('an order whose money changes at Stripe', () => {
       assert.deepEqual([await refundsOf(id), (await read(id)).amountRefunded], [[event], 2_000]);
     });
   }
+
+  it('has read the payment when it accepts a thin event, and rejects an old signature', async () => {
+    sendWebhooks({ copies: () => 0 });
+    const id = await place(IN_STOCK);
+    inDashboard(id, 2_000);
+    const send = async (objectId: string, ageSeconds: number) => {
+      const related = { id: objectId, type: 'refund' };
+      const event = { object: 'v2.core.event', type: 'v1.refund.created', related_object: related };
+      const payload = JSON.stringify(event);
+      const timestamp = Math.floor(Date.now() / 1_000) - ageSeconds;
+      const signature = Stripe.webhooks.generateTestHeaderString({
+        payload,
+        secret: SECRET,
+        timestamp,
+      });
+      const init = { method: 'POST', body: payload, headers: { 'stripe-signature': signature } };
+      return (await fetch(webhookUrl(), init)).status;
+    };
+
+    assert.deepEqual([await send(lastRefundOf(id), 600), await send('re_unknown', 0)], [400, 200]);
+    assert.deepEqual(
+      [await send(lastRefundOf(id), 0), (await read(id)).amountRefunded],
+      [200, 2_000],
+    );
+  });
 
   it('counts a refund in the Dashboard before it admits another one', async () => {
     sendWebhooks({ copies: () => 0 });

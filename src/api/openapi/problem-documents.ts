@@ -19,6 +19,7 @@ const WITH_ORDER = [
   'order-not-cancellable',
   'undo-not-stuck',
   'order-not-refundable',
+  'order-disputed',
   'refund-exceeds-charge',
   'refunds-not-supported',
 ];

@@ -121,7 +121,7 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
     assert.ok(!logs.includes(clientSecret) && !logs.includes(stripe.secretKey));
   });
 
-  it('refunds in parts, and leaves it to Stripe to reject what an outside refund has taken', async () => {
+  it('refunds in parts, and rejects what an outside refund has taken', async () => {
     const order = await pay('pm_card_visa');
     stripe.account.refund({ payment_intent: stripe.intentOf(idOf(order)).id, amount: '4000' });
 
@@ -129,11 +129,11 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
 
     assert.deepEqual(
       responses.map(({ json }) => json['type'] ?? json['status']),
-      ['succeeded', '/problems/refund-failed'],
+      ['succeeded', '/problems/refund-exceeds-charge'],
     );
     assert.deepEqual(
       [stripe.moneyOf(idOf(order)).refunded, (await read(order)).amountRefunded],
-      [4_300, 300],
+      [4_300, 4_300],
     );
   });
 
