@@ -1,0 +1,60 @@
+/** Measures the figures under "Reads at Stripe" in docs/downstream.md. It takes two minutes. */
+import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
+import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { takeTurn } from '../../../src/services/payment/adapter/schedule.js';
+import { createDatabase } from '../../support/postgres.js';
+import type { TestDatabase } from '../../support/postgres.js';
+import { newOrder, startStripeService } from './service.js';
+import type { StripeService } from './service.js';
+
+const DAY_SECONDS = 86_400;
+
+describe("the payment service's reads at Stripe", function () {
+  this.timeout(600_000);
+  let database: TestDatabase;
+  let stripe: FakeStripe;
+  let replicas: StripeService[];
+
+  const start = (count: number) =>
+    Promise.all(Array.from({ length: count }, () => startStripeService(database.pool, stripe)));
+
+  beforeEach(async () => void (database = await createDatabase('payment')));
+  afterEach(async () => {
+    await Promise.all(replicas.map(({ app }) => app.close()));
+    await Promise.all([stripe.close(), database.drop()]);
+  });
+
+  it('times the first charges beside 35,000 foreign payments, at 0.8 s a page', async () => {
+    stripe = await startFakeStripe({ listLatencyMs: 800 });
+    stripe.addForeignPayments(35_000, 7 * DAY_SECONDS * 1_000);
+    replicas = await start(1);
+
+    for (const name of ['first', 'second', 'third']) {
+      const startedAt = Date.now();
+      const { status } = await replicas[0]!.charge(newOrder());
+      console.log(`${name} charge: ${status} after ${Date.now() - startedAt} ms`);
+    }
+  });
+
+  it('counts the reads of five replicas in the 30 days after one payment', async () => {
+    stripe = await startFakeStripe();
+    replicas = await start(5);
+    await replicas[0]!.charge(newOrder());
+    let listings = 0;
+
+    // Time passes by moving the stored times back, in short steps while the pauses are short.
+    for (let seconds = 0; seconds < 30 * DAY_SECONDS;) {
+      const step = seconds < 9_000 ? 5 : 300;
+      const back = (column: string): string => `${column} = ${column} - interval '${step} s'`;
+      await database.pool.query(
+        `update provider_payments set ${back('created_at')};
+         update provider_status set ${back('polled_at')}, ${back('listed_at')}`,
+      );
+      await Promise.all(replicas.map((one) => one.send('/changes')));
+      // The replicas' own timers are too slow for this clock. An idle listing is one read.
+      if (await takeTurn(database.pool, 'payments')) listings += 1;
+      seconds += step;
+    }
+    console.log(`${stripe.reads() + listings} reads`);
+  });
+});
