@@ -1,18 +1,30 @@
 /** The clauses of a payment service's optional capabilities. docs/downstream.md lists them. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { outcomeOf, rejectionOf } from '../../platform/downstream/meaning.js';
+import { outcomeOf } from '../../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
 import type { PaymentCapability } from '../../platform/payment-config.js';
+import { changeChecks } from './change-checks.js';
 import { assertReused, assertVoided, CONCURRENCY, COMPENSATE_AFTER_MS } from './checks.js';
 import type { Contract } from './contract.js';
-import { checksOn, textOf } from './run-checks.js';
+import { assertFields, assertOutcome, assertRejected, paymentCalls } from './payment-calls.js';
+import type { Calls } from './payment-calls.js';
+import { checksOn } from './run-checks.js';
 import type { Check } from './run-checks.js';
 import type { ServiceUnderCheck, TestOrder } from './service.js';
 
-type Calls = ReturnType<typeof paymentCalls>;
+type ChecksOf = (
+  service: ServiceUnderCheck,
+  calls: Calls,
+  capabilities: readonly PaymentCapability[],
+) => Check[];
 
-const CHECKS = { pending: pendingChecks, capture: captureChecks, refunds: refundChecks };
+const CHECKS = {
+  pending: pendingChecks,
+  capture: captureChecks,
+  refunds: refundChecks,
+  changes: changeChecks,
+};
 
 /** Each round of a race costs a charge and ten calls at the provider. */
 const RACES = 3;
@@ -23,9 +35,10 @@ export function capabilityChecksOf(
   capabilities: readonly PaymentCapability[],
 ): readonly Check[] {
   const calls = paymentCalls(service, contract);
-  return capabilities.flatMap((capability) =>
-    capability === 'changes' ? [] : CHECKS[capability](service, calls),
-  );
+  return capabilities.flatMap((capability) => {
+    const checksOf: ChecksOf = CHECKS[capability];
+    return checksOf(service, calls, capabilities);
+  });
 }
 
 function pendingChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
@@ -117,21 +130,17 @@ function refundChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
   // Three of these fit into the charge, and four do not.
   const part = Math.floor(amount / 4) + 1;
   const [charged, partly] = [`charge ${amount}`, `refund ${part}`];
-  const charge = async (order: TestOrder): Promise<void> => {
-    const response = await service.step(order);
-    assert.ok(response.isApplied, textOf(response));
-  };
   const assertRefunded = (response: ServiceResponse): void =>
     assertFields(response, 201, { amount: part, status: 'succeeded' });
   return [
     raceCheck('refund', 'makes a partial refund once per key', async (order) => {
-      await charge(order);
+      await calls.charge(order);
       (await concurrently(() => calls.refund(order, part))).forEach(assertRefunded);
       assertReused(await calls.refund(order, part + 1));
       return calls.requireEntries(order, [charged, partly]);
     }),
     raceCheck('refund-limit', 'never refunds more than was charged', async (order) => {
-      await charge(order);
+      await calls.charge(order);
       const responses = await concurrently((index) => calls.refund(order, part, index));
       const failed = responses.filter(({ status }) => status !== 201);
       for (const response of failed) assertRejected(response, 'refund-failed');
@@ -141,12 +150,12 @@ function refundChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
     }),
     check('refund-early', 'remembers a refund that failed', async (order) => {
       assertRejected(await calls.refund(order, part), 'refund-failed');
-      await charge(order);
+      await calls.charge(order);
       assertRejected(await calls.refund(order, part), 'refund-failed');
       return calls.requireEntries(order, [charged]);
     }),
     check('refund-rest', 'compensates only what remains of a charge', async (order) => {
-      await charge(order);
+      await calls.charge(order);
       assertRefunded(await calls.refund(order, part));
       assertOutcome(await service.compensate(order), 'refunded');
       assertRejected(await calls.refund(order, part, 1), 'refund-failed');
@@ -155,62 +164,5 @@ function refundChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
   ];
 }
 
-function paymentCalls(service: ServiceUnderCheck, contract: Contract) {
-  const { step, pendingMethod = 'pm_requires_action' } = contract;
-  const pathOf = ({ key }: TestOrder): string => `/charges/${encodeURIComponent(key)}`;
-  const post = (path: string, key: string, body: Body) =>
-    service.call({ method: 'POST', path, key, body });
-  return {
-    amount: Number(step.body['amount']),
-    chargePending({ key, orderId }: TestOrder) {
-      const body = { orderId, ...step.body, paymentMethod: pendingMethod };
-      return service.callAllowingPending({ method: 'POST', path: step.path, key, body });
-    },
-    authorize: ({ key, orderId }: TestOrder) =>
-      post('/authorizations', key, { orderId, ...step.body }),
-    /** @param index chooses the idempotency key, here and in `refund`. */
-    capture: (order: TestOrder, index = 0) =>
-      post(`${pathOf(order)}/capture`, `${order.orderId}:cap:${index}`, { orderId: order.orderId }),
-    refund(order: TestOrder, amount: number, index = 0) {
-      const { orderId } = order;
-      return post(`${pathOf(order)}/refunds`, `${orderId}:${index}:refund`, { orderId, amount });
-    },
-    /** The body may hold a secret, so no message repeats it. */
-    async read(order: TestOrder): Promise<Body> {
-      const response = await service.call({ method: 'GET', path: pathOf(order) });
-      assert.equal(response.status, 200, `GET /charges/{chargeKey} returned ${response.status}`);
-      return response.body ?? {};
-    },
-    /** @param expected such as `charge 1000`, in any order. A `void` moves nothing, and is ignored. */
-    async requireEntries({ orderId }: TestOrder, expected: readonly string[]) {
-      const entries = await service.effects(orderId);
-      if (entries === undefined) return 'the effects, because the service has no ledger';
-      const found = entries
-        .map((entry) => Object(entry) as Body)
-        .filter(({ kind }) => kind !== 'void')
-        .map(({ kind, amount }) => `${String(kind)} ${Math.abs(Number(amount))}`);
-      const message = `the ledger has [${found.join(', ')}] instead of [${expected.join(', ')}]`;
-      assert.deepEqual(found.toSorted(), expected.toSorted(), message);
-      return undefined;
-    },
-  };
-}
-
 const concurrently = <T>(call: (index: number) => Promise<T>): Promise<T[]> =>
   Promise.all(Array.from({ length: CONCURRENCY }, (_, index) => call(index)));
-
-function assertFields(response: ServiceResponse, status: number, fields: Body): void {
-  const message = `expected ${status} with ${JSON.stringify(fields)}, but ${textOf(response)}`;
-  assert.equal(response.status, status, message);
-  for (const [name, value] of Object.entries(fields)) {
-    assert.equal(response.body?.[name], value, message);
-  }
-}
-
-function assertOutcome(response: ServiceResponse, outcome: string): void {
-  assert.equal(outcomeOf(response), outcome, `expected ${outcome}, but ${textOf(response)}`);
-}
-
-function assertRejected(response: ServiceResponse, problem: string): void {
-  assert.equal(rejectionOf(response), problem, `expected ${problem}, but ${textOf(response)}`);
-}

@@ -20,7 +20,7 @@ The check sends PAYMENT_TOKEN to a payment service and INVENTORY_TOKEN to an inv
 It sends no token to your own step. OUTBOUND_PROXY applies as it does to the worker.
 
 Examples:
-  npx order-saga conformance payment --url http://127.0.0.1:3001 --capabilities pending,capture,refunds
+  npx order-saga conformance payment --url http://127.0.0.1:3001 --capabilities pending,capture,refunds,changes
   npx order-saga conformance step --url http://127.0.0.1:3003 --step-path /awards --step-body '{"points":10}' \\
     --other-body '{"points":20}' --undo-path /revocations --key-member awardKey --undone revoked
 
@@ -40,14 +40,14 @@ export function addConformanceCommand(program: Command, run: Run): void {
     )
     .option(
       '--patience <seconds>',
-      'how long to retry a call that returns 503 because its outcome comes later',
+      'how long to retry a call whose outcome comes later, and to wait for the feed of changes',
       seconds,
       2,
     )
     .optionsGroup('Payment options:')
     .option(
       '--capabilities <list>',
-      'also check these: none, or a list of pending, capture and refunds; default: none with --url, otherwise PAYMENT_CAPABILITIES',
+      'also check these: none, or a list of pending, capture, refunds and changes; default: none with --url, otherwise PAYMENT_CAPABILITIES',
     )
     .option('--good-method <token>', 'a payment method that is charged; default: pm_ok', nonEmpty)
     .option(

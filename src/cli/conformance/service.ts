@@ -36,6 +36,7 @@ export type ServiceUnderCheck = ReturnType<typeof createCaller>;
 export function createCaller(service: Service, contract: Contract, patienceMs: number) {
   const { step, compensation, ledgerPath } = contract;
   return {
+    patienceMs,
     /** @param overrides replace fields of the contract's body. @param timeoutMs when the caller disconnects. */
     async step(
       { key, orderId }: TestOrder,

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { parseConfig } from '../../../src/platform/config.js';
 import { PAYMENT_CAPABILITIES } from '../../../src/platform/payment-config.js';
 import { createDemoLedger } from '../../../src/services/payment/demo/ledger.js';
-import type { Payments } from '../../../src/services/payment/payments.js';
+import type { ChargeDetails, Payments } from '../../../src/services/payment/payments.js';
 import { createPaymentApp } from '../../../src/services/payment/routes.js';
 import { capabilityChecksOf } from '../../../src/cli/conformance/capability-checks.js';
 import { capabilitiesToCheck, serviceToCheck } from '../../../src/cli/conformance/request.js';
@@ -19,6 +19,15 @@ type Flaw = (good: Payments) => Partial<Payments>;
 const cancelsNothing: Flaw = () => ({
   compensate: () => Promise.resolve({ outcome: 'voided', isFirst: true }),
 });
+
+const reading =
+  (change: (details: ChargeDetails) => object): Flaw =>
+  (good) => ({
+    async read(key) {
+      const details = await good.read(key);
+      return details && { ...details, ...change(details) };
+    },
+  });
 
 /** The clause, a flaw that breaks it, and what the check must then say. */
 const FLAWS: readonly (readonly [string, string, Flaw, RegExp])[] = [
@@ -108,6 +117,42 @@ const FLAWS: readonly (readonly [string, string, Flaw, RegExp])[] = [
         ),
     }),
     /refund 251, refund 1000\] instead/,
+  ],
+  [
+    'money',
+    'reports a declined amount as charged',
+    reading((one) => ({ amountCharged: one.amount })),
+    /amountCharged is 1000 instead of 0/,
+  ],
+  ['money', 'leaves out the dispute', reading(() => ({ dispute: undefined })), /dispute/],
+  [
+    'all-refunds',
+    'leaves out the compensation',
+    reading(({ providerRefunds }) => ({
+      providerRefunds: providerRefunds?.filter((one) => !one.isCompensation),
+    })),
+    /providerRefunds has \[.*251 succeeded\] instead of/,
+  ],
+  [
+    'all-refunds',
+    'leaves out a refund’s time',
+    reading(({ providerRefunds }) => ({
+      providerRefunds: providerRefunds?.map((one) => ({ ...one, createdAt: undefined })),
+    })),
+    /providerRefunds\/0.*createdAt/,
+  ],
+  ['version', 'keeps its version', reading(() => ({ version: 1 })), /did not grow/],
+  [
+    'feed',
+    'lists no change',
+    () => ({ changes: () => Promise.resolve({ changes: [], cursor: '0', hasMore: false }) }),
+    /did not list the charge/,
+  ],
+  [
+    'feed',
+    'has more changes for ever',
+    () => ({ changes: () => Promise.resolve({ changes: [], cursor: '0', hasMore: true }) }),
+    /same cursor/,
   ],
 ];
 
