@@ -6,7 +6,7 @@ export const EXIT = {
   usage: 2,
   rejected: 3,
   unreachable: 4,
-  /** `explain` found a contradiction, or a `doctor` check failed. */
+  /** `explain` or `audit` found a contradiction, or a `doctor` check failed. */
   checkFailed: 5,
   /** The order or refund is still running. */
   unfinished: 6,
@@ -21,7 +21,7 @@ Exit codes:
   2    usage error: the command line or the environment is invalid
   3    the API rejected the request, there is no such order or key, or upgrade refused
   4    the API, Postgres, Temporal or a service is unreachable; nothing is lost, try again
-  5    explain found a contradiction, or a doctor check failed
+  5    explain or audit found a contradiction, or a doctor check failed
   6    the order or refund is still running: its payment is pending, or the wait timed out
   130  interrupted by ctrl-c; an order or refund that was sent keeps running`;
 

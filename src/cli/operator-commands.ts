@@ -5,6 +5,7 @@ import type { StepName } from '../workflows/order-saga.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
 import type { OperatorAction } from './api.js';
 import { integer, sku } from './arguments.js';
+import { addAuditCommand } from './audit/command.js';
 import { withJson } from './command.js';
 import type { Run } from './command.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
@@ -39,6 +40,8 @@ ${EXIT_CODES_HELP}`,
         (await import('./explain/explain.js')).explain(context, orderOrKey, options),
       ),
     );
+
+  addAuditCommand(program, run);
 
   withJson(program.command('doctor'))
     .description(

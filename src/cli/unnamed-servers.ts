@@ -1,4 +1,5 @@
 // Separate from deployment.ts, so that the commands that only call the API do not load the Temporal SDK.
+import { ConfigError } from '../platform/config.js';
 import { temporalConfig } from '../platform/temporal/connect.js';
 import { isSet } from './deployment.js';
 import type { Deployment } from './deployment.js';
@@ -13,4 +14,12 @@ export function unnamedServers({ env, stackFolder }: Deployment): readonly strin
   const { address } = temporalConfig(env).connectionOptions;
   const services = ['PAYMENT_URL', 'INVENTORY_URL'].filter((name) => !isSet(env, name));
   return address === undefined ? ['TEMPORAL_ADDRESS', ...services] : services;
+}
+
+/** @throws ConfigError that names these variables, if there are any. */
+export function requireNamed(unnamed: readonly string[]): void {
+  if (unnamed.length === 0) return;
+  throw new ConfigError([
+    `${unnamed.join(', ')} must be set too, as the worker has them. For a stack on this machine, set only DATA_DIR, or run this in its folder.`,
+  ]);
 }

@@ -5,7 +5,7 @@ const formats = new Map<string, Intl.NumberFormat>();
 
 /** 4500 USD is "$45.00". @param locale `[]` is the reader's own. */
 export function formatMoney(
-  amountMinor: number,
+  amountMinor: number | bigint,
   currency: string,
   locale: Intl.LocalesArgument = 'en-US',
 ): string {

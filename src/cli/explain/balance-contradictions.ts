@@ -35,10 +35,15 @@ function ofConfirmed(evidence: Evidence, name: BundledStep): readonly string[] {
   return found;
 }
 
-function ofKeptPayment({ charge: { state = '' } }: Evidence): readonly string[] {
+function ofKeptPayment({ order, charge: { state = '', view } }: Evidence): readonly string[] {
   // The ledger tells whether `refunded` is right.
   const isUnpaid = ['pending', 'authorized', 'declined', 'voided'].includes(state);
-  return isUnpaid ? [`the order is confirmed, and its payment is ${state}`] : [];
+  if (isUnpaid) return [`the order is confirmed, and its payment is ${state}`];
+  const { amountMinor } = order.input;
+  if (view === undefined || view.amountCharged === amountMinor) return [];
+  return [
+    `the order is confirmed for ${amountMinor}, and the provider has charged ${view.amountCharged}`,
+  ];
 }
 
 function ofCancelled(evidence: Evidence, name: BundledStep): readonly string[] {

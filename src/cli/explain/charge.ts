@@ -6,14 +6,18 @@ import { keyOf } from '../../workflows/order-saga.js';
 import { callForJson } from '../service-json.js';
 import type { ChargeEvidence, ReportedRefund } from './evidence.js';
 
+export const chargePath = (orderId: string): string =>
+  `/charges/${encodeURIComponent(keyOf(orderId, 'payment'))}`;
+
 /** The route is optional for a service, so an error is part of the evidence and is not thrown. */
 export async function readChargeEvidence(
   payment: Service,
   orderId: string,
 ): Promise<ChargeEvidence> {
-  const path = `/charges/${encodeURIComponent(keyOf(orderId, 'payment'))}`;
   try {
-    return chargeEvidenceOf(await callForJson(payment, { method: 'GET', path }));
+    return chargeEvidenceOf(
+      await callForJson(payment, { method: 'GET', path: chargePath(orderId) }),
+    );
   } catch (error) {
     return { refunds: [], error: reasonOf(error) };
   }

@@ -9,6 +9,10 @@ import { ledgerContradictions } from './ledger-contradictions.js';
 import { mirrorContradictions } from './mirror-contradictions.js';
 import { refundContradictions } from './refund-contradictions.js';
 
+/** If an order ends while its records are read, they can disagree. So a contradiction causes another read. */
+export const MAX_READS = 3;
+export const REREAD_AFTER_MS = 500;
+
 /**
  * Lists the disagreements between an order's records.
  *

@@ -146,16 +146,17 @@ export async function readService(service: Service, orderId: string): Promise<Se
     callForJson(service, { method: 'GET', path: `/ledger${query}` }),
     callForJson(service, { method: 'GET', path: `/calls${query}` }),
   ]);
-  if (ledger === undefined) throw new Error(`${service.url} shows no ledger.`);
-  if (!isLedger(ledger)) {
-    throw new Error(
-      `${service.url}/ledger did not return a list of entries with a kind and a key.`,
-    );
-  }
   return {
-    ledger,
+    ledger: ledgerOf(ledger, service.url),
     calls: Array.isArray(calls) ? (calls as readonly RecordedCall[]) : undefined,
   };
+}
+
+/** @param json the body of `GET /ledger` at `url`. @throws Error if that is no ledger. */
+export function ledgerOf(json: unknown, url: string): readonly LedgerEntry[] {
+  if (json === undefined) throw new Error(`${url} shows no ledger.`);
+  if (isLedger(json)) return json;
+  throw new Error(`${url}/ledger did not return a list of entries with a kind and a key.`);
 }
 
 const isLedger = (value: unknown): value is readonly LedgerEntry[] =>

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isOrderId } from '../../domain/order-id.js';
-import { ConfigError, limitsOf, required } from '../../platform/config.js';
-import { createPool, isDatabaseUnavailable, isNotMigrated } from '../../platform/postgres/pool.js';
+import { limitsOf, required } from '../../platform/config.js';
+import { createPool } from '../../platform/postgres/pool.js';
 import { connectTemporal, temporalConfig } from '../../platform/temporal/connect.js';
 import { digestOf, workflowIdFor } from '../../saga/client/index.js';
 import { createClientStore } from '../../platform/client-store.js';
@@ -11,17 +11,17 @@ import { createOrderReader } from '../../orders/store/orders.js';
 import { createRefundStore } from '../../orders/store/refunds.js';
 import { digestOfToken } from '../../platform/tokens.js';
 import { repairWorkflowId } from '../../saga/model/index.js';
-import { reasonOf } from '../../util/reason-of.js';
 import type { Context } from '../command.js';
 import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
 import { credentialOf, findDeployment } from '../deployment.js';
 import type { Deployment } from '../deployment.js';
+import { readFrom } from '../read-from.js';
 import { CALL_TIMEOUT_MS } from '../service-json.js';
 import { plain } from '../terminal.js';
-import { unnamedServers } from '../unnamed-servers.js';
+import { requireNamed, unnamedServers } from '../unnamed-servers.js';
 import { readChargeEvidence } from './charge.js';
-import { contradictionsIn } from './contradictions.js';
+import { contradictionsIn, MAX_READS, REREAD_AFTER_MS } from './contradictions.js';
 import { countsInWords, countsOf } from './counts.js';
 import { readService, readWorkflow } from './evidence.js';
 import type { Evidence, RefundEvidence } from './evidence.js';
@@ -29,10 +29,6 @@ import { evidenceLines } from './show.js';
 
 /** The idempotency scope of order keys. */
 const SCOPE = 'POST:/orders';
-
-/** If an order ends while its records are read, they can disagree. So a contradiction causes another read. */
-const MAX_READS = 3;
-const REREAD_AFTER_MS = 500;
 
 export interface ExplainOptions {
   /** The tenant that used the key. Default: the token's tenant. */
@@ -89,12 +85,7 @@ export async function investigate(
   options: ExplainOptions,
 ): Promise<Explanation> {
   const { config, env } = deployment;
-  const unnamed = unnamedServers(deployment);
-  if (unnamed.length > 0) {
-    throw new ConfigError([
-      `${unnamed.join(', ')} must be set too, as the worker has them. For a stack on this machine, set only DATA_DIR, or run this in its folder.`,
-    ]);
-  }
+  requireNamed(unnamedServers(deployment));
   const pool = createPool({
     connectionString: required('DATABASE_URL', config.databaseUrl),
     max: 2,
@@ -172,20 +163,5 @@ export async function investigate(
         todo: `The key's digest is ${digestOf(orderOrKey)}. For the key of another tenant add --tenant <name>.`,
       },
     );
-  }
-}
-
-/** Turns a failed read into a failure that names the server. */
-async function readFrom<T>(source: string, reading: Promise<T>): Promise<T> {
-  try {
-    return await reading;
-  } catch (error) {
-    if (error instanceof CommandFailure) throw error;
-    const reason = reasonOf(error);
-    if (source === 'Postgres' && !isDatabaseUnavailable(error) && !isNotMigrated(error))
-      throw error;
-    throw new CommandFailure(EXIT.unreachable, `Cannot read from ${source}: ${reason}`, {
-      todo: 'See what is wrong with "npx order-saga doctor".',
-    });
   }
 }

@@ -1,0 +1,128 @@
+import { setMaxListeners } from 'node:events';
+import type { OrderRow } from '../../orders/store/order-rows.js';
+import { limitsOf, required } from '../../platform/config.js';
+import { createPool } from '../../platform/postgres/pool.js';
+import type { Context } from '../command.js';
+import { findDeployment } from '../deployment.js';
+import { CommandFailure, EXIT } from '../exit-codes.js';
+import type { ExitCode } from '../exit-codes.js';
+import { CALL_TIMEOUT_MS } from '../service-json.js';
+import { requireNamed, unnamedServers } from '../unnamed-servers.js';
+import type { AuditOptions } from './command.js';
+import { createComparison } from './compare.js';
+import type { Sources } from './compare.js';
+import { openCsv } from './csv.js';
+import type { CsvFile } from './csv.js';
+import type { Finding } from './finding.js';
+import { createAuditedOrders } from './orders.js';
+import { createPatientReader } from './patient-reader.js';
+import { listPayments, strayFinding } from './payments.js';
+import type { Payment } from './payments.js';
+import { periodInWords, periodOf } from './period.js';
+import { createReport } from './report.js';
+
+/** Often enough for a person, and rare enough for a log. */
+const PROGRESS_MS = 3_000;
+
+/** `audit`: compares every order of a period with both services and the provider. */
+export async function audit(
+  { env, terminal, interrupted }: Context,
+  options: AuditOptions,
+): Promise<ExitCode> {
+  const { note } = terminal;
+  const scope = { ...periodOf(options.from, options.to), tenant: options.tenant };
+  const deployment = await findDeployment(env);
+  const { config, stackFolder } = deployment;
+  requireNamed(unnamedServers(deployment).filter((name) => name !== 'TEMPORAL_ADDRESS'));
+  if (stackFolder !== undefined) note(`Using the stack on ${stackFolder}.`);
+  const pool = createPool({
+    connectionString: required('DATABASE_URL', config.databaseUrl),
+    max: 1,
+    applicationName: 'order-saga audit',
+    onIdleError: () => undefined,
+    connectTimeoutMs: CALL_TIMEOUT_MS,
+  });
+  const ended = new AbortController();
+  const signal = AbortSignal.any([interrupted, ended.signal]);
+  setMaxListeners(0, signal);
+  const seen = { orders: 0, payments: 0 };
+  const sources = {
+    orders: createAuditedOrders(pool, limitsOf(config), scope),
+    payment: createPatientReader('payment', config.payment, note, signal),
+    inventory: createPatientReader('inventory', config.inventory, note, signal),
+    ...{ rate: options.rate, signal, onRead: () => void (seen.orders += 1) },
+  };
+  const report = createReport(terminal, scope);
+  let csv: CsvFile | undefined;
+  let progress: NodeJS.Timeout | undefined;
+  try {
+    const count = await sources.orders.count();
+    if (options.csv !== undefined) csv = await openCsv(options.csv);
+    const whose =
+      scope.tenant === undefined ? 'all tenants' : `the tenant ${JSON.stringify(scope.tenant)}`;
+    note(
+      `Auditing ${count} ${count === 1 ? 'order' : 'orders'} of ${whose} ${periodInWords(scope)} …`,
+    );
+    progress = setInterval(
+      () => note(`${seen.orders} of ${count} orders and ${seen.payments} payments read …`),
+      PROGRESS_MS,
+    );
+    const hasListed = await auditPages(sources, scope.tenant, seen, async (findings) => {
+      for (const finding of findings) report.add(finding);
+      await csv?.write(findings);
+    });
+    await csv?.close();
+    report.finish(hasListed);
+    return report.isSound() ? EXIT.done : EXIT.checkFailed;
+  } catch (error) {
+    const failure = interrupted.aborted
+      ? new CommandFailure(EXIT.interrupted, 'Ended by ctrl-c.')
+      : error;
+    if (csv !== undefined) note(`${options.csv ?? ''} is incomplete.`);
+    await csv?.close().catch(() => undefined);
+    if (failure instanceof CommandFailure && report.endWith(failure)) return failure.exitCode;
+    throw failure;
+  } finally {
+    clearInterval(progress);
+    ended.abort();
+    await pool.end();
+  }
+}
+
+/** @returns false if the payment service cannot list the provider's payments. */
+async function auditPages(
+  sources: Sources,
+  tenant: string | undefined,
+  seen: { payments: number },
+  emit: (findings: readonly Finding[]) => Promise<void>,
+): Promise<boolean> {
+  const compare = createComparison(sources);
+  let canList = true;
+  for await (const { orders, paidIn } of sources.orders.pages()) {
+    const inPage = new Map(orders.map((order) => [order.id, order]));
+    const listed = new Map<string, Payment>();
+    const onPayments = async (payments: readonly Payment[]): Promise<void> => {
+      seen.payments += payments.length;
+      const unknown = payments.flatMap(({ orderId }) =>
+        orderId === null || inPage.has(orderId) ? [] : orderId,
+      );
+      const elsewhere = unknown.length === 0 ? [] : await sources.orders.byIds(unknown);
+      const strays: Finding[] = [];
+      for (const payment of payments) {
+        const orderId = payment.orderId ?? '';
+        const order: OrderRow | undefined =
+          inPage.get(orderId) ?? elsewhere.find(({ id }) => id === orderId);
+        if (inPage.has(orderId) && payment.chargeKey !== null) listed.set(orderId, payment);
+        // A payment that names no existing order belongs to no tenant.
+        const stray =
+          (tenant === undefined || order?.tenant === tenant) && strayFinding(payment, order);
+        if (stray) strays.push(stray);
+      }
+      if (strays.length > 0) await emit(strays);
+    };
+    if (canList && paidIn !== undefined)
+      canList = await listPayments(sources.payment, paidIn, onPayments);
+    await emit(await compare(orders, listed));
+  }
+  return canList;
+}

@@ -1,0 +1,52 @@
+import type { Command } from 'commander';
+import { integer } from '../arguments.js';
+import { withJson } from '../command.js';
+import type { Run } from '../command.js';
+import { EXIT_CODES_HELP } from '../exit-codes.js';
+import { dayOrTime } from './period.js';
+import type { Period } from './period.js';
+
+export interface AuditOptions {
+  readonly from?: Period;
+  readonly to?: Period;
+  readonly tenant?: string;
+  readonly csv?: string;
+  readonly rate?: number;
+}
+
+/** A charge takes two of Stripe's reads. That leaves a third of a sandbox's 25 calls per second for checkout. */
+export const DEFAULT_RATE = 8;
+
+const HELP = `
+Compares each order that was placed or refunded in the period with both services, and with the provider's current
+state. It also finds the provider's payments that have no order. It prints each difference and the totals per currency,
+and exits with 5 if there is a difference. It needs the worker's DATABASE_URL, PAYMENT_URL, PAYMENT_TOKEN, INVENTORY_URL
+and INVENTORY_TOKEN. By default it uses the stack on DATA_DIR.
+
+Examples:
+  npx order-saga audit
+  npx order-saga audit --from 2026-01-01 --to 2026-01-31 --csv january.csv
+  npx order-saga audit --tenant acme --json | jq .totals
+${EXIT_CODES_HELP}`;
+
+export function addAuditCommand(program: Command, run: Run): void {
+  withJson(program.command('audit'))
+    .description('Check that the orders of a period agree with both services and the provider.')
+    .option(
+      '--from <date>',
+      'inclusive: 2026-01-31 (UTC) or 2026-01-31T09:30:00Z; default: today',
+      dayOrTime,
+    )
+    .option('--to <date>', 'inclusive, in the same form; default: today', dayOrTime)
+    .option('-t, --tenant <name>', 'only orders of this tenant; default: all tenants')
+    .option('--csv <file>', 'also write one row per order to this file')
+    .option(
+      '--rate <n>',
+      `the most charges to read per second; default: ${DEFAULT_RATE} if the payment service has a provider`,
+      integer(1, 10_000),
+    )
+    .addHelpText('after', HELP)
+    .action((options: AuditOptions) =>
+      run(options, async (context) => (await import('./audit.js')).audit(context, options)),
+    );
+}

@@ -1,0 +1,24 @@
+import type { OrderRow } from '../../orders/store/order-rows.js';
+
+/** What the provider holds of one payment, in minor units. */
+export interface Amounts {
+  readonly charged: number;
+  /** The refunds that have succeeded. */
+  readonly refunded: number;
+  /** What an open or lost dispute has taken back. */
+  readonly disputed: number;
+}
+
+export const netOf = ({ charged, refunded, disputed }: Amounts): number =>
+  charged - refunded - disputed;
+
+/** The audit's result for one order, or for a payment that belongs to none. */
+export interface Finding extends Amounts {
+  readonly order: OrderRow | undefined;
+  /** For a payment without an order, the order that its metadata names. */
+  readonly orderId: string | null;
+  readonly paymentId: string | null;
+  readonly currency: string;
+  readonly createdAt: Date;
+  readonly differences: readonly string[];
+}

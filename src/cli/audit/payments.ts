@@ -1,0 +1,85 @@
+/** The provider's payments of a period. One call lists a hundred, where a read of one charge costs two calls. */
+import { Type } from 'typebox';
+import type { Static } from 'typebox';
+import { Compile } from 'typebox/compile';
+import { rulesOutRefunds } from '../../domain/dispute.js';
+import { formatMoney } from '../../domain/money.js';
+import type { OrderRow } from '../../orders/store/order-rows.js';
+import { unreadable } from '../read-from.js';
+import { netOf } from './finding.js';
+import type { Finding } from './finding.js';
+import type { Read } from './patient-reader.js';
+import type { Period } from './period.js';
+
+const TextOrNull = Type.Union([Type.String(), Type.Null()]);
+
+const Payment = Type.Object({
+  paymentId: Type.String(),
+  orderId: TextOrNull,
+  /** Null unless it is the payment that the service has on record for a charge. */
+  chargeKey: TextOrNull,
+  currency: Type.String({ pattern: '^[A-Z]{3}$' }),
+  createdAt: Type.String({ format: 'date-time' }),
+  amountCharged: Type.Integer(),
+  amountRefunded: Type.Integer(),
+  amountPending: Type.Integer(),
+  dispute: Type.Union([
+    Type.Null(),
+    Type.Object({ status: Type.String(), amount: Type.Integer() }),
+  ]),
+});
+export type Payment = Static<typeof Payment>;
+
+const Page = Compile(Type.Object({ payments: Type.Array(Payment), cursor: TextOrNull }));
+
+/** @returns false if the service offers no such list. */
+export async function listPayments(
+  read: Read,
+  { from, to }: Period,
+  onPage: (payments: readonly Payment[]) => Promise<void>,
+): Promise<boolean> {
+  const query = new URLSearchParams({ from: from.toISOString(), to: to.toISOString() });
+  for (;;) {
+    const page = await read(`/provider/payments?${query.toString()}`);
+    if (page === undefined && !query.has('cursor')) return false;
+    if (!Page.Check(page) || (page.cursor !== null && page.cursor === query.get('cursor'))) {
+      throw unreadable('payment', '/provider/payments did not return the next page of payments.');
+    }
+    await onPage(page.payments);
+    if (page.cursor === null) return true;
+    query.set('cursor', page.cursor);
+  }
+}
+
+/**
+ * Judges a payment that no order accounts for. If its money has gone back to the customer, nothing is left to do.
+ *
+ * @param order the order that the payment names, if there is one.
+ */
+export function strayFinding(payment: Payment, order: OrderRow | undefined): Finding | undefined {
+  const {
+    paymentId,
+    orderId,
+    currency,
+    dispute,
+    amountCharged: charged,
+    amountRefunded: refunded,
+  } = payment;
+  const amounts = {
+    charged,
+    refunded,
+    disputed: rulesOutRefunds(dispute) ? (dispute?.amount ?? 0) : 0,
+  };
+  if (netOf(amounts) <= 0 || (order !== undefined && payment.chargeKey !== null)) return undefined;
+  const why =
+    orderId === null
+      ? 'names no order'
+      : order === undefined
+        ? `names the order ${orderId}, which does not exist`
+        : `names the order ${orderId}, and is not its payment`;
+  const differences = [
+    `the provider holds ${formatMoney(netOf(amounts), currency)} of a payment that ${why}`,
+  ];
+  const createdAt = new Date(payment.createdAt);
+  return { order: undefined, orderId, paymentId, currency, createdAt, ...amounts, differences };
+}

@@ -1,0 +1,20 @@
+import { isDatabaseUnavailable, isNotMigrated } from '../platform/postgres/pool.js';
+import { reasonOf } from '../util/reason-of.js';
+import { CommandFailure, EXIT } from './exit-codes.js';
+
+/** Turns a failed read into a failure that names the server. */
+export async function readFrom<T>(source: string, reading: Promise<T>): Promise<T> {
+  try {
+    return await reading;
+  } catch (error) {
+    if (error instanceof CommandFailure) throw error;
+    if (source === 'Postgres' && !isDatabaseUnavailable(error) && !isNotMigrated(error))
+      throw error;
+    throw unreadable(source, reasonOf(error));
+  }
+}
+
+export const unreadable = (source: string, reason: string): CommandFailure =>
+  new CommandFailure(EXIT.unreachable, `Cannot read from ${source}: ${reason}`, {
+    todo: 'See what is wrong with "npx order-saga doctor".',
+  });

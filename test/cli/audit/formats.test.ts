@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { rowOf } from '../../../src/cli/audit/csv.js';
+import { dayOrTime, periodInWords, periodOf } from '../../../src/cli/audit/period.js';
+
+describe('the audit’s CSV', () => {
+  for (const [cell, written] of [
+    ['A-17', 'A-17'],
+    [-500, '-500'],
+    [null, ''],
+    ['=1+1', "'=1+1"],
+    ['+49 30', "'+49 30"],
+    ['-2+3', "'-2+3"],
+    ['@SUM(A1)', "'@SUM(A1)"],
+    ['  =1', "'  =1"],
+    ['＝1', "'＝1"],
+    ['\tx', `"'\tx"`],
+    ['a;=1', `"a;'=1"`],
+    ['a\n=1', `"a\n'=1"`],
+    ['a;"=1', `"a;'""=1"`],
+    ['say "a, b"', '"say ""a, b"""'],
+  ] as const) {
+    it(`writes ${JSON.stringify(cell)} as ${JSON.stringify(written)}`, () => {
+      assert.equal(rowOf([cell, 1]), `${written},1\r\n`);
+    });
+  }
+});
+
+describe('the audit’s period', () => {
+  const now = new Date('2026-03-10T23:59:59Z');
+
+  for (const [from, to, expected] of [
+    [undefined, undefined, 'from 2026-03-10 to 2026-03-10'],
+    ['2026-03-01', undefined, 'from 2026-03-01 to 2026-03-10'],
+    ['2026-04-01', undefined, 'from 2026-04-01 to 2026-04-01'],
+    [undefined, '2026-02-28', 'from 2026-02-28 to 2026-02-28'],
+    [undefined, '2026-03-11', 'from 2026-03-10 to 2026-03-11'],
+    [
+      '2026-03-01T00:00+01:00',
+      '2026-03-01T09:30:00Z',
+      'from 2026-02-28T23:00:00.000Z to 2026-03-01T09:30:00.000Z',
+    ],
+  ] as const) {
+    it(`is ${expected} for ${from ?? 'no --from'} and ${to ?? 'no --to'}`, () => {
+      assert.equal(
+        periodInWords(periodOf(from && dayOrTime(from), to && dayOrTime(to), now)),
+        expected,
+      );
+    });
+  }
+});
