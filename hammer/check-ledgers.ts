@@ -1,4 +1,4 @@
-import { groupBy, isOfRefund, OUTSIDE, sum } from './facts.js';
+import { groupBy, isOfRefund, isOutside, sum } from './facts.js';
 import type { InventoryLine } from './journal.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
@@ -26,11 +26,12 @@ export const LEDGER_RULES: readonly Rule[] = [
   },
 
   function* statusAgreesWithMoney({ orders }) {
-    for (const { orderId, net, amount, document } of orders.values()) {
+    for (const { orderId, net, amount, document, hasFailedCompensation } of orders.values()) {
       if (document?.status === 'confirmed' && net !== amount) {
         yield broken('I3', `confirmed for ${amount ?? '?'} and holds ${net}`, orderId);
       }
-      if (document?.status === 'cancelled' && net !== 0) {
+      // If the provider has failed the refund, I20 requires the order to say what it still holds.
+      if (document?.status === 'cancelled' && net !== 0 && !hasFailedCompensation) {
         yield broken('I3', `cancelled and holds ${net}`, orderId);
       }
     }
@@ -70,7 +71,7 @@ export const LEDGER_RULES: readonly Rule[] = [
 
   function* keysOfSteps({ payment, inventory, byHandKeys }) {
     for (const { kind, key, orderId } of [...payment, ...inventory]) {
-      if (isOfRefund({ key }) || key.startsWith(OUTSIDE)) continue;
+      if (isOfRefund({ key }) || isOutside({ key })) continue;
       const step = kind === 'reserve' || kind === 'release' ? 'inv' : 'pay';
       const wanted =
         kind === 'void'

@@ -226,7 +226,7 @@ const RESPONSES: Partial<Record<Invoke['request'], Responses>> = {
     ...OF_KEYED_REQUESTS,
     // A restock while money remains charged.
     400: ['validation-failed'],
-    409: ['request-in-progress', 'order-not-refundable'],
+    409: ['request-in-progress', 'order-not-refundable', 'order-disputed'],
     422: ['refund-exceeds-charge', 'refund-failed'],
   },
   'stripe-event': { 200: [], 408: ['request-timeout'], 503: [] },

@@ -1,5 +1,13 @@
-import { bytesOf, groupBy, isOfRefund, problemOf, refundIdOf, sum } from './facts.js';
-import type { Request } from './facts.js';
+import {
+  bytesOf,
+  groupBy,
+  hasFailedLate,
+  isOfRefund,
+  problemOf,
+  refundIdOf,
+  sum,
+} from './facts.js';
+import type { Facts, Request } from './facts.js';
 import type { ResponseEntry, RefundDocument } from './journal.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
@@ -11,10 +19,12 @@ export const REFUND_RULES: readonly Rule[] = [
       payment.filter(({ kind }) => kind === 'refund'),
       ({ orderId }) => orderId,
     );
-    for (const { orderId, charges, listedRefunds } of orders.values()) {
+    for (const { orderId, charges, listedRefunds, reportedRefunds } of orders.values()) {
       const totals = {
         'the provider': totalOf(returned.get(orderId) ?? []),
-        'the API': totalOf(listedRefunds.filter(({ status }) => status !== 'failed')),
+        'the API': totalOf(
+          [...listedRefunds, ...reportedRefunds].filter(({ status }) => status !== 'failed'),
+        ),
       };
       for (const [witness, total] of Object.entries(totals)) {
         if (total > totalOf(charges))
@@ -24,41 +34,51 @@ export const REFUND_RULES: readonly Rule[] = [
   },
 
   // The provider's own cap would otherwise hide a refund that the API should have rejected.
-  function* refundsFailOnlyForAReason({ orders, requests, helped }) {
+  function* refundsFailOnlyForAReason({ orders, requests, helped, changes }) {
     const mayFail = new Set(requests.flatMap((one) => (one.mayFail === true ? [one.orderId] : [])));
-    for (const { orderId, listedRefunds } of orders.values()) {
+    for (const { orderId, listedRefunds, reportedRefunds } of orders.values()) {
+      const { dispute, failedRefunds = [] } = changes.get(orderId) ?? {};
+      // The order may not have known of these yet when it admitted the refund.
+      if (dispute || reportedRefunds.some(({ origin }) => origin === 'provider')) continue;
       // The provider counts an operator's Dashboard refund in addition to the refund that it
       // replaces.
       if (mayFail.has(orderId) || helped.has(`${orderId} refund`)) continue;
       for (const { refundId, status } of listedRefunds) {
-        if (status === 'failed')
+        if (status === 'failed' && !failedRefunds.some(({ key }) => key.startsWith(refundId)))
           yield broken('I17', `${refundId} was admitted, and the provider rejected it`, orderId);
       }
     }
   },
 
-  function* whatFitsIsAdmitted({ orders, requests }) {
+  function* whatFitsIsAdmitted({ orders, requests, changes }) {
     for (const { orderId = '', amount = 1, response } of ofRefunds(requests)) {
       const order = orders.get(orderId);
       if (order === undefined || !response || problemOf(response) !== 'refund-exceeds-charge')
         continue;
-      // A refund that has failed since was pending then.
-      const remainder = totalOf(order.charges) - totalOf(order.listedRefunds);
+      // A refund that has failed since was pending then. One that was paid by hand counted twice until its resolve.
+      const taken = totalOf([...order.listedRefunds, ...order.reportedRefunds]);
+      const remainder = totalOf(order.charges) - taken - (changes.get(orderId)?.paidByHand ?? 0);
       if (amount <= remainder)
         yield broken('I17', `rejected ${amount}, though ${remainder} remained`, orderId);
     }
   },
 
-  function* eachRefundTakesEffectOnce({ orders, payment, inventory }) {
+  function* eachRefundTakesEffectOnce({ orders, payment, inventory, changes }) {
     const entries = groupBy(
       [...payment, ...inventory].filter(isOfRefund),
       ({ orderId }) => orderId,
     );
     for (const { orderId, listedRefunds } of orders.values()) {
-      const expected = succeeded(listedRefunds).flatMap(({ refundId, amount, restock }) => [
-        `refund ${refundId}:refund ${amount}`,
-        ...(restock ? [`release ${refundId}:restock`] : []),
-      ]);
+      const expected = listedRefunds.flatMap((refund) => {
+        const { refundId, amount, status, restock, steps } = refund;
+        // Goods that have come back stay back if their refund fails later.
+        const wasPaid =
+          status === 'succeeded' || (hasFailedLate(changes, refund) && steps[0]?.state === 'done');
+        return [
+          ...(status === 'succeeded' ? [`refund ${refundId}:refund ${amount}`] : []),
+          ...(wasPaid && restock ? [`release ${refundId}:restock`] : []),
+        ];
+      });
       const actual = (entries.get(orderId) ?? []).map((line) =>
         [line.kind, line.key, ...('amount' in line ? [line.amount] : [])].join(' '),
       );
@@ -73,21 +93,28 @@ export const REFUND_RULES: readonly Rule[] = [
   },
 
   function* documentsAgree({ orders }) {
-    for (const { orderId, document, listedRefunds } of orders.values()) {
-      const total = totalOf(succeeded(listedRefunds));
+    for (const {
+      orderId,
+      document,
+      listedRefunds,
+      reportedRefunds,
+      hasFailedCompensation,
+    } of orders.values()) {
+      const all = [...listedRefunds, ...reportedRefunds];
+      const total = totalOf(succeeded(all));
       if (document?.status === 'confirmed' && document.amountRefunded !== total) {
         yield broken('I18', `amountRefunded is ${document.amountRefunded}, not ${total}`, orderId);
       }
-      if (document?.status !== 'confirmed' && listedRefunds.length > 0) {
+      if (document?.status !== 'confirmed' && all.length > 0 && !hasFailedCompensation) {
         yield broken('I18', 'has a refund, and is not confirmed', orderId);
       }
-      for (const { refundId, status } of listedRefunds) {
+      for (const { refundId, status } of all) {
         if (status === 'pending') yield broken('I10', `${refundId} is pending at the end`, orderId);
       }
     }
   },
 
-  function* oneRefundPerKey({ orders, requests }) {
+  function* oneRefundPerKey({ orders, requests, changes }) {
     for (const [orderId, ofOrder] of groupBy(ofRefunds(requests), (one) => one.orderId ?? '')) {
       const listed = orders.get(orderId)?.listedRefunds ?? [];
       const unclaimed = new Map(listed.map((refund) => [refund.refundId, refund]));
@@ -96,7 +123,9 @@ export const REFUND_RULES: readonly Rule[] = [
         const ids = [...new Set(responses.flatMap((one) => refundIdOf(one) ?? []))];
         if (ids.length === 0) continue;
         const flaw =
-          ids.length > 1 ? `names ${ids.join(' and ')}` : flawOf(all, unclaimed.get(ids[0] ?? ''));
+          ids.length > 1
+            ? `names ${ids.join(' and ')}`
+            : flawOf(all, unclaimed.get(ids[0] ?? ''), changes);
         if (flaw !== undefined) yield broken('I18', `the key ${key} ${flaw}`, orderId);
         for (const id of ids) unclaimed.delete(id);
       }
@@ -109,12 +138,17 @@ export const REFUND_RULES: readonly Rule[] = [
 function flawOf(
   requests: readonly Request[],
   refund: RefundDocument | undefined,
+  changes: Facts['changes'],
 ): string | undefined {
   if (refund === undefined) return 'names a refund that is not listed, or is another key’s';
   const { amount = refund.amount, response: last } = requests.at(-1) ?? {};
   if (amount !== refund.amount) return `asked for ${amount}, and got ${refund.amount}`;
   const end = last && statusOf(last);
-  if (end !== refund.status) return `ends as ${end ?? 'open'}, and its refund is ${refund.status}`;
+  // A stored response never changes, so it still reports the success of a refund that failed later.
+  const isOutdated =
+    end === 'succeeded' && refund.status === 'failed' && hasFailedLate(changes, refund);
+  if (end !== refund.status && !isOutdated)
+    return `ends as ${end ?? 'open'}, and its refund is ${refund.status}`;
   const finals = new Set(
     requests.flatMap(({ response }) => (response && statusOf(response) ? bytesOf(response) : [])),
   );

@@ -1,4 +1,5 @@
-import { collect, groupBy } from './facts.js';
+import { collect, groupBy, hasFailedLate, MONEY_KEPT } from './facts.js';
+import type { OrderDocument, ReceivedEvent, RefundDocument } from './journal.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
 
@@ -7,49 +8,62 @@ export const FINAL_EVENT = /^(order\.(confirmed|cancelled)|refund\.(succeeded|fa
 /** What must hold for the events that the receiver got. */
 export const WEBHOOK_RULES: readonly Rule[] = [
   function* everyEndIsDelivered({ orders, events }) {
+    const accepted = new Set(events.filter(({ isAccepted }) => isAccepted).map(nameOf));
+    for (const { orderId, document, listedRefunds, reportedRefunds } of orders.values()) {
+      for (const name of document
+        ? eventsOwed(document, [...listedRefunds, ...reportedRefunds])
+        : []) {
+        if (!accepted.has(name)) yield broken('I19', `${name} was never delivered`, orderId);
+      }
+    }
+  },
+
+  function* noOtherEndIsDelivered({ orders, events, changes }) {
     const finals = groupBy(
       events.filter(({ eventType }) => FINAL_EVENT.test(eventType)),
       ({ subject }) => subject,
     );
-    for (const { orderId, document, listedRefunds } of orders.values()) {
-      const ends = listedRefunds.map(
-        ({ refundId, status }) => [refundId, `refund.${status}`] as const,
-      );
-      for (const [subject, type] of [
-        [orderId, `order.${document?.status ?? ''}`] as const,
+    for (const { orderId, document, listedRefunds, reportedRefunds } of orders.values()) {
+      const ends = [...listedRefunds, ...reportedRefunds].map((refund) => ({
+        subject: refund.refundId,
+        types: [
+          `refund.${refund.status}`,
+          ...(hasFailedLate(changes, refund) ? ['refund.succeeded'] : []),
+        ],
+      }));
+      for (const { subject, types } of [
+        { subject: orderId, types: [`order.${document?.status ?? ''}`] },
         ...ends,
       ]) {
-        const received = finals.get(subject) ?? [];
-        if (
-          FINAL_EVENT.test(type) &&
-          !received.some((one) => one.isAccepted && one.eventType === type)
-        ) {
-          yield broken('I19', `${type} of ${subject} was never delivered`, orderId);
-        }
-        const wrong = received.find(
-          (one) => one.eventType !== type || !type.endsWith(`.${one.status}`),
-        );
+        const wrong = finals
+          .get(subject)
+          ?.find(
+            ({ eventType, status }) =>
+              !types.includes(eventType) || !eventType.endsWith(`.${status}`),
+          );
         if (wrong)
           yield broken(
             'I19',
-            `${subject} ended as ${type}, and got ${wrong.eventType} with ${wrong.status}`,
+            `${subject} ended as ${types[0] ?? ''}, and got ${wrong.eventType} with ${wrong.status}`,
             orderId,
           );
       }
     }
   },
 
-  function* oneIdPerEvent({ events }) {
-    const ids = collect(events, ({ eventType, subject, eventId }) => [
-      `${eventType} of ${subject}`,
-      eventId,
-    ]);
+  function* oneIdPerEvent({ orders, events }) {
+    const ids = collect(events, (event) => [nameOf(event), event.eventId]);
     const bodies = collect(events, ({ eventId, bodyDigest }) => [eventId, bodyDigest]);
-    for (const { eventType, subject, eventId, orderId } of new Map(
-      events.map((one) => [one.eventId, one]),
-    ).values()) {
-      const name = `${eventType} of ${subject}`;
-      if (ids.get(name)?.size !== 1) yield broken('I19', `${name} came under several ids`, orderId);
+    for (const event of new Map(events.map((one) => [one.eventId, one])).values()) {
+      const { eventId, orderId, topic } = event;
+      const { listedRefunds = [], reportedRefunds = [], document } = orders.get(orderId) ?? {};
+      // Each failed refund can leave the money with the shop again, and so can the end of a dispute.
+      const failures = [...listedRefunds, ...reportedRefunds].filter(
+        ({ status }) => status === 'failed',
+      );
+      const allowed = topic === MONEY_KEPT ? failures.length + (document?.dispute ? 1 : 0) : 1;
+      if ((ids.get(nameOf(event))?.size ?? 0) > allowed)
+        yield broken('I19', `${nameOf(event)} came under several ids`, orderId);
       if (bodies.get(eventId)?.size !== 1)
         yield broken('I19', `${eventId} came with several bodies`, orderId);
     }
@@ -64,3 +78,31 @@ export const WEBHOOK_RULES: readonly Rule[] = [
     }
   },
 ];
+
+export const nameOf = ({
+  eventType,
+  subject,
+  topic,
+}: Pick<ReceivedEvent, 'eventType' | 'subject' | 'topic'>): string =>
+  `${eventType}${topic === undefined ? '' : ` (${topic})`} of ${subject}`;
+
+/** The names of the events that must have reported an order's current state. */
+export function eventsOwed(
+  { orderId: subject, status, dispute, attention }: OrderDocument,
+  refunds: readonly RefundDocument[],
+): string[] {
+  const ends = [
+    { eventType: `order.${status}`, subject },
+    ...refunds.map((refund) => ({
+      eventType: `refund.${refund.status}`,
+      subject: refund.refundId,
+    })),
+  ];
+  return [
+    ...ends.filter(({ eventType }) => FINAL_EVENT.test(eventType)),
+    ...(dispute ? [{ eventType: 'order.disputed', subject, topic: dispute.status }] : []),
+    ...(attention.includes(MONEY_KEPT)
+      ? [{ eventType: 'order.needs_attention', subject, topic: MONEY_KEPT }]
+      : []),
+  ].map(nameOf);
+}

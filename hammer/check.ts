@@ -1,4 +1,5 @@
 import { LEDGER_RULES } from './check-ledgers.js';
+import { MONEY_RULES } from './check-money.js';
 import { ORDER_RULES } from './check-orders.js';
 import { REFUND_RULES } from './check-refunds.js';
 import { WEBHOOK_RULES } from './check-webhooks.js';
@@ -6,7 +7,7 @@ import { factsOf } from './facts.js';
 import type { Journal } from './journal.js';
 import type { Violation } from './violation.js';
 
-const RULES = [...LEDGER_RULES, ...ORDER_RULES, ...REFUND_RULES, ...WEBHOOK_RULES];
+const RULES = [...LEDGER_RULES, ...ORDER_RULES, ...REFUND_RULES, ...WEBHOOK_RULES, ...MONEY_RULES];
 
 /**
  * Checks a run against the clients' responses, the ledgers and the history replays. The checker

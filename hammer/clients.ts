@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { EndedOrder } from './aftermath.js';
 import { actAsCustomer } from './customer.js';
 import { orderIdOf } from './facts.js';
 import type { Sending, Sent, Wire } from './http.js';
@@ -31,6 +32,8 @@ export interface Clients {
   readonly stop: () => Promise<void>;
   /** Counts the orders that have started and have no final response yet. */
   readonly inFlight: () => number;
+  /** The orders that have a final response. */
+  readonly ended: () => readonly EndedOrder[];
   /** Resends an order's request, or its other body, and asks to wait for the outcome. */
   readonly replay: (order: ClientOrder, other: boolean) => Promise<Sent>;
   readonly cancel: (tenant: string, orderId: string) => Promise<void>;
@@ -211,6 +214,11 @@ export function createClients(
   return {
     orders,
     inFlight,
+    ended: () =>
+      orders.flatMap(({ final }) => {
+        const orderId = final && orderIdOf(final);
+        return orderId === undefined ? [] : { orderId, isConfirmed: final?.status === 201 };
+      }),
     sendRecorded,
     refunds,
     cancel,

@@ -8,6 +8,7 @@ import type {
   OpenPayment,
   OrderDocument,
   PaymentLine,
+  ProviderChanges,
   Recorder,
   RefundDocument,
   Stock,
@@ -45,8 +46,9 @@ export async function collectFinalState(
       await readOrderForAll(product, orderId, planned.tenant, clients.refunds.keys.has(orderId)),
     ),
   );
-  const payment = product.stripe?.ledger() ?? (await readLedger<PaymentLine>(product.payment));
+  const { lines: payment, changes } = await readPayments(product);
   recorder.record({ type: 'payment-ledger', lines: payment });
+  recorder.record({ type: 'provider-changes', changes });
   const pending = owned.flatMap(({ orderId, planned }) => (planned.customer ? [orderId] : []));
   const open =
     product.stripe?.openPayments() ?? (await openDemoPayments(product, payment, pending));
@@ -57,6 +59,14 @@ export async function collectFinalState(
     Object.values(SKUS).map((sku) => untilRead<Stock>(`${product.inventory}/stock/${sku}`)),
   );
   recorder.record({ type: 'stock', stock });
+}
+
+export async function readPayments({ stripe, payment }: Product): Promise<{
+  readonly lines: readonly PaymentLine[];
+  readonly changes: readonly ProviderChanges[];
+}> {
+  const lines = stripe?.ledger() ?? (await readLedger<PaymentLine>(payment));
+  return { lines, changes: stripe?.changes() ?? [] };
 }
 
 /** Reads an order and its refunds as its own tenant and as every other tenant. */
@@ -71,7 +81,7 @@ async function readOrderForAll(
       authorization: `Bearer ${product.tokenOf(reader)}`,
     });
   const { status, body } = await read(tenant);
-  const list = hasRefunds ? await read(tenant, '/refunds') : undefined;
+  const list = await read(tenant, '/refunds');
   const paths = hasRefunds ? ['', '/refunds'] : [''];
   const others = TENANTS.filter((other) => other !== tenant);
   const seen = await Promise.all(others.flatMap((other) => paths.map((path) => read(other, path))));
@@ -82,7 +92,7 @@ async function readOrderForAll(
     status,
     statusForOthers: Math.min(...seen.map((wire) => wire.status)),
     document: status === 200 ? (JSON.parse(body) as OrderDocument) : undefined,
-    ...(list?.status === 200 && (JSON.parse(list.body) as { refunds: RefundDocument[] })),
+    ...(list.status === 200 && (JSON.parse(list.body) as { refunds: RefundDocument[] })),
   };
 }
 

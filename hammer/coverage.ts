@@ -1,8 +1,8 @@
 import type { ClientOrder } from './clients.js';
 import type { SeenCall } from './downstream.js';
-import { ENDS, isOfRefund } from './facts.js';
+import { ENDS, factsOf, isOfRefund, isOutside, MONEY_KEPT } from './facts.js';
 import { LANES } from './faults.js';
-import type { Entry, Journal } from './journal.js';
+import type { Entry, Journal, OrderDocument } from './journal.js';
 
 /** The share of plain orders that must be confirmed. With fewer, the run tests too little. */
 const LEAST_CONFIRMED = 0.6;
@@ -72,6 +72,32 @@ export function missingCoverage(
     confirmed.length >= plain.length * LEAST_CONFIRMED,
   );
   return missing;
+}
+
+/** Counts what happened to the orders' money at Stripe. A run must have one of each. */
+export function countChanges(journal: Journal): Readonly<Record<string, number>> {
+  const { payment, changes, orders, audits } = factsOf(journal);
+  const failedLate = [...changes.values()].flatMap(({ failedRefunds }) =>
+    failedRefunds.filter(({ isLate }) => isLate),
+  );
+  const count = (isCounted: (document: OrderDocument) => unknown): number =>
+    [...orders.values()].filter(({ document }) => document && isCounted(document)).length;
+  return {
+    'refunds made in the Dashboard': payment.filter(isOutside).length,
+    'refunds that failed late': failedLate.length,
+    disputes: count(({ dispute }) => dispute),
+    'orders that keep money and need an operator': count(({ attention }) =>
+      attention.includes(MONEY_KEPT),
+    ),
+    'orders whose kept money an operator resolved': count(({ amountSettled }) => amountSettled),
+    'orders whose kept money an operator refunded': [...orders.values()].filter(
+      ({ hasFailedCompensation, listedRefunds }) =>
+        hasFailedCompensation && listedRefunds.length > 0,
+    ).length,
+    'differences that the audit found': audits.flatMap(({ rows }) =>
+      rows.filter(({ differences }) => differences),
+    ).length,
+  };
 }
 
 const RESPONSES: readonly (readonly [string, RegExp])[] = [

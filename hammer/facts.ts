@@ -1,4 +1,5 @@
 import type {
+  AuditRun,
   ResponseEntry,
   InventoryLine,
   Invoke,
@@ -6,6 +7,7 @@ import type {
   OpenPayment,
   OrderDocument,
   PaymentLine,
+  ProviderChanges,
   ReceivedEvent,
   RefundDocument,
   Stock,
@@ -14,6 +16,13 @@ import type { ReplayFailure } from './replay.js';
 
 /** The key prefix of a refund that was made directly at the provider. */
 export const OUTSIDE = 'outside:';
+
+/** The attention of a cancelled order whose money the provider still holds. */
+export const MONEY_KEPT = 'money-kept';
+
+/** The demo service gives such a refund its ID as the key. */
+export const isOutside = ({ key }: { readonly key: string }): boolean =>
+  key.startsWith(OUTSIDE) || key.startsWith('re_');
 
 /** Whether a ledger entry belongs to the refund of a confirmed order, and not to a compensation. */
 export const isOfRefund = ({ key }: { readonly key: string }): boolean => key.startsWith('REF-');
@@ -42,8 +51,12 @@ interface OrderFacts {
   readonly refunds: readonly PaymentLine[];
   readonly reserves: readonly InventoryLine[];
   readonly releases: readonly InventoryLine[];
-  /** Its refunds as the API lists them. */
+  /** The refunds that were requested through the API, as it lists them. */
   readonly listedRefunds: readonly RefundDocument[];
+  /** The other refunds that it lists: those made at the provider, and a compensation's that has not succeeded. */
+  readonly reportedRefunds: readonly RefundDocument[];
+  /** Whether the provider's records have a failed refund of its compensation. */
+  readonly hasFailedCompensation: boolean;
   /** Its charges less their compensations, in minor units. */
   readonly net: number;
   /** The amount that its client requested. Undefined if no response identifies the request. */
@@ -58,6 +71,9 @@ export interface Facts {
   readonly payment: readonly PaymentLine[];
   readonly inventory: readonly InventoryLine[];
   readonly stock: readonly Stock[];
+  /** By order. */
+  readonly changes: ReadonlyMap<string, ProviderChanges>;
+  readonly audits: readonly AuditRun[];
   readonly openPayments: readonly OpenPayment[];
   readonly events: readonly ReceivedEvent[];
   readonly unreplayable: readonly ReplayFailure[];
@@ -87,13 +103,20 @@ export function factsOf(journal: Journal): Facts {
     ),
   );
   const helpers = all.filter(({ request }) => /^(retry-undo|resolve-undo|by-hand)$/.test(request));
+  const changes = new Map(
+    journal
+      .flatMap((entry) => (entry.type === 'provider-changes' ? entry.changes : []))
+      .map((one) => [one.orderId, one]),
+  );
   const plan = journal.find((entry) => entry.type === 'plan');
   return {
     requests,
     keys,
     payment,
     inventory,
-    orders: orderFacts(journal, payment, inventory, amounts),
+    orders: orderFacts(journal, payment, inventory, amounts, changes),
+    changes,
+    audits: journal.filter((entry) => entry.type === 'audit'),
     stock: journal.flatMap((entry) => (entry.type === 'stock' ? entry.stock : [])),
     openPayments: journal.flatMap((entry) =>
       entry.type === 'open-payments' ? entry.payments : [],
@@ -132,9 +155,10 @@ function orderFacts(
   payment: readonly PaymentLine[],
   inventory: readonly InventoryLine[],
   amounts: ReadonlyMap<string, number | undefined>,
+  changes: Facts['changes'],
 ): ReadonlyMap<string, OrderFacts> {
   const isOfOrder = (line: { readonly key: string }): boolean =>
-    !isOfRefund(line) && !line.key.startsWith(OUTSIDE);
+    !isOfRefund(line) && !isOutside(line);
   const money = groupBy(payment.filter(isOfOrder), ({ orderId }) => orderId);
   const goods = groupBy(inventory.filter(isOfOrder), ({ orderId }) => orderId);
   const documents = journal.flatMap((entry) => (entry.type === 'order' ? [entry] : []));
@@ -160,7 +184,9 @@ function orderFacts(
             refunds,
             reserves: of('reserve'),
             releases: of('release'),
-            listedRefunds: listed,
+            listedRefunds: listed.filter(({ steps }) => steps.length > 0),
+            reportedRefunds: listed.filter(({ steps }) => steps.length === 0),
+            hasFailedCompensation: changes.get(orderId)?.failedRefunds.some(isOfOrder) === true,
             net,
             amount: amounts.get(orderId),
           },
@@ -169,6 +195,15 @@ function orderFacts(
     ),
   );
 }
+
+/** Whether the provider's records say that this refund has failed after it had succeeded. */
+export const hasFailedLate = (
+  changes: Facts['changes'],
+  { orderId, providerRefundId }: RefundDocument,
+): boolean =>
+  changes
+    .get(orderId)
+    ?.failedRefunds.some(({ id, isLate }) => isLate && id === providerRefundId) === true;
 
 /** The outcome that a response reports, or undefined if it is not final. */
 export function endOf({ status, body }: ResponseEntry): string | undefined {

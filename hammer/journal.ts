@@ -96,6 +96,10 @@ export interface OrderDocument {
   readonly userId: string | null;
   readonly amount: number;
   readonly amountRefunded: number;
+  readonly amountKept?: number;
+  readonly amountSettled?: number;
+  readonly attention: readonly string[];
+  readonly dispute: Dispute | null;
   readonly reason: string | null;
   readonly nextAction?: { readonly url?: string } | null;
   readonly steps: readonly {
@@ -111,9 +115,54 @@ export interface RefundDocument {
   readonly orderId: string;
   readonly amount: number;
   readonly status: string;
+  readonly origin: string;
+  readonly providerRefundId?: string;
   readonly restock: boolean;
   readonly needsAttention: boolean;
   readonly steps: readonly { readonly name: string; readonly state: string }[];
+}
+
+interface Dispute {
+  readonly id: string;
+  readonly status: string;
+  readonly amount: number;
+}
+
+/** What the provider's records say about an order beyond its ledger. An order without any of this has no entry. */
+export interface ProviderChanges {
+  readonly orderId: string;
+  readonly dispute: (Dispute & { readonly hasTakenMoney: boolean }) | null;
+  /** `isLate` if it had succeeded before. */
+  readonly failedRefunds: readonly {
+    readonly id: string;
+    readonly key: string;
+    readonly amount: number;
+    readonly isLate: boolean;
+  }[];
+  /** What an operator has refunded in the Dashboard in place of stuck refunds. */
+  readonly paidByHand: number;
+}
+
+/** A row of the audit's CSV file. */
+export interface AuditRow {
+  readonly orderId: string;
+  readonly paymentId: string;
+  readonly status: string;
+  readonly charged: number;
+  readonly refunded: number;
+  readonly disputed: number;
+  readonly differences: string;
+}
+
+/** The result of `order-saga audit`, and the provider's records at its time. */
+export interface AuditRun {
+  readonly exitCode: number;
+  readonly rows: readonly AuditRow[];
+  readonly totals: readonly Pick<AuditRow, 'charged' | 'refunded' | 'disputed'>[];
+  readonly lines: readonly PaymentLine[];
+  readonly changes: readonly ProviderChanges[];
+  /** The IDs of the payments that belong to no order. */
+  readonly foreignPayments: readonly string[];
 }
 
 /** A hold, or a payment that can still be paid, at the end of the run. */
@@ -135,6 +184,8 @@ export interface ReceivedEvent {
   readonly subject: string;
   /** The subject's status in the event. */
   readonly status: string;
+  /** What tells apart the events of a type that can recur: a dispute's status, a stuck step, or `money-kept`. */
+  readonly topic?: string | undefined;
   readonly bodyDigest: string;
   readonly isVerified: boolean;
   /** Whether the receiver responded with a 2xx. */
@@ -165,12 +216,13 @@ export type Entry =
       readonly status: number;
       readonly statusForOthers: number;
       readonly document: OrderDocument | undefined;
-      /** Read only if a refund was requested. */
       readonly refunds?: readonly RefundDocument[];
     }
   | ({ readonly type: 'webhook' } & ReceivedEvent)
   | { readonly type: 'open-payments'; readonly payments: readonly OpenPayment[] }
   | { readonly type: 'payment-ledger'; readonly lines: readonly PaymentLine[] }
+  | { readonly type: 'provider-changes'; readonly changes: readonly ProviderChanges[] }
+  | ({ readonly type: 'audit' } & AuditRun)
   | { readonly type: 'inventory-ledger'; readonly lines: readonly InventoryLine[] }
   | { readonly type: 'stock'; readonly stock: readonly Stock[] };
 

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clients } from './clients.js';
 import { AS_WORKER } from './downstream.js';
+import { MONEY_KEPT, OUTSIDE } from './facts.js';
 import { ask } from './http.js';
 import type { Sending } from './http.js';
 import type { OrderDocument } from './journal.js';
@@ -12,15 +13,19 @@ import { helpStuckRefunds } from './refund-operator.js';
 const READS_PER_SECOND = 30;
 
 export interface Operator {
+  /** From now on it starts no refund, so that the run can end. */
+  readonly heal: () => void;
   /** Polls the open orders and helps those that need an operator, until the signal aborts. */
   readonly watch: (signal: AbortSignal) => Promise<void>;
 }
 
-/** Simulates an operator who retries a stuck compensation, or does it by hand and resolves it. */
+/** Simulates an operator who retries a stuck compensation, or does it by hand and resolves it. They also see to `money-kept`. */
 export function createOperator(product: Product, clients: Clients, seed: string): Operator {
   const random = createRandom(seed, 'operator');
   const authorization = `Bearer ${product.tokenOf('operator')}`;
   const ended = new Set<string>();
+  const keeping = new Set<string>();
+  let isHealed = false;
 
   async function look(orderId: string): Promise<void> {
     const url = `${random.pick(product.apis)}/orders/${orderId}`;
@@ -36,21 +41,51 @@ export function createOperator(product: Product, clients: Clients, seed: string)
     }
   }
 
-  async function help({ orderId }: OrderDocument, step: string): Promise<void> {
-    const tell = (request: 'retry-undo' | 'resolve-undo', why: string): Promise<unknown> => {
-      const url = `${product.apis[0]}/orders/${orderId}/undo/${request.split('-')[0] ?? ''}`;
-      return clients.sendRecorded({ request, tenant: 'operator', orderId, step }, url, {
-        method: 'POST',
-        headers: { authorization },
-        body: JSON.stringify({ step, who: 'hammer', why }),
-      });
-    };
-    if (random.chance(0.65)) await tell('retry-undo', 'the service is fixed');
-    // Resolve only after a certain success. Otherwise a cancelled order could keep its money.
-    else if (await settleByHand(orderId, step)) await tell('resolve-undo', 'settled by hand');
+  function tell(
+    request: 'retry-undo' | 'resolve-undo',
+    orderId: string,
+    step: string,
+    why: string,
+  ): Promise<unknown> {
+    const url = `${product.apis[0]}/orders/${orderId}/undo/${request.split('-')[0] ?? ''}`;
+    return clients.sendRecorded({ request, tenant: 'operator', orderId, step }, url, {
+      method: 'POST',
+      headers: { authorization },
+      body: JSON.stringify({ step, who: 'hammer', why }),
+    });
   }
 
-  async function settleByHand(orderId: string, step: string): Promise<boolean> {
+  async function help(document: OrderDocument, step: string): Promise<void> {
+    const { orderId } = document;
+    if (random.chance(0.65)) await tell('retry-undo', orderId, step, 'the service is fixed');
+    // Resolve only after a certain success. Otherwise a cancelled order could keep its money.
+    else if (await settleByHand(document, step))
+      await tell('resolve-undo', orderId, step, 'settled by hand');
+  }
+
+  /** Refunds a third of the orders that keep money, resolves a third, and leaves the rest for the checker. */
+  async function helpKeptMoney(): Promise<void> {
+    const url = `${random.pick(product.apis)}/orders?attention=true&status=cancelled&limit=100`;
+    const list = await ask<{ orders: OrderDocument[] }>(url, { headers: { authorization } });
+    for (const { orderId, attention } of list?.orders ?? []) {
+      const order = clients.orders.find(({ orderIds }) => orderIds.has(orderId));
+      if (order === undefined || keeping.has(orderId) || !attention.includes(MONEY_KEPT)) continue;
+      keeping.add(orderId);
+      const choice = keeping.size % 3;
+      if (choice === 1) {
+        await clients.refunds.request(
+          clients.refunds.newKey(orderId, order.planned, { restock: false }),
+          'respond-async',
+        );
+      } else if (choice === 2) {
+        product.stripe?.spare(orderId);
+        await tell('resolve-undo', orderId, 'payment', 'paid by bank transfer');
+      }
+    }
+  }
+
+  async function settleByHand({ orderId, amount }: OrderDocument, step: string): Promise<boolean> {
+    product.stripe?.spare(orderId);
     const downstreamKey = `by-hand:${orderId}:${step}`;
     const [url, body] =
       step === 'payment'
@@ -66,10 +101,15 @@ export function createOperator(product: Product, clients: Clients, seed: string)
       url,
       sending,
     );
-    return sent.kind === 'ok' && sent.wire.status === 200;
+    if (sent.kind !== 'ok') return false;
+    // The bank has failed the refund, and the service sends no second one.
+    if (sent.wire.status === 422 && step === 'payment')
+      product.stripe?.refundInDashboard(orderId, `${OUTSIDE}${orderId}`, amount);
+    return sent.wire.status === 200;
   }
 
   return {
+    heal: () => void (isHealed = true),
     watch: async (signal) => {
       const isOver = (): boolean => signal.aborted;
       while (!isOver()) {
@@ -82,6 +122,7 @@ export function createOperator(product: Product, clients: Clients, seed: string)
           await look(orderId);
           await sleep(1_000 / READS_PER_SECOND);
         }
+        if (product.stripe && !isHealed) await helpKeptMoney();
         await helpStuckRefunds(product, clients.sendRecorded, random);
         await sleep(500, undefined, { signal }).catch(() => undefined);
       }

@@ -21,7 +21,7 @@ export interface PlannedRefund {
 }
 
 export interface PlannedRefunds {
-  /** Somebody first refunds one minor unit at the provider, so that the provider rejects a full refund. */
+  /** Somebody first refunds one minor unit at the provider, which a refund of the remainder must count. */
   readonly hasOutsideRefund: boolean;
   /** The refunds of one round are sent in parallel. */
   readonly rounds: readonly (readonly PlannedRefund[])[];

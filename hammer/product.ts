@@ -1,12 +1,14 @@
 import { execFile, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 import { chmod, cp, mkdir, mkdtemp, readFile, realpath, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { SERVICE_TOKEN } from './downstream.js';
@@ -91,6 +93,10 @@ export interface Product {
     signal: NodeJS.Signals,
     markStart?: () => Promise<void>,
   ) => Promise<void>;
+  /** Temporary, and removed by `stop`. */
+  readonly folder: string;
+  /** Runs `order-saga` against the stack, without the workers' proxies. */
+  readonly command: (args: readonly string[]) => Promise<{ exitCode: number; out: string }>;
   /** Copies the logs of all processes. */
   readonly saveLogs: (folder: string) => Promise<void>;
   readonly stop: () => Promise<void>;
@@ -142,7 +148,7 @@ export async function startProduct(
     DATA_DIR: dataDir,
     PAYMENT_TOKEN: SERVICE_TOKEN,
     INVENTORY_TOKEN: SERVICE_TOKEN,
-    PAYMENT_CAPABILITIES: 'pending,capture,refunds',
+    PAYMENT_CAPABILITIES: 'pending,capture,refunds,changes',
     ORDER_DEFAULTS: 'on',
     API_KEYS: TENANTS.map((tenant) => `${tenant}:${tokenOf(tenant)}`).join(','),
     OPERATOR_KEYS: `hammer:${OPERATOR_TOKEN}`,
@@ -255,6 +261,17 @@ export async function startProduct(
       };
       await until(isBack, RESTART_TIMEOUT_MS, `${role} is back`);
       hasMinUptime(await pidOf(role));
+    },
+    folder,
+    command: async (args) => {
+      const direct = { PAYMENT_URL: local('PAYMENT_PORT'), INVENTORY_URL: local('INVENTORY_PORT') };
+      const child = spawn(process.execPath, ['dist/cli/main.js', ...args], {
+        cwd: root,
+        env: { ...env, ...(await stackFile()).env, ...direct },
+        stdio: ['ignore', 'pipe', 'ignore'],
+      });
+      const [out] = await Promise.all([text(child.stdout), once(child, 'exit')]);
+      return { exitCode: child.exitCode ?? -1, out };
     },
     saveLogs: async (target) => {
       await mkdir(target, { recursive: true });

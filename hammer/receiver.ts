@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { Webhook } from 'standardwebhooks';
-import { FINAL_EVENT } from './check-webhooks.js';
+import { FINAL_EVENT, nameOf } from './check-webhooks.js';
 import type { Clients } from './clients.js';
-import { orderIdOf } from './facts.js';
+import { MONEY_KEPT, orderIdOf } from './facts.js';
 import { ask } from './http.js';
-import type { Recorder } from './journal.js';
+import type { OrderDocument, Recorder, RefundDocument } from './journal.js';
 import { serveOnLoopback } from './loopback.js';
 import { TENANTS } from './plan.js';
 import type { Product } from './product.js';
@@ -21,7 +21,8 @@ const TIMEOUT_MS = 120_000;
 
 interface EventBody {
   readonly type: string;
-  readonly data: { readonly orderId: string; readonly refundId?: string; readonly status: string };
+  readonly data: Pick<RefundDocument, 'orderId' | 'status' | 'steps'> &
+    Partial<Pick<OrderDocument, 'attention' | 'dispute'>> & { readonly refundId?: string };
 }
 
 export interface Receiver {
@@ -29,6 +30,8 @@ export interface Receiver {
   readonly heal: () => void;
   /** Waits for the final event of every order and refund that a client knows. The checker names those that are missing. */
   readonly untilDelivered: (clients: Clients) => Promise<void>;
+  /** Whether it has accepted the event with this name. */
+  readonly has: (name: string) => boolean;
   readonly close: () => Promise<void>;
 }
 
@@ -42,6 +45,7 @@ export async function openReceiver(
   const verifiers = new Map<string, Webhook>();
   const failures = new Map<string, number>();
   const delivered = new Set<string>();
+  const accepted = new Set<string>();
   let failureRate = FAILURE_RATE;
 
   const server = await serveOnLoopback(({ url = '', headers }, body, response) => {
@@ -49,13 +53,16 @@ export async function openReceiver(
     const eventId = String(headers['webhook-id']);
     const { type: eventType, data } = JSON.parse(body) as EventBody;
     const { orderId, refundId: subject = orderId, status } = data;
+    const topic = topicOf(eventType, data);
     const failed = failures.get(eventId) ?? 0;
     const isAccepted = failed >= MAX_FAILURES || !random.chance(failureRate);
     recorder.record({
       ...{ type: 'webhook', tenant, eventId, eventType, orderId, subject, status, isAccepted },
+      topic,
       bodyDigest: createHash('sha256').update(body).digest('hex').slice(0, 16),
       isVerified: isVerified(verifiers.get(tenant), body, headers as Record<string, string>),
     });
+    if (isAccepted) accepted.add(nameOf({ eventType, subject, topic }));
     if (!isAccepted) failures.set(eventId, failed + 1);
     else if (FINAL_EVENT.test(eventType)) delivered.add(subject);
     if (isAccepted) response.writeHead(204).end();
@@ -82,8 +89,21 @@ export async function openReceiver(
       ];
       await tryUntil(() => subjects.every((subject) => delivered.has(subject)), TIMEOUT_MS, 200);
     },
+    has: (name) => accepted.has(name),
     close: server.close,
   };
+}
+
+function topicOf(
+  eventType: string,
+  { attention, dispute, steps }: EventBody['data'],
+): string | undefined {
+  if (eventType === 'order.disputed') return dispute?.status;
+  if (eventType === 'refund.needs_attention')
+    return steps.find(({ state }) => state === 'stuck')?.name;
+  return eventType === 'order.needs_attention'
+    ? attention?.find((one) => one === MONEY_KEPT)
+    : undefined;
 }
 
 function isVerified(

@@ -92,13 +92,13 @@ export function createRefundClients(
     }
   }
 
-  async function refundOutside(orderId: string): Promise<void> {
-    const key = `${OUTSIDE}${orderId}`;
-    if (product.stripe) return void product.stripe.refundInDashboard(orderId, key, 1);
-    await send(`${product.payment}/charges/${orderId}:pay/refunds`, {
+  async function refundOutside(orderId: string, amount: number): Promise<void> {
+    if (product.stripe)
+      return void product.stripe.refundInDashboard(orderId, `${OUTSIDE}${orderId}`, amount);
+    await send(`${product.payment}/demo/orders/${orderId}/refunds`, {
       method: 'POST',
-      headers: { ...AS_WORKER, 'idempotency-key': key },
-      body: JSON.stringify({ orderId, amount: 1 }),
+      headers: AS_WORKER,
+      body: JSON.stringify({ amount, notify: random.chance(0.5) }),
     });
   }
 
@@ -107,8 +107,9 @@ export function createRefundClients(
     keys: keys as ReadonlyMap<string, readonly RefundKey[]>,
     newKey,
     request,
+    refundOutside,
     async play(orderId: string, order: PlannedOrder, isConfirmed: boolean): Promise<void> {
-      if (isConfirmed && order.refunds?.hasOutsideRefund === true) await refundOutside(orderId);
+      if (isConfirmed && order.refunds?.hasOutsideRefund === true) await refundOutside(orderId, 1);
       for (const round of order.refunds?.rounds ?? []) {
         if (stopping.aborted) return;
         await Promise.all(round.map((planned) => playOne(orderId, order, planned)));
@@ -121,4 +122,5 @@ export function createRefundClients(
 }
 
 const isFinal = (wire: Wire): boolean =>
-  [201, 400, 422].includes(wire.status) || problemOf(wire) === 'order-not-refundable';
+  [201, 400, 422].includes(wire.status) ||
+  ['order-not-refundable', 'order-disputed'].includes(problemOf(wire) ?? '');

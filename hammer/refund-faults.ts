@@ -15,6 +15,7 @@ const LATE_RESPONSE = { fault: 'delay-after', delayMs: 3_000 } as const;
 interface RunningRefund {
   readonly orderId: string;
   readonly refundId: string;
+  readonly orderAmount: number;
 }
 
 type Act = (context: FaultContext, refund: RunningRefund) => Promise<unknown>;
@@ -55,6 +56,13 @@ export const REFUND_FAULTS = {
       { operation: 'refund', fault: 'error-before', status: 400 },
       untilStuck,
     ),
+    // The provider must then reject a refund that the API has admitted.
+    duringRefund(
+      'overtake:refund',
+      { operation: 'refund', fault: 'error-before', status: 503 },
+      ({ clients }, { orderId, orderAmount }) =>
+        clients.refunds.refundOutside(orderId, orderAmount),
+    ),
   ],
   inventory: [
     duringRefund('terminate:mid-restock', { operation: 'release', fault: 'hold' }, terminate),
@@ -83,12 +91,13 @@ function duringRefund(name: string, fault: ServiceFault, act: Act): PlannedFault
     name,
     cause: async (context) => {
       const { orders, refunds } = context.clients;
+      const changed = new Set(context.product.stripe?.changedOrders());
       const order = orders.findLast(
         ({ planned, final, orderIds }) =>
           final?.status === 201 &&
           planned.isPlain &&
           !planned.refunds &&
-          ![...orderIds].some((id) => refunds.keys.has(id)),
+          ![...orderIds].some((id) => refunds.keys.has(id) || changed.has(id)),
       );
       const [orderId] = order?.orderIds ?? [];
       if (order === undefined || orderId === undefined) return;
@@ -110,7 +119,11 @@ function duringRefund(name: string, fault: ServiceFault, act: Act): PlannedFault
       try {
         if (!(await tryUntil(isCalled, TIMEOUT_MS, 200)) || key.refundId === undefined) return;
         await context.markStart();
-        await act(context, { orderId, refundId: key.refundId });
+        await act(context, {
+          orderId,
+          refundId: key.refundId,
+          orderAmount: order.planned.body.amount,
+        });
       } finally {
         await control.set([]);
         await control.release();

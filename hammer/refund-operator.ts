@@ -60,6 +60,7 @@ async function settleByHand(
   step: string,
 ): Promise<boolean> {
   const key = `${refundId}:${step}`;
+  product.stripe?.spare(orderId);
   const isKeySpent = product.stripe?.hasStoredError(key) === true;
   const [url, body] =
     step === 'refund'
@@ -76,7 +77,10 @@ async function settleByHand(
   );
   if (sent.kind !== 'ok') return false;
   // Stripe replays its 500 under this key, so only the Dashboard can return the money.
-  if (isKeySpent && sent.wire.status === 503)
-    return product.stripe.refundInDashboard(orderId, key, amount);
+  if (isKeySpent && sent.wire.status === 503) {
+    const isPaid = product.stripe.refundInDashboard(orderId, key, amount);
+    if (!isPaid) product.stripe.expireError(key);
+    return isPaid;
+  }
   return sent.wire.status === 200 || sent.wire.status === 201;
 }

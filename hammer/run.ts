@@ -8,11 +8,12 @@ import { fileURLToPath } from 'node:url';
 import { Client, Connection } from '@temporalio/client';
 import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/worker';
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { runAudit, untilMirrored } from './audit.js';
 import { check } from './check.js';
 import { createClients } from './clients.js';
 import type { Clients } from './clients.js';
 import { collectFinalState } from './collect.js';
-import { missingCoverage } from './coverage.js';
+import { countChanges, missingCoverage } from './coverage.js';
 import { AS_WORKER, createFaultControl } from './downstream.js';
 import { keepEvidence } from './evidence.js';
 import { ask } from './http.js';
@@ -198,7 +199,7 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
       injecting.abort();
       void tryUntil(hasEnough, Infinity, 500).then(() => loading.abort());
     }, minutes * 60_000);
-    product.stripe?.startFaults();
+    product.stripe?.startFaults(clients.ended);
     await Promise.race([
       nemesis.run(injecting.signal, loading.signal),
       once(interrupted.signal, 'abort'),
@@ -209,6 +210,7 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
 
     phase('healing', 'all faults are removed');
     receiver.heal();
+    operator.heal();
     await heal(product, payment, inventory);
     phase('recovery', 'the clients stop, and orders must end on their own');
     await clients.stop();
@@ -217,6 +219,7 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
     phase('replay', 'every key is sent again');
     await replayAll(clients);
     await receiver.untilDelivered(clients);
+    await untilMirrored(product, receiver);
     await closeAll(temporal, recorder, say);
   } finally {
     clearInterval(progress);
@@ -228,17 +231,22 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
   await payment.calls();
   await inventory.calls();
   await collectFinalState(product, clients, recorder);
+  phase('audit', 'order-saga audit must agree with the checker');
+  await runAudit(product, clients, recorder, new Date(performance.timeOrigin));
   phase('histories', 'every workflow run is replayed');
   const bundle = join(values.product, 'dist/workflow-bundle.js');
   const replayed = new Set<string>();
   for (const failure of await replayFailures(temporal, bundle, replayed)) {
     recorder.record({ type: 'unreplayable', ...failure });
   }
+  const changes = product.stripe ? countChanges(recorder.entries) : {};
+  for (const [what, count] of Object.entries(changes)) say(`  ${count} ${what}`);
   const calls = [...payment.seen(), ...inventory.seen()];
   return {
     violations: check(recorder.entries),
     missing: [
       ...missingCoverage(recorder.entries, clients.orders, calls),
+      ...Object.entries(changes).flatMap(([what, count]) => (count === 0 ? what : [])),
       ...WORKFLOW_TYPES.filter((type) => !replayed.has(type)).map((type) => `a ${type} to replay`),
       ...(product.stripe?.missingCoverage() ?? []),
     ],

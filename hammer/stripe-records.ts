@@ -1,6 +1,6 @@
 /** Turns the fake Stripe's own records into what the checker judges. Amounts are in yen, which Stripe does not scale. */
-import { groupBy, isOfRefund } from './facts.js';
-import type { OpenPayment, PaymentLine } from './journal.js';
+import { groupBy, isOfRefund, sum } from './facts.js';
+import type { OpenPayment, PaymentLine, ProviderChanges } from './journal.js';
 
 type Metadata = Readonly<Record<string, string>>;
 
@@ -27,9 +27,20 @@ export interface RefundRecord {
   readonly metadata: Metadata;
 }
 
+export interface DisputeRecord {
+  readonly id: string;
+  readonly payment_intent: string;
+  readonly status: string;
+  readonly amount: number;
+  readonly is_charge_refundable: boolean;
+}
+
 export interface StripeRecords {
   readonly intents: readonly IntentRecord[];
   readonly refunds: readonly RefundRecord[];
+  readonly disputes: readonly DisputeRecord[];
+  /** The refunds that have failed after they had succeeded. */
+  readonly failedLate: ReadonlySet<string>;
   /** The intents that anybody has tried to confirm. */
   readonly confirmed: ReadonlySet<string>;
 }
@@ -56,6 +67,40 @@ export function ledgerOf({ intents, refunds }: StripeRecords): PaymentLine[] {
         })),
       ];
     });
+}
+
+export function changesOf({
+  intents,
+  refunds,
+  disputes,
+  failedLate,
+}: StripeRecords): ProviderChanges[] {
+  const refundsOf = groupBy(refunds, (refund) => refund.payment_intent);
+  const disputeOf = new Map(disputes.map((one) => [one.payment_intent, one]));
+  return intents.flatMap(({ id: intentId, metadata: { order_id: orderId = '?' } }) => {
+    const own = refundsOf.get(intentId) ?? [];
+    const found = disputeOf.get(intentId);
+    const dispute = found
+      ? {
+          id: found.id,
+          status: found.status,
+          amount: found.amount,
+          hasTakenMoney: !found.is_charge_refundable,
+        }
+      : null;
+    const failedRefunds = own
+      .filter(({ status }) => status === 'failed')
+      .map((one) => ({
+        id: one.id,
+        key: keyOf(one, orderId),
+        amount: one.amount,
+        isLate: failedLate.has(one.id),
+      }));
+    const byHand = own.filter(({ metadata }) => isOfRefund({ key: metadata['note'] ?? '' }));
+    const paidByHand = sum(byHand.map(({ amount }) => amount));
+    const isChanged = dispute !== null || failedRefunds.length > 0 || paidByHand > 0;
+    return isChanged ? { orderId, dispute, failedRefunds, paidByHand } : [];
+  });
 }
 
 /** Holds, intents that can still be paid, and pending refunds. */

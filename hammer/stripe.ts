@@ -1,12 +1,14 @@
-/** Stripe's side of a run: the fake with its random faults, an unreliable path for its events, and a bank. */
+/** Stripe's side of a run: the fake with its random faults, an unreliable path for its events, a bank, and the aftermath. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createAftermath } from './aftermath.js';
+import type { EndedOrder } from './aftermath.js';
 import { FAULTS } from './fake-stripe/faults.js';
 import { startFakeStripe } from './fake-stripe/server.js';
 import { isOfRefund } from './facts.js';
 import { serveOnLoopback } from './loopback.js';
 import { createRandom } from './random.js';
 import type { SendRecorded } from './sender.js';
-import { ledgerOf, openPaymentsOf } from './stripe-records.js';
+import { changesOf, ledgerOf, openPaymentsOf } from './stripe-records.js';
 import type { StripeRecords } from './stripe-records.js';
 
 const WEBHOOK_SECRET = 'whsec_hammer';
@@ -22,12 +24,28 @@ const MAX_EVENT_DELAY_MS = 10_000;
 
 const BANK_INTERVAL_MS = 500;
 
+/** At the default rate, about every third paid order gets a change. */
+const AFTERMATH_INTERVAL_MS = 600;
+
+/** Shorter than most outages, so that calls are repeated after their keys have expired. The SDK's own repeat is sooner. */
+const KEY_LIFETIME_MS = 1_500;
+
+/** A run must lose one of each of these, so that only the sweep can tell the order. */
+const LOST_EVENTS = ['refund.created', 'refund.failed', 'charge.dispute'];
+
 export type Stripe = Awaited<ReturnType<typeof startStripe>>;
 
 export async function startStripe(seed: string) {
   const random = createRandom(seed, 'stripe');
   const fake = await startFakeStripe({ latencyMs: LATENCY_MS });
   const { account } = fake;
+  const aftermath = createAftermath(account, createRandom(seed, 'aftermath'));
+  const timers: NodeJS.Timeout[] = [];
+  /** By key, how many requests there were when its stored error expired. */
+  const errorsExpiredAt = new Map<string, number>();
+  /** By key, the same for any expiry. */
+  const expiredAt = new Map<string, number>();
+  const lost = new Set<string>();
   const fates = new Set<string>();
   let forward:
     ((body: string, signature: string, isForged: boolean) => Promise<unknown>) | undefined;
@@ -47,6 +65,7 @@ export async function startStripe(seed: string) {
       'duplicated',
     ]);
     fates.add(fate);
+    if (fate === 'lost') lost.add((JSON.parse(body) as { type: string }).type);
     if (fate === 'early' || fate === 'duplicated') void forward?.(body, signature, false);
     if (fate === 'late' || fate === 'duplicated') {
       const delayMs = random.between(0, MAX_EVENT_DELAY_MS);
@@ -54,20 +73,39 @@ export async function startStripe(seed: string) {
     }
     if (random.chance(0.02)) void forward?.(`${body} `, signature, true);
   });
-  fake.sendWebhooksTo({ url: relay.url, secret: WEBHOOK_SECRET });
+  fake.sendWebhooksTo({
+    url: relay.url,
+    secret: WEBHOOK_SECRET,
+    isThin: () => random.chance(0.25),
+  });
 
-  // A compensation's refund always succeeds here, because no operator could end its order otherwise.
   const bank = setInterval(() => {
-    for (const { id, status, metadata } of account.refunds()) {
+    for (const { id, status } of account.refunds()) {
       if (status !== 'pending' || !random.chance(0.3)) continue;
-      const fails = isOfRefund({ key: metadata['refund_key'] ?? '' }) && random.chance(0.3);
-      account.settleRefund(id, fails ? 'failed' : 'succeeded');
+      account.settleRefund(id, random.chance(0.3) ? 'failed' : 'succeeded');
     }
   }, BANK_INTERVAL_MS);
 
+  /** Whether Stripe may have stored a 500 under the key without doing anything. */
+  const hasStoredError = (key: string): boolean =>
+    fake.requests
+      .slice(errorsExpiredAt.get(key))
+      .some((request) => request.key === key && request.fault === 'error-before');
+
+  /** The service stops resending a refund before its stored error expires, which is when an operator takes over. */
+  const expireKeys = (): void =>
+    fake.expireKeys((key, ageMs) => {
+      const isDue = ageMs > KEY_LIFETIME_MS && !(isOfRefund({ key }) && hasStoredError(key));
+      if (isDue && !expiredAt.has(key)) expiredAt.set(key, fake.requests.length);
+      return isDue;
+    });
+
+  let foreign: readonly string[] = [];
   const records = (): StripeRecords => ({
-    intents: account.intents(),
+    intents: account.intents().filter(({ id }) => !foreign.includes(id)),
     refunds: account.refunds(),
+    disputes: account.disputes(),
+    failedLate: aftermath.failedLate,
     confirmed: new Set(
       fake.requests.flatMap(({ operation, path }) =>
         operation === 'confirm' ? (path.split('/')[3] ?? []) : [],
@@ -90,13 +128,37 @@ export async function startStripe(seed: string) {
           { method: 'POST', headers: { 'stripe-signature': signature }, body },
         );
     },
-    startFaults: (): void =>
-      fake.setRandomFaults({ seed: random.between(0, 2 ** 30), rate: FAULT_RATE }),
-    heal: fake.heal,
+    startFaults(ended: () => readonly EndedOrder[]): void {
+      fake.setRandomFaults({ seed: random.between(0, 2 ** 30), rate: FAULT_RATE });
+      timers.push(
+        setInterval(() => aftermath.step(ended()), AFTERMATH_INTERVAL_MS),
+        setInterval(expireKeys, BANK_INTERVAL_MS),
+      );
+    },
+    heal(): void {
+      fake.heal();
+      timers.splice(0).forEach(clearInterval);
+    },
+    spare: aftermath.spare,
+    hasStoredError,
 
-    /** Whether Stripe may have stored a 500 under the key without doing anything. */
-    hasStoredError: (key: string): boolean =>
-      fake.requests.some((request) => request.key === key && request.fault === 'error-before'),
+    /** Lets the next attempt of a refund get a definite response. */
+    expireError(key: string): void {
+      errorsExpiredAt.set(key, fake.requests.length);
+      fake.expireKeys((other) => other === key);
+    },
+
+    /** Changes payments without sending an event. @returns the IDs of two new payments that belong to no order. */
+    changeUnnoticed(ended: readonly EndedOrder[]): readonly string[] {
+      fake.sendWebhooksTo(undefined);
+      aftermath.plant(ended);
+      fake.addForeignPayments(2);
+      foreign = account
+        .intents()
+        .slice(-2)
+        .map(({ id }) => id);
+      return foreign;
+    },
 
     /** Refunds as a Dashboard user would, unless a refund with that key or note exists. @returns whether it is done. */
     refundInDashboard(orderId: string, key: string, amount: number): boolean {
@@ -106,6 +168,7 @@ export async function startStripe(seed: string) {
         .refundsOf(intent.id)
         .find(({ metadata }) => Object.values(metadata).includes(key));
       if (earlier !== undefined) return earlier.status === 'succeeded';
+      if (account.disputeOf(intent.id)?.is_charge_refundable === false) return false;
       if (amount > intent.amount - account.refunded(intent.id)) return false;
       const params = { payment_intent: intent.id, amount: String(amount), 'metadata[note]': key };
       const { id, status } = account.refund(params);
@@ -114,6 +177,12 @@ export async function startStripe(seed: string) {
     },
 
     ledger: () => ledgerOf(records()),
+    /** The orders whose payments have a refund or a dispute. */
+    changedOrders: (): string[] =>
+      [...account.refunds(), ...account.disputes()].map(
+        (one) => account.intentOf(one.payment_intent).metadata['order_id'] ?? '',
+      ),
+    changes: () => changesOf(records()),
     openPayments: () => openPaymentsOf(records()),
     missingCoverage: (): string[] => [
       ...FAULTS.filter((kind) => !fake.requests.some(({ fault }) => fault === kind)).map(
@@ -122,10 +191,16 @@ export async function startStripe(seed: string) {
       ...['lost', 'early', 'late', 'duplicated']
         .filter((fate) => !fates.has(fate))
         .map((fate) => `a Stripe event that was ${fate}`),
+      ...LOST_EVENTS.filter((type) => ![...lost].some((one) => one.includes(type))).map(
+        (type) => `a lost ${type}`,
+      ),
+      ...(fake.requests.some(({ key = '' }, index) => index >= (expiredAt.get(key) ?? Infinity))
+        ? []
+        : ['a call that was repeated after its key had expired']),
     ],
     async close(): Promise<void> {
       forward = undefined;
-      clearInterval(bank);
+      [bank, ...timers].forEach(clearInterval);
       await Promise.all([fake.close(), relay.close()]);
     },
   };

@@ -21,6 +21,8 @@ export type Invariant =
   | 'I17' // Refunds never exceed the charge, and one that fits is accepted.
   | 'I18' // A key has one refund. If it succeeded, it moved its money and stock once. If it failed, it moved none.
   | 'I19' // Every final state reaches the webhook receiver, signed, under one event ID and with one body.
+  | 'I20' // An order shows the provider's refunds and dispute. If it keeps a customer's money, it needs an operator.
+  | 'I21' // `order-saga audit` has the provider's amounts, and finds exactly the differences that the checker finds.
   | 'API'; // Every response keeps the contract: no 500, and no 503 without `Retry-After`.
 
 export interface Violation {

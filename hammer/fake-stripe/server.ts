@@ -259,8 +259,10 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
       });
       return { arrived, release };
     },
-    /** Forgets every idempotency key, as Stripe does after 24 hours. */
-    expireKeys: (): void => keys.clear(),
+    /** Forgets idempotency keys, by default all, as Stripe does after 24 hours. */
+    expireKeys(isDue: (key: string, ageMs: number) => boolean = () => true): void {
+      for (const [key, { at }] of keys) if (isDue(key, now() - at)) keys.delete(key);
+    },
     /** Moves the clock that dates new objects and expires keys. It may move back. */
     advanceClock: (ms: number): void => void (skewMs += ms),
     sendWebhooksTo: events.sendTo,

@@ -152,7 +152,7 @@ describe('checker.selftest: orders', () => {
 
     const found = new Set(check(journalOf(run)).map(({ invariant }) => invariant));
 
-    assert.deepEqual([...found], ['I3']);
+    assert.deepEqual([...found], ['I3', 'I20']);
   });
 
   it('allows a compensation that an operator acted on to come last', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { check } from '../../../hammer/check.js';
 import type { Entry, InventoryLine, Journal, PaymentLine, Timed } from '../../../hammer/journal.js';
+import type { OrderDocument, RefundDocument } from '../../../hammer/journal.js';
 
 /** A clean run as the hammer records it. Tests mutate it to plant violations. */
 export interface Run {
@@ -95,12 +96,24 @@ function document(
       status,
       userId: `user-${order}`,
       amount,
-      amountRefunded: 0,
+      amountRefunded: status === 'cancelled' ? amount : 0,
+      attention: [],
+      dispute: null,
       reason,
       steps: [],
     },
   });
   others.push(event(orderId(order), `order.${status}`));
+}
+
+export function changeDocument(
+  { others }: Run,
+  id: string,
+  fields: Partial<OrderDocument>,
+  refunds: readonly RefundDocument[] = [],
+): void {
+  const order = others.filter((entry) => entry.type === 'order').find((one) => one.orderId === id)!;
+  Object.assign(order, { document: { ...order.document, ...fields }, refunds });
 }
 
 /** An event that the receiver has verified and accepted. */

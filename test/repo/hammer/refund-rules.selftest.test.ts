@@ -167,8 +167,9 @@ function documentOf(refundId: string, amount: number, status: string): RefundDoc
     amount,
     status,
     restock: false,
+    origin: 'api',
     needsAttention: false,
-    steps: [],
+    steps: [{ name: 'refund', state: status === 'failed' ? 'refused' : 'done' }],
   };
 }
 

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
-import { ledgerOf, openPaymentsOf } from '../../../hammer/stripe-records.js';
+import { changesOf, ledgerOf, openPaymentsOf } from '../../../hammer/stripe-records.js';
 import type { IntentRecord, RefundRecord } from '../../../hammer/stripe-records.js';
-import { CANCELLED, cleanRun, CONFIRMED, findingsOf, SOLD_OUT } from './clean-run.js';
+import {
+  CANCELLED,
+  changeDocument,
+  cleanRun,
+  CONFIRMED,
+  findingsOf,
+  SOLD_OUT,
+} from './clean-run.js';
 
 interface Account {
   readonly intents: IntentRecord[];
@@ -24,7 +31,7 @@ const PLANTED: Readonly<Record<string, readonly [RegExp, (account: Account) => v
       (intents[0] = { ...intent('pi_1', CONFIRMED, 101, 'succeeded'), amount_received: 100 }),
   ],
   'a compensation whose refund has failed': [
-    /^I3: cancelled and holds 107/m,
+    /^I20: shows amountKept 0, not 107/m,
     ({ refunds }) => (refunds[0] = compensation('failed')),
   ],
   'a refund that stays pending': [
@@ -64,8 +71,14 @@ describe("checker.selftest: Stripe's records", () => {
 });
 
 function judge(account: Account): string[] {
-  const run = { ...cleanRun(), payment: ledgerOf(account) };
-  run.others.push({ type: 'open-payments', payments: openPaymentsOf(account) });
+  const records = { ...account, disputes: [], failedLate: new Set<string>() };
+  const run = { ...cleanRun(), payment: ledgerOf(records) };
+  // Its hold was cancelled, so nothing was refunded.
+  changeDocument(run, SOLD_OUT, { amountRefunded: 0 });
+  run.others.push(
+    { type: 'open-payments', payments: openPaymentsOf(records) },
+    { type: 'provider-changes', changes: changesOf(records) },
+  );
   return findingsOf(run);
 }
 

@@ -1,0 +1,133 @@
+/** What happens at Stripe after an order has ended: refunds in the Dashboard, disputes, and refunds that fail late. */
+import type { Account } from './fake-stripe/account.js';
+import type { DisputeStatus } from './fake-stripe/disputes.js';
+import { OUTSIDE } from './facts.js';
+import type { Random } from './random.js';
+
+/** No status recurs, so each one must send an event of its own. */
+const NEXT_STATUSES: Partial<Record<DisputeStatus, readonly [DisputeStatus, ...DisputeStatus[]]>> =
+  {
+    warning_needs_response: ['warning_closed', 'needs_response'],
+    needs_response: ['under_review', 'lost'],
+    under_review: ['won', 'won', 'lost'],
+  };
+
+/** The newest orders may still be sending their own refunds, which the changes then race. */
+const RECENT = 30;
+
+export interface EndedOrder {
+  readonly orderId: string;
+  readonly isConfirmed: boolean;
+}
+
+export type Aftermath = ReturnType<typeof createAftermath>;
+
+export function createAftermath(account: Account, random: Random) {
+  const failedLate = new Set<string>();
+  const spared = new Set<string>();
+  const oneOf = <T>(items: readonly T[]): T | undefined =>
+    items[random.between(0, items.length - 1)];
+
+  function refund(intentId: string, share: number): boolean {
+    const left = account.intentOf(intentId).amount - account.refunded(intentId);
+    if (left === 0 || account.disputeOf(intentId)?.is_charge_refundable === false) return false;
+    const note = `${OUTSIDE}${account.refunds().length}`;
+    account.refund({
+      payment_intent: intentId,
+      amount: String(Math.ceil(left * share)),
+      'metadata[note]': note,
+    });
+    return true;
+  }
+
+  function dispute(intentId: string): boolean {
+    if (account.disputeOf(intentId) !== undefined) return false;
+    const amount = Math.ceil(account.intentOf(intentId).amount * random.pick([1, 1, 0.5]));
+    account.dispute(
+      intentId,
+      random.pick(['needs_response', 'needs_response', 'warning_needs_response']),
+      { amount },
+    );
+    return true;
+  }
+
+  function failRefund(intentId: string): boolean {
+    const paid = oneOf(account.refundsOf(intentId).filter(({ status }) => status === 'succeeded'));
+    if (paid === undefined) return false;
+    failedLate.add(paid.id);
+    account.settleRefund(paid.id, 'failed');
+    return true;
+  }
+
+  /** The paid intents of those orders that the aftermath may change, oldest first. */
+  function paidOf(orders: readonly EndedOrder[]): (EndedOrder & { readonly intentId: string })[] {
+    const paid = account.intents().filter(({ status }) => status === 'succeeded');
+    const ids = new Map(paid.map(({ id, metadata }) => [metadata['order_id'], id]));
+    return orders.flatMap((order) => {
+      const intentId = ids.get(order.orderId);
+      return intentId === undefined || spared.has(order.orderId) ? [] : { ...order, intentId };
+    });
+  }
+
+  return {
+    /** The refunds that have failed after they had succeeded. */
+    failedLate: failedLate as ReadonlySet<string>,
+
+    /** An order ignores later changes to money that an operator has settled, so the aftermath leaves it alone. */
+    spare: (orderId: string): void => void spared.add(orderId),
+
+    /** Makes one random change, if it finds a payment that allows it. */
+    step(orders: readonly EndedOrder[]): void {
+      const all = paidOf(orders);
+      const pick = (
+        isFit: (one: (typeof all)[number]) => boolean,
+        act: (intentId: string) => unknown,
+      ): void => {
+        const fit = all.filter(isFit);
+        const chosen = oneOf(random.chance(0.6) ? fit.slice(-RECENT) : fit);
+        if (chosen !== undefined) act(chosen.intentId);
+      };
+      const nextOf = (intentId: string) =>
+        NEXT_STATUSES[account.disputeOf(intentId)?.status ?? 'lost'];
+      const failOf = (isConfirmed: boolean) => (): void =>
+        pick(
+          (one) => one.isConfirmed === isConfirmed && account.refunded(one.intentId) > 0,
+          failRefund,
+        );
+      const refundSome = (): void =>
+        pick(
+          (one) => one.isConfirmed,
+          (id) => refund(id, random.pick([0.1, 0.3, 0.5, 1])),
+        );
+      const advance = (): void =>
+        pick(
+          ({ intentId }) => nextOf(intentId) !== undefined,
+          (id) => account.dispute(id, oneOf(nextOf(id) ?? [])),
+        );
+      const open = (): void => pick(() => true, dispute);
+      random.pick([
+        refundSome,
+        refundSome,
+        open,
+        advance,
+        failOf(true),
+        failOf(true),
+        failOf(false),
+      ])();
+    },
+
+    /** Makes one change of each kind, each to another confirmed order. */
+    plant(orders: readonly EndedOrder[]): void {
+      const left = paidOf(orders).filter(({ isConfirmed }) => isConfirmed);
+      for (const act of [failRefund, dispute, (id: string) => refund(id, 0.5)]) {
+        left.splice(
+          left.findIndex(({ intentId }) => act(intentId)),
+          1,
+        );
+      }
+      // A refund of the slow card would stay pending.
+      for (const { id, status } of account.refunds())
+        if (status === 'pending') account.settleRefund(id, 'succeeded');
+    },
+  };
+}

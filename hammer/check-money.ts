@@ -1,0 +1,145 @@
+import { groupBy, isOutside, sum } from './facts.js';
+import type { Facts } from './facts.js';
+import type { OrderDocument, PaymentLine, ProviderChanges } from './journal.js';
+import { broken } from './violation.js';
+import type { Rule } from './violation.js';
+
+/** What the provider's own records say about an order's money. */
+export interface ProviderMoney {
+  readonly charged: number;
+  readonly refunded: number;
+  /** What a dispute that is open or lost has taken back. */
+  readonly disputed: number;
+  readonly dispute: ProviderChanges['dispute'];
+}
+
+/** What must hold between the orders and the provider, and between `order-saga audit` and both. */
+export const MONEY_RULES: readonly Rule[] = [
+  function* ordersTellTheTruth(facts) {
+    const moneyOf = providerMoney(facts.payment, [...facts.changes.values()]);
+    for (const { orderId, document } of facts.orders.values()) {
+      if (document === undefined) continue;
+      for (const flaw of moneyFlaws(document, moneyOf(orderId))) yield broken('I20', flaw, orderId);
+      if (document.amountSettled !== undefined && !mayBeSettled(facts, orderId))
+        yield broken('I20', `shows ${document.amountSettled} as settled by no operator`, orderId);
+    }
+  },
+
+  function* outsideRefundsAreListed({ orders, payment, changes }) {
+    const paid = groupBy(payment.filter(isOutside), ({ orderId }) => orderId);
+    for (const { orderId, reportedRefunds } of orders.values()) {
+      const [wanted, found] = [
+        [
+          ...(paid.get(orderId) ?? []).map(({ amount }) => `${amount} succeeded`),
+          ...(changes.get(orderId)?.failedRefunds ?? [])
+            .filter(isOutside)
+            .map(({ amount }) => `${amount} failed`),
+        ],
+        reportedRefunds
+          .filter(({ origin }) => origin === 'provider')
+          .map(({ amount, status }) => `${amount} ${status}`),
+      ].map((all) => all.toSorted().join(', '));
+      if (wanted !== found)
+        yield broken(
+          'I20',
+          `lists the outside refunds [${found ?? ''}], the provider [${wanted ?? ''}]`,
+          orderId,
+        );
+    }
+  },
+
+  function* auditAgrees({ orders, audits }) {
+    for (const { exitCode, rows, totals, lines, changes, foreignPayments } of audits) {
+      const moneyOf = providerMoney(lines, changes);
+      const rowsOf = groupBy(rows, ({ orderId }) => orderId);
+      let differing = 0;
+      for (const { orderId, document } of orders.values()) {
+        const [row, ...more] = rowsOf.get(orderId) ?? [];
+        const flaws = document ? moneyFlaws(document, moneyOf(orderId)) : [];
+        differing += Math.min(1, flaws.length);
+        if (row === undefined || more.length > 0) {
+          yield broken(
+            'I21',
+            `the audit has ${row === undefined ? 0 : more.length + 1} rows`,
+            orderId,
+          );
+          continue;
+        }
+        if (amountsOf([row]) !== amountsOf([moneyOf(orderId)]))
+          yield broken(
+            'I21',
+            `the audit has ${amountsOf([row])}, the provider ${amountsOf([moneyOf(orderId)])}`,
+            orderId,
+          );
+        if ((row.differences !== '') !== flaws.length > 0)
+          yield broken(
+            'I21',
+            `the audit found [${row.differences}], the checker [${flaws.join(', ')}]`,
+            orderId,
+          );
+      }
+      const strays = rows
+        .filter(({ status }) => status === 'no-order')
+        .map(({ paymentId }) => paymentId);
+      const comparisons = {
+        'payments without an order': [strays, foreignPayments].map((ids) =>
+          ids.toSorted().join(' '),
+        ),
+        totals: [totals, [...orders.keys()].map(moneyOf)].map(amountsOf),
+        'exit code': [exitCode, differing + foreignPayments.length > 0 ? 5 : 0],
+      };
+      for (const [what, [found, wanted]] of Object.entries(comparisons)) {
+        if (found !== wanted)
+          yield broken('I21', `the audit's ${what}: [${found ?? ''}], not [${wanted ?? ''}]`);
+      }
+    }
+  },
+];
+
+export function providerMoney(
+  lines: readonly PaymentLine[],
+  changes: readonly ProviderChanges[],
+): (orderId: string) => ProviderMoney {
+  const linesOf = groupBy(lines, ({ orderId, kind }) => `${orderId} ${kind}`);
+  const disputes = new Map(changes.map(({ orderId, dispute }) => [orderId, dispute]));
+  return (orderId) => {
+    const total = (kind: string): number =>
+      sum((linesOf.get(`${orderId} ${kind}`) ?? []).map(({ amount }) => amount));
+    const dispute = disputes.get(orderId) ?? null;
+    const disputed = dispute?.hasTakenMoney === true ? dispute.amount : 0;
+    return { charged: total('charge'), refunded: total('refund'), disputed, dispute };
+  };
+}
+
+/** An order that has ended shows the provider's amounts. If it still holds a customer's money, it needs an operator. */
+export function moneyFlaws(document: OrderDocument, money: ProviderMoney): string[] {
+  const {
+    status,
+    amountRefunded,
+    amountKept = 0,
+    amountSettled = 0,
+    attention,
+    dispute,
+  } = document;
+  const held = money.charged - money.refunded - money.disputed - amountSettled;
+  const kept = status === 'cancelled' ? Math.max(0, held) : 0;
+  const nameOf = (one: typeof dispute): string =>
+    one ? `${one.id} ${one.status} ${one.amount}` : 'none';
+  const comparisons = {
+    amountRefunded: [amountRefunded, money.refunded],
+    amountKept: [amountKept, kept],
+    attention: [`[${attention.join()}]`, kept > 0 ? '[money-kept]' : '[]'],
+    dispute: [nameOf(dispute), nameOf(money.dispute)],
+  } as const;
+  return Object.entries(comparisons).flatMap(([field, [shown, wanted]]) =>
+    shown === wanted ? [] : `shows ${field} ${shown}, not ${wanted}`,
+  );
+}
+
+const mayBeSettled = ({ helped }: Facts, orderId: string): boolean =>
+  helped.has(`${orderId} payment`) || helped.has(`${orderId} refund`);
+
+const amountsOf = (all: readonly Omit<ProviderMoney, 'dispute'>[]): string =>
+  (['charged', 'refunded', 'disputed'] as const)
+    .map((name) => `${sum(all.map((one) => one[name]))} ${name}`)
+    .join(', ');
