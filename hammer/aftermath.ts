@@ -15,6 +15,9 @@ const NEXT_STATUSES: Partial<Record<DisputeStatus, readonly [DisputeStatus, ...D
 /** The newest orders may still be sending their own refunds, which the changes then race. */
 const RECENT = 30;
 
+/** Leaves about half of the paid orders unchanged, however slowly the orders come. */
+const STEPS_PER_ORDER = 0.5;
+
 export interface EndedOrder {
   readonly orderId: string;
   readonly isConfirmed: boolean;
@@ -24,6 +27,7 @@ export type Aftermath = ReturnType<typeof createAftermath>;
 
 export function createAftermath(account: Account, random: Random) {
   const failedLate = new Set<string>();
+  let steps = 0;
   const spared = new Set<string>();
   const oneOf = <T>(items: readonly T[]): T | undefined =>
     items[random.between(0, items.length - 1)];
@@ -78,6 +82,8 @@ export function createAftermath(account: Account, random: Random) {
 
     /** Makes one random change, if it finds a payment that allows it. */
     step(orders: readonly EndedOrder[]): void {
+      if (steps >= orders.length * STEPS_PER_ORDER) return;
+      steps += 1;
       const all = paidOf(orders);
       const pick = (
         isFit: (one: (typeof all)[number]) => boolean,
@@ -110,7 +116,6 @@ export function createAftermath(account: Account, random: Random) {
         refundSome,
         open,
         advance,
-        failOf(true),
         failOf(true),
         failOf(false),
       ])();

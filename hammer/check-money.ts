@@ -1,4 +1,4 @@
-import { groupBy, isOutside, sum } from './facts.js';
+import { byHandKeyOf, groupBy, isOutside, sum } from './facts.js';
 import type { Facts } from './facts.js';
 import type { OrderDocument, PaymentLine, ProviderChanges } from './journal.js';
 import { broken } from './violation.js';
@@ -48,7 +48,7 @@ export const MONEY_RULES: readonly Rule[] = [
     }
   },
 
-  function* auditAgrees({ orders, audits }) {
+  function* auditAgrees({ orders, audits, byHandKeys }) {
     for (const { exitCode, rows, totals, lines, changes, foreignPayments } of audits) {
       const moneyOf = providerMoney(lines, changes);
       const rowsOf = groupBy(rows, ({ orderId }) => orderId);
@@ -56,7 +56,6 @@ export const MONEY_RULES: readonly Rule[] = [
       for (const { orderId, document } of orders.values()) {
         const [row, ...more] = rowsOf.get(orderId) ?? [];
         const flaws = document ? moneyFlaws(document, moneyOf(orderId)) : [];
-        differing += Math.min(1, flaws.length);
         if (row === undefined || more.length > 0) {
           yield broken(
             'I21',
@@ -71,7 +70,12 @@ export const MONEY_RULES: readonly Rule[] = [
             `the audit has ${amountsOf([row])}, the provider ${amountsOf([moneyOf(orderId)])}`,
             orderId,
           );
-        if ((row.differences !== '') !== flaws.length > 0)
+        // A compensation that was made by hand is a difference too, if the workflow ended it before the resolve.
+        const unresolved = document?.steps.filter(({ compensationState }) => compensationState !== 'resolved') ?? [];
+        const foreignKeys = unresolved.map(({ name }) => byHandKeyOf(orderId, name)).filter((key) => byHandKeys.has(key));
+        const found = row.differences.split(' | ').filter((one) => one !== '' && !foreignKeys.some((key) => one.includes(key)));
+        if (row.differences !== '') differing += 1;
+        if (found.length > 0 !== flaws.length > 0)
           yield broken(
             'I21',
             `the audit found [${row.differences}], the checker [${flaws.join(', ')}]`,

@@ -17,6 +17,9 @@ import type { ReplayFailure } from './replay.js';
 /** The key prefix of a refund that was made directly at the provider. */
 export const OUTSIDE = 'outside:';
 
+/** The key under which an operator compensates a step at its service. */
+export const byHandKeyOf = (orderId: string, step: string): string => `by-hand:${orderId}:${step}`;
+
 /** The attention of a cancelled order whose money the provider still holds. */
 export const MONEY_KEPT = 'money-kept';
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clients } from './clients.js';
 import { AS_WORKER } from './downstream.js';
-import { MONEY_KEPT, OUTSIDE } from './facts.js';
+import { byHandKeyOf, MONEY_KEPT, OUTSIDE } from './facts.js';
 import { ask } from './http.js';
 import type { Sending } from './http.js';
 import type { OrderDocument } from './journal.js';
@@ -86,7 +86,7 @@ export function createOperator(product: Product, clients: Clients, seed: string)
 
   async function settleByHand({ orderId, amount }: OrderDocument, step: string): Promise<boolean> {
     product.stripe?.spare(orderId);
-    const downstreamKey = `by-hand:${orderId}:${step}`;
+    const downstreamKey = byHandKeyOf(orderId, step);
     const [url, body] =
       step === 'payment'
         ? [`${product.payment}/refunds`, { orderId, chargeKey: `${orderId}:pay` }]

@@ -24,11 +24,13 @@ const MAX_EVENT_DELAY_MS = 10_000;
 
 const BANK_INTERVAL_MS = 500;
 
-/** At the default rate, about every third paid order gets a change. */
-const AFTERMATH_INTERVAL_MS = 600;
+const AFTERMATH_INTERVAL_MS = 200;
 
-/** Shorter than most outages, so that calls are repeated after their keys have expired. The SDK's own repeat is sooner. */
-const KEY_LIFETIME_MS = 1_500;
+/** Only its key guards a partial refund against the SDK's own repeat, which comes sooner than this. Other keys may expire at once. */
+const REFUND_KEY_LIFETIME_MS = 1_500;
+
+/** How often a refund's response is lost twice, which the SDK's one repeat does not cover. */
+const LOSS_INTERVAL_MS = 15_000;
 
 /** A run must lose one of each of these, so that only the sweep can tell the order. */
 const LOST_EVENTS = ['refund.created', 'refund.failed', 'charge.dispute'];
@@ -95,7 +97,7 @@ export async function startStripe(seed: string) {
   /** The service stops resending a refund before its stored error expires, which is when an operator takes over. */
   const expireKeys = (): void =>
     fake.expireKeys((key, ageMs) => {
-      const isDue = ageMs > KEY_LIFETIME_MS && !(isOfRefund({ key }) && hasStoredError(key));
+      const isDue = isOfRefund({ key }) ? ageMs > REFUND_KEY_LIFETIME_MS && !hasStoredError(key) : ageMs > 10 * LATENCY_MS && random.chance(0.5);
       if (isDue && !expiredAt.has(key)) expiredAt.set(key, fake.requests.length);
       return isDue;
     });
@@ -132,7 +134,8 @@ export async function startStripe(seed: string) {
       fake.setRandomFaults({ seed: random.between(0, 2 ** 30), rate: FAULT_RATE });
       timers.push(
         setInterval(() => aftermath.step(ended()), AFTERMATH_INTERVAL_MS),
-        setInterval(expireKeys, BANK_INTERVAL_MS),
+        setInterval(expireKeys, AFTERMATH_INTERVAL_MS),
+        setInterval(() => fake.fail('refund', 'lost-response', 2), LOSS_INTERVAL_MS),
       );
     },
     heal(): void {

@@ -155,7 +155,11 @@ describe('the records of an order', () => {
       reason: 'resolved-by-operator',
     };
 
+    const byHand = [CHARGE, { ...REFUND, key: 'by-hand' }];
+
     assert.deepEqual(contradictionsIn(withPayment(evidenceOf(outcome), [CHARGE])), []);
+    assert.deepEqual(contradictionsIn(withPayment(evidenceOf(outcome), byHand)), []);
+    assert.match(contradictionsIn(withPayment(cancelledOrder, byHand)).join(), /has the key by-hand/);
   });
 
   it('are not contradicted by an earlier order of the same key, after the key expired', () => {

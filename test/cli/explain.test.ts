@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { createClientStore } from '../../src/platform/client-store.js';
+import { findDeployment } from '../../src/cli/deployment.js';
+import { callForJson } from '../../src/cli/service-json.js';
 import { countsInWords } from '../../src/cli/explain/counts.js';
 import type { Counts } from '../../src/cli/explain/counts.js';
 import { digestOfToken, mintToken } from '../../src/platform/tokens.js';
@@ -167,6 +169,28 @@ describe('explain and doctor', () => {
     assert.match(kept.out, new RegExp(String(json['orderId'])));
     assert.equal(nobody.exitCode, 2);
     assert.match(nobody.err, /--tenant <name>/);
+  });
+
+  it('audits orders that have followed their payments without a notification', async () => {
+    const token = mintToken();
+    await createClientStore(stack.ordersPool).add({ kind: 'tenant', name: 'audited' }, digestOfToken(token));
+    const { config } = await findDeployment(env);
+    const from = new Date(Date.now() - 60_000).toISOString();
+    for (const [body, name, change] of [
+      [ORDER, 'refunds', { amount: 200 }],
+      [ORDER, 'dispute', { amount: 300 }],
+      [SOLD_OUT, 'refund-result', { status: 'failed' }],
+    ] as const) {
+      const path = `/demo/orders/${String((await stack.post(body, { token })).json['orderId'])}/${name}`;
+      await callForJson(config.payment, { method: 'POST', path, body: { ...change, notify: false } });
+    }
+    const shown = async (): Promise<string> => JSON.stringify((await stack.get('/orders', { token })).json);
+    await until(async () => /money-kept.*needs_response.*"amountRefunded":200/.test(await shown()));
+
+    const ran = await run('audit', '--from', from, '--tenant', 'audited');
+
+    assert.equal(ran.exitCode, 0, ran.out);
+    assert.match(ran.out, /JPY +3 +¥3,000 +¥200 +¥300 +¥2,500\n\nOrders: 3, .* needing an operator: 1\./);
   });
 
   it('asks for --tenant if only the API knows the token', async () => {

@@ -95,5 +95,5 @@ const stepOf = ({ order }: Evidence, name: string): StepRecord | undefined =>
   order.steps?.find((step) => step.name === name);
 
 /** An operator has settled this compensation by other means, so the ledger may keep the effect. */
-const isResolved = (evidence: Evidence, name: BundledStep): boolean =>
+export const isResolved = (evidence: Evidence, name: BundledStep): boolean =>
   stepOf(evidence, name)?.compensationState === 'resolved';

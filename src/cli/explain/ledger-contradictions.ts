@@ -1,6 +1,7 @@
 import type { OrderItem } from '../../domain/order.js';
 import { stepKeys } from '../../saga/model/index.js';
 import { keyOf, orderSaga } from '../../workflows/order-saga.js';
+import { isResolved } from './balance-contradictions.js';
 import { entriesOf } from './evidence.js';
 import type { BundledStep, Evidence, LedgerEntry, RecordedCall } from './evidence.js';
 import { refundKeysOf } from './refund-contradictions.js';
@@ -39,7 +40,9 @@ function entryContradictions(evidence: Evidence, name: BundledStep): readonly st
     const isCompensation = entry.kind === KINDS[name].compensation;
     const isLater = isCompensation && laterKeys.includes(entry.key);
     const expected = isCompensation ? compensationKey : key;
-    if (entry.key !== expected && !isLater)
+    // An operator who resolves a compensation may make it at the service, under a key of their own.
+    const isByHand = isCompensation && isResolved(evidence, name);
+    if (entry.key !== expected && !isLater && !isByHand)
       found.push(`a ${entry.kind} has the key ${entry.key}, not ${expected}`);
     if (entry.orderId !== orderId) found.push(`a ${entry.kind} is of the order ${entry.orderId}`);
     if (entry.kind === 'void') continue;
