@@ -111,14 +111,7 @@ export function createAftermath(account: Account, random: Random) {
           (id) => account.dispute(id, oneOf(nextOf(id) ?? [])),
         );
       const open = (): void => pick(() => true, dispute);
-      random.pick([
-        refundSome,
-        refundSome,
-        open,
-        advance,
-        failOf(true),
-        failOf(false),
-      ])();
+      random.pick([refundSome, refundSome, open, advance, failOf(true), failOf(false)])();
     },
 
     /** Makes one change of each kind, each to another confirmed order. */

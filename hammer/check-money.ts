@@ -71,9 +71,14 @@ export const MONEY_RULES: readonly Rule[] = [
             orderId,
           );
         // A compensation that was made by hand is a difference too, if the workflow ended it before the resolve.
-        const unresolved = document?.steps.filter(({ compensationState }) => compensationState !== 'resolved') ?? [];
-        const foreignKeys = unresolved.map(({ name }) => byHandKeyOf(orderId, name)).filter((key) => byHandKeys.has(key));
-        const found = row.differences.split(' | ').filter((one) => one !== '' && !foreignKeys.some((key) => one.includes(key)));
+        const unresolved =
+          document?.steps.filter(({ compensationState }) => compensationState !== 'resolved') ?? [];
+        const foreignKeys = unresolved
+          .map(({ name }) => byHandKeyOf(orderId, name))
+          .filter((key) => byHandKeys.has(key));
+        const found = row.differences
+          .split(' | ')
+          .filter((one) => one !== '' && !foreignKeys.some((key) => one.includes(key)));
         if (row.differences !== '') differing += 1;
         if (found.length > 0 !== flaws.length > 0)
           yield broken(

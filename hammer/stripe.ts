@@ -97,7 +97,9 @@ export async function startStripe(seed: string) {
   /** The service stops resending a refund before its stored error expires, which is when an operator takes over. */
   const expireKeys = (): void =>
     fake.expireKeys((key, ageMs) => {
-      const isDue = isOfRefund({ key }) ? ageMs > REFUND_KEY_LIFETIME_MS && !hasStoredError(key) : ageMs > 10 * LATENCY_MS && random.chance(0.5);
+      const isDue = isOfRefund({ key })
+        ? ageMs > REFUND_KEY_LIFETIME_MS && !hasStoredError(key)
+        : ageMs > 10 * LATENCY_MS && random.chance(0.5);
       if (isDue && !expiredAt.has(key)) expiredAt.set(key, fake.requests.length);
       return isDue;
     });

@@ -159,7 +159,10 @@ describe('the records of an order', () => {
 
     assert.deepEqual(contradictionsIn(withPayment(evidenceOf(outcome), [CHARGE])), []);
     assert.deepEqual(contradictionsIn(withPayment(evidenceOf(outcome), byHand)), []);
-    assert.match(contradictionsIn(withPayment(cancelledOrder, byHand)).join(), /has the key by-hand/);
+    assert.match(
+      contradictionsIn(withPayment(cancelledOrder, byHand)).join(),
+      /has the key by-hand/,
+    );
   });
 
   it('are not contradicted by an earlier order of the same key, after the key expired', () => {

@@ -173,7 +173,10 @@ describe('explain and doctor', () => {
 
   it('audits orders that have followed their payments without a notification', async () => {
     const token = mintToken();
-    await createClientStore(stack.ordersPool).add({ kind: 'tenant', name: 'audited' }, digestOfToken(token));
+    await createClientStore(stack.ordersPool).add(
+      { kind: 'tenant', name: 'audited' },
+      digestOfToken(token),
+    );
     const { config } = await findDeployment(env);
     const from = new Date(Date.now() - 60_000).toISOString();
     for (const [body, name, change] of [
@@ -182,15 +185,23 @@ describe('explain and doctor', () => {
       [SOLD_OUT, 'refund-result', { status: 'failed' }],
     ] as const) {
       const path = `/demo/orders/${String((await stack.post(body, { token })).json['orderId'])}/${name}`;
-      await callForJson(config.payment, { method: 'POST', path, body: { ...change, notify: false } });
+      await callForJson(config.payment, {
+        method: 'POST',
+        path,
+        body: { ...change, notify: false },
+      });
     }
-    const shown = async (): Promise<string> => JSON.stringify((await stack.get('/orders', { token })).json);
+    const shown = async (): Promise<string> =>
+      JSON.stringify((await stack.get('/orders', token)).json);
     await until(async () => /money-kept.*needs_response.*"amountRefunded":200/.test(await shown()));
 
     const ran = await run('audit', '--from', from, '--tenant', 'audited');
 
     assert.equal(ran.exitCode, 0, ran.out);
-    assert.match(ran.out, /JPY +3 +¥3,000 +¥200 +¥300 +¥2,500\n\nOrders: 3, .* needing an operator: 1\./);
+    assert.match(
+      ran.out,
+      /JPY +3 +¥3,000 +¥200 +¥300 +¥2,500\n\nOrders: 3, .* needing an operator: 1\./,
+    );
   });
 
   it('asks for --tenant if only the API knows the token', async () => {

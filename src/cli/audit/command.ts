@@ -3,19 +3,9 @@ import { integer } from '../arguments.js';
 import { withJson } from '../command.js';
 import type { Run } from '../command.js';
 import { EXIT_CODES_HELP } from '../exit-codes.js';
+import { DEFAULT_RATE } from './options.js';
+import type { AuditOptions } from './options.js';
 import { dayOrTime } from './period.js';
-import type { Period } from './period.js';
-
-export interface AuditOptions {
-  readonly from?: Period;
-  readonly to?: Period;
-  readonly tenant?: string;
-  readonly csv?: string;
-  readonly rate?: number;
-}
-
-/** A charge takes two of Stripe's reads. That leaves a third of a sandbox's 25 calls per second for checkout. */
-export const DEFAULT_RATE = 8;
 
 const HELP = `
 Compares each order that was placed or refunded in the period with both services, and with the provider's current

@@ -14,8 +14,8 @@ import type {
   ServiceEvidence,
 } from '../explain/evidence.js';
 import { unreadable } from '../read-from.js';
-import { DEFAULT_RATE } from './command.js';
 import type { Amounts, Finding } from './finding.js';
+import { DEFAULT_RATE } from './options.js';
 import type { AuditedOrders } from './orders.js';
 import type { Read } from './patient-reader.js';
 import type { Payment } from './payments.js';

@@ -75,7 +75,7 @@ export function createReport({ json, out, paint }: Terminal, scope: Scope) {
         .map(([currency, total]) => ({ currency, ...total }));
       if (json) {
         const { from, to, tenant = null } = scope;
-        return closeJson({
+        closeJson({
           from,
           to,
           tenant,
@@ -84,6 +84,7 @@ export function createReport({ json, out, paint }: Terminal, scope: Scope) {
           totals: rows,
           isSound: isSound(),
         });
+        return;
       }
       if (!isSound()) out('');
       const cells = rows.map((row) => [
