@@ -168,7 +168,7 @@ describe('the command line, with Stripe and manual capture', () => {
     assert.deepEqual([good.exitCode, bad.exitCode], [0, 5], good.out);
     assert.match(
       good.out,
-      /^ok +payment settings +capabilities: pending, capture, refunds; capture: manual$/m,
+      /^ok +payment settings +capabilities: pending, capture, refunds, changes; capture: manual$/m,
     );
     assert.match(good.out, /^ok +payment provider +stripe, test mode: the key is accepted$/m);
     assert.match(good.out, /^warn +Stripe webhooks +off/m);

@@ -9,7 +9,14 @@ export async function brokenClauses(
   options: readonly string[] = [],
 ): Promise<readonly unknown[]> {
   const command = ['--import=tsx', 'src/cli/main.ts', 'conformance', 'payment', '--json'];
-  const args = [...command, '--url', url, '--capabilities', 'pending,capture,refunds,changes', ...options];
+  const args = [
+    ...command,
+    '--url',
+    url,
+    '--capabilities',
+    'pending,capture,refunds,changes',
+    ...options,
+  ];
   const program = startProcess(process.execPath, args, {
     cwd: ROOT,
     env: { PAYMENT_TOKEN: token },
