@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { createDisputes } from './disputes.js';
 import type { Dispute, DisputeStatus } from './disputes.js';
 import type { Subject } from './events.js';
+import { METHODS } from './methods.js';
 
 export type Params = Readonly<Record<string, string | undefined>>;
 
@@ -52,28 +53,6 @@ export class ApiError extends Error {
     this.fields = { type: 'invalid_request_error', message, ...fields };
   }
 }
-
-/** What confirming with a payment method leads to. A decline is named by its decline code. */
-const METHODS: Readonly<Record<string, string>> = {
-  pm_card_visa: 'pays',
-  pm_card_mastercard: 'pays',
-  pm_card_refundFail: 'pays',
-  pm_card_pendingRefund: 'pays',
-  pm_card_createDispute: 'pays',
-  pm_card_createDisputeInquiry: 'pays',
-  pm_card_authenticationRequired: 'requires_action',
-  pm_card_threeDSecure2Required: 'requires_action',
-  pm_card_chargeDeclined: 'generic_decline',
-  pm_card_chargeCustomerFail: 'generic_decline',
-  pm_card_visa_chargeDeclined: 'generic_decline',
-  pm_card_visa_chargeDeclinedInsufficientFunds: 'insufficient_funds',
-  pm_usBankAccount_success: 'processing',
-  // Stripe has none of these.
-  pm_processing: 'processing',
-  pm_ok: 'pays',
-  pm_declined: 'generic_decline',
-  pm_requires_action: 'requires_action',
-};
 
 const MAX_AMOUNT = 99_999_999;
 

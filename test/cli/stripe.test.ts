@@ -176,4 +176,14 @@ describe('the command line, with Stripe and manual capture', () => {
     assert.match(bad.out, /^fail +payment provider .*\n +→ Check STRIPE_SECRET_KEY/m);
     assert.ok(!bad.out.includes(stripe.secretKey));
   });
+
+  it('fails for a key that cannot refund, and warns of one that cannot read disputes', async () => {
+    stripe.deny('refund', 'list-disputes');
+    const { exitCode, out } = await run('doctor');
+    stripe.deny();
+
+    assert.match(out, /^fail +provider refunds +The key lacks write access to Refunds/m);
+    assert.match(out, /^warn +provider disputes +The key lacks read access to Disputes/m);
+    assert.equal(exitCode, 5);
+  });
 });

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { readChanges } from '../../../src/services/payment/adapter/change-rows.js';
 import type {
   ChangePage,
   ChargeMoney,
@@ -247,6 +249,32 @@ describe('the capability "changes" in Stripe mode', () => {
 
       assert.deepEqual(await changed(), [order]);
       assert.ok((await money()).version > version);
+    });
+
+    it('starts with the charges of the previous release whose orders may be wrong', async () => {
+      const old = await createDatabase('payment');
+      const migration = (name: string): Promise<string> =>
+        readFile(new URL(`../../../migrations/payment/${name}.sql`, import.meta.url), 'utf8');
+      try {
+        await old.pool.query(`
+          drop schema public cascade; create schema public;
+          ${await migration('0004.do.provider-payments')}
+          insert into provider_payments (charge_key, order_id, payment_id, state, is_compensated)
+            values ('plain', 'plain', 'pi_1', 'paid', false), ('late', 'late', 'pi_2', 'paid', true);
+          insert into provider_refunds (refund_key, charge_key, order_id, kind, amount_minor, status, refund_id)
+            values ('a', 'plain', 'plain', 'partial', 1, 'succeeded', 're_1'), ('b', 'outside', 'outside', 'outside', 1, 'succeeded', 're_2'),
+              ('c', 'failed', 'failed', 'compensation', 1, 'failed', 're_3'), ('d', 'failed', 'failed', 'outside', 1, 'pending', 're_4');
+          ${await migration('0005.do.provider-changes')}`);
+
+        const { changes } = await readChanges(old.pool);
+        assert.deepEqual(changes.map(({ orderId }) => orderId).sort(), [
+          'failed',
+          'late',
+          'outside',
+        ]);
+      } finally {
+        await old.drop();
+      }
     });
 
     it('starts again for a cursor from the future, and rejects a malformed one', async () => {

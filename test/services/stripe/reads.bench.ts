@@ -1,4 +1,4 @@
-/** Measures the figures under "Reads at Stripe" in docs/downstream.md. It takes two minutes. */
+/** Measures the figures under "Reads at Stripe" in docs/downstream.md. It takes about three minutes. */
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 import { takeTurn } from '../../../src/services/payment/adapter/schedule.js';
@@ -32,7 +32,7 @@ describe("the payment service's reads at Stripe", function () {
     for (const name of ['first', 'second', 'third']) {
       const startedAt = Date.now();
       const { status } = await replicas[0]!.charge(newOrder());
-      console.log(`${name} charge: ${status} after ${Date.now() - startedAt} ms`);
+      process.stdout.write(`${name} charge: ${status} after ${Date.now() - startedAt} ms\n`);
     }
   });
 
@@ -55,6 +55,6 @@ describe("the payment service's reads at Stripe", function () {
       if (await takeTurn(database.pool, 'payments')) listings += 1;
       seconds += step;
     }
-    console.log(`${stripe.reads() + listings} reads`);
+    process.stdout.write(`${stripe.reads() + listings} reads\n`);
   });
 });

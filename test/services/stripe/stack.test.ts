@@ -25,11 +25,12 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
   let stripe: FakeStripe;
   let stack: RunningStack;
 
-  const sendWebhooks = (copies: number) =>
+  const sendWebhooks = (copies: number, isThin = false) =>
     stripe.sendWebhooksTo({
       url: `http://127.0.0.1:${stack.env['PORT']!}/stripe/webhook`,
       secret: SECRET,
       copies: () => copies,
+      isThin: () => isThin,
     });
   const pay = (paymentMethod: string, change = {}) =>
     stack.post({ ...ORDER, paymentMethod, ...change });
@@ -60,7 +61,10 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
       ...{ STRIPE_WEBHOOK_SECRET: SECRET, PAYMENT_CAPTURE: 'manual', SPLIT_ROLES: 'off' },
     });
   });
-  beforeEach(() => sendWebhooks(2));
+  beforeEach(() => {
+    sendWebhooks(2);
+    stripe.deny();
+  });
   after(async () => {
     await stack.stop();
     await stripe.close();
@@ -136,6 +140,27 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
       [4_300, 4_300],
     );
   });
+
+  for (const [events, copies, isThin] of [
+    ['snapshot', 1, false],
+    ['thin', 1, true],
+    ['lost', 0, false],
+  ] as const) {
+    it(`shows an outside refund and a dispute, with ${events} events`, async () => {
+      const order = await pay('pm_card_visa');
+      const { id } = stripe.intentOf(idOf(order));
+      sendWebhooks(copies, isThin);
+      // Only one of the two ways may tell the order.
+      if (copies > 0) stripe.deny('list-events');
+
+      stripe.account.refund({ payment_intent: id, amount: '2000' });
+      await until(async () => (await read(order)).amountRefunded === 2_000);
+      stripe.account.dispute(id);
+      await until(async () => (await read(order)).dispute?.status === 'needs_response');
+
+      assert.equal((await refund(order, {})).json['type'], '/problems/order-disputed');
+    });
+  }
 
   it('frees the amount of a refund that fails after it has succeeded', async () => {
     const order = await pay('pm_card_visa');

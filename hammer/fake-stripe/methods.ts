@@ -1,0 +1,21 @@
+/** What confirming with a payment method leads to. A decline is named by its decline code. */
+export const METHODS: Readonly<Record<string, string>> = {
+  pm_card_visa: 'pays',
+  pm_card_mastercard: 'pays',
+  pm_card_refundFail: 'pays',
+  pm_card_pendingRefund: 'pays',
+  pm_card_createDispute: 'pays',
+  pm_card_createDisputeInquiry: 'pays',
+  pm_card_authenticationRequired: 'requires_action',
+  pm_card_threeDSecure2Required: 'requires_action',
+  pm_card_chargeDeclined: 'generic_decline',
+  pm_card_chargeCustomerFail: 'generic_decline',
+  pm_card_visa_chargeDeclined: 'generic_decline',
+  pm_card_visa_chargeDeclinedInsufficientFunds: 'insufficient_funds',
+  pm_usBankAccount_success: 'processing',
+  // Stripe has none of these.
+  pm_processing: 'processing',
+  pm_ok: 'pays',
+  pm_declined: 'generic_decline',
+  pm_requires_action: 'requires_action',
+};
