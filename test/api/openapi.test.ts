@@ -379,6 +379,15 @@ describe('/openapi.json', () => {
           send('refundOrder', {
             path: (await outcome({ paymentMethod: 'pm_declined' })).headers['location']!,
           }),
+        'order-disputed': async () => {
+          const { headers, json } = await outcome({});
+          const dispute = { id: 'du_1', status: 'lost', amount: 1, reason: null };
+          await api.database.pool.query(
+            `insert into order_payments values ($1, $2, '{}', false, '[]', 0, '{}')`,
+            [json['orderId'], { version: 1, amountCharged: 1, providerRefunds: [], dispute }],
+          );
+          return send('refundOrder', { path: headers['location']! });
+        },
         'refund-exceeds-charge': () => sendBody('refundOrder', { amount: A_BODY.amount + 1 }),
         'refund-failed': () => sendBody('refundOrder', { amount: REFUND_AMOUNTS.rejected }),
         'refunds-not-supported': () =>

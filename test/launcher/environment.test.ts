@@ -63,7 +63,7 @@ describe('the environment of the processes of npm start', () => {
       stackSettings(env).config.payments.capabilities;
     const PAYMENT_URL = 'http://payment.example';
 
-    assert.deepEqual(capabilitiesWith({}), ['pending', 'capture', 'refunds']);
+    assert.deepEqual(capabilitiesWith({}), ['pending', 'capture', 'refunds', 'changes']);
     assert.deepEqual(capabilitiesWith({ PAYMENT_URL }), []);
     assert.deepEqual(capabilitiesWith({ PAYMENT_URL, PAYMENT_CAPABILITIES: 'Refunds, pending' }), [
       'pending',

@@ -97,7 +97,7 @@ describe('the Dockerfile and docker-compose.yml', () => {
       const set = { PAYMENT_TOKEN: 't', PAYMENT_CAPTURE: 'manual' };
       const { payments, paymentToken } = configOf(service, set);
 
-      assert.deepEqual(payments.capabilities, ['pending', 'capture', 'refunds']);
+      assert.deepEqual(payments.capabilities, ['pending', 'capture', 'refunds', 'changes']);
       assert.deepEqual([payments.capture, paymentToken], ['manual', 't']);
     }
   });

@@ -76,6 +76,7 @@ async function orderIdOfEvent({ config }: RouteContext, event: Body): Promise<un
   const id = object['payment_intent'] ?? object['id'] ?? fieldsOf(event['related_object'])['id'];
   if (object['object'] === 'payment_intent' || typeof id !== 'string' || !OBJECT_ID.test(id))
     return named;
+  if (named !== undefined && !config.payments.capabilities.includes('changes')) return named;
   const found = await orderIdOfObject(config.payment, id).catch((error: unknown) => {
     throw deferred(error);
   });

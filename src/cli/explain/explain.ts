@@ -78,8 +78,18 @@ export async function explain(
 }
 
 /** A row under the field names that `--json` was released with. */
-function rowJson({ input: order, compensatedBy: undoneBy, ...rest }: OrderRow): object {
-  return { order, undoneBy, ...rest };
+function rowJson({ input: order, compensatedBy: undoneBy, money, ...rest }: OrderRow): object {
+  const { amountRefunded, amountPending, amountKept, amountSettled, dispute } = money;
+  return {
+    order,
+    undoneBy,
+    ...rest,
+    amountRefunded,
+    amountPending,
+    amountKept,
+    amountSettled,
+    dispute,
+  };
 }
 
 /** @throws ConfigError, CommandFailure if a server is not configured or is down, or if there is no such order. */

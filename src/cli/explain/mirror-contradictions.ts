@@ -1,6 +1,7 @@
 import { hasCompensationEnded, withView } from '../../domain/order-money.js';
 import type { Money } from '../../domain/order-money.js';
 import { withPayment } from '../../orders/store/order-rows.js';
+import { isFinal } from '../../saga/model/index.js';
 import type { Evidence } from './evidence.js';
 
 const FACTS: Readonly<Record<string, (money: Money) => string | number>> = {
@@ -16,11 +17,10 @@ export const isMirrored = ({ order, charge }: Evidence): boolean =>
 
 /** Compares what an order shows with what it would show after a read of the payment now. */
 export function mirrorContradictions({ order, refunds, charge }: Evidence): readonly string[] {
-  if (
-    charge.view === undefined ||
-    !['confirmed', 'cancelled', 'needs_attention'].includes(order.status)
-  )
-    return [];
+  // While a call is open, the provider is ahead of an order that has never read its payment.
+  const isOpen = [order, ...refunds].some(({ status }) => !isFinal(status));
+  const isRunning = order.status === 'processing' || order.status === 'compensating';
+  if (charge.view === undefined || isRunning || (isOpen && order.payment === null)) return [];
   const view = { ...charge.view, version: Infinity };
   const read = { view, followsCompensation: hasCompensationEnded(order) };
   const shown = withPayment(order, refunds, order.payment).money;
