@@ -32,7 +32,9 @@ export function createPaymentMirror(
 
     /** @param before the state from before the read began, which is all that the view is sure to include. */
     async add(before: MirrorState, view: PaymentView): Promise<OrderRow> {
-      const { tenant, id: orderId } = before.order;
+      const { tenant, id: orderId, status, payment } = before.order;
+      const isOnlyCharged = view.providerRefunds.length === 0 && view.dispute === null;
+      if (status === 'confirmed' && payment === null && isOnlyCharged) return before.order;
       const read = { view, followsCompensation: hasCompensationEnded(before.order) };
       const failedLater: RefundRow[] = [];
       const { order, events } = await inTransaction(pool, async (tx) => {

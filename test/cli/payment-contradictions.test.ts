@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { PaymentView } from '../../src/domain/payment.js';
 import { responseOf } from '../../src/orders/responses.js';
 import { pendingSteps } from '../../src/saga/common/index.js';
 import type { SagaOutcome, StepRecord } from '../../src/saga/common/index.js';
@@ -146,6 +147,19 @@ const SOUND: Readonly<Record<string, Evidence>> = {
   },
 };
 
+const VIEW = {
+  version: 1,
+  state: 'charged',
+  amountCharged: ALL,
+  providerRefunds: [],
+  dispute: null,
+};
+const DISPUTED = { ...VIEW, dispute: { id: 'du_1', status: 'lost', amount: ALL, reason: null } };
+const viewed = (evidence: Evidence, view: PaymentView): Evidence => ({
+  ...evidence,
+  charge: { state: view.state, refunds: [], view },
+});
+
 const FAULTS: readonly (readonly [string, Evidence, RegExp])[] = [
   ['a hold that was never captured', captured(HOLD), /confirmed with 0 charges/],
   ['a capture without a hold', captured(CHARGE), /charge has no hold/],
@@ -230,6 +244,12 @@ const FAULTS: readonly (readonly [string, Evidence, RegExp])[] = [
     'a refund of a cancelled order',
     { ...cancelledOrder, refunds: [PENDING] },
     /cancelled and has refunds/,
+  ],
+  ['a dispute that the order has missed', viewed(confirmedOrder, DISPUTED), /shows dispute none/],
+  [
+    'money that a cancelled order keeps unnoticed',
+    viewed(cancelledOrder, { ...VIEW, state: 'refunded' }),
+    /shows amountKept 0, and the payment service 1000/,
   ],
   ['a restock without a release', restocked, /B has restocked, and there is no release/],
   [

@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { AxeBuilder } from '@axe-core/playwright';
-import type { Browser, BrowserContextOptions, Locator, Page, Request } from 'playwright-core';
+import type {
+  Browser,
+  BrowserContextOptions,
+  Locator,
+  Page,
+  Request,
+  Route,
+} from 'playwright-core';
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
 import { heal } from '../support/heal.js';
 import { startServer } from '../support/local-server.js';
@@ -158,16 +165,20 @@ describe('support console', function () {
   });
 
   it('shows a refund that the provider rejects, and frees its amount', async () => {
-    const orderId = await place();
-    // Someone has refunded at the provider.
-    await fetch(
-      `http://127.0.0.1:${stack.env['PAYMENT_PORT'] ?? ''}/charges/${orderId}:pay/refunds`,
-      {
-        method: 'POST',
-        headers: { 'content-type': 'application/json', 'idempotency-key': randomUUID() },
-        body: JSON.stringify({ orderId, amount: 4000 }),
-      },
-    );
+    const orderId = await place({ paymentMethod: 'pm_refund_pending' });
+    // The refund has failed by the time that the page's own request arrives.
+    const failFirst = async (route: Route): Promise<void> => {
+      if (route.request().method() === 'POST' && (await refundsOf(orderId)).length === 0) {
+        await route.fetch({ headers: { ...route.request().headers(), prefer: 'respond-async' } });
+        await until(async () =>
+          (await stack.payment.calls(orderId)).some(({ status }) => status === 202),
+        );
+        await rehearse(orderId, 'refund-result', { status: 'failed' });
+        await until(async () => (await refundsOf(orderId))[0]?.status === 'failed');
+      }
+      await route.continue();
+    };
+    await page.route('**/refunds', failFirst);
     await open(orderId);
     await press('Refund');
     await press('Refund $45.00');
@@ -177,7 +188,7 @@ describe('support console', function () {
     await press('Refund');
     await page.getByLabel('Amount').fill('5');
     await press('Refund $5.00');
-    await moneyIs('Charged $45.00, refunded $5.00');
+    await moneyIs('Charged $45.00, refund of $5.00 pending (insufficient_funds)');
   });
 
   it('says that a sold-out order with manual capture was never charged', async () => {
@@ -323,7 +334,7 @@ describe('support console', function () {
 
     await moneyIs('$45.00 settled by an operator');
     assert.ok(await hasFocus(page.getByRole('heading', { level: 1 })));
-    assert.equal((await read(orderId)).reason, 'resolved-by-operator');
+    await until(async () => (await read(orderId)).reason === 'resolved-by-operator');
   });
 
   it('follows an order only while the page is visible, and cancels it after a confirmation', async () => {

@@ -128,7 +128,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
 
   it('ignores a read that finishes after a later one', async () => {
     const id = await order();
-    const [before, older] = [await stateOf(id), viewOf({})];
+    const [before, older] = [await stateOf(id), viewOf({ providerRefunds: [reported(1)] })];
 
     await show(id, [reported(200)]);
     await mirror.add(before, older);
@@ -351,7 +351,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
     it('reads a view again once a refund that was open has ended', async () => {
       const id = await order();
       await refund(id, refundIn('running', 'processing'));
-      await show(id, []);
+      await show(id, [reported(1)]);
       assert.deepEqual(await sweep([]), []);
 
       await update('order_refunds', `status = 'confirmed', decision = 'keep'`);
