@@ -168,12 +168,22 @@ describe('the command line, with Stripe and manual capture', () => {
     assert.deepEqual([good.exitCode, bad.exitCode], [0, 5], good.out);
     assert.match(
       good.out,
-      /^ok +payment settings +capabilities: pending, capture, refunds; capture: manual$/m,
+      /^ok +payment settings +capabilities: pending, capture, refunds, changes; capture: manual$/m,
     );
     assert.match(good.out, /^ok +payment provider +stripe, test mode: the key is accepted$/m);
     assert.match(good.out, /^warn +Stripe webhooks +off/m);
     assert.match(withSecret.out, /^ok +Stripe webhooks /m);
     assert.match(bad.out, /^fail +payment provider .*\n +→ Check STRIPE_SECRET_KEY/m);
     assert.ok(!bad.out.includes(stripe.secretKey));
+  });
+
+  it('fails for a key that cannot refund, and warns of one that cannot read disputes', async () => {
+    stripe.deny('refund', 'list-disputes');
+    const { exitCode, out } = await run('doctor');
+    stripe.deny();
+
+    assert.match(out, /^fail +provider refunds +The key lacks write access to Refunds/m);
+    assert.match(out, /^warn +provider disputes +The key lacks read access to Disputes/m);
+    assert.equal(exitCode, 5);
   });
 });
