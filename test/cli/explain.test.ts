@@ -196,6 +196,8 @@ describe('explain and doctor', () => {
     await until(async () => /money-kept.*needs_response.*"amountRefunded":200/.test(await shown()));
 
     const ran = await run('audit', '--from', from, '--tenant', 'audited');
+    const [kept = ''] = /ORD-\w+/.exec(await shown()) ?? [];
+    await run('ops', 'resolve', kept, 'payment', '--why', 'other tests need a healthy stack');
 
     assert.equal(ran.exitCode, 0, ran.out);
     assert.match(
