@@ -9,7 +9,7 @@ import { inTransaction } from '../saga/postgres/index.js';
 import type { TemporalUi } from './documents.js';
 import { moneyChanges, refundsEnded } from './metrics.js';
 import { moneyEvents } from './money-events.js';
-import { withPayment } from './store/order-rows.js';
+import { withoutRefund, withPayment } from './store/order-rows.js';
 import type { OrderRow } from './store/order-rows.js';
 import { createPaymentStore } from './store/payments.js';
 import type { MirrorState, NewEvent } from './store/payments.js';
@@ -97,7 +97,7 @@ export function createPaymentMirror(
       const { order } = (await store.read(known.id, tx)) ?? { order: known };
       // If the refund is rejected, `money-kept` returns, and its event needs a read.
       if (order.status === 'cancelled') await store.requestRead(order.id, tx);
-      return { order: withPayment(order, others, order.payment), others };
+      return { order: withoutRefund(order, others, refundId), others };
     },
   };
 

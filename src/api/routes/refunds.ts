@@ -5,6 +5,7 @@ import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
 import type { Refund } from '../../domain/refund.js';
 import { refundIdOf, refundScopeOf } from '../../orders/bind-refunds.js';
 import { PlacedRefundSchema } from '../../orders/document-schemas.js';
+import { withoutRefund } from '../../orders/store/order-rows.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
 import { allowEmptyBody } from '../../platform/http/no-body.js';
@@ -108,7 +109,7 @@ async function startRefund(
   const order = earlier === undefined ? await payments.current(stored) : stored;
   const refund: Refund = earlier ?? {
     ...{ refundId, orderId, currency: order.input.currency, restock },
-    amountMinor: amount ?? order.money.remainder,
+    amountMinor: amount ?? withoutRefund(order, known, refundId).money.remainder,
   };
   const isRemainder = earlier === undefined && amount === undefined;
   const isSupported = config.payments.capabilities.includes('refunds');

@@ -8,7 +8,7 @@ import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
 import { attentionList, attentionOfOrder } from './attention.js';
 import { column, derived, mappingOf, nullable, optional, required } from './columns.js';
-import { PAYMENT_COLUMN, toOwnRefund, toRefundRow } from './refund-rows.js';
+import { PAYMENT_COLUMN, refundKeyOf, toOwnRefund, toRefundRow } from './refund-rows.js';
 import type { Actor, RefundRow } from './refund-rows.js';
 import { SUPPORT_TABLES } from './support-tables.js';
 
@@ -97,6 +97,24 @@ export function withPayment(
   const attention: Attention[] = order.attention.filter((value) => value !== 'money-kept');
   if (money.amountKept > 0) attention.push('money-kept');
   return { ...order, payment, money, attention: attention.sort() };
+}
+
+/** An order as it would be without one refund. The provider may have it already, if a restore has lost its row. */
+export function withoutRefund(
+  order: OrderRow,
+  refunds: readonly RefundRow[],
+  refundId: string,
+): OrderRow {
+  const { payment } = order;
+  const providerRefunds = (payment?.view.providerRefunds ?? []).filter(
+    ({ refundKey }) => refundKey !== refundKeyOf(refundId),
+  );
+  const others = refunds.filter(({ id }) => id !== refundId);
+  return withPayment(
+    order,
+    others,
+    payment && { ...payment, view: { ...payment.view, providerRefunds } },
+  );
 }
 
 const PAYMENT = mappingOf<PaymentRecord>({
