@@ -14,7 +14,7 @@ export interface Settlement extends Intervention {
 /** The payment service's latest view, as it is stored with an order. */
 export interface PaymentRecord {
   readonly view: PaymentView;
-  /** When the view first showed the charge (`charge`) and each refund (by its id), by the clock of Postgres. */
+  /** When the view first showed the charge (`charge`), a refund (its id) and its status (`id:status`), by Postgres's clock. */
   readonly seenAt: Readonly<Record<string, string>>;
   /** Whether the view was read after the payment's compensation had ended. */
   readonly followsCompensation: boolean;
@@ -128,7 +128,7 @@ export function withView(
   const view = stored && stored.view.version > read.view.version ? stored.view : read.view;
   const shown = [
     ...(view.amountCharged > 0 ? ['charge'] : []),
-    ...view.providerRefunds.map(({ id }) => id),
+    ...view.providerRefunds.flatMap(({ id, status }) => [id, `${id}:${status}`]),
   ];
   return {
     view,

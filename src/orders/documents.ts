@@ -106,7 +106,11 @@ export function documentOfReported(order: OrderRow, reported: ReportedRefund): R
     failureCode: failureCodeOf(reported),
     reason: isCompensation ? order.reason : null,
     ...{ restock: false, operator: null, who: null, steps: [] },
-    ...{ createdAt, updatedAt: createdAt, temporalUi: null },
+    ...{
+      createdAt,
+      updatedAt: order.payment?.seenAt[`${id}:${status}`] ?? createdAt,
+      temporalUi: null,
+    },
   };
 }
 

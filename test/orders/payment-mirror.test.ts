@@ -220,10 +220,11 @@ describe('the payment mirror of an order of ¥1,000', () => {
   describe('that is cancelled', () => {
     it('keeps the money if its refund fails later, until a refund takes it', async () => {
       const id = await order(cancelled(REFUNDED));
-      const failed = failedCompensation();
+      const failed = { ...failedCompensation(), createdAt: '2020-01-01T00:00:00.000Z' };
 
       await show(id, [failed]);
       const kept = await read(id);
+      assert.ok(kept.refunds[0]!.updatedAt >= kept.updatedAt);
       assert.deepEqual([kept.attention, kept.amountRefunded], [['money-kept'], 0]);
       assert.equal(kept.statement, 'Charged ¥1,000, ¥1,000 not returned: needs an operator');
 
