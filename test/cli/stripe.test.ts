@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { until } from '../support/until.js';
 import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
 import { stackOf } from '../support/launched-stack.js';
@@ -115,13 +116,13 @@ describe('the command line, with Stripe and manual capture', () => {
     assert.ok(out.includes(`Send the customer to:\n    ${stripe.url}/authenticate/`), out);
   });
 
-  it('exits with 1 for a refund that Stripe rejects, and shows why', async () => {
+  it('exits with 3 for a refund that a dispute rules out, and shows why', async () => {
     const orderId = orderIdOf(await submit('pm_card_createDispute'));
 
     const ran = await run('refund', orderId, '-w', '60');
 
-    assert.equal(ran.exitCode, 1);
-    assert.match(ran.out, /failed, charge_disputed\n/);
+    assert.equal(ran.exitCode, 3);
+    assert.match(ran.out + ran.err, /disputed/);
     await explained(orderId);
   });
 
@@ -132,7 +133,8 @@ describe('the command line, with Stripe and manual capture', () => {
 
     stripe.account.refund({ payment_intent: stripe.intentOf(orderId).id, amount: '300' });
 
-    assert.match(await explained(orderId, 5), /CONTRADICTION: .* 300 that the order does not know/);
+    await until(async () => (await run('explain', orderId)).out.includes('refunded $4.00'));
+    await explained(orderId);
   });
 
   it('finds a refund that failed later, and reports it once the order knows', async () => {
@@ -168,12 +170,22 @@ describe('the command line, with Stripe and manual capture', () => {
     assert.deepEqual([good.exitCode, bad.exitCode], [0, 5], good.out);
     assert.match(
       good.out,
-      /^ok +payment settings +capabilities: pending, capture, refunds; capture: manual$/m,
+      /^ok +payment settings +capabilities: pending, capture, refunds, changes; capture: manual$/m,
     );
     assert.match(good.out, /^ok +payment provider +stripe, test mode: the key is accepted$/m);
     assert.match(good.out, /^warn +Stripe webhooks +off/m);
     assert.match(withSecret.out, /^ok +Stripe webhooks /m);
     assert.match(bad.out, /^fail +payment provider .*\n +→ Check STRIPE_SECRET_KEY/m);
     assert.ok(!bad.out.includes(stripe.secretKey));
+  });
+
+  it('fails for a key that cannot refund, and warns of one that cannot read disputes', async () => {
+    stripe.deny('refund', 'list-disputes');
+    const { exitCode, out } = await run('doctor');
+    stripe.deny();
+
+    assert.match(out, /^fail +provider refunds +The key lacks write access to Refunds/m);
+    assert.match(out, /^warn +provider disputes +The key lacks read access to Disputes/m);
+    assert.equal(exitCode, 5);
   });
 });
