@@ -13,6 +13,7 @@ import { until } from '../support/until.js';
 const NPX = 'npx() { shift; node bin/order-saga.js "$@"; }\n';
 const COMPENSATION = sectionOf('operations.md', 'A stuck compensation');
 const REFUND = sectionOf('operations.md', 'A stuck refund');
+const KEPT = sectionOf('operations.md', 'Money kept');
 
 describe('the manual, pasted into a shell,', function () {
   this.timeout(120_000);
@@ -110,6 +111,20 @@ describe('the manual, pasted into a shell,', function () {
       return (json['refunds'] as RefundDocument[])[0];
     }
   });
+
+  for (const [action, at, field] of [
+    ['refunds', 1, 'amountRefunded'],
+    ['resolves', 2, 'amountSettled'],
+  ] as const) {
+    it(`${action} the money that a cancelled order has kept`, async () => {
+      assert.match(await paste(KEPT[0]!), /attention +money-kept/);
+
+      await paste(KEPT[at]!);
+
+      const { json } = await stack.get(`/orders/${shell.orderId}`);
+      assert.deepEqual([json['attention'], json[field]], [[], 4200]);
+    });
+  }
 
   it('finds that the payment service keeps every clause', async () => {
     const [check = '', ...more] = sectionOf('downstream.md', 'Check it');

@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { AxeBuilder } from '@axe-core/playwright';
-import type { Browser, BrowserContextOptions, Locator, Page, Request } from 'playwright-core';
+import type {
+  Browser,
+  BrowserContextOptions,
+  Locator,
+  Page,
+  Request,
+  Route,
+} from 'playwright-core';
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
 import { heal } from '../support/heal.js';
 import { startServer } from '../support/local-server.js';
@@ -158,16 +165,20 @@ describe('support console', function () {
   });
 
   it('shows a refund that the provider rejects, and frees its amount', async () => {
-    const orderId = await place();
-    // Someone has refunded at the provider.
-    await fetch(
-      `http://127.0.0.1:${stack.env['PAYMENT_PORT'] ?? ''}/charges/${orderId}:pay/refunds`,
-      {
-        method: 'POST',
-        headers: { 'content-type': 'application/json', 'idempotency-key': randomUUID() },
-        body: JSON.stringify({ orderId, amount: 4000 }),
-      },
-    );
+    const orderId = await place({ paymentMethod: 'pm_refund_pending' });
+    // The refund has failed by the time that the page's own request arrives.
+    const failFirst = async (route: Route): Promise<void> => {
+      if (route.request().method() === 'POST' && (await refundsOf(orderId)).length === 0) {
+        await route.fetch({ headers: { ...route.request().headers(), prefer: 'respond-async' } });
+        await until(async () =>
+          (await stack.payment.calls(orderId)).some(({ status }) => status === 202),
+        );
+        await rehearse(orderId, 'refund-result', { status: 'failed' });
+        await until(async () => (await refundsOf(orderId))[0]?.status === 'failed');
+      }
+      await route.continue();
+    };
+    await page.route('**/refunds', failFirst);
     await open(orderId);
     await press('Refund');
     await press('Refund $45.00');
@@ -177,7 +188,7 @@ describe('support console', function () {
     await press('Refund');
     await page.getByLabel('Amount').fill('5');
     await press('Refund $5.00');
-    await moneyIs('Charged $45.00, refunded $5.00');
+    await moneyIs('Charged $45.00, refund of $5.00 pending (insufficient_funds)');
   });
 
   it('says that a sold-out order with manual capture was never charged', async () => {
@@ -241,6 +252,39 @@ describe('support console', function () {
     await sees(page.locator('h1 .badge.good'), 'Confirmed');
   });
 
+  it('shows an outside refund and a dispute, and offers no refund during it', async () => {
+    const orderId = await place();
+    await rehearse(orderId, 'refunds', { amount: 1000 });
+    await rehearse(orderId, 'dispute', { amount: 3500 });
+
+    await open(orderId);
+
+    await moneyIs('Charged $45.00, refunded $10.00, dispute of $35.00 (needs_response)');
+    await sees(main(), 'Refund of $10.00 made at the provider', 'Do not refund');
+    assert.equal(await button('Refund').count(), 0);
+    await takeScreenshot('dispute');
+  });
+
+  it('lists an order that keeps money, refunds a part and resolves the rest', async () => {
+    const orderId = await place(SOLD_OUT);
+    await rehearse(orderId, 'refund-result', { status: 'failed' });
+    await open('attention');
+    await sees(rows().filter({ hasText: orderId.slice(-8) }), 'Money kept', 'Return of $45.00');
+    await linkTo(orderId).click();
+    await moneyIs('Charged $45.00, $45.00 not returned: needs an operator');
+    await takeScreenshot('money-kept');
+
+    await button('Refund').click();
+    await page.getByLabel('Amount').fill('5');
+    await page.keyboard.press('Enter');
+    await sees(main(), 'Return of $40.00 needs an operator');
+    await button('Resolve').click();
+    await dialog().getByLabel('Reason').fill('bank transfer');
+    await page.keyboard.press('Enter');
+
+    await moneyIs('Charged $45.00, refunded $5.00, $40.00 settled by an operator');
+  });
+
   it('lists an overdue order, and says what to do', async () => {
     const orderId = await place({ paymentMethod: 'pm_requires_action' });
     const sql = `update orders set updated_at = now() - interval '1 day' where order_id = $1`;
@@ -290,7 +334,7 @@ describe('support console', function () {
 
     await moneyIs('$45.00 settled by an operator');
     assert.ok(await hasFocus(page.getByRole('heading', { level: 1 })));
-    assert.equal((await read(orderId)).reason, 'resolved-by-operator');
+    await until(async () => (await read(orderId)).reason === 'resolved-by-operator');
   });
 
   it('follows an order only while the page is visible, and cancels it after a confirmation', async () => {
@@ -567,6 +611,14 @@ describe('support console', function () {
 
   async function open(fragment = ''): Promise<void> {
     await page.goto(`${apiUrl()}/#${fragment}`);
+  }
+
+  /** Makes the demo service act as a provider would. */
+  async function rehearse(orderId: string, what: string, body: object): Promise<void> {
+    const url = `http://127.0.0.1:${stack.env['PAYMENT_PORT']!}/demo/orders/${orderId}/${what}`;
+    const headers = { 'content-type': 'application/json' };
+    const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) });
+    assert.equal(response.status, 200, await response.text());
   }
 
   async function place(fields: object = {}): Promise<string> {

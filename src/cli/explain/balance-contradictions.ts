@@ -3,6 +3,7 @@ import type { StepRecord } from '../../saga/model/index.js';
 import { orderSaga } from '../../workflows/order-saga.js';
 import { entriesOf, totalOf } from './evidence.js';
 import type { BundledStep, Evidence } from './evidence.js';
+import { isMirrored } from './mirror-contradictions.js';
 
 /** The ledger entries of each step, and what people call them. */
 const WORDS = {
@@ -34,10 +35,15 @@ function ofConfirmed(evidence: Evidence, name: BundledStep): readonly string[] {
   return found;
 }
 
-function ofKeptPayment({ charge: { state = '' } }: Evidence): readonly string[] {
+function ofKeptPayment({ order, charge: { state = '', view } }: Evidence): readonly string[] {
   // The ledger tells whether `refunded` is right.
   const isUnpaid = ['pending', 'authorized', 'declined', 'voided'].includes(state);
-  return isUnpaid ? [`the order is confirmed, and its payment is ${state}`] : [];
+  if (isUnpaid) return [`the order is confirmed, and its payment is ${state}`];
+  const { amountMinor } = order.input;
+  if (view === undefined || view.amountCharged === amountMinor) return [];
+  return [
+    `the order is confirmed for ${amountMinor}, and the provider has charged ${view.amountCharged}`,
+  ];
 }
 
 function ofCancelled(evidence: Evidence, name: BundledStep): readonly string[] {
@@ -48,6 +54,7 @@ function ofCancelled(evidence: Evidence, name: BundledStep): readonly string[] {
   const found: string[] = [];
   if (maker?.state === 'done' && !isInLedger)
     found.push(`the ${done} is recorded as done, but is not in the ledger`);
+  if (name === 'payment' && isMirrored(evidence)) return found;
   if (maker?.state === 'refused' && isInLedger)
     found.push(`the ${done} is recorded as rejected, but is in the ledger`);
   if (
@@ -73,10 +80,11 @@ function ofReturnedPayment(evidence: Evidence): readonly string[] {
     found.push('the order is cancelled and its hold was not voided');
   }
   const [refunded, { amountMinor }] = [totalOf(entriesOf(payment, 'refund')), order.input];
+  const { state = '' } = charge;
+  if (isMirrored(evidence) && has('charge')) return found;
   if (refunded > 0 && refunded < amountMinor) {
     found.push(`the order is cancelled and only ${refunded} of ${amountMinor} was refunded`);
   }
-  const { state = '' } = charge;
   if (['pending', 'authorized', 'charged'].includes(state)) {
     found.push(`the order is cancelled, and its payment is still ${state}`);
   }
@@ -87,5 +95,5 @@ const stepOf = ({ order }: Evidence, name: string): StepRecord | undefined =>
   order.steps?.find((step) => step.name === name);
 
 /** An operator has settled this compensation by other means, so the ledger may keep the effect. */
-const isResolved = (evidence: Evidence, name: BundledStep): boolean =>
+export const isResolved = (evidence: Evidence, name: BundledStep): boolean =>
   stepOf(evidence, name)?.compensationState === 'resolved';

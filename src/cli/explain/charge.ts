@@ -1,30 +1,39 @@
 import type { Service } from '../../platform/config.js';
+import { paymentViewOf } from '../../platform/downstream/charges.js';
 import type { Body } from '../../platform/downstream/response.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { keyOf } from '../../workflows/order-saga.js';
 import { callForJson } from '../service-json.js';
 import type { ChargeEvidence, ReportedRefund } from './evidence.js';
 
+export const chargePath = (orderId: string): string =>
+  `/charges/${encodeURIComponent(keyOf(orderId, 'payment'))}`;
+
 /** The route is optional for a service, so an error is part of the evidence and is not thrown. */
 export async function readChargeEvidence(
   payment: Service,
   orderId: string,
 ): Promise<ChargeEvidence> {
-  const path = `/charges/${encodeURIComponent(keyOf(orderId, 'payment'))}`;
   try {
-    const { state, paymentId, declineCode, nextAction, refunds } = fieldsOf(
-      await callForJson(payment, { method: 'GET', path }),
+    return chargeEvidenceOf(
+      await callForJson(payment, { method: 'GET', path: chargePath(orderId) }),
     );
-    return {
-      state: textOf(state),
-      paymentId: textOf(paymentId),
-      declineCode: textOf(declineCode),
-      nextActionType: textOf(fieldsOf(nextAction)['type']),
-      refunds: Array.isArray(refunds) ? refunds.map(toRefund) : [],
-    };
   } catch (error) {
     return { refunds: [], error: reasonOf(error) };
   }
+}
+
+/** @param json the body of `GET /charges/{key}`. @throws Error if the fields of the capability `changes` are malformed. */
+export function chargeEvidenceOf(json: unknown): ChargeEvidence {
+  const { state, paymentId, declineCode, nextAction, refunds } = fieldsOf(json);
+  return {
+    state: textOf(state),
+    paymentId: textOf(paymentId),
+    declineCode: textOf(declineCode),
+    nextActionType: textOf(fieldsOf(nextAction)['type']),
+    refunds: Array.isArray(refunds) ? refunds.map(toRefund) : [],
+    view: paymentViewOf(fieldsOf(json)),
+  };
 }
 
 function toRefund(value: unknown): ReportedRefund {

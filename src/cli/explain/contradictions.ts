@@ -6,7 +6,12 @@ import type { SagaOutcome } from '../../saga/model/index.js';
 import { balanceContradictions } from './balance-contradictions.js';
 import type { Evidence, WorkflowEvidence } from './evidence.js';
 import { ledgerContradictions } from './ledger-contradictions.js';
+import { mirrorContradictions } from './mirror-contradictions.js';
 import { refundContradictions } from './refund-contradictions.js';
+
+/** If an order ends while its records are read, they can disagree. So a contradiction causes another read. */
+export const MAX_READS = 3;
+export const REREAD_AFTER_MS = 500;
 
 /**
  * Lists the disagreements between an order's records.
@@ -20,6 +25,7 @@ export function contradictionsIn(evidence: Evidence): readonly string[] {
     ...ledgerContradictions(evidence),
     ...balanceContradictions(evidence),
     ...refundContradictions(evidence),
+    ...mirrorContradictions(evidence),
   ];
 }
 

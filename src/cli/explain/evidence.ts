@@ -1,6 +1,7 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import type { OrderItem } from '../../domain/order.js';
+import type { PaymentView } from '../../domain/payment.js';
 import type { Service } from '../../platform/config.js';
 import { withinTimeLimit } from '../../saga/client/index.js';
 import type { RecordEvidence } from '../../orders/store/order-evidence.js';
@@ -68,6 +69,8 @@ export interface ChargeEvidence {
   readonly nextActionType?: string | undefined;
   /** All but the compensation's, including those made at the provider directly. */
   readonly refunds: readonly ReportedRefund[];
+  /** Undefined for a service without the capability `changes`. */
+  readonly view?: PaymentView | undefined;
   /** Why the payment could not be read. */
   readonly error?: string;
 }
@@ -143,16 +146,17 @@ export async function readService(service: Service, orderId: string): Promise<Se
     callForJson(service, { method: 'GET', path: `/ledger${query}` }),
     callForJson(service, { method: 'GET', path: `/calls${query}` }),
   ]);
-  if (ledger === undefined) throw new Error(`${service.url} shows no ledger.`);
-  if (!isLedger(ledger)) {
-    throw new Error(
-      `${service.url}/ledger did not return a list of entries with a kind and a key.`,
-    );
-  }
   return {
-    ledger,
+    ledger: ledgerOf(ledger, service.url),
     calls: Array.isArray(calls) ? (calls as readonly RecordedCall[]) : undefined,
   };
+}
+
+/** @param json the body of `GET /ledger` at `url`. @throws Error if that is no ledger. */
+export function ledgerOf(json: unknown, url: string): readonly LedgerEntry[] {
+  if (json === undefined) throw new Error(`${url} shows no ledger.`);
+  if (isLedger(json)) return json;
+  throw new Error(`${url}/ledger did not return a list of entries with a kind and a key.`);
 }
 
 const isLedger = (value: unknown): value is readonly LedgerEntry[] =>

@@ -1,6 +1,7 @@
 import type { OrderItem } from '../../domain/order.js';
 import { stepKeys } from '../../saga/model/index.js';
 import { keyOf, orderSaga } from '../../workflows/order-saga.js';
+import { isResolved } from './balance-contradictions.js';
 import { entriesOf } from './evidence.js';
 import type { BundledStep, Evidence, LedgerEntry, RecordedCall } from './evidence.js';
 import { refundKeysOf } from './refund-contradictions.js';
@@ -31,13 +32,17 @@ function entryContradictions(evidence: Evidence, name: BundledStep): readonly st
     ...(name === 'payment' ? evidence.charge.refunds.map(({ refundKey }) => refundKey) : []),
   ];
   const { ledger } = evidence[name];
-  const isSplit = entriesOf(evidence[name], 'refund').length > 1;
+  const isSplit =
+    entriesOf(evidence[name], 'refund').length > 1 ||
+    (evidence.charge.view?.providerRefunds.length ?? 0) > 1;
   const found: string[] = [];
   for (const entry of ledger) {
     const isCompensation = entry.kind === KINDS[name].compensation;
     const isLater = isCompensation && laterKeys.includes(entry.key);
     const expected = isCompensation ? compensationKey : key;
-    if (entry.key !== expected && !isLater)
+    // An operator who resolves a compensation may make it at the service, under a key of their own.
+    const isByHand = isCompensation && isResolved(evidence, name);
+    if (entry.key !== expected && !isLater && !isByHand)
       found.push(`a ${entry.kind} has the key ${entry.key}, not ${expected}`);
     if (entry.orderId !== orderId) found.push(`a ${entry.kind} is of the order ${entry.orderId}`);
     if (entry.kind === 'void') continue;
@@ -98,6 +103,8 @@ function callContradictions(evidence: Evidence, name: BundledStep): readonly str
     );
   // A refund that fails later loses its entry.
   const hasFailed = (call: RecordedCall): boolean =>
+    (call.key === compensationKey &&
+      charge.view?.providerRefunds.some(({ status }) => status === 'failed') === true) ||
     charge.refunds.some(({ refundKey, status }) => refundKey === call.key && status === 'failed') ||
     evidence.refunds.some(({ id, hasFailedLater }) => hasFailedLater && call.key.startsWith(id));
   const unexpected = calls.filter((call) => !keys.includes(call.key));
