@@ -77,6 +77,8 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
       state === 'refused' && reported?.status === 'succeeded' ? 'succeeded' : refundStatusOf(row),
     origin: 'api',
     ...providerFieldsOf(reported, currency, isInOperatorsHands),
+    // The call may have ended since the view was read.
+    ...((state === 'done' || state === 'refused') && { pendingReason: null }),
     needsAttention: row.status === 'needs_attention',
     failureCode: row.failedLaterCode ?? detailsOf(steps).failureCode ?? failureCodeOf(reported),
     reason,

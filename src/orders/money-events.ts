@@ -1,8 +1,11 @@
 /** The events that follow from the payment service's view. Triggers write those that follow from a saga's own state. */
+import { moneyOf } from '../domain/order-money.js';
+import type { ReportedRefund } from '../domain/payment.js';
 import { documentOfReported, documentOfRow } from './documents.js';
 import type { OrderDocument, RefundDocument, TemporalUi } from './documents.js';
 import type { OrderRow } from './store/order-rows.js';
 import type { Announced, NewEvent } from './store/payments.js';
+import { toOwnRefund } from './store/refund-rows.js';
 import type { RefundRow } from './store/refund-rows.js';
 
 interface Topic {
@@ -41,9 +44,9 @@ export function moneyEvents(
 }
 
 function topicsOf(ui: TemporalUi, order: OrderRow, refunds: readonly RefundRow[]): Topic[] {
-  const { dispute, others, amountKept } = order.money;
+  const { dispute, amountKept } = order.money;
   const data = documentOfRow(ui, order);
-  const topics = others.map((reported): Topic => {
+  const topics = separateRefunds(order, refunds).map((reported): Topic => {
     const refund = documentOfReported(order, reported);
     // `order.cancelled` reports a compensation that has succeeded.
     const isNews =
@@ -63,4 +66,15 @@ function topicsOf(ui: TemporalUi, order: OrderRow, refunds: readonly RefundRow[]
   const failures = refunds.filter((one) => one.status === 'cancelled' || one.hasFailedLater);
   const event = { type: 'order.needs_attention', data };
   return [...topics, { subject: 'money-kept', state: String(failures.length), event }];
+}
+
+/** Leaves out a refund that a resolve would join to a stuck one. Otherwise two events would report the same money. */
+function separateRefunds(
+  order: OrderRow,
+  refunds: readonly RefundRow[],
+): readonly ReportedRefund[] {
+  const asIfResolved = refunds
+    .map(toOwnRefund)
+    .map((one) => (one.state === 'stuck' ? { ...one, state: 'resolved' } : one));
+  return moneyOf(order, asIfResolved, order.payment).others;
 }

@@ -163,6 +163,52 @@ describe('the payment mirror of an order of ¥1,000', () => {
     assert.equal((await read(id)).amountRefunded, 900);
   });
 
+  for (const [end, status, paid] of [
+    ['resolved', 'confirmed', 1],
+    ['done', 'confirmed', 2],
+    ['refused', 'cancelled', 1],
+  ] as const) {
+    it(`reports an outside refund with the amount of a stuck one once that is ${end}`, async () => {
+      const id = await order();
+      await refund(id, refundIn('stuck', 'needs_attention'));
+      const made = reported(300);
+      await show(id, [made]);
+      assert.deepEqual(
+        [(await read(id)).amountRefunded, await events('refund.succeeded')],
+        [300, []],
+      );
+
+      const { decision, steps } = refundIn(end, status);
+      await update(
+        'order_refunds',
+        'status = $1, decision = $2, steps = $3',
+        status,
+        decision,
+        JSON.stringify(steps),
+      );
+      await show(id, [made]);
+
+      assert.deepEqual(
+        [(await read(id)).amountRefunded, (await events('refund.succeeded')).length],
+        [paid * 300, paid],
+      );
+    });
+  }
+
+  it('gives no pending reason for a refund that has succeeded since the last read', async () => {
+    const id = await order();
+    const refundKey = `${await refund(id, refundIn('running', 'processing'))}:refund`;
+    await show(id, [reported(300, { refundKey, status: 'pending', pendingReason: 'processing' })]);
+
+    await update(
+      'order_refunds',
+      `status = 'confirmed', steps = $1`,
+      JSON.stringify(refundIn('done').steps),
+    );
+
+    assert.equal((await events('refund.succeeded'))[0]?.data['pendingReason'], null);
+  });
+
   it('never frees an amount that an operator has settled', async () => {
     const id = await order();
     const refundKey = `${await refund(id, refundIn('resolved'))}:refund`;
