@@ -103,10 +103,11 @@ export function moneyOf(
 
   const resolved = totalOf(record?.settlements ?? []);
   const held = (record?.view.amountCharged ?? 0) - othersPaid - othersPending;
-  const isOwed = record?.followsCompensation === true && !isSettledByResolve(order, record);
-  const owed = isOwed
-    ? Math.max(0, held - resolved - (dispute && rulesOutRefunds(dispute) ? dispute.amount : 0))
+  const due = record?.followsCompensation
+    ? Math.min(held, leftByResolve(order, record, others))
     : 0;
+  const disputed = dispute && rulesOutRefunds(dispute) ? dispute.amount : 0;
+  const owed = Math.max(0, due - resolved - disputed);
   const amountKept = order.status === 'cancelled' ? Math.max(0, owed - totalOf(live)) : 0;
   return {
     ...facts,
@@ -203,11 +204,27 @@ function wasRefunded(order: OrderFacts): boolean {
   return (compensationOutcomeOf(payment) ?? (isReversed && 'refunded')) === 'refunded';
 }
 
-/** A resolve of the compensation covers the charge, unless the money arrived after it. */
-function isSettledByResolve(order: OrderFacts, { seenAt }: PaymentRecord): boolean {
+/**
+ * The most that a resolve of the compensation leaves owed. It covers what the provider held at the time. So it covers
+ * neither a payment that arrives later, nor a refund that had succeeded and fails later.
+ */
+function leftByResolve(
+  order: OrderFacts,
+  { seenAt }: PaymentRecord,
+  refunds: readonly ReportedRefund[],
+): number {
   const payment = paymentStepOf(order);
-  if (payment?.compensationState !== 'resolved') return false;
+  if (payment?.compensationState !== 'resolved') return Infinity;
   const resolve = payment.interventions?.find(({ action }) => action === 'resolve');
-  const wasSeen = Date.parse(seenAt['charge'] ?? '') <= Date.parse(resolve?.at ?? '');
-  return wasSeen || isKnownCharged(order.steps ?? []);
+  const seenMs = (fact: string): number => Date.parse(seenAt[fact] ?? '');
+  const wasSeen = (fact: string): boolean => seenMs(fact) <= Date.parse(resolve?.at ?? '');
+  if (!wasSeen('charge') && !isKnownCharged(order.steps ?? [])) return Infinity;
+  const lost = refunds.filter(
+    ({ id, status }) => status === 'failed' && wasSeen(`${id}:succeeded`),
+  );
+  const lostMs = Math.min(...lost.map(({ id }) => seenMs(`${id}:failed`)));
+  const replacements = refunds.filter(
+    ({ id, status }) => status !== 'failed' && seenMs(id) >= lostMs,
+  );
+  return totalOf(lost) - totalOf(replacements);
 }

@@ -323,6 +323,24 @@ describe('the payment mirror of an order of ¥1,000', () => {
       }
     });
 
+    for (const [status, kept] of [['succeeded', 400], ['pending']] as const) {
+      it(`${kept ? 'keeps' : 'has settled'} a failed refund that was ${status} at the resolve`, async () => {
+        const id = await order(cancelled({ compensationState: 'stuck' }, 'needs_attention'));
+        const part = reported(400, { status });
+        await show(id, [part]);
+        const { steps } = cancelled(resolved('done'));
+        await update('orders', `status = 'cancelled', steps = $1`, JSON.stringify(steps));
+        await show(id, [part]);
+        assert.equal((await read(id)).amountKept, undefined);
+
+        await show(id, [{ ...part, ...FAILED }]);
+        assert.equal((await read(id)).amountKept, kept);
+
+        await show(id, [{ ...part, ...FAILED }, reported(400)]);
+        assert.equal((await read(id)).amountKept, undefined);
+      });
+    }
+
     for (const [what, state, isSeenBefore, kept] of [
       ['was known to be charged', 'done', false, undefined],
       ['the provider had taken before', 'unknown', true, undefined],
