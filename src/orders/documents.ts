@@ -1,5 +1,10 @@
 /** Orders and refunds as clients see them: in responses, in event streams and in webhooks. */
-import { compensationOutcomeOf, paymentWarning } from '../domain/money-statement.js';
+import {
+  compensationOutcomeOf,
+  isKnownCharged,
+  paymentWarning,
+} from '../domain/money-statement.js';
+import { formatMoney } from '../domain/money.js';
 import type { Settlement } from '../domain/order-money.js';
 import type { ReportedRefund } from '../domain/payment.js';
 import { digestOf } from '../saga/client/index.js';
@@ -132,8 +137,24 @@ export function refundDocuments(
 }
 
 /** What an operator must know before they return an order's money by other means, if anything. */
-export const resolveWarning = ({ payment, input }: OrderRow): string | undefined =>
-  paymentWarning(payment?.view.providerRefunds ?? [], payment?.view.dispute, input.currency);
+export function resolveWarning({
+  payment,
+  input,
+  status,
+  steps,
+  money,
+}: OrderRow): string | undefined {
+  if (payment === null) return undefined;
+  const { providerRefunds, dispute, amountCharged } = payment.view;
+  const held = amountCharged - money.amountRefunded;
+  const isUnexpected = status === 'needs_attention' && held > 0 && !isKnownCharged(steps ?? []);
+  return (
+    paymentWarning(providerRefunds, dispute, input.currency) ??
+    (isUnexpected
+      ? `The payment has succeeded, so the provider holds ${formatMoney(held, input.currency)}. Wait until the step is no longer stuck. If it is then resolved, return that money by other means.`
+      : undefined)
+  );
+}
 
 const failureCodeOf = (reported: ReportedRefund | undefined): string | null =>
   reported?.status === 'failed' ? (reported.failureCode ?? reported.status) : null;

@@ -79,7 +79,10 @@ describe('an order whose money changes at Stripe', () => {
     });
     await stack.send('/webhook-endpoints', { body: { url: receiver.url } });
   });
-  beforeEach(() => sendWebhooks());
+  beforeEach(() => {
+    stripe.heal();
+    sendWebhooks();
+  });
   after(async () => {
     await stack.stop();
     await stripe.close();
@@ -193,6 +196,19 @@ describe('an order whose money changes at Stripe', () => {
     await assertExplained(id);
     assert.equal((await resolve(`${id}/undo`, 'payment')).status, 202);
     assert.deepEqual([(await read(id)).attention, (await refund(id, {})).status], [[], 409]);
+  });
+
+  it('warns if a bank debit has succeeded just before the resolve', async () => {
+    sendWebhooks({ copies: () => 0 });
+    const id = await place({ ...IN_STOCK, paymentMethod: 'pm_processing' });
+    await stack.send(`/orders/${id}/cancel`, { body: {} });
+    await untilOrder(id, ({ status }) => status === 'needs_attention');
+    stripe.fail('refund', 'rate-limit', 100);
+
+    stripe.account.settle(intentOf(id), true);
+
+    const { json } = await resolve(`${id}/undo`, 'payment');
+    assert.match(String(json['warning']), /payment has succeeded.*holds \$45\.00/);
   });
 
   describe('while the refund of a sold-out order is pending,', () => {
