@@ -38,6 +38,17 @@ create table payment_reads (
 create index payment_reads_due on payment_reads (due_at);
 create index payment_reads_order_id on payment_reads (order_id);
 
+-- A stored view does not account for a refund's row that comes later. The refund may be rejected, so that money-kept
+-- returns. Or it is rebuilt after a restore, and has failed since.
+create function payment_read_for_refund() returns trigger language plpgsql as $$
+begin
+  insert into payment_reads (order_id) select order_id from order_payments where order_id = new.order_id;
+  return null;
+end
+$$;
+create trigger payment_read_on_insert after insert on order_refunds for each row
+  execute function payment_read_for_refund();
+
 -- Queues an event, with either a snapshot or a body, for the endpoints that want it. Its id derives from the source.
 create function webhook_add_event(
   event_tenant text, event_type text, event_order_id text, source text, event_snapshot jsonb, event_body text

@@ -95,8 +95,6 @@ export function createPaymentMirror(
       const all = await refundStore.lockOfOrder(tx, known.tenant, known.id);
       const others = all.filter(({ id }) => id !== refundId);
       const { order } = (await store.read(known.id, tx)) ?? { order: known };
-      // If the refund is rejected, `money-kept` returns, and its event needs a read.
-      if (order.status === 'cancelled') await store.requestRead(order.id, tx);
       return { order: withoutRefund(order, others, refundId), others };
     },
   };

@@ -68,7 +68,8 @@ async function followFeed({ payment, store }: PaymentSweep, signal: AbortSignal)
 /** @returns false if the payment could not be read. */
 async function read({ store, updates }: PaymentSweep, due: DueRead): Promise<boolean> {
   const order = (await store.read(due.orderId))?.order;
-  if (order !== undefined && !(await updates.refresh(order, true))) return false;
+  if (order !== undefined && !(await updates.refresh(order, true, { needsView: true })))
+    return false;
   if (order !== undefined || due.ageSeconds > UNKNOWN_ORDER_SECONDS) await store.finish(due);
   return true;
 }

@@ -52,14 +52,20 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
      * Handles a notification. It says only that something may have changed.
      *
      * @param isAfterCharge whether it may be about a refund or a dispute. If not, only a compensated payment is read.
+     * @param needsView whether a response without a view is a failure. A replica of an older release sends none.
      * @returns false if the sender should repeat it.
      */
-    async refresh(order: OrderRow, isAfterCharge: boolean): Promise<boolean> {
+    async refresh(
+      order: OrderRow,
+      isAfterCharge: boolean,
+      { needsView = false } = {},
+    ): Promise<boolean> {
       if (order.decision === null) await wake(orders, order);
       const needsRead = isAfterCharge && (hasChanges || order.decision !== null);
       if (order.decision !== 'undo' && !needsRead) return true;
       try {
         const { current, failed } = await read(order);
+        if (needsView && failed) throw new Error('The charge lacks the fields of "changes".');
         await wakeCompensation(current);
         return await refreshRefunds(order, failed);
       } catch (err) {

@@ -7,6 +7,8 @@ import { createPaymentMirror } from '../../src/orders/payment-mirror.js';
 import type { PaymentMirror } from '../../src/orders/payment-mirror.js';
 import { sweepOnce } from '../../src/orders/payment-sweep.js';
 import type { PaymentSweep } from '../../src/orders/payment-sweep.js';
+import { createPaymentUpdates } from '../../src/orders/payment-updates.js';
+import type { PaymentUpdateDependencies } from '../../src/orders/payment-updates.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
 import { createRefundStore } from '../../src/orders/store/refunds.js';
 import { limitsOf, parseConfig } from '../../src/platform/config.js';
@@ -24,6 +26,7 @@ import type { Event } from '../webhooks/support.js';
 
 const LIMITS = limitsOf(parseConfig({}));
 const UI = { namespace: 'default', temporalUiUrl: undefined };
+const LOGGER = createLogger('test', 'silent');
 const BY = { who: 'ada', operator: 'ops', why: 'bank transfer' };
 
 const cancelled = (payment: object, status = 'cancelled') => ({
@@ -93,7 +96,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
 
   before(async () => {
     database = await createDatabase('orders');
-    mirror = createPaymentMirror(database.pool, LIMITS, UI, createLogger('test', 'silent'));
+    mirror = createPaymentMirror(database.pool, LIMITS, UI, LOGGER);
     await createEndpoints(database.pool).create('demo', 'https://shop.example/hook', EVENT_TYPES);
   });
   beforeEach(() =>
@@ -411,6 +414,45 @@ describe('the payment mirror of an order of ¥1,000', () => {
       await makeDue();
 
       assert.deepEqual(await sweep([]), [orderId]);
+    });
+
+    it('reads a view again once a refund that a restore has lost is rebuilt', async () => {
+      const id = await order();
+      const refundId = id.replace('ORD', 'REF');
+      await show(id, [reported(300, { refundKey: `${refundId}:refund`, ...FAILED })]);
+
+      await refund(id, { ...refundIn('done'), refund_id: refundId });
+
+      assert.deepEqual([await sweep([]), await sweep([])], [[id], []]);
+    });
+
+    it('reads again if an older replica of the payment service has answered', async () => {
+      const id = await order();
+      const outside = viewOf({ providerRefunds: [reported(200)] });
+      const charges = [{ state: 'charged' }, outside];
+      const server = await startServer((request, response) => {
+        const isFeed = request.url!.startsWith('/changes');
+        response.setHeader('content-type', 'application/json');
+        response.end(
+          JSON.stringify(isFeed ? { changes: [], cursor: '0', hasMore: false } : charges.shift()),
+        );
+      });
+      const payment = { url: server.url };
+      const refundStore = createRefundStore(database.pool);
+      const dependencies = { payment, mirror, refundStore, hasChanges: true, logger: LOGGER };
+      const updates = createPaymentUpdates(dependencies as unknown as PaymentUpdateDependencies);
+      const given = { payment, store: mirror.store, updates } as unknown as PaymentSweep;
+      await mirror.store.requestRead(id);
+
+      try {
+        await sweepOnce(given, new AbortController().signal);
+        await makeDue();
+        await sweepOnce(given, new AbortController().signal);
+      } finally {
+        server.close();
+      }
+
+      assert.equal((await read(id)).amountRefunded, 200);
     });
 
     it('reads a view again once a refund that was open has ended', async () => {

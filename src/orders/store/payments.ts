@@ -68,8 +68,8 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
     },
 
     /** Makes the sweep read this payment. */
-    async requestRead(orderId: string, db: Db = pool): Promise<void> {
-      await db.query('insert into payment_reads (order_id) values ($1)', [orderId]);
+    async requestRead(orderId: string): Promise<void> {
+      await pool.query('insert into payment_reads (order_id) values ($1)', [orderId]);
     },
 
     cursor: async (): Promise<string | null> =>
