@@ -251,6 +251,24 @@ describe('the capability "changes" in Stripe mode', () => {
       assert.ok((await money()).version > version);
     });
 
+    it("lists a charge whose payment's id a restore has lost, once that is adopted", async () => {
+      await service.charge(order);
+      await database.pool.query(
+        "update provider_payments set payment_id = null, state = 'open' where order_id = $1",
+        [order],
+      );
+      stripe.account.dispute(paymentId());
+      await changed();
+      // The overlap of the polls has passed.
+      await database.pool.query(
+        "update provider_status set events_since = date_trunc('second', now()) + '1 min'",
+      );
+
+      await service.compensate(newOrder());
+
+      assert.ok((await changed()).includes(order));
+    });
+
     it('starts with the charges of the previous release whose orders may be wrong', async () => {
       const old = await createDatabase('payment');
       const migration = (name: string): Promise<string> =>

@@ -69,8 +69,8 @@ export function createAdoption(context: Context, signal: AbortSignal): Adoption 
       await observe(context, row, payment).catch((error: unknown) => {
         if (!(error instanceof StaleRow)) throw error;
       });
-      // Its events may have been passed over while it had no row.
-      if (known === undefined) await noteChanges(pool, [row]);
+      // Its events may have been passed over while no row had its id.
+      if (known === undefined || isConfirmed(payment)) await noteChanges(pool, [row]);
       return;
     }
     const [current] = known?.paymentId ? [known] : await findPayments(pool, [chargeKey]);
