@@ -142,16 +142,23 @@ describe('the command line, with Stripe and manual capture', () => {
     const refund = ['refund', orderId, '-k', 'k1', '-w', '60'];
     assert.equal((await run(...refund)).exitCode, 0);
 
-    stripe.account.settleRefund(stripe.account.refunds().at(-1)!.id, 'failed');
+    // The order's lock keeps the sweep from storing the failure.
+    const lock = await stack.ordersPool.connect();
+    try {
+      await lock.query('begin');
+      await lock.query('select from orders where order_id = $1 for no key update', [orderId]);
 
-    assert.match(
-      await explained(orderId, 5),
-      /has succeeded, and the payment service reports it as failed/,
-    );
-    await stack.ordersPool.query(
-      'update order_refunds set failed_later_at = now() where order_id = $1',
-      [orderId],
-    );
+      stripe.account.settleRefund(stripe.account.refunds().at(-1)!.id, 'failed');
+
+      assert.match(
+        await explained(orderId, 5),
+        /has succeeded, and the payment service reports it as failed/,
+      );
+    } finally {
+      await lock.query('rollback');
+      lock.release();
+    }
+    await until(async () => (await stack.get(`/orders/${orderId}`)).json['amountRefunded'] === 0);
     assert.match(await explained(orderId), /failed after it had succeeded/);
     assert.equal((await run(...refund)).exitCode, 1);
   });
