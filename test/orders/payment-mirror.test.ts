@@ -7,6 +7,8 @@ import { createPaymentMirror } from '../../src/orders/payment-mirror.js';
 import type { PaymentMirror } from '../../src/orders/payment-mirror.js';
 import { sweepOnce } from '../../src/orders/payment-sweep.js';
 import type { PaymentSweep } from '../../src/orders/payment-sweep.js';
+import { createPaymentUpdates } from '../../src/orders/payment-updates.js';
+import type { PaymentUpdateDependencies } from '../../src/orders/payment-updates.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
 import { createRefundStore } from '../../src/orders/store/refunds.js';
 import { limitsOf, parseConfig } from '../../src/platform/config.js';
@@ -24,6 +26,7 @@ import type { Event } from '../webhooks/support.js';
 
 const LIMITS = limitsOf(parseConfig({}));
 const UI = { namespace: 'default', temporalUiUrl: undefined };
+const LOGGER = createLogger('test', 'silent');
 const BY = { who: 'ada', operator: 'ops', why: 'bank transfer' };
 
 const cancelled = (payment: object, status = 'cancelled') => ({
@@ -93,7 +96,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
 
   before(async () => {
     database = await createDatabase('orders');
-    mirror = createPaymentMirror(database.pool, LIMITS, UI, createLogger('test', 'silent'));
+    mirror = createPaymentMirror(database.pool, LIMITS, UI, LOGGER);
     await createEndpoints(database.pool).create('demo', 'https://shop.example/hook', EVENT_TYPES);
   });
   beforeEach(() =>
@@ -161,6 +164,52 @@ describe('the payment mirror of an order of ¥1,000', () => {
 
     await show(id, [earlier, made, reported(300)]);
     assert.equal((await read(id)).amountRefunded, 900);
+  });
+
+  for (const [end, status, paid] of [
+    ['resolved', 'confirmed', 1],
+    ['done', 'confirmed', 2],
+    ['refused', 'cancelled', 1],
+  ] as const) {
+    it(`reports an outside refund with the amount of a stuck one once that is ${end}`, async () => {
+      const id = await order();
+      await refund(id, refundIn('stuck', 'needs_attention'));
+      const made = reported(300);
+      await show(id, [made]);
+      assert.deepEqual(
+        [(await read(id)).amountRefunded, await events('refund.succeeded')],
+        [300, []],
+      );
+
+      const { decision, steps } = refundIn(end, status);
+      await update(
+        'order_refunds',
+        'status = $1, decision = $2, steps = $3',
+        status,
+        decision,
+        JSON.stringify(steps),
+      );
+      await show(id, [made]);
+
+      assert.deepEqual(
+        [(await read(id)).amountRefunded, (await events('refund.succeeded')).length],
+        [paid * 300, paid],
+      );
+    });
+  }
+
+  it('gives no pending reason for a refund that has succeeded since the last read', async () => {
+    const id = await order();
+    const refundKey = `${await refund(id, refundIn('running', 'processing'))}:refund`;
+    await show(id, [reported(300, { refundKey, status: 'pending', pendingReason: 'processing' })]);
+
+    await update(
+      'order_refunds',
+      `status = 'confirmed', steps = $1`,
+      JSON.stringify(refundIn('done').steps),
+    );
+
+    assert.equal((await events('refund.succeeded'))[0]?.data['pendingReason'], null);
   });
 
   it('never frees an amount that an operator has settled', async () => {
@@ -277,6 +326,24 @@ describe('the payment mirror of an order of ¥1,000', () => {
       }
     });
 
+    for (const [status, kept] of [['succeeded', 400], ['pending']] as const) {
+      it(`${kept ? 'keeps' : 'has settled'} a failed refund that was ${status} at the resolve`, async () => {
+        const id = await order(cancelled({ compensationState: 'stuck' }, 'needs_attention'));
+        const part = reported(400, { status });
+        await show(id, [part]);
+        const { steps } = cancelled(resolved('done'));
+        await update('orders', `status = 'cancelled', steps = $1`, JSON.stringify(steps));
+        await show(id, [part]);
+        assert.equal((await read(id)).amountKept, undefined);
+
+        await show(id, [{ ...part, ...FAILED }]);
+        assert.equal((await read(id)).amountKept, kept);
+
+        await show(id, [{ ...part, ...FAILED }, reported(400)]);
+        assert.equal((await read(id)).amountKept, undefined);
+      });
+    }
+
     for (const [what, state, isSeenBefore, kept] of [
       ['was known to be charged', 'done', false, undefined],
       ['the provider had taken before', 'unknown', true, undefined],
@@ -347,6 +414,45 @@ describe('the payment mirror of an order of ¥1,000', () => {
       await makeDue();
 
       assert.deepEqual(await sweep([]), [orderId]);
+    });
+
+    it('reads a view again once a refund that a restore has lost is rebuilt', async () => {
+      const id = await order();
+      const refundId = id.replace('ORD', 'REF');
+      await show(id, [reported(300, { refundKey: `${refundId}:refund`, ...FAILED })]);
+
+      await refund(id, { ...refundIn('done'), refund_id: refundId });
+
+      assert.deepEqual([await sweep([]), await sweep([])], [[id], []]);
+    });
+
+    it('reads again if an older replica of the payment service has answered', async () => {
+      const id = await order();
+      const outside = viewOf({ providerRefunds: [reported(200)] });
+      const charges = [{ state: 'charged' }, outside];
+      const server = await startServer((request, response) => {
+        const isFeed = request.url!.startsWith('/changes');
+        response.setHeader('content-type', 'application/json');
+        response.end(
+          JSON.stringify(isFeed ? { changes: [], cursor: '0', hasMore: false } : charges.shift()),
+        );
+      });
+      const payment = { url: server.url };
+      const refundStore = createRefundStore(database.pool);
+      const dependencies = { payment, mirror, refundStore, hasChanges: true, logger: LOGGER };
+      const updates = createPaymentUpdates(dependencies as unknown as PaymentUpdateDependencies);
+      const given = { payment, store: mirror.store, updates } as unknown as PaymentSweep;
+      await mirror.store.requestRead(id);
+
+      try {
+        await sweepOnce(given, new AbortController().signal);
+        await makeDue();
+        await sweepOnce(given, new AbortController().signal);
+      } finally {
+        server.close();
+      }
+
+      assert.equal((await read(id)).amountRefunded, 200);
     });
 
     it('reads a view again once a refund that was open has ended', async () => {
