@@ -261,4 +261,14 @@ describe('an order whose money changes at Stripe', () => {
     assert.equal((await refundsOf(id)).length, 2);
     await assertExplained(id);
   });
+
+  it('fails the audit if Stripe has the money of a declined order', async () => {
+    const id = await place({ ...IN_STOCK, paymentMethod: 'pm_card_visa_chargeDeclined' });
+    Object.assign(stripe.intentOf(id), { status: 'succeeded', amount_received: 4_500 });
+
+    const { exitCode, out } = await cli('audit');
+
+    assert.equal(exitCode, 5);
+    assert.match(out, new RegExp(`${id}.*has charged \\$45\\.00, but the payment service`, 's'));
+  });
 });

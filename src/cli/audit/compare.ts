@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
 import { rulesOutRefunds } from '../../domain/dispute.js';
+import { formatMoney } from '../../domain/money.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { chargeEvidenceOf, chargePath } from '../explain/charge.js';
@@ -61,15 +62,17 @@ export function createComparison(sources: Sources): Compare {
   /** Reads in the order that `explain` does, and for its reasons. */
   async function read(
     orders: readonly OrderRow[],
-    listed?: ReadonlyMap<string, Payment>,
+    listed: ReadonlyMap<string, Payment>,
+    isFirst: boolean,
   ): Promise<Finding[]> {
     const records = await limit.map(orders, async (order) => {
-      const charge = untouchedCharge(order, listed?.get(order.id)) ?? (await readCharge(order.id));
+      const untouched = isFirst ? untouchedCharge(order, listed.get(order.id)) : undefined;
+      const charge = untouched ?? (await readCharge(order.id));
       const [payment, inventory] = await Promise.all([
         readLedger('payment', order.id),
         readLedger('inventory', order.id),
       ]);
-      if (listed !== undefined) sources.onRead();
+      if (isFirst) sources.onRead();
       return { order, charge, payment, inventory };
     });
     const refundsOf = await sources.orders.refundsOf(orders);
@@ -78,17 +81,18 @@ export function createComparison(sources: Sources): Compare {
         ...row,
         workflow: undefined,
       }));
-      return findingOf({ ...UNREAD, ...one, refunds });
+      return withListed(findingOf({ ...UNREAD, ...one, refunds }), listed.get(one.order.id));
     });
   }
 
   return async (orders, listed) => {
-    const findings = new Map((await read(orders, listed)).map((one) => [one.orderId, one]));
+    const findings = new Map((await read(orders, listed, true)).map((one) => [one.orderId, one]));
     for (let reads = 1; reads < MAX_READS; reads += 1) {
       const ids = orders.map(({ id }) => id).filter((id) => findings.get(id)?.differences.length);
       if (ids.length === 0) break;
       await sleep(REREAD_AFTER_MS, undefined, { signal: sources.signal });
-      for (const one of await read(await sources.orders.byIds(ids))) findings.set(one.orderId, one);
+      for (const one of await read(await sources.orders.byIds(ids), listed, false))
+        findings.set(one.orderId, one);
     }
     return [...findings.values()];
   };
@@ -125,6 +129,21 @@ function findingOf(evidence: Evidence): Finding {
     createdAt: order.createdAt,
     ...amountsOf(evidence),
     differences: contradictionsIn(evidence),
+  };
+}
+
+/** The service does not ask the provider again about a declined or voided payment. The list was read first, and a charge only grows. */
+function withListed(finding: Finding, listed: Payment | undefined): Finding {
+  if (listed === undefined || listed.amountCharged <= finding.charged) return finding;
+  const [paid, known] = [listed.amountCharged, finding.charged].map((amount) =>
+    formatMoney(amount, listed.currency),
+  );
+  const difference = `the provider has charged ${paid}, but the payment service knows of ${known}`;
+  return {
+    ...finding,
+    charged: listed.amountCharged,
+    refunded: Math.max(finding.refunded, listed.amountRefunded),
+    differences: [...finding.differences, difference],
   };
 }
 
