@@ -11,6 +11,7 @@ import { createOrderChanges } from '../../src/orders/store/order-changes.js';
 import { createOrderEvidence } from '../../src/orders/store/order-evidence.js';
 import { createOrderLists } from '../../src/orders/store/order-lists.js';
 import { createOrderNotes } from '../../src/orders/store/order-notes.js';
+import { createOrderPeriods } from '../../src/orders/store/order-periods.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
 import { createPaymentStore } from '../../src/orders/store/payments.js';
 import { createRefundStore } from '../../src/orders/store/refunds.js';
@@ -155,6 +156,17 @@ const INTRUSIONS: {
       assert.ok(orders.every(({ id }) => id !== owned.orderId));
     },
   },
+  periods: {
+    count: async ({ periods }) => {
+      assert.equal(await periods.count(fromNowOn()), 0);
+    },
+    refunded: async ({ periods }) => {
+      assert.deepEqual(await periods.refunded(fromNowOn(), undefined, PAGE), []);
+    },
+    // For all tenants: the audit.
+    byIdsOfAnyTenant: () => Promise.resolve(),
+    withRefunds: () => Promise.resolve(),
+  },
   notes: {
     noteCanceller: ({ notes }, { wanted }) => notes.noteCanceller(anInput(wanted), { who: 'eve' }),
   },
@@ -176,6 +188,8 @@ const INTRUSIONS: {
 /** The methods that work across all tenants. */
 const OF_ALL_TENANTS = [
   'readOfAnyTenant',
+  'byIdsOfAnyTenant',
+  'withRefunds',
   'needingAttention',
   'takeUntouched',
   'finished',
@@ -194,6 +208,13 @@ const OF_ALL_TENANTS = [
 
 /** The largest page of a list that the tests ask for. */
 const PAGE = 1_000;
+
+/** A period of the intruder that has no orders. */
+const fromNowOn = () => ({
+  tenant: INTRUDER,
+  from: new Date(Date.now() + 60_000),
+  to: new Date(Date.now() + 120_000),
+});
 
 const ORDER_OF_INTRUDER = 'ORD-ffffffffffffffffffffffffffffffff';
 
@@ -295,6 +316,7 @@ describe('every statement on idempotency records and orders', () => {
     const { request, writes } = await anOwnersOrder(true);
     await stores.claims.take({ ...request, tenant: OWNER }, ORDER_OF_INTRUDER, writes, isFree);
     await stores.orders.readOfAnyTenant('');
+    await stores.periods.byIdsOfAnyTenant([]);
     await stores.sagas.takeUntouched(1, 1);
     await stores.sagas.needingAttention(1);
     await stores.sagas.deleteFinished(['ORD-1']);
@@ -369,6 +391,7 @@ describe('statements on idempotency records and orders', () => {
       'orders/store/order-evidence.ts',
       'orders/store/order-lists.ts',
       'orders/store/order-notes.ts',
+      'orders/store/order-periods.ts',
       'orders/store/orders.ts',
       'orders/store/payments.ts',
       'orders/store/refunds.ts',
@@ -398,6 +421,7 @@ function storesOn(pool: pg.Pool) {
     orders: createOrderReader(pool, LIMITS),
     changes: createOrderChanges(pool, LIMITS),
     lists: createOrderLists(pool, LIMITS),
+    periods: createOrderPeriods(pool, LIMITS),
     notes: createOrderNotes(pool),
     refunds: { lockOfOrder: createRefundStore(pool).lockOfOrder.bind(undefined, pool as never) },
     evidence: createOrderEvidence(pool, LIMITS),

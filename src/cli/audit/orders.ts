@@ -2,22 +2,19 @@
 import type pg from 'pg';
 import { createOrderLists } from '../../orders/store/order-lists.js';
 import type { ListPosition, OrderPage } from '../../orders/store/order-lists.js';
-import { orderColumns, toOrderRow } from '../../orders/store/order-rows.js';
+import { createOrderPeriods } from '../../orders/store/order-periods.js';
+import type { PeriodFilter } from '../../orders/store/order-periods.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
 import { createRefundStore } from '../../orders/store/refunds.js';
 import type { Limits } from '../../saga/model/index.js';
-import type { Columns } from '../../saga/postgres/index.js';
 import { readFrom } from '../read-from.js';
 import type { Period } from './period.js';
 
 /** Bounds the memory. Each page also starts a new list of the provider's payments, so it is several times their 100. */
 const PAGE_SIZE = 500;
 
-export interface Scope extends Period {
-  /** Undefined for all tenants. */
-  readonly tenant: string | undefined;
-}
+export type Scope = PeriodFilter;
 
 export interface Page {
   readonly orders: readonly OrderRow[];
@@ -28,13 +25,11 @@ export interface Page {
 export type AuditedOrders = ReturnType<typeof createAuditedOrders>;
 
 /** Each method throws a CommandFailure if Postgres is down. */
-export function createAuditedOrders(pool: pg.Pool, limits: Limits, { from, to, tenant }: Scope) {
-  const query = async <Row extends object>(sql: string, values: unknown[]): Promise<Row[]> =>
-    (await readFrom('Postgres', pool.query<Row>(sql, values))).rows;
-  const byIds = async (ids: readonly string[]): Promise<OrderRow[]> => {
-    const sql = `select ${orderColumns(limits)} from orders o where o.order_id = any($1) order by o.order_id desc`;
-    return (await query<Columns>(sql, [ids])).map(toOrderRow);
-  };
+export function createAuditedOrders(pool: pg.Pool, limits: Limits, scope: Scope) {
+  const { from, to, tenant } = scope;
+  const periods = createOrderPeriods(pool, limits);
+  const byIds = (ids: readonly string[]): Promise<OrderRow[]> =>
+    readFrom('Postgres', periods.byIdsOfAnyTenant(ids));
 
   async function* placed(): AsyncGenerator<Page> {
     const lists = createOrderLists(pool, limits);
@@ -56,11 +51,10 @@ export function createAuditedOrders(pool: pg.Pool, limits: Limits, { from, to, t
   }
 
   async function* refunded(): AsyncGenerator<Page> {
-    const sql = `select order_id as id ${REFUNDED} and ($4::text is null or order_id < $4) order by 1 desc limit $5`;
     for (let last: string | undefined; ;) {
-      const rows = await query<{ id: string }>(sql, [from, to, tenant, last, PAGE_SIZE]);
-      yield { orders: await byIds(rows.map(({ id }) => id)), paidIn: undefined };
-      last = rows[PAGE_SIZE - 1]?.id;
+      const ids: string[] = await readFrom('Postgres', periods.refunded(scope, last, PAGE_SIZE));
+      yield { orders: await byIds(ids), paidIn: undefined };
+      last = ids[PAGE_SIZE - 1];
       if (last === undefined) return;
     }
   }
@@ -69,10 +63,7 @@ export function createAuditedOrders(pool: pg.Pool, limits: Limits, { from, to, t
     /** Of any tenant and time. */
     byIds,
 
-    async count(): Promise<number> {
-      const sql = `select ((select count(*) ${PLACED}) + (select count(*) ${REFUNDED}))::int as count`;
-      return (await query<{ count: number }>(sql, [from, to, tenant]))[0]?.count ?? 0;
-    },
+    count: (): Promise<number> => readFrom('Postgres', periods.count(scope)),
 
     /** The orders placed in the period, newest first, and then the earlier ones that were refunded in it. */
     async *pages(): AsyncGenerator<Page> {
@@ -82,27 +73,15 @@ export function createAuditedOrders(pool: pg.Pool, limits: Limits, { from, to, t
 
     /** @returns by order ID, for the orders that have refunds. */
     async refundsOf(orders: readonly OrderRow[]): Promise<Map<string, readonly RefundRow[]>> {
-      const sql =
-        'select distinct tenant, order_id as id from order_refunds where order_id = any($1)';
       const store = createRefundStore(pool);
       const refunds = new Map<string, readonly RefundRow[]>();
-      for (const one of await query<{ tenant: string; id: string }>(sql, [
-        orders.map(({ id }) => id),
-      ])) {
+      for (const one of await readFrom(
+        'Postgres',
+        periods.withRefunds(orders.map(({ id }) => id)),
+      )) {
         refunds.set(one.id, await readFrom('Postgres', store.ofOrder(one.tenant, one.id)));
       }
       return refunds;
     },
   };
 }
-
-const OF_TENANT = 'from orders where ($3::text is null or tenant = $3)';
-
-const PLACED = `${OF_TENANT} and created_at >= $1 and created_at < $2`;
-
-const REFUNDED = `${OF_TENANT} and created_at < $1 and order_id in (
-  select order_id from order_refunds
-  where (created_at >= $1 and created_at < $2) or (failed_later_at >= $1 and failed_later_at < $2)
-  union
-  select order_id from order_payments, jsonb_array_elements(view -> 'providerRefunds') as refund
-  where (refund ->> 'createdAt')::timestamptz >= $1 and (refund ->> 'createdAt')::timestamptz < $2)`;
