@@ -191,7 +191,9 @@ export const RefundSchema = Type.Object({
     '`provider` means that it was made there, such as in Stripe’s Dashboard.',
   ),
   providerRefundId: Type.Optional(
-    Type.String({ description: 'The provider’s id, if it is known.' }),
+    Type.String({
+      description: 'The provider’s id, if it is known. Absent if our call has paid the refund.',
+    }),
   ),
   pendingReason: orNull(Type.String({ description: 'The provider’s reason why it is pending.' })),
   warning: Type.Optional(Warning),

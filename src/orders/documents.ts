@@ -73,6 +73,8 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
   const { reported } = row;
   const state = steps.find(({ name }) => name === 'refund')?.state;
   const isInOperatorsHands = state === 'stuck' || state === 'resolved';
+  // Its document is final, and must not change when the payment is read.
+  const isPaid = state === 'done' && reported?.status !== 'failed';
   return {
     refundId,
     orderId,
@@ -81,9 +83,9 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
     status:
       state === 'refused' && reported?.status === 'succeeded' ? 'succeeded' : refundStatusOf(row),
     origin: 'api',
-    ...providerFieldsOf(reported, currency, isInOperatorsHands),
+    ...providerFieldsOf(isPaid ? undefined : reported, currency, isInOperatorsHands),
     // The call may have ended since the view was read.
-    ...((state === 'done' || state === 'refused') && { pendingReason: null }),
+    ...(state === 'refused' && { pendingReason: null }),
     needsAttention: row.status === 'needs_attention',
     failureCode: row.failedLaterCode ?? detailsOf(steps).failureCode ?? failureCodeOf(reported),
     reason,
