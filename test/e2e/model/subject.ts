@@ -155,6 +155,8 @@ async function readView(
   if (status === 404) return undefined;
   assert.equal(status, 200, text);
   const steps = json['steps'] as (StepView & { readonly compensationState: string })[];
+  // Without its row, a refund shows what the provider has, and no steps.
+  if (type === 'refund' && steps.length === 0) return undefined;
   return {
     status: String(json['status']),
     needsOperator: json['status'] === 'needs_attention' || json['needsAttention'] === true,
