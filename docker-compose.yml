@@ -79,8 +79,9 @@ x-order-env: &order-env
   PAYMENT_URL: ${PAYMENT_URL:-http://payment:3001}
   PAYMENT_TOKEN: ${PAYMENT_TOKEN:-}
   PAYMENT_PROVIDER: ${PAYMENT_PROVIDER:-demo}
-  # All three for the bundled service, and none for your own PAYMENT_URL: "none" overrides the rest of the list.
+  # All four for the bundled service, and none for your own PAYMENT_URL: "none" overrides the rest of the list.
   PAYMENT_CAPABILITIES: ${PAYMENT_CAPABILITIES:-${PAYMENT_URL:+none,}pending,capture,refunds,changes}
+  PAYMENT_EXTRA_CAPABILITIES: ${PAYMENT_EXTRA_CAPABILITIES:-}
   PAYMENT_CAPTURE: ${PAYMENT_CAPTURE:-automatic}
   PAYMENT_ACTION_TIMEOUT_SECONDS: ${PAYMENT_ACTION_TIMEOUT_SECONDS:-1800}
 

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { parseConfig, required } from '../platform/config.js';
 import type { Config, Environment } from '../platform/config.js';
 import { isLoopback } from '../platform/http/local-host.js';
-import { isLiveKey, PAYMENT_CAPABILITIES } from '../platform/payment-config.js';
+import { FIRST_CAPABILITIES, isLiveKey, PAYMENT_CAPABILITIES } from '../platform/payment-config.js';
 import { SETTINGS } from '../platform/settings/index.js';
 import { PROXY_ADDRESSES } from '../platform/settings/services.js';
 import { ALL_SERVERS } from '../platform/settings/setting.js';
@@ -108,6 +108,7 @@ export function joiningEnvironment(
   return {
     ...passed,
     ...temporalEnvironment(config, env),
+    ...capabilityVariables(config),
     HOST: config.host,
     PORT: String(config.port),
     PAYMENT_PORT: String(config.paymentPort),
@@ -138,6 +139,14 @@ export function childEnvironment(
       entry[1] !== undefined && !entry[0].startsWith('TEMPORAL_'),
   );
   return { ...Object.fromEntries(kept), ...joining };
+}
+
+/** The CLI and the processes of an older release can join the stack too, so they must understand its variables. */
+function capabilityVariables({ payments: { capabilities } }: Config): Record<string, string> {
+  const first = capabilities.filter((one) => FIRST_CAPABILITIES.includes(one));
+  const extra = capabilities.filter((one) => !first.includes(one));
+  if (first.length === 0 || extra.length === 0) return {};
+  return { PAYMENT_CAPABILITIES: first.join(), PAYMENT_EXTRA_CAPABILITIES: extra.join() };
 }
 
 /** TLS and the API key apply only to an external server. The embedded one has neither. */

@@ -2,7 +2,7 @@ import { PAYMENT_CAPABILITIES, PAYMENTS } from './settings/services.js';
 import { readSection } from './settings/setting.js';
 import type { Credential, Variables } from './variables.js';
 
-export { PAYMENT_CAPABILITIES, readCapabilities } from './settings/services.js';
+export { FIRST_CAPABILITIES, PAYMENT_CAPABILITIES, readCapabilities } from './settings/services.js';
 export type { PaymentCapability } from './settings/services.js';
 
 /** The default tokens of `npm start` and Docker Compose, which are public. */
@@ -18,9 +18,17 @@ export function readPaymentConfig(
   credentials: Readonly<Record<string, readonly Credential[]>>,
 ) {
   const { reject } = variables;
-  const { secretKey, webhookSecret, apiUrl, ...values } = readSection(PAYMENTS, variables);
+  const {
+    secretKey,
+    webhookSecret,
+    apiUrl,
+    extraCapabilities = [],
+    ...values
+  } = readSection(PAYMENTS, variables);
   const isStripe = values.provider === 'stripe';
-  const capabilities = values.capabilities ?? (isStripe ? PAYMENT_CAPABILITIES : []);
+  const listed = values.capabilities ?? (isStripe ? PAYMENT_CAPABILITIES : []);
+  const extra = values.capabilities?.length === 0 ? [] : extraCapabilities;
+  const capabilities = PAYMENT_CAPABILITIES.filter((one) => [...listed, ...extra].includes(one));
   if (values.capture === 'manual' && !capabilities.includes('capture')) {
     reject('PAYMENT_CAPTURE=manual needs a service with "capture" in PAYMENT_CAPABILITIES.');
   }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { joiningEnvironment, stackSettings } from '../../src/launcher/environment.js';
+import { parseConfig } from '../../src/platform/config.js';
 
 describe('the environment of the processes of npm start', () => {
   const joiningWith = (env: Record<string, string>) =>
@@ -74,6 +75,19 @@ describe('the environment of the processes of npm start', () => {
       () => capabilitiesWith({ PAYMENT_URL, PAYMENT_CAPTURE: 'manual' }),
       /needs a service with "capture"/,
     );
+  });
+
+  it('records newer capabilities where a process of dd6131c ignores them', () => {
+    const joining = joiningWith({});
+    const capabilitiesWith = (env: Record<string, string>) =>
+      parseConfig({ ...joining, ...env }).payments.capabilities;
+
+    assert.equal(joining['PAYMENT_CAPABILITIES'], 'pending,capture,refunds');
+    assert.deepEqual(capabilitiesWith({}), ['pending', 'capture', 'refunds', 'changes']);
+    assert.deepEqual(capabilitiesWith({ PAYMENT_CAPABILITIES: 'none' }), []);
+    assert.deepEqual(capabilitiesWith(joiningWith({ PAYMENT_CAPABILITIES: 'changes' })), [
+      'changes',
+    ]);
   });
 
   it('generates no token for the user’s own service', () => {

@@ -73,6 +73,10 @@ export const DOWNSTREAM = {
 
 /** What a payment service may offer beyond charges and their compensation. */
 export const PAYMENT_CAPABILITIES = ['pending', 'capture', 'refunds', 'changes'] as const;
+
+/** A process of dd6131c does not start with any other in PAYMENT_CAPABILITIES. */
+export const FIRST_CAPABILITIES: readonly PaymentCapability[] = ['pending', 'capture', 'refunds'];
+
 export type PaymentCapability = (typeof PAYMENT_CAPABILITIES)[number];
 
 /** A bank debit is out of scope, and a card's hold lasts about a week. */
@@ -121,6 +125,15 @@ export const PAYMENTS = {
         'Unset: all four with Stripe, and otherwise none. `npm start` and Compose set all four for the demo service.',
       ],
       compose: 'own default',
+    },
+  ),
+  extraCapabilities: setting(
+    'PAYMENT_EXTRA_CAPABILITIES',
+    { read: readCapabilities },
+    {
+      usedBy: API_AND_WORKER,
+      description:
+        'Adds to PAYMENT_CAPABILITIES, unless that is none. Put changes here if processes of dd6131c share the variables.',
     },
   ),
   publicUrl: setting('PAYMENT_PUBLIC_URL', baseUrl, {
