@@ -27,7 +27,10 @@ export async function startStripeMock(): Promise<StandIn> {
   return start(port, program, ['-http-addr', `127.0.0.1:${port}`, '-https-addr', '127.0.0.1:0']);
 }
 
-/** Its URL is that of a proxy, which removes the valid parameters that localstripe rejects. */
+/**
+ * Its URL is that of a proxy, which removes the valid parameters that localstripe rejects. The proxy also answers for
+ * the routes that localstripe lacks, such as disputes, with an error in Stripe's form.
+ */
 export async function startLocalstripe(): Promise<StandIn> {
   const venv = join(CACHE, 'venv');
   if (!existsSync(join(venv, 'bin/localstripe'))) {
@@ -47,7 +50,11 @@ export async function startLocalstripe(): Promise<StandIn> {
       const { method, url: path } = incoming;
       const headers = { ...incoming.headers, 'content-length': Buffer.byteLength(body) };
       request({ host: '127.0.0.1', port, method, path, headers }, (reply) => {
-        reply.pipe(response.writeHead(reply.statusCode!, reply.headers));
+        if (reply.statusCode === 404 && !reply.headers['content-type']?.includes('json')) {
+          reply.resume();
+          const error = { type: 'invalid_request_error', message: 'Unrecognized request URL.' };
+          response.writeHead(404).end(JSON.stringify({ error }));
+        } else reply.pipe(response.writeHead(reply.statusCode!, reply.headers));
       })
         .on('error', () => response.destroy())
         .end(body);
