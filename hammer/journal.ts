@@ -119,6 +119,7 @@ export interface RefundDocument {
   readonly providerRefundId?: string;
   readonly restock: boolean;
   readonly needsAttention: boolean;
+  readonly temporalUi?: string | null;
   readonly steps: readonly { readonly name: string; readonly state: string }[];
 }
 

@@ -4,7 +4,7 @@ import type { ServiceFault } from './downstream.js';
 import type { FaultContext, PlannedFault } from './nemesis.js';
 import { readRefunds } from './refund-operator.js';
 import { tryUntil, until } from './until.js';
-import { refundWorkflowOf, resetWorkflow } from './workflows.js';
+import { resetWorkflow } from './workflows.js';
 
 /** Covers the outages of a worker or a service that other lanes cause. */
 const TIMEOUT_MS = 20_000;
@@ -20,11 +20,23 @@ interface RunningRefund {
 
 type Act = (context: FaultContext, refund: RunningRefund) => Promise<unknown>;
 
-const terminate: Act = async ({ temporal }, { refundId }) =>
-  (await refundWorkflowOf(temporal, refundId)).terminate('the hammer');
+/** Takes it from the refund's link, because visibility may list a workflow only after it has closed. */
+async function workflowIdOf({ product }: FaultContext, refund: RunningRefund): Promise<string> {
+  let link = '';
+  const isRead = async (): Promise<boolean> => {
+    const refunds = await readRefunds(product, `/orders/${refund.orderId}/refunds`);
+    link = refunds?.find(({ refundId }) => refundId === refund.refundId)?.temporalUi ?? '';
+    return link !== '';
+  };
+  await until(isRead, TIMEOUT_MS, `${refund.refundId} is listed`, 200);
+  return decodeURIComponent(link.slice(link.lastIndexOf('/') + 1));
+}
 
-const reset: Act = async ({ temporal, random }, { refundId }) =>
-  resetWorkflow(temporal, (await refundWorkflowOf(temporal, refundId)).workflowId, random);
+const terminate: Act = async (context, refund) =>
+  context.temporal.workflow.getHandle(await workflowIdOf(context, refund)).terminate('the hammer');
+
+const reset: Act = async (context, refund) =>
+  resetWorkflow(context.temporal, await workflowIdOf(context, refund), context.random);
 
 const interruptRepair: Act = async (context, refund) => {
   await terminate(context, refund);

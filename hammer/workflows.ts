@@ -16,9 +16,6 @@ const TASK_TIMEOUT_MS = 10_000;
  */
 const LIST_TIMEOUT_MS = 3_000;
 
-/** The search for a refund begins as soon as it starts, and visibility lags more under load. */
-const REFUND_LIST_TIMEOUT_MS = 8_000;
-
 /**
  * How long to wait for the remaining runs. An interrupted run must wait out its timeouts and
  * backoffs.
@@ -68,20 +65,6 @@ export async function workflowOf(client: Client, orderId: string): Promise<Workf
     return workflowId !== '';
   };
   await until(isListed, LIST_TIMEOUT_MS, `${orderId} is listed`, 200);
-  return client.workflow.getHandle(workflowId);
-}
-
-/** Finds a refund's workflow in the same way. It must be open. */
-export async function refundWorkflowOf(client: Client, refundId: string): Promise<WorkflowHandle> {
-  let workflowId = '';
-  const isListed = async (): Promise<boolean> => {
-    const query = `WorkflowType = 'refundOrder' and ExecutionStatus = 'Running'`;
-    for await (const run of client.workflow.list({ query })) {
-      if (run.memo?.['resourceId'] === refundId) ({ workflowId } = run);
-    }
-    return workflowId !== '';
-  };
-  await until(isListed, REFUND_LIST_TIMEOUT_MS, `${refundId} is listed`, 200);
   return client.workflow.getHandle(workflowId);
 }
 
