@@ -144,8 +144,10 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
   const verb = action === 'retry' ? 'Retry' : 'Resolve';
   const send = async (field: Field): Promise<string> => {
     const body = { step: stuck.step, why: field('why'), who: field('who') };
-    await need(`${stuck.path}/${action}`, { method: 'POST', token, body });
-    return `The ${action} was requested.`;
+    const path = `${stuck.path}/${action}`;
+    const { warning } = await need<Pick<Stuck, 'warning'>>(path, { method: 'POST', token, body });
+    // The API has read the payment again, so it may know more than this page did.
+    return `The ${action} was requested.${warning === undefined ? '' : ` ${warning}`}`;
   };
   return (
     <ConfirmDialog title={`${verb}: ${stuck.name}`} confirm={verb} send={send} onClose={onClose}>
