@@ -397,9 +397,14 @@ function pause(role: Role, minMs: number, maxMs: number): PlannedFault {
     name: `pause:${role}`,
     cause: async ({ product, markStart, random }) => {
       await markStart();
-      await product.signal(role, 'SIGSTOP');
-      await sleep(random.between(minMs, maxMs));
-      await product.signal(role, 'SIGCONT');
+      const resume = role === 'payment' ? product.stripe?.keepRefundKeys() : undefined;
+      try {
+        await product.signal(role, 'SIGSTOP');
+        await sleep(random.between(minMs, maxMs));
+        await product.signal(role, 'SIGCONT');
+      } finally {
+        resume?.();
+      }
     },
   };
 }

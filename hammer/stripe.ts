@@ -26,7 +26,10 @@ const BANK_INTERVAL_MS = 500;
 
 const AFTERMATH_INTERVAL_MS = 200;
 
-/** Only its key guards a partial refund against the SDK's own repeat, which comes sooner than this. Other keys may expire at once. */
+/**
+ * Only its key guards a refund against the SDK's own repeat, which comes sooner than this. That holds for a compensation
+ * too, because a refund that has failed leaves room for another. Other keys may expire at once.
+ */
 const REFUND_KEY_LIFETIME_MS = 1_500;
 
 /** How often a refund's response is lost twice, which the SDK's one repeat does not cover. */
@@ -47,6 +50,7 @@ export async function startStripe(seed: string) {
   const errorsExpiredAt = new Map<string, number>();
   /** By key, the same for any expiry. */
   const expiredAt = new Map<string, number>();
+  let keepsRefundKeysUntil = 0;
   const lost = new Set<string>();
   const fates = new Set<string>();
   let forward:
@@ -97,8 +101,11 @@ export async function startStripe(seed: string) {
   /** The service stops resending a refund before its stored error expires, which is when an operator takes over. */
   const expireKeys = (): void =>
     fake.expireKeys((key, ageMs) => {
-      const isDue = isOfRefund({ key })
-        ? ageMs > REFUND_KEY_LIFETIME_MS && !hasStoredError(key)
+      const isRefund = isOfRefund({ key }) || key.includes(':compensate:');
+      const isDue = isRefund
+        ? ageMs > REFUND_KEY_LIFETIME_MS &&
+          Date.now() > keepsRefundKeysUntil &&
+          !hasStoredError(key)
         : ageMs > 10 * LATENCY_MS && random.chance(0.5);
       if (isDue && !expiredAt.has(key)) expiredAt.set(key, fake.requests.length);
       return isDue;
@@ -146,6 +153,12 @@ export async function startStripe(seed: string) {
     },
     spare: aftermath.spare,
     hasStoredError,
+
+    /** For a pause of the payment service, which delays the SDK's repeat. No real pause outlasts a key. @returns its end. */
+    keepRefundKeys(): () => void {
+      keepsRefundKeysUntil = Infinity;
+      return () => void (keepsRefundKeysUntil = Date.now() + REFUND_KEY_LIFETIME_MS);
+    },
 
     /** Lets the next attempt of a refund get a definite response. */
     expireError(key: string): void {
