@@ -34,7 +34,8 @@ export async function createProject(): Promise<Project> {
   return {
     folder,
     install: async (...args) => {
-      await runIn(folder, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', ...args);
+      // Not --prefer-offline: a package's cached version list may lack a version that a newer package needs.
+      await runIn(folder, 'npm', 'install', '--no-audit', '--no-fund', ...args);
     },
     remove: () => rm(folder, { recursive: true, force: true }),
   };
