@@ -30,6 +30,8 @@ describe('an API with manual capture', () => {
     const before = await api.post({ body: SOLD_OUT });
     await setLevel(3);
     const after = await api.post({ key: 'held', body: SOLD_OUT });
+    // The response leaves before the workflow closes, and only a closed one rebuilds the record.
+    await api.client.workflow.result(String(after.json['sagaId']));
     await api.database.pool.query(`delete from claims where idempotency_key = 'held'`);
 
     assert.match(String(before.json['detail']), /the charge was refunded/);
