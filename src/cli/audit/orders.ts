@@ -14,8 +14,6 @@ import type { Period } from './period.js';
 /** Bounds the memory. Each page also starts a new list of the provider's payments, so it is several times their 100. */
 const PAGE_SIZE = 500;
 
-export type Scope = PeriodFilter;
-
 export interface Page {
   readonly orders: readonly OrderRow[];
   /** When most of their payments were made. The pages' periods add up to the audit's, without an overlap. */
@@ -25,7 +23,7 @@ export interface Page {
 export type AuditedOrders = ReturnType<typeof createAuditedOrders>;
 
 /** Each method throws a CommandFailure if Postgres is down. */
-export function createAuditedOrders(pool: pg.Pool, limits: Limits, scope: Scope) {
+export function createAuditedOrders(pool: pg.Pool, limits: Limits, scope: PeriodFilter) {
   const { from, to, tenant } = scope;
   const periods = createOrderPeriods(pool, limits);
   const byIds = (ids: readonly string[]): Promise<OrderRow[]> =>

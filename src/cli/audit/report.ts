@@ -4,7 +4,7 @@ import { plain, table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
 import { netOf } from './finding.js';
 import type { Finding } from './finding.js';
-import type { Scope } from './orders.js';
+import type { PeriodFilter } from '../../orders/store/order-periods.js';
 
 const SUMS = ['charged', 'refunded', 'disputed', 'net'] as const;
 
@@ -14,7 +14,7 @@ type Total = Record<(typeof SUMS)[number], bigint> & { orders: number };
 export type Report = ReturnType<typeof createReport>;
 
 /** Prints each difference at once, also within the JSON value, and keeps only counts and totals. */
-export function createReport({ json, out, paint }: Terminal, scope: Scope) {
+export function createReport({ json, out, paint }: Terminal, scope: PeriodFilter) {
   const counts = {
     orders: 0,
     ordersWithDifferences: 0,
