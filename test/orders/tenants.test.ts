@@ -157,8 +157,11 @@ const INTRUSIONS: {
     },
   },
   periods: {
-    count: async ({ periods }) => {
-      assert.equal(await periods.count(fromNowOn()), 0);
+    count: async ({ orders, periods }, { owned }) => {
+      const from = (await orders.read(OWNER, owned.orderId))?.createdAt ?? assert.fail();
+      const period = { from, to: new Date(from.getTime() + 1) };
+      assert.ok((await periods.count({ ...period, tenant: OWNER })) > 0);
+      assert.equal(await periods.count({ ...period, tenant: INTRUDER }), 0);
     },
     refunded: async ({ periods }) => {
       assert.deepEqual(await periods.refunded(fromNowOn(), undefined, PAGE), []);
