@@ -1,15 +1,18 @@
 import { InvalidArgumentError } from 'commander';
-import { ORDER_LIMITS } from '../domain/limits.js';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../domain/limits.js';
 import { parseIdempotencyKey } from '../saga/model/index.js';
 
 /** Accepts only digits, so `1e3` and `0x10` are errors. */
-export function integer(min: number, max: number): (value: string) => number {
+export function integer(min: number, max: number, hint = ''): (value: string) => number {
   return (value) => {
     const number = Number(value);
     if (/^[0-9]+$/.test(value) && number >= min && number <= max) return number;
-    throw new InvalidArgumentError(`It must be an integer from ${min} to ${max}.`);
+    throw new InvalidArgumentError(`It must be an integer from ${min} to ${max}.${hint}`);
   };
 }
+
+export const minorUnits = (min: number): ((value: string) => number) =>
+  integer(min, LARGEST_AMOUNT, ' Amounts are in minor units: 1050 is 10.50 EUR, or 1050 JPY.');
 
 export function seconds(value: string): number {
   if (/^[0-9]+$/.test(value)) return Number(value);

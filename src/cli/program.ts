@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { LARGEST_AMOUNT, ORDER_LIMITS } from '../domain/limits.js';
+import { ORDER_LIMITS } from '../domain/limits.js';
 import { VERSION } from '../platform/version.js';
 import { SAGA_STATUSES } from '../saga/model/index.js';
 import { reasonOf } from '../util/reason-of.js';
-import { collectMetadata, integer } from './arguments.js';
+import { collectMetadata, integer, minorUnits } from './arguments.js';
 import { operatorOption, withJson, withKey } from './command.js';
 import type { Runners } from './command.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
@@ -53,7 +53,7 @@ ${EXIT_CODES_HELP}`,
     .requiredOption(
       '-a, --amount <n>',
       'in minor units: 1999 is 19.99 EUR, 1000 is 1000 JPY',
-      integer(1, LARGEST_AMOUNT),
+      minorUnits(1),
     )
     .option('-c, --currency <code>', 'ISO 4217; the API’s default is JPY')
     .option('-i, --item <sku[=n]>', 'a SKU and its quantity; may be repeated', collectItems)

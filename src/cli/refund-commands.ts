@@ -1,10 +1,9 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { LARGEST_AMOUNT } from '../domain/limits.js';
 import { refundSaga } from '../workflows/refund-saga.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
 import type { AsOperator } from './api.js';
-import { integer } from './arguments.js';
+import { minorUnits } from './arguments.js';
 import { operatorOption, withJson, withKey } from './command.js';
 import type { Run } from './command.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
@@ -16,11 +15,7 @@ export function addRefundCommands(program: Command, run: Run): void {
   withKey(withJson(program.command('refund')))
     .argument('<order>', 'an order id, ORD-…')
     .description('Refund a confirmed order, fully or partly. The same key is the same refund.')
-    .option(
-      '-a, --amount <n>',
-      'in minor units; default: all that remains',
-      integer(1, LARGEST_AMOUNT),
-    )
+    .option('-a, --amount <n>', 'in minor units; default: all that remains', minorUnits(1))
     .option('-r, --reason <text>', 'stored with the refund')
     .option('--restock', 'release the items; only if nothing remains charged afterwards')
     .option('--who <name>', 'stored with the refund')

@@ -62,8 +62,10 @@ describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
       /^A key of body\/metadata must NOT have more than 40/,
     ],
     [{ metadata: { note: 'v'.repeat(501) } }, /^body\/metadata\/note must NOT have more than 500/],
-    [{ metadata: { count: 1 } }, /^body\/metadata\/count must be string, not a number/],
-    [{ reference: '' }, /^body\/reference must not be empty/],
+    [{ metadata: { cart: [1] } }, /^body\/metadata\/cart must be string, not an array/],
+    [{ metadata: ['a'] }, /^body\/metadata must be object or null, not an array/],
+    [{ paymentMethod: '' }, /^body\/paymentMethod must not be empty/],
+    [{ returnUrl: 'https://my shop.example/' }, /^body\/returnUrl is not/],
     [{ returnUrl: '/done' }, /^body\/returnUrl is not valid/],
   ] as const) {
     it(`rejects an order with ${detail.source}`, async () => {

@@ -9,12 +9,18 @@ import type { HttpApp } from '../../platform/http/app.js';
 type Fields = Record<string, unknown>;
 
 interface ObjectSchema {
-  readonly properties?: object;
+  readonly properties?: Readonly<Record<string, { readonly minLength?: number }>>;
   readonly required?: readonly string[];
 }
 
 /** Forms and generated clients send these empty. An empty `userId` stays an error: it must not list all users. */
 const ABSENT_IF_EMPTY = ['status', 'attention', 'cursor', 'limit', 'createdFrom', 'createdTo'];
+
+const nullFields = new WeakMap<FastifyRequest, readonly string[]>();
+
+/** Whether the body had this optional field as null, before it was removed. */
+export const wasNull = (request: FastifyRequest, name: string): boolean =>
+  nullFields.get(request)?.includes(name) ?? false;
 
 export function cleanRequests(app: HttpApp): void {
   app.addHook('preValidation', (request, _reply, done) => {
@@ -28,9 +34,35 @@ export function cleanRequests(app: HttpApp): void {
   });
 }
 
-function cleanBody({ body, routeOptions }: FastifyRequest): void {
-  for (const name of optionalFields(routeOptions.schema?.body)) omitIf(body, name, null);
+function cleanBody(request: FastifyRequest): void {
+  const { body, routeOptions } = request;
+  if (!isFields(body)) return;
+  const schema = (routeOptions.schema?.body ?? {}) as ObjectSchema;
+  const names = optionalFields(schema);
+  nullFields.set(
+    request,
+    names.filter((name) => body[name] === null),
+  );
+  rewrite(body, 'returnUrl', /^[\t-\r ]|[\t-\r ]$/, (url) => url.trim());
+  for (const name of names) {
+    omitIf(body, name, null);
+    if (schema.properties?.[name]?.minLength === 0) omitIf(body, name, '');
+  }
+  if (names.includes('metadata')) cleanMetadata(body);
   rewrite(body, 'currency', /^\s*[a-z]{3}\s*$/i, (code) => code.trim().toUpperCase());
+}
+
+/** Stores values as Stripe does. `parseJson` has turned the numbers into text, because only it sees all their digits. */
+function cleanMetadata(body: Fields): void {
+  const { metadata } = body;
+  // PHP writes an empty map as a list.
+  if (metadata === '' || (Array.isArray(metadata) && metadata.length === 0))
+    delete body['metadata'];
+  if (!isFields(metadata)) return;
+  for (const [key, value] of Object.entries(metadata)) {
+    if (typeof value === 'boolean') metadata[key] = String(value);
+    omitIf(metadata, key, null);
+  }
 }
 
 function cleanQuery({ query, routeOptions }: FastifyRequest): void {

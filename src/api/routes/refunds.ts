@@ -9,13 +9,16 @@ import { withoutRefund } from '../../orders/store/order-rows.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
 import { allowEmptyBody } from '../../platform/http/no-body.js';
+import { Problem } from '../../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { digestOf } from '../../saga/client/index.js';
+import { wasNull } from '../hooks/clean-requests.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';
 import { REFUND_LOCATION } from '../openapi/headers.js';
 import { jsonResponse } from '../openapi/responses.js';
 import { whyNotRefundable } from '../orders/refund-rules.js';
-import { closed, NoQuery, optional, OrderParams, text, Who } from '../schemas/common.js';
+import { closed, NoQuery, optional, optionalText, OrderParams, Who } from '../schemas/common.js';
 import type { RouteContext } from './context.js';
 
 const RefundBody = Type.Object(
@@ -25,11 +28,13 @@ const RefundBody = Type.Object(
         minimum: 1,
         maximum: LARGEST_AMOUNT,
         format: 'int64',
-        description: 'Minor units. Default: all that has not been refunded.',
+        description:
+          'Minor units. Default: all that has not been refunded. `STRICT_REFUNDS=on` rejects null.',
       }),
     ),
-    reason: optional(
-      text(ORDER_LIMITS.whyLength, 'Kept with the refund, and not sent to the provider.'),
+    reason: optionalText(
+      ORDER_LIMITS.whyLength,
+      'Kept with the refund, and not sent to the provider.',
     ),
     restock: optional(
       Type.Boolean({
@@ -106,6 +111,8 @@ async function startRefund(
   const refundId = refundIdOf({ scope, keyDigest: digestOf(readIdempotencyKey(request.raw)) });
   const known = await refundStore.ofOrder(tenant, orderId);
   const earlier = known.find(({ id }) => id === refundId)?.input;
+  // A client that got an error for an accepted refund would send it again under a new key.
+  if (config.strictRefunds && earlier === undefined) requireStatedAmount(request);
   const order = earlier === undefined ? await payments.current(stored) : stored;
   const refund: Refund = earlier ?? {
     ...{ refundId, orderId, currency: order.input.currency, restock },
@@ -137,7 +144,18 @@ async function startRefund(
 /** Another refund was added, or failed, between the read of the remainder and the lock. Nothing was written. */
 class RemainderChanged extends Error {}
 
+/** JavaScript sends NaN as null, and a bug or a proxy can lose a body. Neither should refund everything. */
+function requireStatedAmount(request: FastifyRequest): void {
+  if (hasBody(request) && !wasNull(request, 'amount')) return;
+  const flaw = hasBody(request) ? 'body/amount must not be null' : 'The body must not be empty';
+  throw new Problem(PROTOCOL_PROBLEMS['validation-failed'], {
+    detail: `${flaw}, because STRICT_REFUNDS is on. Send an amount, or {} to refund all that remains.`,
+  });
+}
+
+const hasBody = ({ headers }: FastifyRequest): boolean => headers['content-type'] !== undefined;
+
 // eslint-disable-next-line @typescript-eslint/require-await -- async, like the hooks beside it
 async function noBodyAsEmpty(request: FastifyRequest): Promise<void> {
-  if (request.headers['content-type'] === undefined) request.body = {};
+  if (!hasBody(request)) request.body = {};
 }

@@ -19,18 +19,18 @@ export function optional<T extends TSchema>(schema: T) {
   return Type.Optional(Type.Unsafe<Static<T>>(nullable));
 }
 
+/** Text that may also be empty, as forms send it. `cleanRequests` removes that too. Not for a field with a default. */
+export const optionalText = (maxLength: number, description: string, options?: TStringOptions) =>
+  optional(text(maxLength, description, { minLength: 0, ...options }));
+
 /** Rejects every query parameter, because the sender may expect it to have an effect. */
 export const NoQuery = Type.Object({}, closed);
 
 /** Accepts any text, so that a malformed ID gets the same 404 as an unknown one. */
 export const OrderParams = Type.Object({ orderId: Type.String() });
 
-export const Who = optional(
-  text(
-    ORDER_LIMITS.whoLength,
-    'The person who makes the request. It is stored beside the name of the token.',
-    {
-      examples: ['ada'],
-    },
-  ),
+export const Who = optionalText(
+  ORDER_LIMITS.whoLength,
+  'The person who makes the request. It is stored beside the name of the token.',
+  { examples: ['ada'] },
 );

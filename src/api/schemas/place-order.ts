@@ -2,11 +2,15 @@ import { Type } from 'typebox';
 import type { Static } from 'typebox';
 import { CURRENCIES } from '../../domain/currencies.js';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
-import { closed, NO_NUL, optional, text } from './common.js';
+import { closed, NO_NUL, optional, optionalText, text } from './common.js';
 
 export const DEFAULT_CURRENCY = 'JPY';
 export const DEFAULT_ITEMS = [{ sku: 'DEFAULT', quantity: 1 }];
 export const DEFAULT_PAYMENT_METHOD = 'pm_ok';
+
+/** A web address or an app's deep link. It may have spaces after the host, and the provider encodes them. */
+const ABSOLUTE_URL =
+  '^[A-Za-z][A-Za-z0-9+.-]*://([^\\x00-\\x20/?#]+|[^\\x00-\\x20/?#]*[/?#][^\\x00-\\x1f]*)$';
 
 /** The body of `POST /orders`. The route fills in the defaults, and Fastify does not. */
 export const placeOrderBody = (maxAmount: number) =>
@@ -56,27 +60,21 @@ export const placeOrderBody = (maxAmount: number) =>
           },
         ),
       ),
-      paymentCustomer: optional(
-        text(
-          ORDER_LIMITS.paymentCustomerLength,
-          'The provider’s id of the customer who owns a saved payment method.',
-        ),
+      paymentCustomer: optionalText(
+        ORDER_LIMITS.paymentCustomerLength,
+        'The provider’s id of the customer who owns a saved payment method.',
       ),
-      returnUrl: optional(
-        text(
-          ORDER_LIMITS.returnUrlLength,
-          'Where the customer goes after approving a pending payment.',
-          {
-            pattern: '^[A-Za-z][A-Za-z0-9+.-]*://[^\\x00-\\x20]+$',
-            examples: ['https://shop.example.com/checkout/done'],
-          },
-        ),
+      returnUrl: optionalText(
+        ORDER_LIMITS.returnUrlLength,
+        'Where the customer goes after approving a pending payment.',
+        {
+          pattern: `^$|${ABSOLUTE_URL}`,
+          examples: ['https://shop.example.com/checkout/done'],
+        },
       ),
-      reference: optional(
-        text(
-          ORDER_LIMITS.referenceLength,
-          'Your own order number. It is searchable, and need not be unique.',
-        ),
+      reference: optionalText(
+        ORDER_LIMITS.referenceLength,
+        'Your own order number. It is searchable, and need not be unique.',
       ),
       metadata: optional(
         Type.Unsafe<Readonly<Record<string, string>>>({
@@ -93,7 +91,7 @@ export const placeOrderBody = (maxAmount: number) =>
             pattern: NO_NUL,
           },
           description:
-            'Your own data. It is returned with the order and its events, and never sent to Temporal.',
+            'Your own data. It is returned with the order and its events, and never sent to Temporal. A number or boolean is stored as text, and a null is left out.',
         }),
       ),
     },

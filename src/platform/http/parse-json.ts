@@ -16,15 +16,18 @@ const NUMBER = /^-?(\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i;
  * Reads a JSON body so that two bodies are equal only if their senders meant the same.
  *
  * `JSON.parse` alone turns invalid UTF-8 into U+FFFD, keeps the last of two equal fields and rounds large numbers.
- * Different requests would then share one fingerprint, so each of these is rejected.
+ * Different requests would then share one fingerprint, so each of these is rejected. A number in `metadata` is an ID
+ * or a label, so it becomes the text that the sender wrote.
  *
  * @throws Problem `malformed-json` with a position, or `validation-failed` with a field.
  */
 export function parseJson(bytes: Uint8Array): unknown {
   const text = decode(bytes);
-  check(text);
+  const labels = check(text);
   try {
-    return JSON.parse(text);
+    const body = JSON.parse(text) as { metadata: Record<string, unknown> };
+    for (const [key, written] of labels) body.metadata[key] = written;
+    return body;
   } catch {
     // Its message would quote the body.
     throw malformed('The body is not JSON.');
@@ -41,8 +44,13 @@ function decode(bytes: Uint8Array): string {
   }
 }
 
-/** Finds what `JSON.parse` does not report. A syntax error takes precedence over an invalid value. */
-function check(text: string): void {
+/**
+ * Finds what `JSON.parse` does not report. A syntax error takes precedence over an invalid value.
+ *
+ * @returns the numbers in `metadata` as they are written, by key.
+ */
+function check(text: string): ReadonlyMap<string, string> {
+  const labels = new Map<string, string>();
   const names: Set<string>[] = [];
   let invalid: string | undefined;
   const enter = (offset: number): void => {
@@ -67,10 +75,14 @@ function check(text: string): void {
         if (flaw !== undefined) invalid ??= `The name of ${field()} ${flaw}.`;
       },
       onLiteralValue: (value: unknown, offset, length, _line, _column, path) => {
-        const flaw =
-          typeof value === 'number'
-            ? numberFlaw(text.slice(offset, offset + length), path())
-            : stringFlaw(String(value));
+        let flaw = stringFlaw(String(value));
+        if (typeof value === 'number') {
+          const written = text.slice(offset, offset + length);
+          const [field, key] = path();
+          const isLabel = names.length === 2 && field === 'metadata' && typeof key === 'string';
+          if (isLabel) labels.set(key, written);
+          else flaw = numberFlaw(written, path());
+        }
         if (flaw !== undefined) invalid ??= `${bodyField(path())} ${flaw}.`;
       },
       onError: (code, offset) => {
@@ -84,6 +96,7 @@ function check(text: string): void {
   if (invalid !== undefined) {
     throw new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail: invalid });
   }
+  return labels;
 }
 
 /** Postgres stores no U+0000, and UTF-8 has no form for half a surrogate pair. */
