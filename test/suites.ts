@@ -75,6 +75,7 @@ const SUITES = {
       'e2e/crowd',
       'e2e/managed-servers',
       'console/console',
+      'console/support-work',
       'console/behind-proxy',
       'e2e/interrupted/long-outage',
       'e2e/interrupted/lost-responses',

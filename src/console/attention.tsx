@@ -1,5 +1,6 @@
 /** The orders and refunds that need an operator. */
 import { attentionLabel } from '../client/advice.js';
+import { formatMoney } from '../domain/money.js';
 import { need } from './api.js';
 import type { RefundDocument } from './documents.js';
 import { Failure, Time } from './labels.js';
@@ -20,6 +21,9 @@ const ORDERS = `/orders?attention=true&limit=${LIMIT}`;
 interface Case {
   readonly orderId: string;
   readonly createdAt: string;
+  readonly amount: number;
+  readonly currency: string;
+  readonly userId?: string | null;
   readonly attention: readonly string[];
   readonly stuck: readonly Stuck[];
 }
@@ -90,28 +94,32 @@ export function AttentionPage({ data, failure }: Polled<Attention>) {
           <thead>
             <tr>
               <th>Order</th>
+              <th class="number">Amount</th>
               <th>Why</th>
               <th>What is stuck</th>
-              <th>Last error</th>
+              <th>Customer</th>
               <th>Created</th>
             </tr>
           </thead>
           <tbody>
-            {data.cases.map(({ orderId, createdAt, attention, stuck }) => (
-              <tr key={orderId}>
-                <td>
-                  <OrderLink orderId={orderId} />
-                </td>
-                <td>
-                  <span class="badge bad">{attention.map(attentionLabel).join(' · ')}</span>
-                </td>
-                <td class="main">{stuck.map(({ name }) => name).join(', ')}</td>
-                <td>{stuck.flatMap(({ lastError }) => lastError ?? []).join('; ')}</td>
-                <td>
-                  <Time at={createdAt} />
-                </td>
-              </tr>
-            ))}
+            {data.cases.map(
+              ({ orderId, createdAt, amount, currency, userId, attention, stuck }) => (
+                <tr key={orderId}>
+                  <td>
+                    <OrderLink orderId={orderId} />
+                  </td>
+                  <td class="number amount">{formatMoney(amount, currency)}</td>
+                  <td>
+                    <span class="badge bad">{attention.map(attentionLabel).join(' · ')}</span>
+                  </td>
+                  <td class="main">{stuck.map(({ name }) => name).join(', ')}</td>
+                  <td>{userId && <bdi>{userId}</bdi>}</td>
+                  <td>
+                    <Time at={createdAt} />
+                  </td>
+                </tr>
+              ),
+            )}
           </tbody>
         </table>
       )}

@@ -85,7 +85,7 @@ export function ConfirmDialog({ title, confirm, send, onClose, children }: Confi
 export function WhoField({ value = '' }: { readonly value?: string | undefined }) {
   return (
     <label>
-      Your name (optional)
+      Your name (optional, shown as typed beside your token)
       <input name="who" maxLength={ORDER_LIMITS.whoLength} defaultValue={value} />
     </label>
   );

@@ -9,7 +9,7 @@ import { OrderList } from './order-list.js';
 import { OrderPage } from './order-page.js';
 import { Playground } from './playground/playground.js';
 import { LINKS, useRoute } from './route.js';
-import { rejections, TokenForm, tokenOf, useSession } from './tokens.js';
+import { callerText, rejections, TokenForm, tokenOf, useSession } from './tokens.js';
 import type { Tokens } from './tokens.js';
 
 function Console() {
@@ -23,6 +23,7 @@ function Console() {
         <a class="brand" href={LINKS.orders()}>
           Order Saga <span class="quiet">Support console</span>
         </a>
+        {isSignedIn && <span class="caller quiet">{callerText(tokens.caller)}</span>}
         <a href={`${API_BASE}/docs`}>API reference</a>
         {isSignedIn && (
           <button type="button" aria-expanded={isEditing} onClick={() => setEditing(!isEditing)}>

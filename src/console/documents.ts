@@ -3,12 +3,16 @@ export type { OrderDocument, RefundDocument, StepDocument } from '../orders/docu
 
 /** The fields of a webhook delivery that the console shows. */
 export interface DeliveryDocument {
+  readonly id: string;
+  readonly orderId: string;
   readonly type: string;
   readonly url: string;
   readonly status: 'pending' | 'succeeded' | 'failed';
   readonly attempts: number;
   readonly lastStatusCode: number | null;
   readonly lastError: string | null;
+  readonly lastResponse: string | null;
+  readonly nextAttemptAt: string | null;
   readonly createdAt: string;
   readonly lastAttemptAt: string | null;
 }

@@ -1,25 +1,40 @@
 /** How statuses, times and errors look on every page. */
-import { attentionLabel } from '../client/advice.js';
-import type { OrderDocument } from '../client/order.js';
-import type { SagaStatus } from '../saga/model/index.js';
-import type { Tone } from './timeline.js';
+import type { ComponentChildren } from 'preact';
+import type { OrderDocument } from './documents.js';
+import { supportStatus } from './support-status.js';
 
-export const STATUSES: Readonly<Record<SagaStatus, readonly [label: string, tone: Tone]>> = {
-  processing: ['Processing', 'busy'],
-  compensating: ['Compensating', 'busy'],
-  needs_attention: [attentionLabel('compensation-stuck'), 'bad'],
-  confirmed: ['Confirmed', 'good'],
-  cancelled: ['Cancelled', 'calm'],
-};
-
-/** The status, followed by any further reason why the order needs an operator. */
 export function Status({ order }: { readonly order: OrderDocument }) {
-  const [label, tone] = STATUSES[order.status];
-  const reasons = (order.attention ?? []).map(attentionLabel).filter((reason) => reason !== label);
+  const [label, tone] = supportStatus(order);
+  return <span class={`badge ${tone}`}>{label}</span>;
+}
+
+/** Leaves out the facts without a value. `bdi` keeps a text's direction marks from affecting its neighbors. */
+export function Facts({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }) {
+  const known = Object.entries(facts).filter(([, value]) => value !== null && value !== undefined);
+  if (known.length === 0) return null;
   return (
-    <span class={`badge ${reasons.length > 0 ? 'bad' : tone}`}>
-      {[label, ...reasons].join(' · ')}
-    </span>
+    <dl>
+      {known.map(([label, value]) => (
+        <div key={label}>
+          <dt>
+            <bdi>{label}</bdi>
+          </dt>
+          <dd>
+            <bdi>{value}</bdi>
+          </dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+/** Folds away what only an engineer needs, such as keys and raw errors. */
+export function Folded({ children }: { readonly children: ComponentChildren }) {
+  return (
+    <details>
+      <summary>Details</summary>
+      {children}
+    </details>
   );
 }
 

@@ -3,15 +3,18 @@ import { rulesOutRefunds } from '../domain/dispute.js';
 import { formatMoney } from '../domain/money.js';
 import { disputeAdvice, keptAdvice } from '../client/advice.js';
 import type { OrderDocument } from './documents.js';
+import { Folded } from './labels.js';
 import type { Stuck } from './stuck.js';
+import { reasonText } from './timeline.js';
 
 export function DisputeNotice({ order: { dispute, currency } }: { readonly order: OrderDocument }) {
   if (dispute === null) return null;
   return (
     <div class={rulesOutRefunds(dispute) ? 'card stuck' : 'card'}>
       <h2>Dispute of {formatMoney(dispute.amount, currency)}</h2>
-      <p>{[dispute.status, dispute.reason, dispute.id].filter(Boolean).join(' · ')}</p>
+      <p>{[dispute.status, dispute.reason ?? []].flat().map(reasonText).join(' · ')}</p>
       <p>{disputeAdvice(dispute)}</p>
+      <Folded>Dispute ID: {dispute.id}</Folded>
     </div>
   );
 }
@@ -30,25 +33,25 @@ export function keptMoney({ orderId, amountKept, currency }: OrderDocument): Stu
 
 interface KeptNoticeProps {
   readonly order: OrderDocument;
-  readonly isOperator: boolean;
+  readonly canOperate: boolean;
   readonly onResolve: (stuck: Stuck) => void;
 }
 
-export function KeptNotice({ order, isOperator, onResolve }: KeptNoticeProps) {
+export function KeptNotice({ order, canOperate, onResolve }: KeptNoticeProps) {
   const [kept] = keptMoney(order);
   if (kept === undefined) return null;
   return (
     <div class="card stuck">
       <h2>{kept.name} needs an operator</h2>
       <p>{keptAdvice(order.amountKept ?? 0, order.currency)}</p>
-      {isOperator ? (
+      {canOperate ? (
         <div class="buttons">
           <button type="button" onClick={() => onResolve(kept)}>
             Resolve
           </button>
         </div>
       ) : (
-        <p>Enter an operator token to resolve it.</p>
+        <p>This token cannot resolve it. Ask an operator who can make changes.</p>
       )}
     </div>
   );

@@ -1,14 +1,24 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { moneyStatement } from '../domain/money-statement.js';
+import { formatMoney } from '../domain/money.js';
+import type { SagaStatus } from '../saga/model/index.js';
 import { need } from './api.js';
 import type { OrderDocument } from './documents.js';
-import { Failure, Status, STATUSES, Time } from './labels.js';
+import { Failure, Status, Time } from './labels.js';
 import { LINKS, queryString } from './route.js';
 import { tokenOf } from './tokens.js';
 import type { Tokens } from './tokens.js';
 import { usePolled } from './use-polled.js';
 
 const REFRESH_MS = 5_000;
+
+/** The API filters by the saga's status, and most of those cover several of a row's. */
+const STATUSES: Readonly<Record<SagaStatus, string>> = {
+  confirmed: 'Paid or refunded',
+  processing: 'Processing or waiting',
+  cancelled: 'Declined, sold out or cancelled',
+  compensating: 'Cancelling',
+  needs_attention: 'Stuck while cancelling',
+};
 
 export interface ListedOrders {
   readonly orders: readonly OrderDocument[];
@@ -23,20 +33,22 @@ interface OrderListProps {
 
 export function OrderList({ tokens, query }: OrderListProps) {
   const token = tokenOf(tokens);
-  const isOperator = tokens.operator !== '';
+  const hasTenants = tokens.caller.tenant === null;
   const value = (name: string): string => query.get(name) ?? '';
   const filters = {
     q: value('q'),
+    userId: value('userId'),
     status: value('status'),
     attention: value('attention'),
     from: value('from'),
     to: value('to'),
-    tenant: isOperator ? value('tenant') : '',
+    tenant: hasTenants ? value('tenant') : '',
   };
-  const { from, to, ...others } = filters;
+  const { q, from, to, ...others } = filters;
   const cursor = value('cursor');
   const path = `/orders${queryString({
     ...others,
+    search: q,
     createdFrom: localTime(from, '00:00:00.000'),
     createdTo: localTime(to, '23:59:59.999'),
     cursor,
@@ -72,7 +84,7 @@ export function OrderList({ tokens, query }: OrderListProps) {
             type="search"
             name="q"
             aria-label="Search"
-            placeholder="Order ID, reference, user or idempotency key"
+            placeholder="Reference, customer, order ID or payment ID"
           />
           <button type="submit" class="primary">
             Search
@@ -83,7 +95,7 @@ export function OrderList({ tokens, query }: OrderListProps) {
             Status
             <select name="status" onChange={apply}>
               <option value="">Any</option>
-              {Object.entries(STATUSES).map(([status, [label]]) => (
+              {Object.entries(STATUSES).map(([status, label]) => (
                 <option key={status} value={status}>
                   {label}
                 </option>
@@ -98,7 +110,13 @@ export function OrderList({ tokens, query }: OrderListProps) {
               <option value="false">No</option>
             </select>
           </label>
-          {isOperator && (
+          {filters.userId !== '' && (
+            <label>
+              Customer
+              <input name="userId" onChange={apply} />
+            </label>
+          )}
+          {hasTenants && (
             <label>
               Tenant
               <input name="tenant" placeholder="All" onChange={apply} />
@@ -120,11 +138,12 @@ export function OrderList({ tokens, query }: OrderListProps) {
       {data?.orders.length === 0 && (
         <p class="card quiet">
           {isFiltered ? 'No orders match.' : 'No orders yet.'}
-          {filters.q !== '' && ' The search needs the whole value, exactly as it was sent.'}
+          {q !== '' &&
+            ' Try at least 3 characters of a reference or customer, or the last 8 of an order ID.'}
         </p>
       )}
       {data !== undefined && data.orders.length > 0 && (
-        <OrderTable orders={data.orders} hasTenants={isOperator} />
+        <OrderTable orders={data.orders} hasTenants={hasTenants} />
       )}
       <div class="buttons end">
         {cursor !== '' && (
@@ -153,10 +172,10 @@ function OrderTable({ orders, hasTenants }: OrderTableProps) {
       <thead>
         <tr>
           <th>Order</th>
+          <th class="number">Amount</th>
           <th>Status</th>
-          <th>Payment</th>
+          <th>Customer</th>
           <th>Reference</th>
-          <th>User</th>
           {hasTenants && <th>Tenant</th>}
           <th>Created</th>
         </tr>
@@ -167,14 +186,14 @@ function OrderTable({ orders, hasTenants }: OrderTableProps) {
             <td>
               <OrderLink orderId={order.orderId} />
             </td>
+            <td class="number amount">{formatMoney(order.amount, order.currency)}</td>
             <td>
               <Status order={order} />
             </td>
-            <td class="main">{moneyStatement(order)}</td>
+            <td class="main">{order.userId !== null && <bdi>{order.userId}</bdi>}</td>
             <td data-label="Reference">
               {order.reference !== null && <bdi>{order.reference}</bdi>}
             </td>
-            <td data-label="User">{order.userId !== null && <bdi>{order.userId}</bdi>}</td>
             {hasTenants && <td data-label="Tenant">{order.tenant}</td>}
             <td>
               <Time at={order.createdAt} />

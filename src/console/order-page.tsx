@@ -4,11 +4,14 @@ import { rulesOutRefunds } from '../domain/dispute.js';
 import { moneyStatement } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { isOverdue } from '../client/order.js';
+import { isFinal } from '../saga/model/index.js';
 import { CancelDialog } from './cancel-dialog.js';
 import type { DialogProps } from './confirm-dialog.js';
+import { FailedDelivery } from './failed-delivery.js';
 import { Failure, Status } from './labels.js';
 import { DisputeNotice, KeptNotice } from './money-notices.js';
-import { Details, Items, Metadata, Timeline } from './order-sections.js';
+import { Customer, Items, Metadata, Timeline } from './order-sections.js';
+import { RedactDialog } from './redact-dialog.js';
 import { RefundDialog } from './refund-dialog.js';
 import {
   OverdueNotice,
@@ -18,7 +21,7 @@ import {
   stuckRefundSteps,
 } from './stuck.js';
 import { timelineOf } from './timeline.js';
-import { tokenOf } from './tokens.js';
+import { canOperate, tokenOf } from './tokens.js';
 import type { Tokens } from './tokens.js';
 import { useOrder } from './use-order.js';
 
@@ -49,8 +52,14 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
 
   const { order, refunds, deliveries } = data;
   const { amount, amountRefunded, amountPending = 0, amountKept = 0 } = order;
-  const refundable =
+  const remainder =
     order.status === 'confirmed' ? amount - amountRefunded - amountPending : amountKept;
+  const refundable = rulesOutRefunds(order.dispute) ? 0 : Math.max(remainder, 0);
+  const canChange = !tokens.caller.readOnly;
+  const isFinished =
+    isFinal(order.status) &&
+    order.attention.length === 0 &&
+    refunds.every(({ status }) => status !== 'pending');
   const allStuck = [...stuckCompensations(order, refunds), ...refunds.flatMap(stuckRefundSteps)];
   const props: DialogProps = {
     token,
@@ -75,7 +84,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
           </h1>
           <p class="money">{moneyStatement(order, refunds)}</p>
         </div>
-        {order.status === 'processing' && (
+        {canChange && order.status === 'processing' && (
           <button
             type="button"
             onClick={() => setDialog(<CancelDialog order={order} {...props} />)}
@@ -83,14 +92,14 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
             Cancel order
           </button>
         )}
-        {refundable > 0 && !rulesOutRefunds(order.dispute) && (
+        {canChange && (refundable > 0 || order.returnable.length > 0) && (
           <button
             type="button"
             onClick={() =>
               setDialog(<RefundDialog order={order} refundable={refundable} {...props} />)
             }
           >
-            Refund
+            {refundable > 0 ? 'Refund' : 'Return items'}
           </button>
         )}
       </div>
@@ -102,26 +111,39 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
       <DisputeNotice order={order} />
       <KeptNotice
         order={order}
-        isOperator={tokens.operator !== ''}
+        canOperate={canOperate(tokens)}
         onResolve={(stuck) => setDialog(<StuckDialog stuck={stuck} action="resolve" {...props} />)}
       />
       {allStuck.map((stuck) => (
         <StuckNotice
           key={`${stuck.path} ${stuck.name}`}
           stuck={stuck}
-          isOperator={tokens.operator !== ''}
+          canOperate={canOperate(tokens)}
           onAction={(action) => setDialog(<StuckDialog stuck={stuck} action={action} {...props} />)}
         />
       ))}
       <div class="order-body">
         <div class="stack">
-          <Timeline entries={timelineOf(order, refunds, deliveries)} />
-        </div>
-        <div class="stack">
-          <Details order={order} />
+          <Customer order={order}>
+            {canChange && isFinished && (
+              <button
+                type="button"
+                class="link"
+                onClick={() => setDialog(<RedactDialog orderId={orderId} {...props} />)}
+              >
+                Erase personal data
+              </button>
+            )}
+          </Customer>
           <Items order={order} />
           <Metadata order={order} />
         </div>
+        <Timeline
+          entries={timelineOf(order, refunds, deliveries)}
+          showFailed={(delivery) => (
+            <FailedDelivery delivery={delivery} tokens={tokens} onResent={reload} />
+          )}
+        />
       </div>
       {dialog}
     </article>

@@ -1,7 +1,8 @@
 /** The read-only sections of an order's page. */
 import type { ComponentChildren } from 'preact';
-import type { OrderDocument } from './documents.js';
-import { Time } from './labels.js';
+import type { DeliveryDocument, OrderDocument } from './documents.js';
+import { Facts, Folded, Time } from './labels.js';
+import { unitsOf } from './returned-items.js';
 import { LINKS } from './route.js';
 import { reasonText } from './timeline.js';
 import type { Entry } from './timeline.js';
@@ -19,37 +20,28 @@ export function Card(props: { readonly title: string; readonly children: Compone
   );
 }
 
-/** Leaves out the facts without a value. `bdi` keeps a text's direction marks from affecting its neighbors. */
-function Facts({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }) {
-  const known = Object.entries(facts).filter(([, value]) => value !== null && value !== undefined);
-  if (known.length === 0) return null;
-  return (
-    <dl>
-      {known.map(([label, value]) => (
-        <div key={label}>
-          <dt>
-            <bdi>{label}</bdi>
-          </dt>
-          <dd>
-            <bdi>{value}</bdi>
-          </dd>
-        </div>
-      ))}
-    </dl>
-  );
+interface TimelineProps {
+  readonly entries: readonly Entry[];
+  readonly showFailed: (delivery: DeliveryDocument) => ComponentChildren;
 }
 
-export function Timeline({ entries }: { readonly entries: readonly Entry[] }) {
+export function Timeline({ entries, showFailed }: TimelineProps) {
   return (
     <Card title="Timeline">
       <ol class="timeline">
-        {entries.map(({ at, title, tone, facts = {} }, index) => (
-          <li key={entries.length - index} data-tone={tone}>
+        {entries.map(({ at, title, tone, facts = {}, details, failed }, index) => (
+          <li key={failed?.id ?? entries.length - index} data-tone={tone}>
             <div class="entry-head">
               <strong>{title}</strong>
               {at !== undefined && <Time at={at} />}
             </div>
             <Facts facts={facts} />
+            {failed && showFailed(failed)}
+            {details && (
+              <Folded>
+                <Facts facts={details} />
+              </Folded>
+            )}
           </li>
         ))}
       </ol>
@@ -57,32 +49,47 @@ export function Timeline({ entries }: { readonly entries: readonly Entry[] }) {
   );
 }
 
-export function Details({ order }: OrderProps) {
-  const { userId, reason, failure, temporalUi } = order;
+export function Customer({
+  order,
+  children,
+}: OrderProps & { readonly children: ComponentChildren }) {
+  const { userId, tenant, reason, failure, temporalUi } = order;
   return (
-    <Card title="Details">
+    <Card title="Customer">
       <Facts
         facts={{
+          User: userId && <a href={LINKS.orders({ userId, tenant })}>{userId}</a>,
           Reference: order.reference,
-          User: userId && <a href={LINKS.orders({ q: userId })}>{userId}</a>,
-          Tenant: order.tenant,
-          Created: <Time at={order.createdAt} />,
-          'Payment ID': order.paymentId,
+          'Data erased': order.redactedAt && <Time at={order.redactedAt} />,
+          Tenant: tenant,
+          Ordered: <Time at={order.createdAt} />,
           'Cancel reason': reason && reasonText(reason),
-          'Decline code': failure?.declineCode,
+          'Decline reason': failure?.declineCode && reasonText(failure.declineCode),
           'Out of stock': failure?.skus?.join(', '),
-          Workflow: temporalUi && (
-            <a href={temporalUi} target="_blank" rel="noreferrer">
-              Open in the Temporal Web UI
-            </a>
-          ),
         }}
       />
+      <Folded>
+        <Facts
+          facts={{
+            'Payment ID': order.paymentId,
+            'Decline code': failure?.declineCode,
+            Workflow: temporalUi ? (
+              <a href={temporalUi} target="_blank" rel="noreferrer">
+                Open in the Temporal Web UI
+              </a>
+            ) : (
+              order.sagaId
+            ),
+          }}
+        />
+      </Folded>
+      {children}
     </Card>
   );
 }
 
-export function Items({ order }: OrderProps) {
+export function Items({ order: { status, items, returnable } }: OrderProps) {
+  const hasReturns = status === 'confirmed' && unitsOf(returnable) < unitsOf(items);
   return (
     <Card title="Items">
       <table>
@@ -90,15 +97,17 @@ export function Items({ order }: OrderProps) {
           <tr>
             <th>SKU</th>
             <th class="number">Quantity</th>
+            {hasReturns && <th class="number">Returned</th>}
           </tr>
         </thead>
         <tbody>
-          {order.items.map(({ sku, quantity }) => (
+          {items.map(({ sku, quantity }) => (
             <tr key={sku}>
               <td>
                 <bdi>{sku}</bdi>
               </td>
               <td class="number">{quantity}</td>
+              {hasReturns && <td class="number">{quantity - unitsOf(returnable, sku)}</td>}
             </tr>
           ))}
         </tbody>
@@ -108,13 +117,10 @@ export function Items({ order }: OrderProps) {
 }
 
 export function Metadata({ order: { metadata } }: OrderProps) {
+  if (Object.keys(metadata).length === 0) return null;
   return (
     <Card title="Metadata">
-      {Object.keys(metadata).length === 0 ? (
-        <p class="quiet">No metadata</p>
-      ) : (
-        <Facts facts={metadata} />
-      )}
+      <Facts facts={metadata} />
     </Card>
   );
 }

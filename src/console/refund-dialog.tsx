@@ -7,6 +7,7 @@ import { call } from './api.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
 import type { OrderDocument } from './documents.js';
+import { itemCount, ReturnedItems, unitsOf } from './returned-items.js';
 import { useSessionState } from './session-state.js';
 
 /** A refund that takes longer is followed on the order's page. */
@@ -15,15 +16,14 @@ const WAIT_SECONDS = 3;
 /** The API returns these before it reads the key, so they say nothing about an earlier attempt. */
 const NOT_ADMITTED: readonly number[] = [401, 403, 404, 408, 429];
 
-const UNKNOWN =
-  'It is not known whether this refund was made. Send it again: it keeps its idempotency key, so it cannot be made twice.';
-
 interface RefundRequest {
   readonly key: string;
   readonly body: {
     readonly amount: number;
     readonly reason: string | undefined;
     readonly restock: boolean;
+    /** Left out for all units, which also works without the capability `returns`. */
+    readonly items: OrderDocument['items'] | undefined;
     readonly who: string | undefined;
   };
 }
@@ -39,7 +39,7 @@ interface RefundDialogProps extends DialogProps {
  * dialog then offers only that request again.
  */
 export function RefundDialog({ order, refundable: current, token, onClose }: RefundDialogProps) {
-  const { orderId, currency } = order;
+  const { orderId, currency, returnable } = order;
   const [unsettled, keep] = useSessionState<RefundRequest | null>(
     `order-desk-refund-${orderId}`,
     null,
@@ -53,19 +53,23 @@ export function RefundDialog({ order, refundable: current, token, onClose }: Ref
   const [text, setText] = useState(toMajorUnits(first?.amount ?? refundable, currency));
   const [isUnknown, setUnknown] = useState(unsettled !== null);
   const [hasFailed, setFailed] = useState(false);
-  const amount = toMinorUnits(text, currency);
+  const hasAmount = (first?.amount ?? 0) + refundable > 0;
+  const [restock, setRestock] = useState(first?.restock ?? !hasAmount);
+  const [chosen, setChosen] = useState(first?.items ?? returnable);
+  const amount = amountIfValid(text, currency);
+  const subject = amount === 0 && restock ? 'return' : 'refund';
   const money = (minor: number): string => formatMoney(minor, currency);
 
   function requestOf(field: Field): RefundRequest {
-    if (amount === undefined || amount === 0) {
-      const example = toMajorUnits(refundable, currency);
-      throw new Error(
-        `Amount must be above zero and written like ${example}, without commas or further decimals.`,
-      );
+    const amount = toMinorUnits(text, currency);
+    if (amount === 0 && !restock) {
+      const other = returnable.length > 0 ? ' To return items without money, restock them.' : '';
+      throw new Error(`Amount must be above zero.${other}`);
     }
     if (amount > refundable) throw new Error(`Amount must be at most ${money(refundable)}.`);
-    const restock = field('restock') !== undefined;
-    return { key, body: { amount, reason: field('reason'), restock, who: field('who') } };
+    if (restock && chosen.length === 0) throw new Error('Enter at least one unit to restock.');
+    const items = restock && unitsOf(chosen) < unitsOf(returnable) ? chosen : undefined;
+    return { key, body: { amount, reason: field('reason'), restock, items, who: field('who') } };
   }
 
   async function send(field: Field): Promise<string> {
@@ -84,7 +88,7 @@ export function RefundDialog({ order, refundable: current, token, onClose }: Ref
     if ((status < 300 && 'refundId' in json) || problem === 'request-in-progress') {
       keep(null);
       const result = json['status'] === 'succeeded' ? 'succeeded' : 'was requested';
-      return `The refund of ${money(request.body.amount)} ${result}.`;
+      return `The ${subject === 'return' ? subject : `refund of ${money(request.body.amount)}`} ${result}.`;
     }
     // A response without a problem type comes from a proxy.
     if (problem === '' || status >= 500 || (isUnknown && NOT_ADMITTED.includes(status))) {
@@ -107,32 +111,49 @@ export function RefundDialog({ order, refundable: current, token, onClose }: Ref
     onClose();
   }
 
-  const confirm = isUnknown
-    ? 'Send again'
-    : `Refund${amount === undefined ? '' : ` ${money(amount)}`}`;
+  const action =
+    subject === 'return'
+      ? `Return ${itemCount(chosen)}`
+      : `Refund${amount === undefined ? '' : ` ${money(amount)}`}`;
+  const confirm = isUnknown ? 'Send again' : action;
+  const offer = hasAmount
+    ? `You can refund up to ${money(refundable)}. You cannot reverse a refund.`
+    : 'This puts items back into stock and moves no money. You cannot reverse it.';
+  const unknown = `It is not known whether this ${subject} was made. Send it again: it keeps its idempotency key, so it cannot be made twice.`;
   return (
     <ConfirmDialog
-      title="Refund this order"
+      title={hasAmount ? 'Refund this order' : 'Return items'}
       confirm={hasFailed ? undefined : confirm}
       send={send}
       onClose={onClose}
     >
-      <p>
-        {isUnknown
-          ? UNKNOWN
-          : `You can refund up to ${money(refundable)}. You cannot reverse a refund.`}
-      </p>
+      <p>{isUnknown ? unknown : offer}</p>
       <fieldset disabled={unsettled !== null || hasFailed}>
-        <label>
-          Amount ({currency})
-          <input
-            required
-            inputMode="decimal"
-            autocomplete="off"
-            value={text}
-            onInput={(event) => setText(event.currentTarget.value)}
-          />
-        </label>
+        {hasAmount && (
+          <label>
+            Amount ({currency})
+            <input
+              required
+              inputMode="decimal"
+              autocomplete="off"
+              value={text}
+              onInput={(event) => setText(event.currentTarget.value)}
+            />
+          </label>
+        )}
+        {hasAmount && returnable.length > 0 && (
+          <label class="choice">
+            <input
+              type="checkbox"
+              checked={restock}
+              onChange={(event) => setRestock(event.currentTarget.checked)}
+            />
+            Restock items that came back
+          </label>
+        )}
+        {restock && returnable.length > 0 && (
+          <ReturnedItems returnable={returnable} chosen={chosen} onChange={setChosen} />
+        )}
         <label>
           Reason (optional)
           <input
@@ -143,15 +164,6 @@ export function RefundDialog({ order, refundable: current, token, onClose }: Ref
           />
         </label>
         <WhoField value={first?.who} />
-        <label class="choice">
-          <input
-            name="restock"
-            type="checkbox"
-            defaultChecked={first?.restock === true}
-            disabled={amount !== refundable || order.status !== 'confirmed'}
-          />
-          Restock the items (only if nothing remains charged)
-        </label>
       </fieldset>
       {isUnknown && (
         <p class="quiet">
@@ -164,4 +176,12 @@ export function RefundDialog({ order, refundable: current, token, onClose }: Ref
       )}
     </ConfirmDialog>
   );
+}
+
+function amountIfValid(text: string, currency: string): number | undefined {
+  try {
+    return toMinorUnits(text, currency);
+  } catch {
+    return undefined;
+  }
 }

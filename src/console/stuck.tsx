@@ -9,7 +9,7 @@ import { need } from './api.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
 import type { OrderDocument, RefundDocument } from './documents.js';
-import { Time } from './labels.js';
+import { Folded, Time } from './labels.js';
 import { compensationName } from './timeline.js';
 
 type Action = Intervention['action'];
@@ -58,7 +58,10 @@ export function stuckRefundSteps(refund: RefundDocument): Stuck[] {
   return steps.map((step) => {
     const isMoney = step.name === 'refund';
     return {
-      name: `${isMoney ? 'Refund' : 'Restock after the refund'} of ${formatMoney(amount, currency)}`,
+      name:
+        amount === 0
+          ? 'Restock of the returned items'
+          : `${isMoney ? 'Refund' : 'Restock after the refund'} of ${formatMoney(amount, currency)}`,
       isMoney,
       lastError: step.lastError,
       lastAction: step.interventions?.at(-1),
@@ -72,16 +75,17 @@ export function stuckRefundSteps(refund: RefundDocument): Stuck[] {
 
 interface StuckNoticeProps {
   readonly stuck: Stuck;
-  readonly isOperator: boolean;
+  readonly canOperate: boolean;
   readonly onAction: (action: Action) => void;
 }
 
-export function StuckNotice({ stuck, isOperator, onAction }: StuckNoticeProps) {
+export function StuckNotice({ stuck, canOperate, onAction }: StuckNoticeProps) {
   const { name, lastError, lastAction, advice, warning } = stuck;
   return (
     <div class="card stuck">
       <h2>{name} needs an operator</h2>
-      {lastError !== undefined && <p>Last error: {lastError}</p>}
+      <p>The {stuck.isMoney ? 'payment' : 'inventory'} service has not confirmed it.</p>
+      {lastError !== undefined && <Folded>Last error: {lastError}</Folded>}
       {warning !== undefined && <p>{warning}</p>}
       {lastAction?.action === 'retry' && (
         <p>
@@ -90,7 +94,7 @@ export function StuckNotice({ stuck, isOperator, onAction }: StuckNoticeProps) {
       )}
       {advice !== undefined ? (
         <p>{advice}</p>
-      ) : isOperator ? (
+      ) : canOperate ? (
         <div class="buttons">
           <button type="button" class="primary" onClick={() => onAction('retry')}>
             Retry
@@ -100,7 +104,7 @@ export function StuckNotice({ stuck, isOperator, onAction }: StuckNoticeProps) {
           </button>
         </div>
       ) : (
-        <p>Enter an operator token to retry or resolve it.</p>
+        <p>This token cannot retry or resolve it. Ask an operator who can make changes.</p>
       )}
     </div>
   );

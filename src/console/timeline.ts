@@ -8,13 +8,19 @@ import type { DeliveryDocument, OrderDocument, RefundDocument, StepDocument } fr
 
 export type Tone = 'good' | 'bad' | 'busy' | 'calm';
 
+/** By label. Those without a value are not shown. */
+type Facts = Readonly<Record<string, string | number | null | undefined>>;
+
 export interface Entry {
   /** ISO 8601. The steps of earlier releases have no times. */
   readonly at: string | undefined;
   readonly title: string;
   readonly tone: Tone;
-  /** By label. Those without a value are not shown. */
-  readonly facts?: Readonly<Record<string, string | number | null | undefined>>;
+  readonly facts?: Facts;
+  /** Keys, IDs and raw errors. They are folded away. */
+  readonly details?: Facts;
+  /** A delivery whose last attempt has failed. */
+  readonly failed?: DeliveryDocument;
 }
 
 /** The text and tone for each state of a step or compensation. One that has not begun has no entry. */
@@ -27,12 +33,6 @@ const RESULTS: Readonly<Record<string, readonly [string, Tone]>> = {
   resolved: ['resolved by an operator', 'calm'],
 };
 
-const DELIVERY_RESULTS = {
-  pending: ['pending', 'busy'],
-  succeeded: ['delivered', 'good'],
-  failed: ['failed', 'bad'],
-} as const;
-
 const REASONS: Readonly<Record<string, string>> = {
   'order-cancelled': 'Cancelled on request',
   'resolved-by-operator': 'Resolved by an operator',
@@ -40,7 +40,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 /** `out-of-stock` is "Out of stock". */
 export const reasonText = (reason: string): string =>
-  REASONS[reason] ?? reason.charAt(0).toUpperCase() + reason.slice(1).replaceAll('-', ' ');
+  REASONS[reason] ?? reason.charAt(0).toUpperCase() + reason.slice(1).replace(/[-_]/g, ' ');
 
 /** Newest first. */
 export function timelineOf(
@@ -51,7 +51,7 @@ export function timelineOf(
   const sequences = [
     ofOrder(order),
     ofCancel(order),
-    ...refunds.map(ofRefund),
+    ...refunds.map((refund) => ofRefund(refund, order.tenant)),
     ...deliveries.map(ofDelivery),
   ];
   return sequences
@@ -90,24 +90,23 @@ function ofOrder(order: OrderDocument): Entry[] {
   ];
 }
 
-function ofCancel({ cancelRequest: request }: OrderDocument): Entry[] {
+function ofCancel({ cancelRequest: request, tenant }: OrderDocument): Entry[] {
   if (request === null) return [];
-  return [
-    { at: request.at, title: 'Cancel requested', tone: 'calm', facts: { By: actorOf(request) } },
-  ];
+  const facts = actorOf(request, `Tenant token ${tenant}`);
+  return [{ at: request.at, title: 'Cancel requested', tone: 'calm', facts }];
 }
 
 function ofStep(name: string, step: StepDocument, advice?: string): Entry[] {
   const { state, waitingSince, startedAt, endedAt, attempts = 1 } = step;
   const [result, tone] = RESULTS[state] ?? [];
   if (result === undefined || tone === undefined) return [];
-  const facts = {
-    'What to do': advice,
+  const facts = { 'What to do': advice };
+  const details = {
     Attempts: attempts > 1 ? attempts : undefined,
     'Last error': step.lastError,
     Key: step.key,
   };
-  const end = { at: endedAt ?? startedAt, title: `${name} ${result}`, tone, facts };
+  const end = { at: endedAt ?? startedAt, title: `${name} ${result}`, tone, facts, details };
   if (waitingSince === undefined) return [end];
   const whom = step.name === 'payment' ? 'the customer' : 'the provider';
   const wait = { at: waitingSince, title: `${name} waiting for ${whom}` };
@@ -126,41 +125,43 @@ function ofCompensation(order: OrderDocument, step: StepDocument): Entry[] {
     at: step.compensationEndedAt ?? step.compensationStartedAt,
     title: `${title} (compensation)`,
     tone,
-    facts: {
-      'What to do': compensationAdvice(step, order.steps, order),
-      'Last error': step.compensationLastError,
-      Key: step.compensationKey,
-    },
+    facts: { 'What to do': compensationAdvice(step, order.steps, order) },
+    details: { 'Last error': step.compensationLastError, Key: step.compensationKey },
   };
   return withActions(name, step, [entry], step.compensationState === 'stuck');
 }
 
-function ofRefund(refund: RefundDocument): Entry[] {
-  const { refundId, status, steps, reason, restock, failureCode } = refund;
-  const name = `Refund of ${formatMoney(refund.amount, refund.currency)}`;
+function ofRefund(refund: RefundDocument, tenant: string): Entry[] {
+  const { refundId, amount, status, steps, reason, restock, failureCode } = refund;
+  const name = amount === 0 ? 'Return' : `Refund of ${formatMoney(amount, refund.currency)}`;
   const request: Entry = {
     at: refund.createdAt,
     title:
       refund.origin === 'provider'
         ? `${name} made at the provider`
-        : `${name} requested${restock ? ', with restock' : ''}`,
+        : `${name} requested${restock && amount > 0 ? ', with restock' : ''}`,
     tone: refund.origin === 'provider' && status === 'succeeded' ? 'good' : 'calm',
     facts: {
-      By: actorOf(refund),
+      // Without steps, no request of ours is known.
+      ...(steps.length > 0 && actorOf(refund, `Tenant token ${tenant}`)),
       Reason: reason,
+      Items: restock
+        ? refund.items.map(({ sku, quantity }) => `${quantity} × ${sku}`).join(', ')
+        : undefined,
       'Pending at the provider':
         refund.pendingReason ?? (status === 'pending' && steps.length === 0 ? 'yes' : undefined),
-      ID: refundId,
-      'Provider ID': refund.providerRefundId,
     },
+    details: { ID: refundId, 'Provider ID': refund.providerRefundId },
   };
   const failure: Entry = {
     at: refund.updatedAt,
     title: `${name} failed`,
     tone: 'bad',
-    facts: { 'Failure code': failureCode },
+    facts: { Reason: failureCode && reasonText(failureCode) },
+    details: { 'Failure code': failureCode },
   };
   const ofSteps = steps.flatMap((step) => {
+    if (step.name === 'refund' && amount === 0) return [];
     const what = step.name === 'refund' ? name : 'Restock';
     // The entry for the failure says the same, with the provider's code.
     if (step.state === 'refused') return withActions(what, step, [], false);
@@ -187,22 +188,20 @@ function withActions(
     at: one.at,
     title: `Operator chose to ${one.action}: ${name}`,
     tone: 'calm',
-    facts: { By: actorOf(one), Reason: one.why },
+    facts: { ...actorOf(one, 'No token: a signal sent to Temporal'), Reason: one.why },
   }));
   if (isStuck) return [...entries, ...actions];
   return [...entries.slice(0, -1), ...actions, ...entries.slice(-1)];
 }
 
 function ofDelivery(delivery: DeliveryDocument): Entry[] {
-  const { type, url, attempts, lastStatusCode, lastError, lastAttemptAt, createdAt } = delivery;
-  const [result, tone] = DELIVERY_RESULTS[delivery.status];
-  const facts = {
-    To: url,
-    Attempts: attempts > 1 ? attempts : undefined,
-    'Last status': lastStatusCode,
-    'Last error': lastError,
-  };
-  return [{ at: lastAttemptAt ?? createdAt, title: `Webhook ${type} ${result}`, tone, facts }];
+  const { type, status, url, attempts, lastError, lastAttemptAt, createdAt } = delivery;
+  const [at, name] = [lastAttemptAt ?? createdAt, `Webhook ${type}`];
+  const details = { To: url, Attempts: attempts };
+  if (status === 'succeeded') return [{ at, title: `${name} delivered`, tone: 'good', details }];
+  if (status === 'pending' && lastError === null)
+    return [{ at, title: `${name} pending`, tone: 'busy', details }];
+  return [{ at, title: `${name} failed`, tone: 'bad', failed: delivery }];
 }
 
 const isManualCapture = ({ steps }: OrderDocument): boolean =>
@@ -217,10 +216,13 @@ export function compensationName(order: OrderDocument, { name }: StepDocument): 
   return name === 'inventory' ? 'Stock release' : verbsOf(order.steps, name).compensate;
 }
 
-/** The name that the caller gave, beside the name of the operator's token. */
-function actorOf(actor: { who?: string | null; operator?: string | null }): string | undefined {
-  const { who, operator } = actor;
-  return who && operator && who !== operator
-    ? `${who} (token ${operator})`
-    : (who ?? operator ?? undefined);
+/** Only the token is verified. Anyone can type any `who`, and it defaults to the token's name. */
+function actorOf(
+  { who, operator }: { who?: string | null; operator?: string | null },
+  withoutOperator: string,
+): Facts {
+  return {
+    By: operator ? `Operator token ${operator}` : withoutOperator,
+    'Typed name': who && who !== operator ? `“${who}” (not verified)` : undefined,
+  };
 }

@@ -4,35 +4,54 @@ import { call } from './api.js';
 import { useSessionState } from './session-state.js';
 
 /** An empty string stands for no token. */
-export interface Tokens {
+interface Entered {
   readonly tenant: string;
   readonly operator: string;
+}
+
+/** What `GET /caller` says about a token. */
+interface Caller {
+  readonly kind: 'tenant' | 'operator';
+  readonly name: string;
+  /** Null if the token sees all tenants. */
+  readonly tenant: string | null;
+  readonly readOnly: boolean;
+}
+
+export interface Tokens extends Entered {
+  /** The owner of the token that acts. */
+  readonly caller: Caller;
 }
 
 const KINDS = ['tenant', 'operator'] as const;
 
 /** The public tokens of `npm start`. */
-const DEFAULTS: Tokens = { tenant: 'demo-token', operator: 'ops-token' };
+const DEFAULTS: Entered = { tenant: 'demo-token', operator: 'ops-token' };
 
-/** The token for actions that both kinds allow. An operator's token sees all tenants, and its name is recorded. */
-export const tokenOf = ({ tenant, operator }: Tokens): string => operator || tenant;
+/** The token for actions that both kinds allow. The name of an operator's token is recorded. */
+export const tokenOf = ({ tenant, operator }: Entered): string => operator || tenant;
+
+/** Whether the token can retry and resolve. */
+export const canOperate = ({ caller }: Tokens): boolean =>
+  caller.kind === 'operator' && !caller.readOnly;
+
+/** A fault affects all tenants. */
+export const canSetFaults = (tokens: Tokens): boolean =>
+  canOperate(tokens) && tokens.caller.tenant === null;
 
 export interface Session {
-  readonly entered: Tokens;
+  readonly entered: Entered;
   /** The entered tokens without those that the API rejects. Undefined until they are checked. */
   readonly tokens: Tokens | undefined;
-  readonly enter: (tokens: Tokens) => void;
+  readonly enter: (tokens: Entered) => void;
 }
 
 export function useSession(): Session {
-  const [entered, enter] = useSessionState<Tokens>('order-desk-tokens', DEFAULTS);
-  const [checked, setChecked] = useState<{ readonly of: Tokens; readonly tokens: Tokens }>();
+  const [entered, enter] = useSessionState<Entered>('order-desk-tokens', DEFAULTS);
+  const [checked, setChecked] = useState<{ readonly of: Entered; readonly tokens: Tokens }>();
   useEffect(() => {
     let isCurrent = true;
-    void Promise.all([unlessRejected(entered.tenant), unlessRejected(entered.operator)]).then(
-      ([tenant, operator]) =>
-        isCurrent && setChecked({ of: entered, tokens: { tenant, operator } }),
-    );
+    void check(entered).then((tokens) => isCurrent && setChecked({ of: entered, tokens }));
     return () => {
       isCurrent = false;
     };
@@ -40,11 +59,34 @@ export function useSession(): Session {
   return { entered, tokens: checked?.of === entered ? checked.tokens : undefined, enter };
 }
 
-/** An outage says nothing about a token, so the token is kept then. */
-async function unlessRejected(token: string): Promise<string> {
-  if (!/^[!-~]+$/.test(token)) return '';
-  const response = await call('/orders?limit=1', { token }).catch(() => undefined);
-  return response?.status === 401 ? '' : token;
+async function check(entered: Entered): Promise<Tokens> {
+  const [tenant, operator] = await Promise.all(KINDS.map((kind) => callerOf(entered[kind], kind)));
+  return {
+    tenant: tenant ? entered.tenant : '',
+    operator: operator ? entered.operator : '',
+    caller: operator ?? tenant ?? unchecked('tenant'),
+  };
+}
+
+/** @returns undefined for a rejected token. An outage says nothing about a token, so it is kept then. */
+async function callerOf(token: string, kind: Caller['kind']): Promise<Caller | undefined> {
+  if (!/^[!-~]+$/.test(token)) return undefined;
+  const response = await call('/caller', { token }).catch(() => undefined);
+  if (response?.status === 401) return undefined;
+  return response?.json['kind'] ? (response.json as unknown as Caller) : unchecked(kind);
+}
+
+/** The API still enforces the token's limits. */
+const unchecked = (kind: Caller['kind']): Caller => ({
+  ...{ kind, name: '(not checked)' },
+  ...{ tenant: kind === 'operator' ? null : '', readOnly: false },
+});
+
+/** Such as "Operator ana · only shop · read-only". */
+export function callerText({ kind, name, tenant, readOnly }: Caller): string {
+  if (kind === 'tenant') return `Tenant ${name}`;
+  const limits = [tenant === null ? 'all tenants' : `only ${tenant}`, readOnly && 'read-only'];
+  return [`Operator ${name}`, ...limits].filter(Boolean).join(' · ');
 }
 
 interface TokenFormProps {
@@ -64,8 +106,9 @@ export function TokenForm({ session: { entered, enter }, onDone }: TokenFormProp
     <form class="card" onSubmit={submit} aria-labelledby="tokens-title">
       <h2 id="tokens-title">Tokens</h2>
       <p class="quiet">
-        Enter one or both. A tenant token sees its own orders. An operator token sees all tenants,
-        and can retry and resolve. The tokens are kept until you close this tab.
+        Enter one or both. A tenant token sees its own orders. An operator token can also retry and
+        resolve, unless it is read-only. With both, the console acts as the operator. The tokens are
+        kept until you close this tab.
       </p>
       <div class="fields">
         <label>

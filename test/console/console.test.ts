@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { join } from 'node:path';
-import { AxeBuilder } from '@axe-core/playwright';
 import type {
   Browser,
   BrowserContextOptions,
@@ -17,9 +15,7 @@ import { shortTimeoutStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
 import { startBrowser } from './browser.js';
-
-/** A folder for screenshots. None are taken if it is not set. */
-const SCREENSHOTS = process.env['CONSOLE_SCREENSHOTS'];
+import { checkPage, sees, takeScreenshot } from './page.js';
 
 const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
@@ -41,7 +37,7 @@ describe('support console', function () {
   });
   beforeEach(() => newPage());
   afterEach(async function () {
-    if (this.currentTest?.state === 'failed') await takeScreenshot(`failed-${Date.now()}`);
+    if (this.currentTest?.state === 'failed') await takeScreenshot(page, `failed-${Date.now()}`);
     await page.context().close();
     await heal(stack);
     assert.deepEqual(errors.splice(0), []);
@@ -58,7 +54,7 @@ describe('support console', function () {
       await search('no such order');
       await sees(main(), 'No orders match');
       await search(` ${text} `);
-      await sees(rows(), orderId.slice(-8), 'Confirmed', 'Charged $45.00');
+      await sees(rows(), orderId.slice(-8), 'Paid', '$45.00');
       assert.equal(await rows().count(), 1);
     }
     await linkTo(orderId).click();
@@ -84,10 +80,10 @@ describe('support console', function () {
 
     await hasRows(20);
     await page.getByRole('link', { name: 'Older' }).click();
-    await sees(rows(), declined.slice(-8), 'Never charged');
+    await sees(rows(), declined.slice(-8), 'Declined');
     await page.getByRole('link', { name: 'Newest' }).click();
     await hasRows(20);
-    await page.getByLabel('Status').selectOption('Cancelled');
+    await page.getByLabel('Status').selectOption('cancelled');
     await hasRows(1);
     await page.getByLabel('Created to').fill('2020-02-01');
     await sees(main(), 'No orders match');
@@ -107,8 +103,8 @@ describe('support console', function () {
     await open(orderId);
     await button('Refund').dblclick();
     for (const [text, problem] of [
-      ['10,50', 'written like 45.00'],
-      ['10.005', 'written like 45.00'],
+      ['1,050', 'ambiguous. Write 1050, or 1.05'],
+      ['€10', 'a number in USD'],
       ['0', 'above zero'],
       ['45.01', 'at most $45.00'],
     ] as const) {
@@ -118,8 +114,7 @@ describe('support console', function () {
     }
     assert.deepEqual(await refundsOf(orderId), []);
 
-    await page.getByLabel('Amount').fill('1.15');
-    assert.ok(await page.getByLabel('Restock').isDisabled());
+    await page.getByLabel('Amount').fill('1,15');
     await button('Refund $1.15').dblclick();
     await moneyIs('Charged $45.00, refunded $1.15');
     await press('Refund');
@@ -128,13 +123,80 @@ describe('support console', function () {
     await press('Refund $43.85');
 
     await moneyIs('Refunded $45.00');
-    await sees(entries(), 'Refund of $43.85 requested, with restock', 'Grace (token ops)');
+    await sees(
+      entries(),
+      'Refund of $43.85 requested, with restock',
+      'Operator token ops',
+      '“Grace” (not verified)',
+    );
     await sees(entries(), 'Restock succeeded');
     assert.equal(await button('Refund').count(), 0);
     assert.deepEqual(
       (await refundsOf(orderId)).map(({ amount }) => amount),
       [115, 4385],
     );
+  });
+
+  it('returns some units with a refund, some without money, and the rest after the full refund', async () => {
+    const items = [
+      { sku: 'MUG', quantity: 3 },
+      { sku: 'CAP', quantity: 2 },
+    ];
+    const orderId = await place({ amount: 3000, currency: 'EUR', items });
+    const sent: unknown[] = [];
+    page.on(
+      'request',
+      (request) => request.method() === 'POST' && sent.push(request.postDataJSON()),
+    );
+    const choose = async (amount: string, mugs: string, caps: string): Promise<void> => {
+      await page.getByLabel('Amount').fill(amount);
+      await page.getByLabel('Restock').check();
+      await page.getByLabel('MUG').fill(mugs);
+      await page.getByLabel('CAP').fill(caps);
+    };
+    const units = page.getByRole('region', { name: 'Items' }).getByRole('row');
+    await open(orderId);
+
+    await press('Refund');
+    await choose('10,50', '0', '');
+    await press('Refund €10.50');
+    await sees(dialog().getByRole('alert'), 'at least one unit');
+    await choose('10,50', '1', '0');
+    await checkPage(page, 'return');
+    await press('Refund €10.50');
+    await sees(entries(), 'Refund of €10.50 requested', '1 × MUG');
+    await press('Refund');
+    await choose('0', '0', '1');
+    await press('Return 1 item');
+    await sees(entries(), 'Return requested', '1 × CAP');
+    await sees(units, 'CAP21');
+    await press('Refund');
+    await press('Refund €19.50');
+    await press('Return items');
+    await press('Return 3 items');
+
+    await sees(page.getByRole('status'), 'The return');
+    await sees(units, 'MUG33');
+    assert.equal(await button('Return items').count(), 0);
+    assert.doesNotMatch(await main().innerText(), /€0\.00/);
+    assert.deepEqual(sent, [
+      { amount: 1050, restock: true, items: [{ sku: 'MUG', quantity: 1 }] },
+      { amount: 0, restock: true, items: [{ sku: 'CAP', quantity: 1 }] },
+      { amount: 1950, restock: false },
+      { amount: 0, restock: true },
+    ]);
+    await takeScreenshot(page, 'returned');
+  });
+
+  it('erases an order’s personal data after a confirmation', async () => {
+    const userId = randomUUID();
+    await open(await place({ userId, metadata: { email: userId } }));
+
+    await press('Erase personal data');
+    await press('Erase');
+
+    await sees(main(), 'Data erased', 'Charged $45.00');
+    assert.ok(!(await page.content()).includes(userId));
   });
 
   it('repeats a refund whose response was lost under the same key, also after a reload', async () => {
@@ -236,20 +298,23 @@ describe('support console', function () {
     await sees(main(), 'Restock after the refund of $45.00 needs an operator');
 
     await moneyIs('Refunded $45.00');
-    await sees(page.locator('h1 .badge.bad'), 'Confirmed · Refund stuck');
+    await sees(page.locator('h1 .badge.bad'), 'Needs attention');
     assert.equal(await button('Refund').count(), 0);
-    await checkPage('stuck-restock');
+    assert.doesNotMatch(await main().innerText(), /returned 400|:pay\b|REF-/);
+    await page.locator('.stuck').getByText('Details').click();
+    assert.match(await main().innerText(), /returned 400/);
+    await checkPage(page, 'stuck-restock');
     await open(`orders?q=${userId}`);
     await page.getByLabel('Needs an operator').selectOption('Yes');
     await until(async () => (await rows().count()) === 1);
-    await sees(rows().locator('.badge.bad'), 'Confirmed · Refund stuck');
-    await checkPage('attention-filter');
+    await sees(rows().locator('.badge.bad'), 'Needs attention');
+    await checkPage(page, 'attention-filter');
     await linkTo(orderId).click();
     const sent = page.waitForRequest('**/resolve');
     await act('Resolve', 'counted by hand');
 
     assert.equal(((await sent).postDataJSON() as { step: string }).step, 'restock');
-    await sees(page.locator('h1 .badge.good'), 'Confirmed');
+    await sees(page.locator('h1 .badge'), 'Refunded');
   });
 
   it('shows an outside refund and a dispute, and offers no refund during it', async () => {
@@ -262,7 +327,7 @@ describe('support console', function () {
     await moneyIs('Charged $45.00, refunded $10.00, dispute of $35.00 (needs_response)');
     await sees(main(), 'Refund of $10.00 made at the provider', 'Do not refund');
     assert.equal(await button('Refund').count(), 0);
-    await takeScreenshot('dispute');
+    await takeScreenshot(page, 'dispute');
   });
 
   it('lists an order that keeps money, refunds a part and resolves the rest', async () => {
@@ -272,7 +337,7 @@ describe('support console', function () {
     await sees(rows().filter({ hasText: orderId.slice(-8) }), 'Money kept', 'Return of $45.00');
     await linkTo(orderId).click();
     await moneyIs('Charged $45.00, $45.00 not returned: needs an operator');
-    await takeScreenshot('money-kept');
+    await takeScreenshot(page, 'money-kept');
 
     await button('Refund').click();
     await page.getByLabel('Amount').fill('5');
@@ -292,10 +357,10 @@ describe('support console', function () {
     await open('attention');
 
     await sees(rows(), orderId.slice(-8), 'Overdue');
-    await checkPage('attention-overdue');
+    await checkPage(page, 'attention-overdue');
     await linkTo(orderId).click();
-    await sees(main(), 'Processing · Overdue', 'This order is overdue', 'failing workflow task');
-    await checkPage('overdue');
+    await sees(main(), 'Needs attention', 'This order is overdue', 'failing workflow task');
+    await checkPage(page, 'overdue');
     await press('Cancel order');
     await dialog().getByRole('button', { name: 'Cancel order' }).click();
     await sees(page.locator('h1 .badge.calm'), 'Cancelled');
@@ -313,7 +378,7 @@ describe('support console', function () {
 
     await moneyIs('$45.00 resolved by an operator, outcome unknown: check the provider');
     await sees(entries(), 'Refund resolved by an operator', 'Check the provider');
-    await checkPage('outcome-unknown');
+    await checkPage(page, 'outcome-unknown');
   });
 
   it('resolves a stuck compensation by keyboard alone', async () => {
@@ -362,7 +427,7 @@ describe('support console', function () {
     await open(stuck);
 
     await useTokens('demo-token', '');
-    await sees(main(), 'Enter an operator token to retry or resolve it');
+    await sees(main(), 'This token cannot retry or resolve it');
     await open(confirmed);
     await press('Refund');
     await press('Refund $45.00');
@@ -407,9 +472,9 @@ describe('support console', function () {
     it(`is accessible and shows markup as text, ${width} px wide and ${colorScheme}`, async () => {
       await page.context().close();
       await newPage({ viewport: { width, height: 800 }, colorScheme });
-      const check = (name: string) => checkPage(`${name}-${colorScheme}-${width}`);
+      const check = (name: string) => checkPage(page, `${name}-${colorScheme}-${width}`);
       const receiver = await startServer(
-        (_request, response) => void response.writeHead(500).end(),
+        (_request, response) => void response.writeHead(500).end(MARKUP),
       );
       const endpoint = await stack.send('/webhook-endpoints', {
         body: { url: receiver.url },
@@ -418,7 +483,7 @@ describe('support console', function () {
         // U+202E reverses the text that follows it.
         const metadata = { [MARKUP]: MARKUP, long: 'W'.repeat(200) };
         await open(await place({ userId: `\u202e${'W'.repeat(63)}`, reference: MARKUP, metadata }));
-        await sees(entries(), 'Webhook order.confirmed pending', receiver.url, '500');
+        await sees(entries(), 'Webhook order.confirmed failed', receiver.url, '500', MARKUP);
       } finally {
         await fetch(`${apiUrl()}/webhook-endpoints/${String(endpoint.json['id'])}`, {
           method: 'DELETE',
@@ -435,7 +500,7 @@ describe('support console', function () {
       await act('Retry', MARKUP);
       await sees(entries(), 'Operator chose to retry', MARKUP);
       await sees(entries(), 'Refund of $10.00 requested', MARKUP);
-      await sees(page.getByRole('region', { name: 'Details' }), MARKUP);
+      await sees(page.getByRole('region', { name: 'Customer' }), MARKUP);
       await sees(page.getByRole('region', { name: 'Metadata' }), MARKUP + MARKUP);
       await check('order');
 
@@ -468,6 +533,7 @@ describe('support console', function () {
       await sees(response(0), '409', 'idempotency-key-reused');
 
       await sees(ledgers(), 'charge 4500', 'reserve');
+      await page.getByRole('region', { name: 'Customer' }).getByText('Details').click();
       const link = await page.getByRole('link', { name: /Temporal Web UI/ }).getAttribute('href');
       assert.match(link ?? '', /\/workflows\/order-[0-9a-f]{32}$/);
     });
@@ -531,10 +597,10 @@ describe('support console', function () {
       );
       await press('Place order');
       await sees(response(0), '504', 'not known whether it was placed');
-      await page.getByLabel('Amount').fill('2000');
+      await page.getByLabel('Amount').fill('20');
       await press('Place order');
       await sees(page.getByRole('alert'), 'not known yet whether the last order was placed');
-      await page.getByLabel('Amount').fill('4500');
+      await page.getByLabel('Amount').fill('45,00');
       await press('Place order');
       await sees(response(0), '201', 'replayed');
       assert.equal(await ordersOf('lost-response'), 1);
@@ -551,7 +617,7 @@ describe('support console', function () {
       await sees(rows(), 'late', 'Processing');
       await heal(stack);
 
-      await sees(rows(), 'late', 'Confirmed');
+      await sees(rows(), 'late', 'Paid');
       assert.ok(page.url().endsWith('#orders'));
     });
 
@@ -659,14 +725,6 @@ describe('support console', function () {
       .and(page.getByText(text, { exact: true }))
       .waitFor();
 
-  /** Waits until one element has all the texts. */
-  async function sees(where: Locator, ...texts: readonly string[]): Promise<void> {
-    await texts
-      .reduce((matching, hasText) => matching.filter({ hasText }), where)
-      .first()
-      .waitFor();
-  }
-
   async function search(text: string): Promise<void> {
     await page.getByRole('searchbox').fill(text);
     await page.keyboard.press('Enter');
@@ -712,21 +770,4 @@ describe('support console', function () {
       `Object.defineProperty(document, 'hidden', { value: ${isHidden}, configurable: true });
        document.dispatchEvent(new Event('visibilitychange'));`,
     );
-
-  async function takeScreenshot(name: string): Promise<void> {
-    if (SCREENSHOTS === undefined) return;
-    await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`), fullPage: true });
-  }
-
-  async function checkPage(name: string): Promise<void> {
-    await takeScreenshot(name);
-    const { violations } = await new AxeBuilder({ page }).analyze();
-    assert.deepEqual(
-      violations.map(({ id, nodes }) => `${name}, ${id}: ${nodes[0]?.html ?? ''}`),
-      [],
-    );
-    const overflow = 'document.documentElement.scrollWidth - document.documentElement.clientWidth';
-    assert.equal(await page.evaluate(overflow), 0, `${name} is wider than the screen`);
-    assert.equal(await page.locator('img, b').count(), 0, `${name} shows markup as elements`);
-  }
 });

@@ -47,6 +47,24 @@ describe('the console’s timeline', () => {
     ]);
   });
 
+  it('names the token that acted, and never shows a typed name in its place', () => {
+    const cancelled = (by: object) =>
+      timelineOf(
+        { ...order('processing', []), tenant: 'shop', cancelRequest: { at: at(1), ...by } },
+        [],
+        [],
+      )[0]?.facts;
+
+    assert.deepEqual(cancelled({ who: 'ops' }), {
+      By: 'Tenant token shop',
+      'Typed name': '“ops” (not verified)',
+    });
+    assert.deepEqual(cancelled({ who: 'ops', operator: 'ops' }), {
+      By: 'Operator token ops',
+      'Typed name': undefined,
+    });
+  });
+
   it('merges waits, deliveries and a refund that failed later by their times', () => {
     const steps = [
       step('payment', { waitingSince: at(1), endedAt: at(8) }),
@@ -59,6 +77,7 @@ describe('the console’s timeline', () => {
     const delivery = {
       ...{ type: 'order.requires_action', url: 'https://shop.example/hook', attempts: 1 },
       ...{ lastStatusCode: 204, lastError: null, createdAt: at(1), lastAttemptAt: at(2) },
+      ...{ id: 'del_1', orderId: 'ORD-1', lastResponse: null, nextAttemptAt: null },
       status: 'succeeded',
     } as const;
 

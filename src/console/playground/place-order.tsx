@@ -1,12 +1,14 @@
 import type { TargetedEvent } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
+import { ORDER_LIMITS } from '../../domain/limits.js';
 import { newKey } from '../../client/http.js';
 import { reasonOf } from '../../util/reason-of.js';
+import { toMajorUnits, toMinorUnits } from '../amount.js';
 import { useSessionState } from '../session-state.js';
 import { Failure } from '../labels.js';
 import { LINKS } from '../route.js';
 import { pressOnce, SendButton } from '../send-button.js';
+import { canSetFaults } from '../tokens.js';
 import type { Tokens } from '../tokens.js';
 import { EXPERIMENTS, setFault } from './experiments.js';
 import type { Experiment } from './experiments.js';
@@ -31,17 +33,20 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
   const [isBusy, setBusy] = useState(false);
   const [failure, setFailure] = useState('');
   const isOpen = last?.isOpen === true;
-  const canSetFaults = tokens.operator !== '';
+  const hasFaults = canSetFaults(tokens);
 
-  const order = (): Readonly<Record<string, unknown>> => {
+  /** @returns undefined after it has shown what is wrong with the amount. */
+  const readOrder = (): Readonly<Record<string, unknown>> | undefined => {
     const fields = new FormData(form.current ?? undefined);
     const text = (name: string): string => fields.get(name) as string;
-    return {
-      ...DEFAULTS,
-      userId: text('userId'),
-      amount: Number(text('amount')),
-      currency: text('currency'),
-    };
+    const currency = text('currency').toUpperCase();
+    try {
+      const amount = toMinorUnits(text('amount'), currency);
+      return { ...DEFAULTS, userId: text('userId'), amount, currency };
+    } catch (error) {
+      setFailure(reasonOf(error));
+      return undefined;
+    }
   };
   const run = async (what: string, send: () => Promise<readonly Result[]>): Promise<void> => {
     setBusy(true);
@@ -86,7 +91,9 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
   };
   const submit = (event: TargetedEvent<HTMLFormElement>): void => {
     event.preventDefault();
-    const placing = placingOf(tokens.tenant, experiment, order());
+    const order = readOrder();
+    if (order === undefined) return;
+    const placing = placingOf(tokens.tenant, experiment, order);
     if (isOpen && isSame(placing, last)) {
       again(last);
       return;
@@ -103,10 +110,12 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
   };
   const many = (what: string, keyOf: (one: Placing) => string): void => {
     if (form.current?.reportValidity() !== true || !mayBegin()) return;
+    const order = readOrder();
+    if (order === undefined) return;
     const one = placingOf(
       tokens.tenant,
       experiment.fault === undefined ? experiment : EXPERIMENTS[0],
-      order(),
+      order,
     );
     const others = Array.from({ length: AT_ONCE - 1 }, () => ({ ...one, key: keyOf(one) }));
     void run(what, () => storeAndSend(one, () => postAll([one, ...others])));
@@ -127,15 +136,12 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
             />
           </label>
           <label>
-            Amount (minor units)
+            Amount
             <input
               name="amount"
-              type="number"
-              inputMode="numeric"
+              inputMode="decimal"
               required
-              min={1}
-              max={LARGEST_AMOUNT}
-              defaultValue={first.amount}
+              defaultValue={toMajorUnits(first.amount, first.currency)}
             />
           </label>
           <label>
@@ -145,7 +151,7 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
         </div>
         <fieldset class="choices">
           <legend>Scenario</legend>
-          {EXPERIMENTS.filter(({ fault }) => canSetFaults || fault === undefined).map((one) => (
+          {EXPERIMENTS.filter(({ fault }) => hasFaults || fault === undefined).map((one) => (
             <label key={one.id} class="choice">
               <input
                 type="radio"
@@ -161,8 +167,10 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
         <p class="quiet" aria-live="polite">
           {experiment.description}
         </p>
-        {!canSetFaults && (
-          <p class="quiet">The scenarios that inject faults need an operator token.</p>
+        {!hasFaults && (
+          <p class="quiet">
+            The scenarios that inject faults need an operator token without limits.
+          </p>
         )}
         <div class="buttons">
           <SendButton type="submit" class="primary" isOff={isBusy}>

@@ -6,7 +6,7 @@ import type { OrderDocument } from '../documents.js';
 import { Failure, Time } from '../labels.js';
 import { OrderPage } from '../order-page.js';
 import { Card } from '../order-sections.js';
-import { tokenOf } from '../tokens.js';
+import { canSetFaults, tokenOf } from '../tokens.js';
 import type { Tokens } from '../tokens.js';
 import { usePolled } from '../use-polled.js';
 import { clearFaults } from './experiments.js';
@@ -119,7 +119,7 @@ function Services({ orderId, tokens }: OrderProps) {
           )}
         </tbody>
       </table>
-      {tokens.operator !== '' && (
+      {canSetFaults(tokens) && (
         <div class="buttons">
           <button type="button" onClick={clear}>
             Clear faults and release held calls

@@ -1,0 +1,72 @@
+/** What support staff need to see of a webhook that the shop has not accepted. */
+import { useState } from 'preact/hooks';
+import { reasonOf } from '../util/reason-of.js';
+import { need } from './api.js';
+import type { DeliveryDocument } from './documents.js';
+import { Facts, Time } from './labels.js';
+import { SendButton } from './send-button.js';
+import { tokenOf } from './tokens.js';
+import type { Tokens } from './tokens.js';
+
+interface FailedDeliveryProps {
+  readonly delivery: DeliveryDocument;
+  readonly tokens: Tokens;
+  readonly onResent: () => void;
+}
+
+export function FailedDelivery({ delivery, tokens, onResent }: FailedDeliveryProps) {
+  const { id, orderId, status, lastStatusCode, lastResponse, nextAttemptAt } = delivery;
+  const path = `/orders/${orderId}/deliveries/${id}`;
+  const token = tokenOf(tokens);
+  const [payload, setPayload] = useState('Loading…');
+  const [isSending, setSending] = useState(false);
+  const [result, setResult] = useState('');
+
+  const loadPayload = (): void => {
+    need<{ readonly payload: string }>(path, { token })
+      .then((loaded) => setPayload(JSON.stringify(JSON.parse(loaded.payload), null, 2)))
+      .catch((error: unknown) => setPayload(reasonOf(error)));
+  };
+  const resend = (): void => {
+    setSending(true);
+    void need(`${path}/resend`, { method: 'POST', token })
+      .then(() => 'It is being sent again.', reasonOf)
+      .then((text) => {
+        setResult(text);
+        setSending(false);
+        onResent();
+      });
+  };
+  const unscheduled = status === 'pending' ? 'Queued' : 'None, unless you resend it';
+  return (
+    <>
+      <Facts
+        facts={{
+          To: delivery.url,
+          Response:
+            lastStatusCode === null ? (
+              `None. ${delivery.lastError ?? ''}`
+            ) : (
+              <>
+                HTTP {lastStatusCode} <code>{lastResponse}</code>
+              </>
+            ),
+          Attempts: delivery.attempts,
+          'Next attempt': nextAttemptAt === null ? unscheduled : <Time at={nextAttemptAt} />,
+        }}
+      />
+      <details onToggle={(event) => event.currentTarget.open && loadPayload()}>
+        <summary>Payload</summary>
+        <pre>{payload}</pre>
+      </details>
+      {!tokens.caller.readOnly && (
+        <div class="buttons resend">
+          <SendButton isOff={isSending} onPress={resend}>
+            Resend
+          </SendButton>
+          <span aria-live="polite">{result}</span>
+        </div>
+      )}
+    </>
+  );
+}
