@@ -9,6 +9,7 @@ import type {
   Route,
 } from 'playwright-core';
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
+import { command } from '../cli/command.js';
 import { heal } from '../support/heal.js';
 import { startServer } from '../support/local-server.js';
 import { shortTimeoutStack } from '../support/stack.js';
@@ -142,6 +143,7 @@ describe('support console', function () {
       { sku: 'MUG', quantity: 3 },
       { sku: 'CAP', quantity: 2 },
     ];
+    for (const { sku } of items) await command(stack.env, ['stock', 'set', sku, '10']);
     const orderId = await place({ amount: 3000, currency: 'EUR', items });
     const sent: unknown[] = [];
     page.on(

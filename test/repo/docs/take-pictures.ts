@@ -66,15 +66,33 @@ async function takeStuck(page: Page): Promise<void> {
 async function takeConsole(page: Page): Promise<void> {
   await heal(stack);
   await page.setViewportSize(CONSOLE_VIEWPORT);
-  const orderId = orderIdOf(
-    await stack.post({
-      ...SOLD_OUT,
-      reference: 'SHOP-10482',
-      metadata: { channel: 'web', coupon: 'WELCOME10' },
-    }),
-  );
-  await page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/#${orderId}`);
-  await page.getByText('Refunded $45.00').waitFor();
+  const customers = ['mia.chen', 'tom.berg', 'ines.silva', 'omar.aziz', 'lena.vogt', 'jo.doe'];
+  const variants = [
+    { amount: 12_900 },
+    { amount: 1_999, paymentMethod: 'pm_declined' },
+    { amount: 8_400, currency: 'JPY' },
+    { ...SOLD_OUT, amount: 6_250, currency: 'EUR' },
+    { amount: 31_000, currency: 'EUR', paymentMethod: 'pm_requires_action' },
+    { items: [{ sku: 'DEFAULT', quantity: 3 }], metadata: { channel: 'web', coupon: 'WELCOME10' } },
+  ];
+  let orderId = '';
+  for (const [n, variant] of variants.entries()) {
+    const customer = { userId: `${customers[n]!}@example.com`, reference: `WEB-${20_412 + n}` };
+    orderId = orderIdOf(await stack.post({ ...ORDER, ...variant, ...customer }));
+  }
+  await stack.send(`/orders/${orderId}/refunds`, {
+    token: 'ops-token',
+    headers: { 'idempotency-key': 'one-came-back' },
+    body: {
+      ...{ amount: 1_500, restock: true, items: [{ sku: 'DEFAULT', quantity: 1 }] },
+      ...{ reason: 'Wrong size', who: 'Grace' },
+    },
+  });
+  await page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/`);
+  await page.getByText('Partly refunded').waitFor();
+  await picture(page, 'console-orders', { ...CONSOLE_VIEWPORT, x: 0, y: 0, height: 640 });
+  await page.getByRole('link', { name: orderId.slice(-8) }).click();
+  await page.getByText('Restock succeeded').waitFor();
   await picture(page, 'order-desk', { ...CONSOLE_VIEWPORT, x: 0, y: 0 });
 }
 
