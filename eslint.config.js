@@ -37,7 +37,17 @@ const LAYERS = {
   client: ['saga/model', 'domain', ...SAGAS, 'orders/documents.ts'],
   console: ['saga/model', 'domain', ...SAGAS, 'orders/documents.ts', 'client'],
   launcher: ['saga', 'domain', 'platform', 'services'],
-  cli: ['saga', 'domain', 'platform', 'services', ...SAGAS, 'orders', 'client', 'launcher'],
+  cli: [
+    'saga',
+    'domain',
+    'platform',
+    'services',
+    ...SAGAS,
+    'orders',
+    'webhooks',
+    'client',
+    'launcher',
+  ],
 };
 
 const EXPORTED = ENTRY_POINTS.map((name) => `saga/${name}`);

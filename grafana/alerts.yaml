@@ -48,6 +48,14 @@ groups:
           summary: 'The payment provider needs an operator: {{ $labels.reason }}.'
           runbook: docs/operations.md#paymentneedsoperator
 
+      - alert: WebhookEndpointFails
+        expr: max by (state) (order_saga_webhook_endpoints) > 0
+        for: 15m
+        labels: { severity: warn }
+        annotations:
+          summary: '{{ $value }} webhook endpoints are {{ $labels.state }}, so their tenants miss events.'
+          runbook: docs/operations.md#webhookendpointfails
+
       - alert: UndoFails
         # A restart can cause a minute of failures, but not five.
         expr: sum by (step) (rate(order_saga_step_duration_seconds_count{direction="undo",result!="done"}[5m])) > 0

@@ -38,14 +38,19 @@ export function createWebhookActivities(dependencies: ActivityDependencies): Web
   const takeSlot = createSlots();
   return {
     sendWebhook: async (delivery) => {
-      const freeSlot = takeSlot(delivery.endpointId);
+      const pending = await dependencies.queue.read(delivery);
+      if (pending === undefined) return 'obsolete';
+      const freeSlot = takeSlot(delivery.endpointId, pending.isFailing);
       if (freeSlot === undefined) {
         // Waiting here would hold an activity slot.
         const waitMs = Math.min(500 * 2 ** activityInfo().attempt, MAX_SLOT_WAIT_MS);
         throw retryIn(withJitter(waitMs), 'WebhookSlotsTaken', 'Too many requests are in flight.');
       }
       // A stopping worker does not wait for a receiver beyond its grace period.
-      return Promise.race([attempt(dependencies, delivery).finally(freeSlot), cancelled()]);
+      return Promise.race([
+        attempt(dependencies, delivery, pending).finally(freeSlot),
+        cancelled(),
+      ]);
     },
     giveUpWebhook: async (delivery) => {
       await dependencies.queue.giveUp(delivery);
@@ -57,10 +62,10 @@ export function createWebhookActivities(dependencies: ActivityDependencies): Web
 async function attempt(
   { queue, renderBody, sendOptions, logger }: ActivityDependencies,
   delivery: DeliveryRef,
+  pending: PendingDelivery,
 ): Promise<DeliveryResult> {
-  const pending = await queue.read(delivery);
-  const body = pending && (pending.body ?? (await renderBody(pending)));
-  if (pending === undefined || body === undefined) return 'obsolete';
+  const body = pending.body ?? (await renderBody(pending));
+  if (body === undefined) return 'obsolete';
 
   const result = await send(pending.url, { ...pending, body }, sendOptions);
   const { statusCode, error, retryAfter } = result;

@@ -34,16 +34,27 @@ export interface EndpointWithSecret extends Endpoint {
   readonly secret: string;
 }
 
+/** An absent field stays as it is. */
+export interface EndpointChange {
+  readonly url?: string | undefined;
+  readonly credentials?: string | null | undefined;
+  readonly events?: readonly EventType[] | undefined;
+  readonly status?: Endpoint['status'] | undefined;
+}
+
 export interface Endpoints {
   /** @returns undefined if the tenant already has `MAX_ENDPOINTS`. */
   create(
     tenant: string,
     url: string,
     events: readonly EventType[],
+    credentials?: string | null,
   ): Promise<EndpointWithSecret | undefined>;
   list(tenant: string): Promise<Endpoint[]>;
   /** Like the methods below, it returns undefined for an unknown id and for another tenant's. */
   read(tenant: string, id: string): Promise<Endpoint | undefined>;
+  /** A new URL or status also ends a pause. */
+  update(tenant: string, id: string, change: EndpointChange): Promise<Endpoint | undefined>;
   rotateSecret(tenant: string, id: string): Promise<EndpointWithSecret | undefined>;
   delete(tenant: string, id: string): Promise<Endpoint | undefined>;
 }
@@ -51,11 +62,21 @@ export interface Endpoints {
 const COLUMNS = 'endpoint_id as id, url, events, status, created_at as "createdAt"';
 const OF_TENANT = `tenant = $1 and status <> 'deleted'`;
 
+const UPDATE = `
+  with updated as (
+    update webhook_endpoints set url = coalesce($3, url), credentials = case when $4 then credentials else $5 end,
+      events = coalesce($6, events), status = coalesce($7, status),
+      is_switched_off = coalesce($7 = 'disabled', is_switched_off), paused_until = null
+    where ${OF_TENANT} and endpoint_id = $2 returning ${COLUMNS}
+  ),
+  resumed as (delete from webhook_failures where endpoint_id = (select id from updated) and coalesce($3, $7) is not null)
+  table updated`;
+
 export function createEndpoints(pool: pg.Pool): Endpoints {
-  const first = async <Row extends Endpoint>(sql: string, ...values: string[]) =>
+  const first = async <Row extends Endpoint>(sql: string, ...values: unknown[]) =>
     (await pool.query<Row>(sql, values)).rows[0];
   return {
-    create: (tenant, url, events) =>
+    create: (tenant, url, events, credentials) =>
       inTransaction(pool, async (client) => {
         // Concurrent requests would each count the same endpoints.
         await client.query(
@@ -63,11 +84,11 @@ export function createEndpoints(pool: pg.Pool): Endpoints {
           [tenant],
         );
         const { rows } = await client.query<EndpointWithSecret>(
-          `insert into webhook_endpoints (tenant, endpoint_id, url, events, secret)
-           select $1, $2, $3, $4, $5
+          `insert into webhook_endpoints (tenant, endpoint_id, url, events, secret, credentials)
+           select $1, $2, $3, $4, $5, $6
            where (select count(*) from webhook_endpoints where ${OF_TENANT}) < ${MAX_ENDPOINTS}
            returning ${COLUMNS}, secret`,
-          [tenant, `we_${randomBytes(16).toString('hex')}`, url, events, newSecret()],
+          [tenant, `we_${randomBytes(16).toString('hex')}`, url, events, newSecret(), credentials],
         );
         return rows[0];
       }),
@@ -84,6 +105,9 @@ export function createEndpoints(pool: pg.Pool): Endpoints {
         id,
       ),
 
+    update: (tenant, id, { url, credentials, events, status }) =>
+      first(UPDATE, tenant, id, url, credentials === undefined, credentials, events, status),
+
     rotateSecret: (tenant, id) =>
       first<EndpointWithSecret>(
         `update webhook_endpoints set secret = $3, old_secrets =
@@ -98,7 +122,7 @@ export function createEndpoints(pool: pg.Pool): Endpoints {
     // There may be too many pending deliveries for one statement, so the workers end them in batches.
     delete: (tenant, id) =>
       first(
-        `update webhook_endpoints set status = 'deleted', secret = null, old_secrets = '[]'
+        `update webhook_endpoints set status = 'deleted', secret = null, credentials = null, old_secrets = '[]'
          where ${OF_TENANT} and endpoint_id = $2 returning ${COLUMNS}`,
         tenant,
         id,

@@ -7,12 +7,15 @@ import type { Limits } from '../saga/model/index.js';
 import type { PendingDelivery, Query } from './queue.js';
 
 const readSnapshot = (table: string, columns: string): string => `
-  select ${columns}, v.snapshot -> 'payment' as payment, v.created_at as event_created_at
+  select ${columns}, v.snapshot -> 'payment' as payment, v.created_at as event_created_at, v.xmin::text as event_version
   from webhook_events v, jsonb_populate_record(null::${table}, v.snapshot) o
   where v.event_id = $1 and v.body is null`;
 
+/** Only if the row is unchanged, because a redaction may have erased what the body was rendered from. */
 const SAVE_BODY = `
-  update webhook_events set body = coalesce(body, $2), snapshot = null where event_id = $1 returning body`;
+  update webhook_events set body = $2, snapshot = null where event_id = $1 and xmin::text = $3 returning 1`;
+
+const READ_BODY = 'select body from webhook_events where event_id = $1';
 
 /**
  * Renders an event's body from its snapshot and stores it. The first stored body wins, so all attempts send the same
@@ -24,16 +27,18 @@ export async function renderBody(
   query: Query,
   ui: TemporalUi,
   limits: Limits,
-  { eventId, type }: PendingDelivery,
+  { eventId, type }: Pick<PendingDelivery, 'eventId' | 'type'>,
 ): Promise<string | undefined> {
   const isRefund = type.startsWith('refund.');
   const sql = isRefund
     ? readSnapshot('order_refunds', REFUND_COLUMNS)
     : readSnapshot('orders', snapshotColumns(limits, 'v.created_at'));
   const [row] = await query<Columns>(sql, [eventId]);
-  const data =
-    row && (isRefund ? documentOfRefund(ui, toRefundRow(row)) : documentOfRow(ui, toOrderRow(row)));
-  const body = row && JSON.stringify({ type, timestamp: row['event_created_at'], data });
-  const [saved] = await query<{ body: string | null }>(SAVE_BODY, [eventId, body]);
-  return saved?.body ?? undefined;
+  if (row === undefined) return (await query<{ body: string }>(READ_BODY, [eventId]))[0]?.body;
+  const data = isRefund
+    ? documentOfRefund(ui, toRefundRow(row))
+    : documentOfRow(ui, toOrderRow(row));
+  const body = JSON.stringify({ type, timestamp: row['event_created_at'], data });
+  const saved = await query(SAVE_BODY, [eventId, body, row['event_version']]);
+  return saved.length > 0 ? body : renderBody(query, ui, limits, { eventId, type });
 }

@@ -1,13 +1,19 @@
 /** The workers' statements on deliveries. They serve all tenants, and any number of workers may run them at once. */
 import type pg from 'pg';
 import type { DeliveryRef } from '../workflows/deliver-webhook.js';
+import { EVENT_TYPES } from './endpoints.js';
 import type { Attempt } from './send.js';
-import { SLOTS_PER_ENDPOINT } from './slots.js';
+import { SLOTS_PER_ENDPOINT, SLOTS_WHILE_FAILING } from './slots.js';
 
 export type Query = <Row extends pg.QueryResultRow>(
   sql: string,
   values?: unknown[],
 ) => Promise<Row[]>;
+
+export const queryOf =
+  (db: Pick<pg.Pool, 'query'>): Query =>
+  async <Row extends pg.QueryResultRow>(sql: string, values?: unknown[]) =>
+    (await db.query<Row>(sql, values)).rows;
 
 export interface PendingDelivery {
   readonly eventId: string;
@@ -15,6 +21,9 @@ export interface PendingDelivery {
   /** Null before the event's first attempt. */
   readonly body: string | null;
   readonly url: string;
+  readonly credentials: string | null;
+  /** Whether the endpoint keeps failing events of this type. */
+  readonly isFailing: boolean;
   readonly secrets: readonly string[];
   readonly roundAttempts: number;
 }
@@ -41,31 +50,47 @@ export interface Queue {
 
 export const GONE = 410;
 
-const RETENTION = `interval '30 days'`;
+export const RETENTION = `interval '30 days'`;
 const BATCH = 500;
 
 /** Longer than an attempt may take. */
-const GRACE = `interval '20 seconds'`;
+export const GRACE = `interval '20 seconds'`;
 
-/** After this many failures in a row, each further one holds the endpoint's new deliveries back in Postgres. */
-const PAUSE_AFTER_FAILURES = 50;
+/** An event type is failing at an endpoint after this many failures in a row. Other types do not count. */
+const FAILING_AFTER = 5;
+/** Once an endpoint's types have this many in all, each further failure holds back the new deliveries of its type. */
+const PAUSE_AFTER = 50;
 
 const QUEUED = `status = 'pending' and overdue_at is null`;
 const STARTED = `status = 'pending' and overdue_at is not null`;
 
-/** Each endpoint has only a few first attempts open at once, so a backlog waits here and not in Temporal. */
+/** Whether the endpoint `e` has such a delivery. Unlike `exists`, it never becomes a join that reads a whole backlog. */
+const has = (state: string): string =>
+  `(select true from webhook_deliveries where endpoint_id = e.endpoint_id and ${state} limit 1)`;
+
+/**
+ * Each endpoint has only a few first attempts open at once, so a backlog waits here and not in Temporal. Each event
+ * type has its own queue, and failing types come last.
+ */
 const TAKE = `
-  with queued as (
-    select delivery_id from webhook_endpoints e, lateral (
-      select delivery_id from webhook_deliveries where endpoint_id = e.endpoint_id and ${QUEUED}
-      order by created_at
-      limit greatest(0, ${SLOTS_PER_ENDPOINT} - (
-        select count(*) from webhook_deliveries where endpoint_id = e.endpoint_id and ${STARTED} and round_attempts = 0))
-      for update skip locked
+  with candidates as (
+    select delivery_id, room, row_number() over (partition by e.endpoint_id order by is_failing, d.created_at) as place
+    from webhook_endpoints e, lateral (
+      select count(*) as open from webhook_deliveries where endpoint_id = e.endpoint_id and ${STARTED} and round_attempts = 0
+    ) started, lateral (
+      select event_type, last_failed_at, coalesce(f.failures, 0) >= ${FAILING_AFTER} as is_failing, sum(f.failures) over () as total,
+        case when f.failures >= ${FAILING_AFTER} then ${SLOTS_WHILE_FAILING} else ${SLOTS_PER_ENDPOINT} end - open as room
+      from unnest($1::text[]) as event_type
+      left join (select * from webhook_failures where endpoint_id = e.endpoint_id) f using (event_type)
+    ) t, lateral (
+      select delivery_id, created_at from webhook_deliveries
+      where endpoint_id = e.endpoint_id and event_type = t.event_type and ${QUEUED}
+        and room > 0 and not (is_failing and total >= ${PAUSE_AFTER} and last_failed_at > now() - ${GRACE})
+      order by created_at limit ${SLOTS_PER_ENDPOINT} for update skip locked
     ) d
-    where e.status = 'enabled' and (e.paused_until is null or e.paused_until <= now())
-    limit 100
+    where e.status = 'enabled' and ${has(QUEUED)}
   ),
+  queued as (select delivery_id from candidates where place <= room order by place limit 100),
   overdue as (
     select delivery_id from webhook_deliveries where ${STARTED} and overdue_at <= now()
     order by overdue_at limit 20 for update skip locked
@@ -75,38 +100,42 @@ const TAKE = `
   returning delivery_id as "deliveryId", endpoint_id as "endpointId", round, v.order_id as "orderId", v.type`;
 
 const READ = `
-  select event_id as "eventId", v.type, v.body, e.url, d.round_attempts as "roundAttempts", e.secret || array(
+  select event_id as "eventId", v.type, v.body, e.url, e.credentials, d.round_attempts as "roundAttempts",
+    exists (select from webhook_failures f
+      where f.endpoint_id = d.endpoint_id and f.event_type = v.type and f.failures >= ${FAILING_AFTER}) as "isFailing",
+    e.secret || array(
     select secret from jsonb_to_recordset(e.old_secrets) as rotated (secret text, "expiresAt" timestamptz)
     where "expiresAt" > now()) as secrets
   from webhook_deliveries d join webhook_events v using (event_id) join webhook_endpoints e using (endpoint_id)
   where d.delivery_id = $1 and d.round = $2 and d.status = 'pending' and e.status = 'enabled'`;
 
+/** A trigger counts the attempt in `webhook_failures`. */
 const RECORD = `
   with recorded as (
     update webhook_deliveries set attempts = attempts + 1, round_attempts = round_attempts + 1,
-      last_attempt_at = now(), last_status_code = $3, last_error = $4::text,
+      last_attempt_at = now(), last_status_code = $3, last_error = $4::text, last_response = $6,
       overdue_at = now() + $5::integer * interval '1 millisecond' + ${GRACE},
       status = case when $4 is null then 'succeeded' when $5 is null then 'failed' else status end
     where delivery_id = $1 and round = $2 and status <> 'succeeded'
     returning endpoint_id
   )
-  update webhook_endpoints e set
-    failures = case when $4 is null then 0 else failures + 1 end,
-    paused_until = case when $4 is not null and failures + 1 >= ${PAUSE_AFTER_FAILURES} then now() + ${GRACE} end,
-    status = case when $3 = ${GONE} then 'disabled' else status end
-  from recorded where e.endpoint_id = recorded.endpoint_id and e.status = 'enabled' and ($4 is not null or failures > 0)`;
+  update webhook_endpoints e set status = 'disabled', is_switched_off = false
+  from recorded where e.endpoint_id = recorded.endpoint_id and e.status = 'enabled' and $3 = ${GONE}`;
 
 const GIVE_UP = `
   update webhook_deliveries set status = 'failed' where delivery_id = $1 and round = $2 and status = 'pending'`;
 
+/** The endpoint's lock keeps it from failing a delivery that a recovery has just queued. */
 const endOrphans = (state: string): string => `
   update webhook_deliveries d set status = 'failed', last_error = 'The endpoint was ' || orphan.status || '.'
   from (
-    select delivery_id, e.status from webhook_endpoints e, lateral (
+    select delivery_id, e.status from (
+      select endpoint_id, status from webhook_endpoints e where status <> 'enabled' and ${has(state)} for share skip locked
+    ) e, lateral (
       select delivery_id from webhook_deliveries where endpoint_id = e.endpoint_id and ${state}
       limit ${BATCH} for update skip locked
     ) pending
-    where e.status <> 'enabled' limit ${BATCH}
+    limit ${BATCH}
   ) orphan
   where d.delivery_id = orphan.delivery_id`;
 
@@ -114,7 +143,8 @@ const PURGE = `
   with endpoints as (
     delete from webhook_endpoints e where status = 'deleted' and created_at < now() - ${RETENTION}
       and not exists (select from webhook_deliveries where endpoint_id = e.endpoint_id)
-  )
+  ),
+  failures as (delete from webhook_failures where last_failed_at < now() - ${RETENTION})
   delete from webhook_events where event_id = any (array(
     select event_id from webhook_events where created_at < now() - ${RETENTION}
     order by created_at limit ${BATCH} for update skip locked))
@@ -122,11 +152,11 @@ const PURGE = `
 
 export function createQueue(query: Query): Queue {
   return {
-    take: () => query<TakenDelivery>(TAKE),
+    take: () => query<TakenDelivery>(TAKE, [EVENT_TYPES]),
     read: async ({ deliveryId, round }) =>
       (await query<PendingDelivery>(READ, [deliveryId, round]))[0],
-    record: async ({ deliveryId, round }, { statusCode, error }, retryInMs) => {
-      await query(RECORD, [deliveryId, round, statusCode, error, retryInMs]);
+    record: async ({ deliveryId, round }, { statusCode, error, response }, retryInMs) => {
+      await query(RECORD, [deliveryId, round, statusCode, error, retryInMs, response]);
     },
     giveUp: async ({ deliveryId, round }) => {
       await query(GIVE_UP, [deliveryId, round]);

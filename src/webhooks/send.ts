@@ -3,13 +3,27 @@ import type { LookupAddress } from 'node:dns';
 import http from 'node:http';
 import https from 'node:https';
 import type { LookupFunction } from 'node:net';
+import { finished } from 'node:stream';
 import { VERSION } from '../platform/version.js';
+import { maskCredentials } from './credentials.js';
 import { signedHeaders } from './signature.js';
 import type { Message } from './signature.js';
 import { PRIVATE_TARGET, publicAddressesOf } from './targets.js';
 import type { TargetPolicy } from './targets.js';
 
 const TIMEOUT_MS = 15_000;
+const MAX_HEADER_BYTES = 1024 * 1024;
+
+/** How much of a failed attempt's response is kept, and how long it is awaited. */
+const RESPONSE_CHARACTERS = 1_000;
+const RESPONSE_TIMEOUT_MS = 500;
+/** Far more than is kept, so that credentials are masked before the cut can split them. */
+const RESPONSE_BYTES = 16 * 1024;
+
+export interface Request extends Message {
+  /** The token for Basic authentication. */
+  readonly credentials?: string | null;
+}
 
 export interface Attempt {
   /** Null if no response arrived. */
@@ -17,20 +31,23 @@ export interface Attempt {
   /** Null after a 2xx. It holds no part of the URL or of the response, because it goes to Temporal and the log. */
   readonly error: string | null;
   readonly retryAfter?: string | undefined;
+  /** The start of the body, unless the status is 2xx. Only Postgres may get it. */
+  readonly response?: string;
 }
 
 export interface SendOptions extends TargetPolicy {
   readonly timeoutMs?: number;
 }
 
-/** Posts a signed message. It follows no redirect, and does not read the response's body. */
+/** Posts a signed message. It follows no redirect, and does not read the body of a 2xx response. */
 export async function send(
   target: string,
-  message: Message,
+  message: Request,
   options: SendOptions,
 ): Promise<Attempt> {
   const { allowPrivate, resolve, timeoutMs = TIMEOUT_MS } = options;
-  const url = new URL(target);
+  // Node would send the mask as a user name.
+  const url = Object.assign(new URL(target), { username: '' });
   const signal = AbortSignal.timeout(timeoutMs);
   let lookup: LookupFunction | undefined;
   if (!allowPrivate) {
@@ -40,13 +57,22 @@ export async function send(
     lookup = fixedLookup(addresses);
   }
   try {
-    const { statusCode = 0, headers } = await post(url, message, { signal, lookup });
-    const error =
-      statusCode >= 200 && statusCode < 300 ? null : `The receiver returned ${statusCode}.`;
-    return { statusCode, error, retryAfter: headers['retry-after'] };
+    const response = await post(url, message, { signal, lookup });
+    const { statusCode = 0, headers } = response;
+    if (statusCode >= 200 && statusCode < 300) {
+      response.destroy();
+      return { statusCode, error: null };
+    }
+    return {
+      statusCode,
+      error: `The receiver returned ${statusCode}.`,
+      retryAfter: headers['retry-after'],
+      response: await startOf(response, message),
+    };
   } catch (error) {
     if (signal.aborted) return noResponse(`No response within ${timeoutMs / 1_000} s.`);
     const { code = 'ECONNRESET' } = error as NodeJS.ErrnoException;
+    if (code === 'HPE_HEADER_OVERFLOW') return noResponse('The response’s headers exceed 1 MiB.');
     return noResponse(`The connection failed: ${code}.`);
   }
 }
@@ -61,20 +87,38 @@ export const fixedLookup =
 
 const noResponse = (error: string): Attempt => ({ statusCode: null, error });
 
+async function startOf(response: http.IncomingMessage, { credentials }: Request): Promise<string> {
+  let bytes = Buffer.alloc(0);
+  const timer = setTimeout(() => response.destroy(), RESPONSE_TIMEOUT_MS);
+  response.on('data', (chunk: Buffer) => {
+    bytes = Buffer.concat([bytes, chunk]).subarray(0, RESPONSE_BYTES);
+    if (bytes.length === RESPONSE_BYTES) response.destroy();
+  });
+  await new Promise((resolve) => finished(response, resolve));
+  clearTimeout(timer);
+  // Postgres cannot store U+0000.
+  const text = bytes.toString().replaceAll('\0', '');
+  const masked = credentials ? maskCredentials(text, credentials) : text;
+  return Array.from(masked).slice(0, RESPONSE_CHARACTERS).join('');
+}
+
 function post(
   url: URL,
-  message: Message,
+  message: Request,
   options: http.RequestOptions,
 ): Promise<http.IncomingMessage> {
   const headers = {
     'content-type': 'application/json',
     'user-agent': `order-saga/${VERSION}`,
     ...signedHeaders(message),
+    ...(message.credentials && { authorization: `Basic ${message.credentials}` }),
   };
+  // Only the status counts. Lenient parsing is safe, because the connection carries no second response.
+  const parsing = { agent: false, maxHeaderSize: MAX_HEADER_BYTES, insecureHTTPParser: true };
   return new Promise((resolve, reject) => {
     (url.protocol === 'https:' ? https : http)
-      .request(url, { ...options, method: 'POST', headers, agent: false })
-      .on('response', (response) => resolve(response.destroy()))
+      .request(url, { ...options, ...parsing, method: 'POST', headers })
+      .on('response', resolve)
       .on('error', reject)
       // A 101 response closes the request without either event.
       .on('close', () => reject(new Error('closed')))

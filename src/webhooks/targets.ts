@@ -2,6 +2,7 @@
 import type { LookupAddress } from 'node:dns';
 import { Resolver } from 'node:dns/promises';
 import { BlockList, isIP } from 'node:net';
+import { embeddedIpv4, isatapIpv4 } from './embedded-ipv4.js';
 
 /** Returns no addresses if the name does not resolve. */
 export type Resolve = (hostname: string) => Promise<readonly string[]>;
@@ -30,16 +31,21 @@ const RESERVED_IPV4 = subnets(
   ...['198.51.100.0/24', '203.0.113.0/24', '224.0.0.0/3'],
 );
 
-/** IPv4-mapped and NAT64 addresses lie outside this range. Teredo and 6to4, which also embed IPv4, lie inside. */
 const GLOBAL_IPV6 = subnets('2000::/3');
-const RESERVED_IPV6 = subnets('2001::/23', '2001:db8::/32', '2002::/16', '3fff::/20');
+const RESERVED_IPV6 = subnets('2001::/23', '2001:db8::/32', '3fff::/20');
 
 /** Names without a dot, and the domains that are set aside for local use. */
 const LOCAL_NAME = /^[^.]*\.*$|\.(?:localhost|localdomain|local|internal|home\.arpa)\.*$/;
 
+/** An IPv6 address that stands for an IPv4 address, as under DNS64, is judged by that address. */
 export function isPublicAddress(address: string): boolean {
-  if (isIP(address) === 4) return !RESERVED_IPV4.check(address, 'ipv4');
-  return GLOBAL_IPV6.check(address, 'ipv6') && !RESERVED_IPV6.check(address, 'ipv6');
+  if (isIP(address) !== 6) return isIP(address) === 4 && !RESERVED_IPV4.check(address, 'ipv4');
+  const embedded = embeddedIpv4(address);
+  const isGlobal = GLOBAL_IPV6.check(address, 'ipv6') && !RESERVED_IPV6.check(address, 'ipv6');
+  return (
+    (isGlobal || embedded.length > 0) &&
+    [...embedded, ...isatapIpv4(address)].every(isPublicAddress)
+  );
 }
 
 /** `URL` has already turned decimal, octal and hex forms of an address into the usual one. */
@@ -68,9 +74,7 @@ export async function targetError(text: string, policy: TargetPolicy): Promise<s
     return 'must be an absolute http or https URL without spaces';
   }
   const url = new URL(text);
-  if (url.username !== '' || url.password !== '') {
-    return 'must not contain a user name or password. Verify the signature instead';
-  }
+  if (/%3a/i.test(url.username)) return 'must not have a colon in its user name';
   if (policy.allowPrivate || (await publicAddressesOf(url, policy.resolve)) !== 'private') {
     return undefined;
   }

@@ -3,14 +3,17 @@ import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import pLimit from 'p-limit';
 import type pg from 'pg';
+import { Gauge } from 'prom-client';
 import { limitsOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
+import { registry } from '../platform/metrics/registry.js';
 import { keepDoing } from '../util/keep-doing.js';
 import type { WebhookActivities } from '../workflows/deliver-webhook.js';
 import { createWebhookActivities } from './activities.js';
 import { dispatch } from './dispatcher.js';
 import { renderBody } from './event-body.js';
-import { createQueue } from './queue.js';
+import { ENDPOINT_FAULTS, failingEndpoints } from './failing-endpoints.js';
+import { createQueue, queryOf } from './queue.js';
 import type { Query } from './queue.js';
 
 /** Of the worker's pool. The others stay free for orders. */
@@ -18,6 +21,13 @@ const MAX_CONNECTIONS = 2;
 
 const ORPHAN_PACE = { intervalMs: 2_000, retryMs: 30_000 };
 const MAX_PURGE_INTERVAL_SECONDS = 3_600;
+
+const failing = new Gauge({
+  name: 'order_saga_webhook_endpoints',
+  help: 'Webhook endpoints that are failing, or disabled by a 410. Each worker reports the same, so take the maximum.',
+  labelNames: ['state'],
+  registers: [registry],
+});
 
 export interface WebhookWorker {
   readonly activities: WebhookActivities;
@@ -32,8 +42,7 @@ export function createWebhookWorker(
   client: Client,
 ): WebhookWorker {
   const limit = pLimit(MAX_CONNECTIONS);
-  const query: Query = async <Row extends pg.QueryResultRow>(sql: string, values?: unknown[]) =>
-    (await limit(() => pool.query<Row>(sql, values))).rows;
+  const query: Query = (sql, values) => limit(() => queryOf(pool)(sql, values));
   const queue = createQueue(query);
   const ui = { namespace: client.options.namespace, temporalUiUrl: config.temporalUiUrl };
   const warn = (message: string) => (err: unknown) => logger.warn({ err }, message);
@@ -49,16 +58,17 @@ export function createWebhookWorker(
       const purge = async (): Promise<void> => {
         while (!signal.aborted && (await queue.purge()));
       };
+      const watchEndpoints = async (): Promise<void> => {
+        await queue.endOrphans();
+        const endpoints = await failingEndpoints(query);
+        for (const state of ENDPOINT_FAULTS)
+          failing.set({ state }, endpoints.filter((one) => one.state === state).length);
+      };
       const purgeMs = 1_000 * Math.min(config.purgeIntervalSeconds, MAX_PURGE_INTERVAL_SECONDS);
       const onError = warn('cannot start webhook deliveries now');
       await Promise.all([
         dispatch({ queue, client, taskQueue: config.taskQueue, onError }, signal),
-        keepDoing(
-          () => queue.endOrphans(),
-          ORPHAN_PACE,
-          warn('cannot end webhook deliveries now'),
-          signal,
-        ),
+        keepDoing(watchEndpoints, ORPHAN_PACE, warn('cannot end webhook deliveries now'), signal),
         keepDoing(
           purge,
           { intervalMs: purgeMs, retryMs: purgeMs },

@@ -19,6 +19,8 @@ export const BODIES: Readonly<Record<string, object>> = {
   retryRefund: { why: 'test' },
   resolveRefund: { why: 'test' },
   createWebhookEndpoint: { url: 'http://127.0.0.1/' },
+  updateWebhookEndpoint: { status: 'enabled' },
+  recoverWebhookEndpoint: { since: '2026-01-31' },
 };
 
 /** The values of path parameters. No webhook endpoint or delivery has these IDs. */

@@ -20,6 +20,7 @@ import { insertOrder, startReceiver, verify, withStatus } from './support.js';
 import type { Receiver, Respond } from './support.js';
 
 const HOUR_MS = 3_600_000;
+const CREDENTIALS = btoa('private-user:private-password');
 
 describe('a webhook delivery, with time skipping,', () => {
   const taskQueue = `test-${randomUUID()}`;
@@ -69,7 +70,7 @@ describe('a webhook delivery, with time skipping,', () => {
     const url = `${receiver.url}/private-path`;
     return {
       ...receiver,
-      ...(await createEndpoints(database.pool).create(tenant, url, EVENT_TYPES))!,
+      ...(await createEndpoints(database.pool).create(tenant, url, EVENT_TYPES, CREDENTIALS))!,
     };
   }
   const order = (columns?: object) => insertOrder(database.pool, tenant, columns);
@@ -131,7 +132,7 @@ describe('a webhook delivery, with time skipping,', () => {
   });
 
   it('keeps the URL, the secret and the shop’s data out of Temporal and the log', async () => {
-    const { secret } = await subscribe((response, count) =>
+    const { secret, received } = await subscribe((response, count) =>
       response.writeHead(count === 1 ? 500 : 200).end('private-response'),
     );
 
@@ -145,7 +146,8 @@ describe('a webhook delivery, with time skipping,', () => {
       .map(([, data = '']) => atob(data))
       .join();
     assert.ok(payloads.includes(delivery.id) && logLines.join().includes(delivery.id));
-    for (const hidden of ['private-', '127.0.0.1', secret]) {
+    assert.equal(received[0]?.headers['authorization'], `Basic ${CREDENTIALS}`);
+    for (const hidden of ['private-', '127.0.0.1', secret, CREDENTIALS]) {
       assert.ok(![history, payloads, ...logLines].join().includes(hidden), hidden);
     }
   });
@@ -161,7 +163,7 @@ describe('a webhook delivery, with time skipping,', () => {
     assert.equal(await described.staticSummary(), `${orderId}: webhook order.confirmed`);
   });
 
-  it('disables the endpoint on 410, until a resend', async () => {
+  it('disables the endpoint on 410 until a resend, and stores its events for a recovery', async () => {
     const endpoint = await subscribe((response, count) =>
       response.writeHead(count === 1 ? 410 : 200).end(),
     );
@@ -174,11 +176,22 @@ describe('a webhook delivery, with time skipping,', () => {
       (await createEndpoints(database.pool).read(tenant, endpoint.id))?.status,
       'disabled',
     );
-    assert.deepEqual(await deliveriesOf(await order()), []);
+    const missed = await ended(await order());
+    assert.deepEqual(
+      [missed.status, missed.attempts, missed.lastError],
+      ['failed', 0, 'The endpoint was disabled.'],
+    );
 
     await createDeliveries(database.pool).resend(tenant, endpoint.id, delivery.id);
     assert.equal((await ended(orderId)).status, 'succeeded');
     assert.equal((await ended(await order())).status, 'succeeded');
+
+    await createDeliveries(database.pool).recover(tenant, endpoint.id, new Date(0));
+    assert.equal((await ended(missed.orderId)).status, 'succeeded');
+    assert.deepEqual(
+      endpoint.received.slice(3).map(({ headers }) => headers['webhook-id']),
+      [missed.eventId],
+    );
   });
 
   it('is started again if its workflow is terminated', async () => {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type pg from 'pg';
 import { createDeliveries } from '../../src/webhooks/deliveries.js';
 import { createEndpoints, EVENT_TYPES } from '../../src/webhooks/endpoints.js';
 import type { EventType } from '../../src/webhooks/endpoints.js';
 import { renderBody } from '../../src/webhooks/event-body.js';
-import { createQueue } from '../../src/webhooks/queue.js';
-import type { Query } from '../../src/webhooks/queue.js';
+import { failingEndpoints } from '../../src/webhooks/failing-endpoints.js';
+import { createQueue, queryOf } from '../../src/webhooks/queue.js';
+import type { Query, TakenDelivery } from '../../src/webhooks/queue.js';
 import { LIMITS } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
@@ -14,6 +14,8 @@ import { insertOrder, insertRefund } from './support.js';
 import type { Event } from './support.js';
 
 const OPEN = { status: 'processing', decision: null };
+const CANCELLED = { status: 'cancelled', decision: 'undo', reason: 'x' };
+const GONE = { statusCode: 410, error: 'The receiver returned 410.' };
 const REJECTED = { statusCode: 500, error: 'The receiver returned 500.' };
 const ACCEPTED = { statusCode: 200, error: null };
 const UI = { namespace: 'default', temporalUiUrl: undefined };
@@ -21,19 +23,28 @@ const UI = { namespace: 'default', temporalUiUrl: undefined };
 describe('webhooks in Postgres:', () => {
   let database: TestDatabase;
   let tenant: string;
-  const query: Query = async <Row extends pg.QueryResultRow>(sql: string, values?: unknown[]) =>
-    (await database.pool.query<Row>(sql, values)).rows;
+  const query: Query = (sql, values) => queryOf(database.pool)(sql, values);
   const queue = createQueue(query);
 
   const subscribe = async (events: readonly EventType[] = EVENT_TYPES) =>
     (await createEndpoints(database.pool).create(tenant, 'https://shop.example', events))!;
   const order = (columns?: object) => insertOrder(database.pool, tenant, columns);
-  const orders = (count: number) => Promise.all(Array.from({ length: count }, () => order()));
+  const orders = (count: number, columns?: object) =>
+    Promise.all(Array.from({ length: count }, () => order(columns)));
   const update = (orderId: string, set: string) =>
     query(`update orders set ${set} where order_id = $1`, [orderId]);
   const deliveriesOf = (orderId: string) =>
     createDeliveries(database.pool).ofOrder(tenant, orderId);
   const typesOf = async (orderId: string) => (await deliveriesOf(orderId)).map(({ type }) => type);
+  /** Fails every delivery that the queue hands out, until it holds the rest back. */
+  async function rejectAll(): Promise<TakenDelivery[]> {
+    const failed = [];
+    for (let taken = await queue.take(); taken.length > 0; taken = await queue.take()) {
+      for (const delivery of taken) await queue.record(delivery, REJECTED, 3_600_000);
+      failed.push(...taken);
+    }
+    return failed;
+  }
 
   before(async () => {
     database = await createDatabase('orders');
@@ -203,6 +214,23 @@ describe('webhooks in Postgres:', () => {
       );
     });
 
+    it('is rendered again if it is redacted meanwhile', async () => {
+      await subscribe();
+      const [delivery] = await deliveriesOf(await order({ reference: 'personal' }));
+      const redacting: Query = async (sql, values) => {
+        if (sql.includes('update'))
+          await query(
+            `update webhook_events set snapshot = snapshot - 'reference' where snapshot ? 'reference'`,
+          );
+        return query(sql, values);
+      };
+
+      const body = await renderBody(redacting, UI, LIMITS, delivery!);
+
+      assert.equal((JSON.parse(body!) as Event).data['reference'], null);
+      assert.deepEqual(await query('select body from webhook_events'), [{ body }]);
+    });
+
     /** Each rendering has another link, as if it ran in another build. */
     async function bodies(): Promise<string[]> {
       const pending = await Promise.all(
@@ -215,6 +243,57 @@ describe('webhooks in Postgres:', () => {
         ),
       );
     }
+  });
+
+  describe('a recovery', () => {
+    const recover = (id: string, since = new Date(0)) =>
+      createDeliveries(database.pool).recover(tenant, id, since);
+    const taken = async () => (await queue.take()).map(({ orderId }) => orderId).sort();
+
+    it('queues what failed or awaits a retry since that time, and only once', async () => {
+      const { id } = await subscribe();
+      const [early = '', failed, waiting, accepted] = await orders(4);
+      await query(
+        `update webhook_events set created_at = now() - interval '2 hours' where order_id = $1`,
+        [early],
+      );
+      for (const one of await queue.take())
+        await queue.record(
+          one,
+          one.orderId === accepted ? ACCEPTED : REJECTED,
+          one.orderId === waiting ? 60_000 : undefined,
+        );
+      const since = new Date(Date.now() - 3_600_000);
+
+      assert.equal(await recover(id, since), 2);
+      assert.deepEqual(await taken(), [failed, waiting].sort());
+      assert.equal(await recover(id, since), 0);
+      assert.equal(await recover(id), 1);
+      assert.deepEqual(await taken(), [early]);
+    });
+
+    it('includes events that were stored for another endpoint, from the registration on', async () => {
+      const other = await subscribe();
+      await order();
+      const { id } = await subscribe(['refund.failed']);
+      const [missed] = [await order(), await order(CANCELLED)];
+      await createEndpoints(database.pool).update(tenant, id, { events: ['order.confirmed'] });
+      await createEndpoints(database.pool).delete(tenant, other.id);
+
+      assert.equal(await recover(id), 1);
+      assert.deepEqual(await taken(), [missed]);
+    });
+
+    it('covers more events of one instant than a batch holds', async () => {
+      const { id } = await subscribe();
+      await query(
+        `select webhook_add_event($1, 'order.confirmed', 'ORD-1', n::text, null, '{}') from generate_series(1, 2500) n`,
+        [tenant],
+      );
+      await query(`update webhook_deliveries set status = 'failed'`);
+
+      assert.equal(await recover(id), 2_500);
+    });
   });
 
   describe('the queue', () => {
@@ -234,17 +313,74 @@ describe('webhooks in Postgres:', () => {
     it('holds back the backlog of a failing endpoint until an attempt succeeds', async () => {
       await subscribe();
       await orders(70);
-      const failed = [];
 
-      for (let taken = await queue.take(); taken.length > 0; taken = await queue.take()) {
-        assert.equal(taken.length, 10);
-        for (const delivery of taken) await queue.record(delivery, REJECTED, 3_600_000);
-        failed.push(...taken);
-      }
+      const failed = await rejectAll();
       assert.equal(failed.length, 50);
 
       await queue.record(failed[0]!, ACCEPTED, undefined);
       assert.equal((await queue.take()).length, 10);
+    });
+
+    it('does not hold back an accepted type behind a rejected one, or release the rejected one', async () => {
+      await subscribe();
+      await orders(100, CANCELLED);
+      await rejectAll();
+
+      for (const attempt of [REJECTED, ACCEPTED, ACCEPTED]) {
+        const orderId = await order();
+        const taken = await queue.take();
+        assert.deepEqual(
+          taken.map((one) => one.orderId),
+          [orderId],
+        );
+        await queue.record(taken[0]!, attempt, attempt === REJECTED ? 3_600_000 : undefined);
+      }
+
+      // After the pause, the rejected type gets half of the slots.
+      await query(`update webhook_failures set last_failed_at = now() - interval '21 seconds'`);
+      const probes = await queue.take();
+      await orders(10);
+      assert.equal((await queue.read(probes[0]!))?.isFailing, true);
+      assert.deepEqual(
+        [...probes, ...(await queue.take())].map(({ type }) => type),
+        ['order.cancelled', 'order.confirmed'].flatMap((type) => Array<string>(5).fill(type)),
+      );
+    });
+
+    it('holds back every type of a receiver that is down, but not a resend', async () => {
+      const { id } = await subscribe();
+      await Promise.all([
+        orders(60),
+        orders(60, CANCELLED),
+        orders(60, { ...CANCELLED, status: 'needs_attention' }),
+      ]);
+
+      const { length } = await rejectAll();
+      const [held] = await deliveriesOf(await order());
+      assert.ok(length >= 50 && length <= 75, String(length));
+      assert.deepEqual(await queue.take(), []);
+
+      await createDeliveries(database.pool).resend(tenant, id, held!.id);
+      assert.deepEqual(
+        (await queue.take()).map(({ deliveryId }) => deliveryId),
+        [held!.id],
+      );
+    });
+
+    it('reports an endpoint that fails a type or returned 410, but not one that its tenant disabled', async () => {
+      const { id } = await subscribe();
+      const statesAfter = async (attempt: typeof GONE | typeof ACCEPTED, columns?: object) => {
+        await order(columns);
+        await queue.record((await queue.take())[0]!, attempt, undefined);
+        return (await failingEndpoints(query)).map(({ state }) => state);
+      };
+
+      assert.deepEqual(await statesAfter(REJECTED, CANCELLED), ['failing']);
+      assert.deepEqual(await statesAfter(ACCEPTED), ['failing']);
+      assert.deepEqual(await statesAfter(ACCEPTED, CANCELLED), []);
+      assert.deepEqual(await statesAfter(GONE), ['disabled']);
+      await createEndpoints(database.pool).update(tenant, id, { status: 'disabled' });
+      assert.deepEqual(await failingEndpoints(query), []);
     });
 
     it('ends the deliveries of a deleted endpoint', async () => {

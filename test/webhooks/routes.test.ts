@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Delivery } from '../../src/webhooks/deliveries.js';
 import { EVENT_TYPES } from '../../src/webhooks/endpoints.js';
+import { createQueue, queryOf } from '../../src/webhooks/queue.js';
 import { startApi } from '../api/stack.js';
 import type { ApiResponse, ApiStack } from '../api/stack.js';
 import { insertOrder, startReceiver } from './support.js';
@@ -18,6 +19,16 @@ describe('the webhook routes', () => {
   const remove = async (url: string, token = 'token-a') =>
     (await api.app.inject({ method: 'DELETE', url, headers: { authorization: `Bearer ${token}` } }))
       .statusCode;
+  const patch = async (url: string, payload: object, token = 'token-a') => {
+    const response = await api.app.inject({
+      method: 'PATCH',
+      url,
+      payload,
+      headers: { authorization: `Bearer ${token}` },
+    });
+    return { status: response.statusCode, json: response.json<Record<string, unknown>>() };
+  };
+  const withLogin = (login: string) => `${receiver.url.replace('//', `//${login}@`)}/`;
   const deliveriesIn = ({ json }: ApiResponse) => json['deliveries'] as Delivery[];
   const order = () => insertOrder(api.database.pool, 'tenant-a');
 
@@ -50,6 +61,135 @@ describe('the webhook routes', () => {
     assert.deepEqual((await api.get('/webhook-endpoints')).json, { endpoints: [shown] });
     assert.deepEqual([await remove(pathOf(created)), await remove(pathOf(created))], [204, 404]);
     assert.deepEqual((await api.get('/webhook-endpoints')).json, { endpoints: [] });
+  });
+
+  it('change only the fields that an update names', async () => {
+    const path = pathOf(await register());
+    let [expected] = (await api.get('/webhook-endpoints')).json['endpoints'] as object[];
+
+    for (const change of [
+      { status: 'disabled' },
+      { url: `${receiver.url}/new` },
+      { events: ['order.disputed'] },
+      {},
+      { status: 'enabled' },
+    ]) {
+      expected = { ...expected, ...change };
+      assert.deepEqual(await patch(path, { url: null, ...change }), {
+        status: 200,
+        json: expected,
+      });
+    }
+    for (const change of [
+      { status: 'deleted' },
+      { url: 'ftp://a' },
+      { events: [] },
+      { secret: 'a' },
+    ]) {
+      const { status, json } = await patch(path, change);
+      assert.equal(status, 400);
+      assert.match(String(json['detail']), new RegExp(Object.keys(change).join()));
+    }
+  });
+
+  it('never show credentials, and keep them only while an update has the mask and the same server', async () => {
+    const created = await register({ url: withLogin('jo:hunter%402') });
+    const path = pathOf(created);
+    const shown: unknown[] = [
+      created.json,
+      (await api.get(`/orders/${await order()}/deliveries`)).json,
+    ];
+    const storedAfter = async (change: object, expected = 200) => {
+      const { status, json } = await patch(path, change);
+      assert.equal(status, expected);
+      shown.push(json, (await api.get('/webhook-endpoints')).json);
+      const { rows } = await api.database.pool.query<{ credentials: string | null }>(
+        'select credentials from webhook_endpoints',
+      );
+      return rows[0]?.credentials && atob(rows[0].credentials);
+    };
+
+    assert.equal(created.json['url'], withLogin('***'));
+    for (const change of [
+      { url: withLogin('***') },
+      { url: `${withLogin('***')}new` },
+      { status: 'enabled' },
+    ])
+      assert.equal(await storedAfter(change), 'jo:hunter@2');
+    for (const url of [
+      withLogin('***').replace('http', 'https'),
+      withLogin('jo:hunter 2'),
+      withLogin(`jo:${'hunter'.repeat(400)}`),
+    ])
+      assert.equal(await storedAfter({ url }, 400), 'jo:hunter@2');
+    assert.equal(await storedAfter({ url: withLogin('jo:hunter3') }), 'jo:hunter3');
+    assert.equal(await storedAfter({ url: receiver.url }), null);
+    assert.equal(await storedAfter({ url: withLogin('***') }, 400), null);
+    assert.equal((await register({ url: withLogin('***') })).status, 400);
+    assert.doesNotMatch(JSON.stringify(shown), /hunter|jo:|am86/);
+  });
+
+  it('reject credentials until the upgrade', async () => {
+    const older = await startApi({ config: { webhookAllowPrivate: true } });
+    await older.database.pool.query('update settings set workflow_version = 2');
+    const { json } = await older
+      .post({ url: '/webhook-endpoints', body: { url: withLogin('jo:pw') } })
+      .finally(older.stop);
+
+    assert.match(String(json['detail']), /^body\/url .*order-saga upgrade/);
+  });
+
+  it('recover a disabled endpoint’s events and enable it, unless the time is invalid', async () => {
+    const path = pathOf(await register());
+    await patch(path, { status: 'disabled' });
+    await order();
+    await createQueue(queryOf(api.database.pool)).endOrphans();
+
+    for (const since of [
+      undefined,
+      'yesterday',
+      '2026-02-30',
+      '2026-13-01',
+      '2026-01-31T25:00Z',
+      '2026-01-31T09:30',
+      1,
+    ]) {
+      const { status, json } = await post(`${path}/recover`, { since });
+      assert.equal(status, 400, String(since));
+      assert.match(String(json['detail']), /since/);
+    }
+    assert.equal((await patch(path, {})).json['status'], 'disabled');
+    for (const [since, queued] of [
+      ['9999-12-31T23:59:59.999999-12:00', 0],
+      ['0000-01-01', 1],
+      ['2020-01-31T09:30:00Z', 0],
+    ] as const) {
+      const { status, json } = await post(`${path}/recover`, { since });
+      assert.deepEqual([status, json], [202, { queued }]);
+    }
+    assert.equal((await patch(path, {})).json['status'], 'enabled');
+  });
+
+  it('show an operator a failed delivery’s payload, response and next attempt, and resend it', async () => {
+    await register();
+    const orderId = await order();
+    const queue = createQueue(queryOf(api.database.pool));
+    const [taken] = await queue.take();
+    await queue.record(taken!, { statusCode: 500, error: 'Failed.', response: 'Oops' }, 60_000);
+    const path = `/orders/${orderId}/deliveries/${taken!.deliveryId}`;
+
+    const { json } = await api.get(path, 'token-ops');
+    const resent = await post(`${path}/resend`, {}, 'token-ops');
+
+    assert.equal(json['lastResponse'], 'Oops');
+    assert.equal(
+      Date.parse(String(json['nextAttemptAt'])) - Date.parse(String(json['lastAttemptAt'])),
+      60_000,
+    );
+    assert.deepEqual([resent.status, resent.json['nextAttemptAt']], [202, null]);
+    assert.ok(String(json['payload']).includes(orderId));
+    assert.equal((await queue.read((await queue.take())[0]!))?.body, json['payload']);
+    assert.equal((await api.get(path.replace(orderId, await order()))).status, 404);
   });
 
   it('name the field that is wrong', async () => {
@@ -117,9 +257,13 @@ describe('the webhook routes', () => {
       (await post(path + resend, {}, 'token-b')).status,
       (await post(own + resend, {}, 'token-b')).status,
       (await api.get(ofOrder, 'token-b')).status,
+      (await patch(path, { status: 'disabled' }, 'token-b')).status,
+      (await post(`${path}/recover`, { since: '2026-01-31' }, 'token-b')).status,
+      (await api.get(`${ofOrder}/${deliveries[0]!.id}`, 'token-b')).status,
+      (await post(`${ofOrder}/${deliveries[0]!.id}/resend`, {}, 'token-b')).status,
     ];
 
-    assert.deepEqual(statuses, [404, 404, 404, 404, 404, 404]);
+    assert.deepEqual(statuses, Array<number>(10).fill(404));
     assert.deepEqual(await rows(), before);
     assert.equal(
       ((await api.get('/webhook-endpoints', 'token-b')).json['endpoints'] as unknown[]).length,

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { get } from 'node:http';
 import { retryDelayMs } from '../../src/webhooks/backoff.js';
+import { targetOf } from '../../src/webhooks/credentials.js';
 import { fixedLookup, send } from '../../src/webhooks/send.js';
 import { newSecret } from '../../src/webhooks/signature.js';
 import { createSlots } from '../../src/webhooks/slots.js';
@@ -43,6 +44,61 @@ describe('a webhook request', () => {
     const { error } = await sendTo((response) => response.writeHead(200).write('never ends'));
 
     assert.equal(error, null);
+  });
+
+  it('succeeds on a 200 whose headers are large or malformed', async () => {
+    const raw =
+      (headers: string): Respond =>
+      (response) =>
+        response.socket?.end(`HTTP/1.1 200 OK\r\n${headers}\r\n`);
+    for (const headers of [
+      `x-large: ${'a'.repeat(18_000)}\r\n`,
+      `set-cookie: ${'a'.repeat(200)}\r\n`.repeat(3_000),
+      'x-control: a\x01b\r\n',
+      'content-length: 5\r\ntransfer-encoding: chunked\r\n',
+    ]) {
+      assert.equal((await sendTo(raw(headers))).error, null, headers.slice(0, 20));
+      receiver.close();
+    }
+    assert.match((await sendTo(raw(`x: ${'a'.repeat(2 ** 20)}\r\n`))).error ?? '', /exceed 1 MiB/);
+  });
+
+  it('keeps the start of a failed response, even if that is long, binary, cut or never ends', async () => {
+    for (const [respond, start] of [
+      [(response) => response.writeHead(500).end('😀'.repeat(50_000)), '😀'.repeat(1_000)],
+      [(response) => response.writeHead(500).end(Buffer.from([97, 0, 255])), 'a\uFFFD'],
+      [(response) => response.writeHead(500).write('cut', () => response.socket?.end()), 'cut'],
+      [(response) => response.writeHead(500).write('never ends'), 'never ends'],
+    ] satisfies [Respond, string][]) {
+      const { statusCode, response } = await sendTo(respond);
+      assert.deepEqual([statusCode, response], [500, start]);
+      receiver.close();
+    }
+  });
+
+  it('sends a URL’s credentials decoded, and masks them in the response', async () => {
+    receiver = await startReceiver((response, count) => {
+      const header = receiver.received[count - 1]?.headers['authorization'] ?? '';
+      const decoded = Buffer.from(header.slice('Basic '.length), 'base64').toString();
+      response.writeHead(401).end(`${header} ${JSON.stringify(decoded)}`);
+    });
+    for (const [written, meant, masked] of [
+      ['jo%40shop:p%3A%2F%22w%25', 'jo@shop:p:/"w%', '***:***'],
+      ['jö:100%', 'jö:100%', '***:***'],
+      ['key_1', 'key_1:', '***:'],
+      [':p@w+', ':p@w+', ':***'],
+    ] as const) {
+      const { url, credentials = null } = targetOf(receiver.url.replace('//', `//${written}@`));
+
+      const { response } = await send(url, { ...MESSAGE, credentials }, { allowPrivate: true });
+
+      assert.equal(url, `${receiver.url.replace('//', '//***@')}/`);
+      assert.equal(
+        receiver.received.at(-1)?.headers['authorization'],
+        `Basic ${Buffer.from(meant).toString('base64')}`,
+      );
+      assert.equal(response, `Basic *** "${masked}"`);
+    }
   });
 
   it('times out', async () => {
@@ -126,5 +182,13 @@ describe('webhook slots', () => {
     );
     taken[0]![0]!();
     assert.equal(takeAll('another').length, 1);
+  });
+
+  it('leave half of an endpoint’s to the event types that it accepts', () => {
+    const take = createSlots();
+    const count = (isFailing: boolean) =>
+      Array.from({ length: 20 }, () => take('one', isFailing)).filter(Boolean).length;
+
+    assert.deepEqual([count(true), count(false)], [5, 5]);
   });
 });

@@ -7,6 +7,29 @@ const errorOf = (url: string, addresses: readonly string[] = [], allowPrivate = 
 
 const PUBLIC = ['11.0.0.1', '172.32.0.1', '100.128.0.1', '223.255.255.1', '2a00::1'];
 
+function embeddingsOf(ipv4: string): string[] {
+  const bytes = ipv4.split('.').map(Number);
+  const hex = (byte: number) => byte.toString(16).padStart(2, '0');
+  const [a = '', b = '', c = '', d = ''] = bytes.map(hex);
+  const inverted = bytes.map((byte) => 255 - byte).join('.');
+  return [
+    ...['::', '::ffff:', '::ffff:0:', '64:ff9b::', '64:FF9B:0:0:0:0:'].map(
+      (prefix) => prefix + ipv4,
+    ),
+    // The local-use prefix with 48, 56, 64 and 96 bits.
+    `64:ff9b:1:${a}${b}:${c}:${d}00::`,
+    `64:ff9b:1:${a}:${b}:${c}${d}::`,
+    `64:ff9b:1:0:${a}:${b}${c}:${d}00:0`,
+    `64:ff9b:1::${ipv4}`,
+    `64:ff9b:1:fffe::${ipv4}`,
+    // 6to4, Teredo and ISATAP.
+    `2002:${a}${b}:${c}${d}::1`,
+    `2001:0:b00:1:0:0:${inverted}`,
+    `2a00::5efe:${ipv4}`,
+    `2a00::200:5efe:${ipv4}`,
+  ];
+}
+
 describe('a webhook URL', () => {
   it('is rejected if its host is private, loopback or link-local, in any notation', async () => {
     for (const host of [
@@ -57,6 +80,44 @@ describe('a webhook URL', () => {
     assert.equal(await errorOf('https://[2a00::1]/hook'), undefined);
   });
 
+  it('is judged by the IPv4 address that an IPv6 address embeds', async () => {
+    for (const [ipv4, isPublic] of [
+      ...['11.22.33.44', '172.32.0.1', '8.8.8.8'].map((one) => [one, true] as const),
+      ...[
+        '10.0.0.1',
+        '127.0.0.1',
+        '169.254.1.1',
+        '192.168.0.1',
+        '100.64.0.1',
+        '0.0.0.0',
+        '224.1.2.3',
+      ].map((one) => [one, false] as const),
+    ]) {
+      for (const address of embeddingsOf(ipv4)) {
+        assert.equal((await errorOf(`https://[${address}]/`)) === undefined, isPublic, address);
+        assert.equal(
+          (await errorOf('https://shop.example', [address])) === undefined,
+          isPublic,
+          address,
+        );
+      }
+    }
+  });
+
+  it('is rejected if a public IPv4 address only accompanies a private address', async () => {
+    for (const address of [
+      // 10.0.0.1 under a prefix of 48 bits, and public under one of 96.
+      '64:ff9b:1:a00:0:100:b16:212c',
+      '2001:0:a00:1::f4e9:ded3',
+      '2002:b16:212c::5efe:10.0.0.1',
+      'fe80::5efe:11.22.33.44',
+      'fd00::11.22.33.44',
+      '64:ff9b:2::11.22.33.44',
+    ]) {
+      assert.match((await errorOf('https://shop.example', [address])) ?? '', /private/, address);
+    }
+  });
+
   it('gives the sender exactly the addresses that were checked', async () => {
     const resolve = () => Promise.resolve(['11.0.0.1', '2a00::1']);
 
@@ -66,7 +127,7 @@ describe('a webhook URL', () => {
     ]);
   });
 
-  it('must be an absolute http or https URL without credentials', async () => {
+  it('must be an absolute http or https URL, and may have credentials', async () => {
     for (const url of [
       '/hook',
       'shop.example',
@@ -76,6 +137,8 @@ describe('a webhook URL', () => {
     ]) {
       assert.match((await errorOf(url, [], true)) ?? '', /absolute http or https/, url);
     }
-    assert.match((await errorOf('https://me:pw@shop.example', [], true)) ?? '', /password/);
+    assert.equal(await errorOf('https://me:pw@shop.example', PUBLIC), undefined);
+    assert.match((await errorOf('https://shop.example:pw@10.0.0.1')) ?? '', /private/);
+    assert.match((await errorOf('https://m%3Ae:pw@shop.example')) ?? '', /colon/);
   });
 });

@@ -10,6 +10,7 @@ import { LOCATION_PATTERN, REFUND_LOCATION_PATTERN } from './headers.js';
 import { completeOperation, swaggerSchemaOf } from './operation.js';
 import { problemExamples } from './problem-documents.js';
 import { jsonResponse } from './responses.js';
+import { WEBHOOK_EVENTS } from './webhook-events.js';
 
 const DOCUMENT: Partial<OpenAPIV3_1.Document> = {
   openapi: '3.1.1',
@@ -35,6 +36,7 @@ const DOCUMENT: Partial<OpenAPIV3_1.Document> = {
       description: 'Probes, metrics and documentation. These need no tenant token.',
     },
   ],
+  webhooks: WEBHOOK_EVENTS,
   components: {
     securitySchemes: {
       bearer: {

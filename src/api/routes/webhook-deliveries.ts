@@ -1,7 +1,11 @@
+import type { FastifyRequest } from 'fastify';
+import { limitsOf } from '../../platform/config.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { allowEmptyBody } from '../../platform/http/no-body.js';
 import { createDeliveries } from '../../webhooks/deliveries.js';
 import { createEndpoints } from '../../webhooks/endpoints.js';
+import { renderBody } from '../../webhooks/event-body.js';
+import { queryOf } from '../../webhooks/queue.js';
 import { jsonResponse } from '../openapi/responses.js';
 import { NoQuery, OrderParams } from '../schemas/common.js';
 import { DEFAULT_PAGE_SIZE } from '../schemas/list-query.js';
@@ -10,19 +14,45 @@ import {
   DeliveryParams,
   EndpointParams,
   NoBody,
+  OrderDeliveryParams,
+  RecoverBody,
   WebhookDelivery,
   WebhookDeliveryList,
   WebhookDeliveryPage,
+  WebhookDeliveryWithPayload,
+  WebhookRecovery,
 } from '../schemas/webhooks.js';
 import type { RouteContext } from './context.js';
-import { asId, ENDPOINT, found } from './webhooks.js';
+import { asId, ENDPOINT, found, invalid } from './webhooks.js';
 
-/** Lists the deliveries of an endpoint or an order, and sends one again. */
+const OF_ORDER = '/orders/:orderId/deliveries';
+
+const RESEND = {
+  tags: ['webhooks'],
+  description:
+    'The request has the same `webhook-id` and body as before. A disabled endpoint is enabled again.',
+  querystring: NoQuery,
+  body: NoBody,
+  documentedBody: null,
+  response: { 202: jsonResponse('The delivery is pending again.', WebhookDelivery) },
+  problems: ['not-found'],
+};
+
+/** Shows the deliveries of an endpoint or an order, and sends them again. */
 export function addWebhookDeliveryRoutes(app: HttpApp, context: RouteContext): void {
-  const { authentication, readOrder, pool } = context;
+  const { authentication, readOrder, pool, config, documents } = context;
   const { tenantOf } = authentication;
   const endpoints = createEndpoints(pool);
   const deliveries = createDeliveries(pool);
+
+  async function ofOrder(
+    request: FastifyRequest,
+    { orderId, deliveryId }: Record<'orderId' | 'deliveryId', string>,
+  ) {
+    const { tenant, id } = await readOrder(request, orderId);
+    const all = await deliveries.ofOrder(tenant, id);
+    return { tenant, delivery: found(all.find((one) => one.id === deliveryId)) };
+  }
 
   app.get(
     `${ENDPOINT}/deliveries`,
@@ -51,17 +81,10 @@ export function addWebhookDeliveryRoutes(app: HttpApp, context: RouteContext): v
     {
       config: { access: 'tenant' },
       schema: {
+        ...RESEND,
         operationId: 'resendWebhookDelivery',
-        tags: ['webhooks'],
         summary: 'Send a delivery again',
-        description:
-          'The request has the same `webhook-id` and body as before. A disabled endpoint is enabled again.',
         params: DeliveryParams,
-        querystring: NoQuery,
-        body: NoBody,
-        documentedBody: null,
-        response: { 202: jsonResponse('The delivery is pending again.', WebhookDelivery) },
-        problems: ['not-found'],
       },
       onRequest: allowEmptyBody,
     },
@@ -74,8 +97,34 @@ export function addWebhookDeliveryRoutes(app: HttpApp, context: RouteContext): v
     },
   );
 
+  app.post(
+    `${ENDPOINT}/recover`,
+    {
+      config: { access: 'tenant' },
+      schema: {
+        operationId: 'recoverWebhookEndpoint',
+        tags: ['webhooks'],
+        summary: 'Send the events that an endpoint has not accepted',
+        description:
+          'Each event keeps its `webhook-id`. Events are stored for 30 days. A disabled endpoint is enabled again.',
+        params: EndpointParams,
+        querystring: NoQuery,
+        body: RecoverBody,
+        response: { 202: jsonResponse('The events are queued.', WebhookRecovery) },
+        problems: ['not-found'],
+      },
+    },
+    async (request, reply) => {
+      const tenant = tenantOf(request);
+      const { id } = found(await endpoints.read(tenant, asId(request.params.endpointId)));
+      const since = timeOf(request.body.since);
+      await endpoints.update(tenant, id, { status: 'enabled' });
+      return reply.code(202).send({ queued: await deliveries.recover(tenant, id, since) });
+    },
+  );
+
   app.get(
-    '/orders/:orderId/deliveries',
+    OF_ORDER,
     {
       config: { access: 'anyone' },
       schema: {
@@ -93,4 +142,54 @@ export function addWebhookDeliveryRoutes(app: HttpApp, context: RouteContext): v
       return { deliveries: await deliveries.ofOrder(tenant, id) };
     },
   );
+
+  app.get(
+    `${OF_ORDER}/:deliveryId`,
+    {
+      config: { access: 'anyone' },
+      schema: {
+        operationId: 'readOrderDelivery',
+        tags: ['webhooks'],
+        summary: 'Read a delivery of an order, with its payload',
+        params: OrderDeliveryParams,
+        querystring: NoQuery,
+        response: { 200: jsonResponse('The delivery.', WebhookDeliveryWithPayload) },
+        problems: ['not-found'],
+      },
+    },
+    async (request) => {
+      const { delivery } = await ofOrder(request, request.params);
+      const payload = await renderBody(queryOf(pool), documents, limitsOf(config), delivery);
+      return { ...delivery, payload: found(payload) };
+    },
+  );
+
+  app.post(
+    `${OF_ORDER}/:deliveryId/resend`,
+    {
+      config: { access: 'anyone' },
+      schema: {
+        ...RESEND,
+        operationId: 'resendOrderDelivery',
+        summary: 'Send a delivery of an order again',
+        params: OrderDeliveryParams,
+      },
+      onRequest: allowEmptyBody,
+    },
+    async (request, reply) => {
+      const { tenant, delivery } = await ofOrder(request, request.params);
+      return reply
+        .code(202)
+        .send(found(await deliveries.resend(tenant, delivery.endpointId, delivery.id)));
+    },
+  );
+}
+
+function timeOf(since: string): Date {
+  const day = since.slice(0, 10);
+  // JavaScript reads February 30 as a day in March.
+  if (Number.isNaN(Date.parse(since)) || !new Date(day).toISOString().startsWith(day)) {
+    throw invalid('body/since is not valid. There is no such date or time.');
+  }
+  return new Date(since);
 }

@@ -2,14 +2,19 @@ import type { HttpApp } from '../../platform/http/app.js';
 import { allowEmptyBody } from '../../platform/http/no-body.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
+import { levelCheck, LEVELS } from '../../platform/postgres/upgrade-level.js';
+import { MASK, targetOf } from '../../webhooks/credentials.js';
+import type { Target } from '../../webhooks/credentials.js';
 import { createEndpoints, EVENT_TYPES, MAX_ENDPOINTS } from '../../webhooks/endpoints.js';
 import { targetError } from '../../webhooks/targets.js';
 import { jsonResponse } from '../openapi/responses.js';
 import { NoQuery } from '../schemas/common.js';
 import {
   EndpointBody,
+  EndpointChangeBody,
   EndpointParams,
   NoBody,
+  WebhookEndpoint,
   WebhookEndpointList,
   WebhookEndpointWithSecret,
 } from '../schemas/webhooks.js';
@@ -24,6 +29,27 @@ export function addWebhookRoutes(
 ): void {
   const { tenantOf } = authentication;
   const endpoints = createEndpoints(pool);
+  const isUpgraded = levelCheck(pool, LEVELS.storedActions);
+
+  /** @param current the URL that this one replaces. */
+  async function checked(url: string, current?: string): Promise<Target> {
+    const error = await targetError(url, { allowPrivate: config.webhookAllowPrivate });
+    if (error !== undefined) throw invalid(`body/url ${error}.`);
+    const target = targetOf(url);
+    // Stored credentials never follow the endpoint to another server.
+    if (target.credentials === undefined && !hasSameLogin(url, current)) {
+      throw invalid(
+        `body/url has ${MASK} in place of credentials, but none are stored for its server. Give the user name and password.`,
+      );
+    }
+    // Older workers would not send them.
+    if (target.credentials && !(await isUpgraded())) {
+      throw invalid(
+        'body/url cannot have credentials until an operator has run "order-saga upgrade".',
+      );
+    }
+    return target;
+  }
 
   app.post(
     '/webhook-endpoints',
@@ -40,10 +66,9 @@ export function addWebhookRoutes(
       },
     },
     async (request, reply) => {
-      const { url, events = EVENT_TYPES } = request.body;
-      const error = await targetError(url, { allowPrivate: config.webhookAllowPrivate });
-      if (error !== undefined) throw invalid(`body/url ${error}.`);
-      const endpoint = await endpoints.create(tenantOf(request), url, [...new Set(events)]);
+      const { url, credentials } = await checked(request.body.url);
+      const events = [...new Set(request.body.events ?? EVENT_TYPES)];
+      const endpoint = await endpoints.create(tenantOf(request), url, events, credentials);
       if (endpoint === undefined) {
         throw invalid(
           `A tenant can have at most ${MAX_ENDPOINTS} webhook endpoints. Delete one first.`,
@@ -70,6 +95,33 @@ export function addWebhookRoutes(
     async (request) => ({
       endpoints: await endpoints.list(tenantOf(request)),
     }),
+  );
+
+  app.patch(
+    ENDPOINT,
+    {
+      config: { access: 'tenant' },
+      schema: {
+        operationId: 'updateWebhookEndpoint',
+        tags: ['webhooks'],
+        summary: 'Change a webhook endpoint',
+        description:
+          'An absent field stays as it is. Enabling an endpoint does not send the events that it has missed: recover them.',
+        params: EndpointParams,
+        querystring: NoQuery,
+        body: EndpointChangeBody,
+        response: { 200: jsonResponse('The endpoint.', WebhookEndpoint) },
+        problems: ['not-found'],
+      },
+    },
+    async (request) => {
+      const tenant = tenantOf(request);
+      const { url, events, status } = request.body;
+      const current = found(await endpoints.read(tenant, asId(request.params.endpointId)));
+      const target = url === undefined ? undefined : await checked(url, current.url);
+      const change = { ...target, events: events && [...new Set(events)], status };
+      return found(await endpoints.update(tenant, current.id, change));
+    },
   );
 
   app.delete(
@@ -119,7 +171,11 @@ export function addWebhookRoutes(
   );
 }
 
-const invalid = (detail: string): Problem =>
+function hasSameLogin(url: string, current: string | undefined): boolean {
+  return current !== undefined && new URL('/', url).href === new URL('/', current).href;
+}
+
+export const invalid = (detail: string): Problem =>
   new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
 
 export function found<T>(value: T | undefined): T {

@@ -4,26 +4,57 @@ import { DELIVERY_STATUSES } from '../../webhooks/deliveries.js';
 import { EVENT_TYPES } from '../../webhooks/endpoints.js';
 import type { EventType } from '../../webhooks/endpoints.js';
 import { component } from '../openapi/components.js';
-import { closed } from './common.js';
+import { closed, optional } from './common.js';
 import { nextCursor } from './documents.js';
 import { DEFAULT_PAGE_SIZE } from './list-query.js';
 
-export const EndpointBody = Type.Object(
-  {
-    url: Type.String({
-      minLength: 1,
-      maxLength: 2_048,
-      description: 'The http or https URL that receives the events.',
+const url = Type.String({
+  minLength: 1,
+  maxLength: 2_048,
+  description:
+    'The http or https URL that receives the events. A user name and password in it are sent as Basic credentials. Responses show `***` in their place, and an update with that URL keeps them.',
+});
+
+const events = (description: string) =>
+  optional(
+    Type.Unsafe<EventType[]>({
+      type: 'array',
+      items: { type: 'string', enum: EVENT_TYPES },
+      minItems: 1,
+      description: `The event types to send. ${description}`,
     }),
-    // `cleanRequests` removes a null.
-    events: Type.Optional(
-      Type.Unsafe<EventType[]>({
-        type: ['array', 'null'],
-        items: { type: 'string', enum: EVENT_TYPES },
-        minItems: 1,
-        description: 'The event types to send. The default is all that exist now.',
-      }),
-    ),
+  );
+
+const status = Type.Unsafe<'enabled' | 'disabled'>({
+  type: 'string',
+  enum: ['enabled', 'disabled'],
+  description:
+    'A disabled endpoint gets no requests, but its events are stored. A 410 response disables it.',
+});
+
+export const EndpointBody = Type.Object(
+  { url, events: events('The default is all that exist now.') },
+  closed,
+);
+
+export const EndpointChangeBody = Type.Object(
+  {
+    url: optional(url),
+    events: events('They replace the current ones.'),
+    status: optional(status),
+  },
+  closed,
+);
+
+export const RecoverBody = Type.Object(
+  {
+    since: Type.String({
+      pattern:
+        '^[0-9]{4}-[0-9]{2}-[0-9]{2}(T[0-9]{2}:[0-9]{2}(:[0-9]{2}(\\.[0-9]+)?)?(Z|[+-][0-9]{2}:[0-9]{2}))?$',
+      description:
+        'An ISO 8601 date in UTC, such as 2026-01-31, or a date and time with an offset, such as 2026-01-31T09:30:00Z.',
+      examples: ['2026-01-31T09:30:00Z'],
+    }),
   },
   closed,
 );
@@ -31,6 +62,11 @@ export const EndpointBody = Type.Object(
 /** Accepts any text, so that a malformed ID gets the same 404 as an unknown one. */
 export const EndpointParams = Type.Object({ endpointId: Type.String() });
 export const DeliveryParams = Type.Object({ endpointId: Type.String(), deliveryId: Type.String() });
+
+export const OrderDeliveryParams = Type.Object({
+  orderId: Type.String(),
+  deliveryId: Type.String(),
+});
 
 export const DeliveriesQuery = Type.Object(
   {
@@ -68,15 +104,11 @@ const endpoint = {
   id: Type.String(),
   url: Type.String(),
   events: Type.Array(eventType),
-  status: Type.Unsafe<'enabled' | 'disabled'>({
-    type: 'string',
-    enum: ['enabled', 'disabled'],
-    description: 'A 410 response disables the endpoint. Resending a delivery enables it again.',
-  }),
+  status,
   createdAt: time,
 };
 
-const WebhookEndpoint = component('WebhookEndpoint', Type.Object(endpoint));
+export const WebhookEndpoint = component('WebhookEndpoint', Type.Object(endpoint));
 
 export const WebhookEndpointWithSecret = component(
   'WebhookEndpointWithSecret',
@@ -91,24 +123,42 @@ export const WebhookEndpointList = component(
   Type.Object({ endpoints: Type.Array(WebhookEndpoint) }),
 );
 
-export const WebhookDelivery = component(
-  'WebhookDelivery',
+const delivery = {
+  id: Type.String(),
+  eventId: Type.String({ description: 'Sent as the header `webhook-id`.' }),
+  type: eventType,
+  endpointId: Type.String(),
+  url: Type.String(),
+  orderId: Type.String(),
+  status: Type.Unsafe<(typeof DELIVERY_STATUSES)[number]>({
+    type: 'string',
+    enum: DELIVERY_STATUSES,
+  }),
+  attempts: Type.Integer({ minimum: 0 }),
+  lastStatusCode: orNull(Type.Integer()),
+  lastError: orNull(Type.String()),
+  createdAt: time,
+  lastAttemptAt: orNull(time),
+  lastResponse: orNull(
+    Type.String({ description: 'The start of the response’s body, if the last attempt failed.' }),
+  ),
+  nextAttemptAt: orNull(time),
+};
+
+export const WebhookDelivery = component('WebhookDelivery', Type.Object(delivery));
+
+export const WebhookDeliveryWithPayload = component(
+  'WebhookDeliveryWithPayload',
   Type.Object({
-    id: Type.String(),
-    eventId: Type.String({ description: 'Sent as the header `webhook-id`.' }),
-    type: eventType,
-    endpointId: Type.String(),
-    url: Type.String(),
-    orderId: Type.String(),
-    status: Type.Unsafe<(typeof DELIVERY_STATUSES)[number]>({
-      type: 'string',
-      enum: DELIVERY_STATUSES,
-    }),
-    attempts: Type.Integer({ minimum: 0 }),
-    lastStatusCode: orNull(Type.Integer()),
-    lastError: orNull(Type.String()),
-    createdAt: time,
-    lastAttemptAt: orNull(time),
+    ...delivery,
+    payload: Type.String({ description: 'The request’s body, as it is sent.' }),
+  }),
+);
+
+export const WebhookRecovery = component(
+  'WebhookRecovery',
+  Type.Object({
+    queued: Type.Integer({ description: 'How many deliveries this request has queued.' }),
   }),
 );
 

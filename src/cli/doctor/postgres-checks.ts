@@ -4,6 +4,8 @@ import { DatabaseClient } from '../../platform/postgres/client.js';
 import { schemaVersions } from '../../platform/postgres/migrate.js';
 import type { DatabaseName } from '../../platform/postgres/migrate.js';
 import { levelOf, NEWEST_LEVEL, workflowVersionAt } from '../../platform/postgres/upgrade-level.js';
+import { failingEndpoints } from '../../webhooks/failing-endpoints.js';
+import { queryOf } from '../../webhooks/queue.js';
 import { skewResult, skewOf } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
@@ -13,9 +15,11 @@ const TIMEOUT_MS = 5_000;
 /** A smaller skew does not mislead a reader of the logs. */
 const MAX_SKEW_MS = 1_000;
 
+const MAX_NAMED_ENDPOINTS = 5;
+
 const NO_DATABASE = warn('DATABASE_URL is not set: not checked', 'Set DATABASE_URL.');
 
-/** Checks the schema of each configured database, the upgrade level and the clock of Postgres. */
+/** Checks the schema of each configured database, the upgrade level, the clock of Postgres and the webhook endpoints. */
 export function postgresChecks(config: Config): readonly Promise<Check>[] {
   const databases: readonly (readonly [DatabaseName, string | undefined])[] = [
     ['orders', config.databaseUrl],
@@ -53,7 +57,23 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
       );
     }),
   );
-  return [...schemas, version, clock];
+  const webhooks = check('webhook endpoints', 'See "schema of orders".', () =>
+    withClient(config.databaseUrl, endpoints),
+  );
+  return [...schemas, version, clock, webhooks];
+}
+
+/** Names no URL, because its path may be a secret. */
+async function endpoints(client: pg.Client): Promise<Result> {
+  const found = (await failingEndpoints(queryOf(client))).map(
+    ({ id, tenant, state }) => `${id} of ${tenant} is ${state}`,
+  );
+  if (found.length === 0) return ok('none is failing');
+  const more = found.splice(MAX_NAMED_ENDPOINTS).length;
+  return warn(
+    found.join(', ') + (more > 0 ? `, and ${more} more` : ''),
+    'The tenant sees why at GET /webhook-endpoints/{id}/deliveries. After a fix, POST /webhook-endpoints/{id}/recover sends what was missed.',
+  );
 }
 
 function schema(name: DatabaseName, url: string | undefined): Promise<Result> {

@@ -80,6 +80,11 @@ const CASES: readonly Case[] = [
     fired: { 9: [], 14: ['MoneyKept'] },
   },
   {
+    what: 'a webhook endpoint keeps failing',
+    samples: { 'order_saga_webhook_endpoints{state="failing"}': gauge(0, 10) },
+    fired: { 23: [], 27: ['WebhookEndpointFails'] },
+  },
+  {
     what: 'a payment is disputed',
     samples: { 'order_saga_money_changes_total{event="order.disputed"}': '0x10 1x50' },
     fired: { 9: [], 14: ['OrderDisputed'] },

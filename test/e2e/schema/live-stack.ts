@@ -70,6 +70,7 @@ describe('Schemathesis on a live stack, with all checks', () => {
       'GET /orders',
       'GET /orders/…',
       'GET /orders/…/deliveries',
+      'GET /orders/…/deliveries/…',
       'GET /orders/…/events',
       'GET /orders/…/refunds',
       'GET /orders/…/refunds/…',
@@ -80,12 +81,14 @@ describe('Schemathesis on a live stack, with all checks', () => {
       'GET /webhook-endpoints/…/deliveries',
       'POST /orders',
       'POST /orders/…/cancel',
+      'POST /orders/…/deliveries/…/resend',
       'POST /orders/…/refunds',
       'POST /orders/…/refunds/…/resolve',
       'POST /orders/…/refunds/…/retry',
       'POST /orders/…/undo/resolve',
       'POST /orders/…/undo/retry',
       'POST /webhook-endpoints/…/deliveries/…/resend',
+      'POST /webhook-endpoints/…/recover',
       'POST /webhook-endpoints/…/rotate-secret',
     ]);
   });

@@ -1,0 +1,51 @@
+/** The requests that a webhook endpoint receives. */
+import type { OpenAPIV3_1 } from 'openapi-types';
+import { Type } from 'typebox';
+import type { TSchema } from 'typebox';
+import { EVENT_TYPES } from '../../webhooks/endpoints.js';
+import { OrderResponse, RefundResponse } from '../schemas/documents.js';
+import { component } from './components.js';
+
+const eventOf = (prefix: string, data: TSchema): TSchema =>
+  Type.Object({
+    type: Type.String({ enum: EVENT_TYPES.filter((type) => type.startsWith(prefix)) }),
+    timestamp: Type.String({ format: 'date-time', description: 'When the event happened.' }),
+    data,
+  });
+
+const OrderEvent = component('WebhookOrderEvent', eventOf('order.', OrderResponse));
+const RefundEvent = component('WebhookRefundEvent', eventOf('refund.', RefundResponse));
+
+const parameters = Object.entries({
+  'webhook-id': 'The event’s ID. Ignore a request whose ID you have already seen.',
+  'webhook-timestamp': 'The time of this attempt, in Unix seconds.',
+  'webhook-signature': 'Signatures as Standard Webhooks specifies, separated by spaces.',
+}).map(([name, description]) => ({
+  name,
+  in: 'header',
+  required: true,
+  description,
+  schema: { type: 'string' },
+}));
+
+export const WEBHOOK_EVENTS = Object.fromEntries(
+  EVENT_TYPES.map((type) => {
+    const schema = type.startsWith('refund.') ? RefundEvent : OrderEvent;
+    const post = {
+      operationId: `on.${type}`.replaceAll(/[._](.)/g, (_match, first: string) =>
+        first.toUpperCase(),
+      ),
+      tags: ['webhooks'],
+      summary: `Receive ${type}`,
+      security: [],
+      parameters,
+      requestBody: { required: true, content: { 'application/json': { schema } } },
+      responses: {
+        '2XX': { description: 'The event is accepted.' },
+        410: { description: 'Disables the endpoint.' },
+        default: { description: 'The delivery is retried for three days.' },
+      },
+    };
+    return [type, { post }];
+  }),
+) as Record<string, OpenAPIV3_1.PathItemObject>;
