@@ -42,6 +42,7 @@ const SUITES = {
       'services/stripe/stack',
       'orders/stripe-mirror',
       'e2e/upgrade/data-folder',
+      'e2e/upgrade/staff-tokens',
     ],
     // These share the stack of `npm start`.
     [

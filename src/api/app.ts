@@ -10,6 +10,7 @@ import { logRequests } from './hooks/request-log.js';
 import { enforcePolicies } from './hooks/route-policy.js';
 import { documented } from './openapi/document.js';
 import { toProblem } from './problems.js';
+import { addCallerRoute } from './routes/caller.js';
 import { addCodecRoutes } from './routes/codec.js';
 import { addConsoleServiceRoutes } from './routes/console-services.js';
 import { addConsoleRoutes } from './routes/console.js';
@@ -42,6 +43,7 @@ const ROUTES: readonly ((app: HttpApp, context: RouteContext) => void)[] = [
   addPaymentNotificationRoutes,
   addWebhookRoutes,
   addWebhookDeliveryRoutes,
+  addCallerRoute,
   addCodecRoutes,
   addConsoleRoutes,
   addConsoleServiceRoutes,

@@ -1,8 +1,15 @@
 import type pg from 'pg';
 import { inTransaction } from '../saga/postgres/index.js';
 
+/** What an operator's token may not do. A full token has neither field. */
+export interface TokenLimits {
+  /** The only tenant whose orders it reaches. */
+  readonly tenant?: string;
+  readonly readOnly?: true;
+}
+
 /** The owner of a token. */
-export interface Client {
+export interface Client extends TokenLimits {
   readonly kind: 'tenant' | 'operator';
   readonly name: string;
 }
@@ -36,8 +43,8 @@ export function createClientStore(pool: pg.Pool) {
   return {
     /** @returns undefined if no valid token has this digest. */
     async find(digest: string): Promise<Client | undefined> {
-      const { rows } = await pool.query<Client>(FIND, [digest]);
-      return rows[0];
+      const { rows } = await pool.query<{ client: Client }>(FIND, [digest]);
+      return rows[0]?.client;
     },
 
     async hasTenants(): Promise<boolean> {
@@ -46,12 +53,12 @@ export function createClientStore(pool: pg.Pool) {
     },
 
     /** @returns false if the client already has a valid token. */
-    async add({ kind, name }: Client, digest: string): Promise<boolean> {
-      return (await change(ADD, [kind, name, digest])) === 1;
+    async add({ kind, name, tenant, readOnly }: Client, digest: string): Promise<boolean> {
+      return (await change(ADD, [kind, name, digest, tenant, readOnly === true])) === 1;
     },
 
     /**
-     * Gives a client a new token. Its current tokens expire after the overlap.
+     * Gives a client a new token with the same limits. Its current tokens expire after the overlap.
      *
      * @returns false if there is no such client.
      */
@@ -71,40 +78,51 @@ export function createClientStore(pool: pg.Pool) {
 
     /** Lists all tokens, including expired and revoked ones. */
     async list(): Promise<readonly ClientToken[]> {
-      const { rows } = await pool.query<ClientToken>(LIST);
-      return rows;
+      const { rows } = await pool.query<ClientToken & { client: Client }>(LIST);
+      return rows.map(({ id, client, ...times }) => ({ id, ...client, ...times }));
     },
   };
 }
 
 const IS_VALID = '(expires_at is null or expires_at > now())';
 
-const FIND = `select kind, name from client_tokens where token_digest = $1 and ${IS_VALID}`;
+/** A limited operator is stored as `staff`, so that an older release does not accept its token. */
+const KIND = `case kind when 'staff' then 'operator' else kind end`;
+
+const OF_CLIENT = `${KIND} = $1 and name = $2 and ${IS_VALID}`;
+
+const CLIENT = `json_strip_nulls(json_build_object(
+  'kind', ${KIND}, 'name', name, 'tenant', tenant, 'readOnly', nullif(is_read_only, false))) as client`;
+
+const FIND = `select ${CLIENT} from client_tokens where token_digest = $1 and ${IS_VALID}`;
 
 const HAS_TENANTS = `
   select exists (select from client_tokens where kind = 'tenant' and ${IS_VALID}) as found`;
 
 const ADD = `
-  insert into client_tokens (kind, name, token_digest)
-  select $1, $2, $3
-  where not exists (select from client_tokens where kind = $1 and name = $2 and ${IS_VALID})`;
+  insert into client_tokens (kind, name, token_digest, tenant, is_read_only)
+  select case when $4::text is not null or $5 then 'staff' else $1 end, $2, $3, $4, $5
+  where not exists (select from client_tokens where ${OF_CLIENT})`;
 
-/** `least` ignores null, so a token without an expiry gets one, and a token with an earlier expiry keeps it. */
+/**
+ * `least` ignores null, so a token without an expiry gets one, and a token with an earlier expiry keeps it.
+ * If an older release has added a full token under the same name, the limited one counts.
+ */
 const ROTATE = `
   with old as (
     update client_tokens set expires_at = least(expires_at, now() + make_interval(secs => $4))
-    where kind = $1 and name = $2 and ${IS_VALID}
-    returning token_digest
+    where ${OF_CLIENT}
+    returning kind, tenant, is_read_only
   )
-  insert into client_tokens (kind, name, token_digest)
-  select $1, $2, $3 where exists (select from old)`;
+  insert into client_tokens (kind, name, token_digest, tenant, is_read_only)
+  select kind, $2, $3, tenant, is_read_only from old order by kind = 'staff' desc limit 1`;
 
 const REVOKE = `
   update client_tokens set expires_at = now()
-  where kind = $1 and name = $2 and starts_with(token_digest, $3) and ${IS_VALID}`;
+  where ${OF_CLIENT} and starts_with(token_digest, $3)`;
 
 const LIST = `
-  select left(token_digest, ${TOKEN_ID_DIGITS}) as id, kind, name, created_at as "createdAt",
+  select left(token_digest, ${TOKEN_ID_DIGITS}) as id, ${CLIENT}, created_at as "createdAt",
     expires_at as "expiresAt", ${IS_VALID} as "isGood"
   from client_tokens
-  order by kind desc, name, created_at`;
+  order by ${KIND} desc, name, created_at`;

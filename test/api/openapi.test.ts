@@ -188,11 +188,14 @@ describe('/openapi.json', () => {
     const json = { 'content-type': 'application/json' };
     const undo = { step: 'payment', why: 'test' };
     let refundId = '';
+    /** A read-only operator of tenant-a. */
+    let viewer = '';
     /** Each test changes one thing in a valid request. */
     const valid = (id: string, orderPath = order) =>
       validRequest(byId.get(id)!, { orderId: orderPath.slice('/orders/'.length), refundId });
     before(async () => {
       refundId = String((await send('refundOrder')).json['refundId']);
+      viewer = await api.addOperator({ tenant: 'tenant-a', readOnly: true });
     });
 
     /** Sends an operation's valid request with one change. */
@@ -216,10 +219,7 @@ describe('/openapi.json', () => {
     const common: Readonly<Record<string, (id: string) => Promise<ApiResponse>>> = {
       'validation-failed': (id) => send(id, { url: `${valid(id).url}?unknown=1` }),
       unauthorized: (id) => send(id, { headers: { authorization: 'Bearer nobody' } }),
-      forbidden: (id) =>
-        send(id, {
-          headers: as(schemesOf(byId.get(id)!).includes('operator') ? 'token-a' : 'token-ops'),
-        }),
+      forbidden: (id) => send(id, { headers: as(viewer) }),
       'not-found': (id) =>
         id === 'explainProblem'
           ? send(id, { url: '/problems/none' })
@@ -352,7 +352,10 @@ describe('/openapi.json', () => {
           return send('placeOrder', { headers: { ...keptKey, prefer: 'wait=60' } });
         },
       },
-      listOrders: { forbidden: () => send('listOrders', { url: '/orders?tenant=tenant-b' }) },
+      listOrders: {
+        forbidden: () => send('listOrders', { url: '/orders?tenant=tenant-b' }),
+        'not-found': () => api.get('/orders?tenant=tenant-b', viewer),
+      },
       cancelOrder: {
         'card-data-refused': () => sendBody('cancelOrder', { who: '4242 4242 4242 4242' }),
         'order-not-cancellable': () => send('cancelOrder'),
@@ -415,8 +418,7 @@ describe('/openapi.json', () => {
       // Most operations need thousands of connections for this. test/platform/http covers it.
       const needsLoad = (slug: string): boolean => slug === 'overloaded' && id !== 'placeOrder';
       const isRetired = (slug: string): boolean =>
-        (slug === 'forbidden' && id === 'cancelOrder') ||
-        (slug === 'engine-unavailable' && ACTIONS.includes(id));
+        slug === 'engine-unavailable' && ACTIONS.includes(id);
       const provocable = slugsOf(operation).filter(
         (slug) => !OF_ANY_REQUEST.includes(slug) && !needsLoad(slug) && !isRetired(slug),
       );

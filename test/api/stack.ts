@@ -10,6 +10,8 @@ import type pg from 'pg';
 import type { Activities } from '../../src/activities/index.js';
 import { buildApp } from '../../src/api/app.js';
 import { FAILURES } from '../../src/domain/failures.js';
+import { createClientStore } from '../../src/platform/client-store.js';
+import type { TokenLimits } from '../../src/platform/client-store.js';
 import { parseConfig } from '../../src/platform/config.js';
 import type { Config } from '../../src/platform/config.js';
 import type { HttpApp } from '../../src/platform/http/app.js';
@@ -17,6 +19,7 @@ import { freePort } from '../../src/platform/http/free-port.js';
 import { createLogger } from '../../src/platform/logger.js';
 import { connectTemporal } from '../../src/platform/temporal/connect.js';
 import { registerSearchAttributes } from '../../src/platform/temporal/search-attributes.js';
+import { digestOfToken, mintToken } from '../../src/platform/tokens.js';
 import { pending } from '../../src/saga/common/index.js';
 import { listenForOutcomes } from '../../src/saga/postgres/index.js';
 import { conformanceTo } from '../support/conformance.js';
@@ -123,6 +126,13 @@ export async function startApi(options: StackOptions = {}) {
       inject(app, { url, headers: { authorization: `Bearer ${token}` } }, check),
     /** Any request. */
     inject: (request: InjectOptions) => inject(app, request, check),
+    /** Stores an operator. @returns its token. */
+    addOperator: async (limits: TokenLimits, name: string = randomUUID()): Promise<string> => {
+      const token = mintToken();
+      const client = { kind: 'operator', name, ...limits } as const;
+      assert.ok(await createClientStore(database.pool).add(client, digestOfToken(token)));
+      return token;
+    },
     /** Recovers a workflow's order, as the reconciler does. */
     heal: async (workflowId: string) => {
       const { rows } = await database.pool.query<{ id: string }>(

@@ -1,5 +1,6 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { TokenLimits } from '../../platform/client-store.js';
 import { ConfigError } from '../../platform/config.js';
 import type { Credential } from '../../platform/config.js';
 import { unauthorized } from '../../platform/http/bearer-token.js';
@@ -19,12 +20,13 @@ const DEMO_TOKEN_DETAIL =
 interface Bearer {
   readonly tenant?: string | undefined;
   readonly operator?: string | undefined;
+  readonly limits?: TokenLimits;
 }
 
 export interface Authentication {
   /** An `onRequest` hook, so it runs before the body is read. @throws Problem `unauthorized` or `forbidden`. */
   readonly requireTenant: (request: FastifyRequest, reply: FastifyReply) => Promise<void>;
-  /** The same for operators, who see the orders of all tenants. */
+  /** The same for operators. */
   readonly requireOperator: (request: FastifyRequest, reply: FastifyReply) => Promise<void>;
   /** The same for tenants and operators. */
   readonly requireAnyone: (request: FastifyRequest, reply: FastifyReply) => Promise<void>;
@@ -34,6 +36,8 @@ export interface Authentication {
   readonly bearerOf: (request: FastifyRequest) => Bearer | undefined;
   /** The tenant who sent the request. Only the token determines it. */
   readonly tenantOf: (request: FastifyRequest) => string;
+  /** The only tenant whose orders the request may reach. Undefined for an operator of all tenants. */
+  readonly reachOf: (request: FastifyRequest) => string | undefined;
 }
 
 export interface AuthenticationDependencies {
@@ -71,7 +75,9 @@ export function createAuthentication(dependencies: AuthenticationDependencies): 
     const stored = await storedTokens.find(digest.toString('hex'), () =>
       limits.checkUnknown(request),
     );
-    return stored === undefined ? {} : { [stored.kind]: stored.name };
+    if (stored === undefined) return {};
+    const { kind, name, ...own } = stored;
+    return { [kind]: name, ...(Object.keys(own).length > 0 && { limits: own }) };
   };
 
   const require = (access: 'tenant' | 'operator' | 'anyone') => {
@@ -88,7 +94,13 @@ export function createAuthentication(dependencies: AuthenticationDependencies): 
       else if (operator !== undefined && access !== 'tenant')
         operatorOfRequest.set(request, operator);
       else throw forbidden();
+      if (bearer.limits !== undefined) enforceLimits(request, bearer.limits);
     };
+  };
+  const tenantOf = (request: FastifyRequest): string => {
+    const tenant = tenantOfRequest.get(request);
+    if (tenant === undefined) throw new TypeError('This route does not require a tenant.');
+    return tenant;
   };
   return {
     requireTenant: require('tenant'),
@@ -96,12 +108,17 @@ export function createAuthentication(dependencies: AuthenticationDependencies): 
     requireAnyone: require('anyone'),
     bearerOf: (request) => bearers.get(request),
     operatorOf: (request) => operatorOfRequest.get(request),
-    tenantOf: (request) => {
-      const tenant = tenantOfRequest.get(request);
-      if (tenant === undefined) throw new TypeError('This route does not require a tenant.');
-      return tenant;
-    },
+    tenantOf,
+    reachOf: (request) =>
+      operatorOfRequest.has(request) ? bearers.get(request)?.limits?.tenant : tenantOf(request),
   };
+}
+
+function enforceLimits({ routeOptions }: FastifyRequest, { tenant, readOnly }: TokenLimits): void {
+  const { writes = true, spansTenants = true } = routeOptions.config;
+  if (readOnly && writes) throw forbidden('This token is read-only.');
+  if (tenant !== undefined && spansTenants)
+    throw forbidden(`This token is limited to the tenant "${tenant}", and this route is not.`);
 }
 
 interface DigestedCredential {
@@ -138,4 +155,5 @@ function nameOf(known: readonly DigestedCredential[], digest: Buffer): string | 
 
 const sha256 = (text: string): Buffer => createHash('sha256').update(text, 'utf8').digest();
 
-const forbidden = (): Problem => new Problem(PROTOCOL_PROBLEMS.forbidden);
+const forbidden = (detail?: string): Problem =>
+  new Problem(PROTOCOL_PROBLEMS.forbidden, { ...(detail && { detail }) });

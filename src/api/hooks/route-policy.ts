@@ -20,6 +20,13 @@ export interface RoutePolicy {
    * - `custom`: the route counts the requests that it rejects.
    */
   readonly limitBy: 'client' | 'address' | 'custom' | 'none';
+  /** Whether it changes something, so that a read-only token gets 403. The default is true except for GET. */
+  readonly writes: boolean;
+  /**
+   * Whether it reaches every tenant's data, so that a token with one tenant gets 403. The default is true unless the
+   * path names an order. Any other route must read through `readOrder`, or keep to `reachOf`.
+   */
+  readonly spansTenants: boolean;
   /** Whether a request needs an `Idempotency-Key`. Default false. */
   readonly requiresKey: boolean;
   /** Whether to send `Cache-Control: no-store`. The default is true with a token. Problems always have it. */
@@ -37,7 +44,8 @@ declare module 'fastify' {
 }
 
 /** A route's policy with its defaults. @throws TypeError for a declaration that cannot be enforced. */
-export function policyOf({ url, config = {} }: Pick<RouteOptions, 'url' | 'config'>): RoutePolicy {
+export function policyOf(route: Pick<RouteOptions, 'method' | 'url' | 'config'>): RoutePolicy {
+  const { method, url, config = {} } = route;
   const { access, requiresKey = false, acceptsPrefix = !PROBES.has(url) } = config;
   if (access === undefined) throw new TypeError(`The route ${url} must declare config.access.`);
   const hasToken = access !== 'public' && access !== 'custom';
@@ -47,7 +55,9 @@ export function policyOf({ url, config = {} }: Pick<RouteOptions, 'url' | 'confi
       `The route ${url} cannot have access "${access}" and limitBy "${limitBy}".`,
     );
   }
-  return { access, limitBy, requiresKey, noStore, acceptsPrefix };
+  const isRead = [method].flat().every((one) => one === 'GET' || one === 'HEAD');
+  const { writes = !isRead, spansTenants = !url.startsWith('/orders/:orderId') } = config;
+  return { access, limitBy, writes, spansTenants, requiresKey, noStore, acceptsPrefix };
 }
 
 /**

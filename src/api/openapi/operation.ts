@@ -83,7 +83,7 @@ export function completeOperation(operation: OpenAPIV3_1.OperationObject & Exten
 
 function problemsOf({ method, url, schema }: RouteOptions, policy: RoutePolicy): string[] {
   const when = (condition: boolean, ...slugs: string[]): string[] => (condition ? slugs : []);
-  const { access, limitBy, requiresKey } = policy;
+  const { access, limitBy, requiresKey, writes } = policy;
   return [
     ...['malformed-request', 'request-timeout', 'header-too-large', 'internal-error'],
     ...when(limitBy !== 'none', 'rate-limited'),
@@ -91,7 +91,7 @@ function problemsOf({ method, url, schema }: RouteOptions, policy: RoutePolicy):
     ...when(schema?.querystring !== undefined || schema?.body !== undefined, 'validation-failed'),
     // Tokens may be stored in Postgres.
     ...when(SCHEMES[access].length > 0, 'unauthorized', 'store-unavailable'),
-    ...when(SCHEMES[access].length === 1, 'forbidden'),
+    ...when(SCHEMES[access].length === 1 || (access === 'anyone' && writes), 'forbidden'),
     ...when(method !== 'GET', 'malformed-json', 'body-too-large', 'unsupported-media-type'),
     ...when(
       requiresKey,

@@ -7,7 +7,7 @@ import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import type { Authentication } from '../hooks/auth.js';
 
 /**
- * Reads an order's row. A tenant can read its own orders, and an operator can read any order.
+ * Reads an order's row. A tenant can read its own orders, and an operator those that its token reaches.
  *
  * @throws Problem `not-found`, both for an unknown order and for another tenant's.
  */
@@ -15,11 +15,9 @@ export type ReadOrder = (request: FastifyRequest, orderId: string) => Promise<Or
 
 export function createReadOrder(authentication: Authentication, store: OrderReader): ReadOrder {
   return async (request, orderId) => {
-    const isOperator = authentication.operatorOf(request) !== undefined;
+    const tenant = authentication.reachOf(request);
     const read = (): Promise<OrderRow | undefined> =>
-      isOperator
-        ? store.readOfAnyTenant(orderId)
-        : store.read(authentication.tenantOf(request), orderId);
+      tenant === undefined ? store.readOfAnyTenant(orderId) : store.read(tenant, orderId);
     const row = isOrderId(orderId) ? await read() : undefined;
     if (row === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
     return row;

@@ -65,7 +65,8 @@ export function addCodecRoutes(app: HttpApp, { config }: RouteContext): void {
     app.post(
       url,
       {
-        config: POLICY,
+        // An encoded payload serves to signal or start a workflow.
+        config: { ...POLICY, writes: action === 'encode' },
         schema: { ...hidden, body: Payloads },
         onRequest,
         bodyLimit: MAX_BODY_BYTES,

@@ -40,7 +40,7 @@ export function addConsoleServiceRoutes(app: HttpApp, { readOrder, config }: Rou
   app.get(
     '/desk/ledgers',
     {
-      config: { ...POLICY, access: 'anyone' },
+      config: { ...POLICY, access: 'anyone', spansTenants: false },
       schema: { querystring: LedgerQuery, hide: true },
     },
     async (request) => {

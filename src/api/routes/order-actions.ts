@@ -103,14 +103,7 @@ export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void 
             ['Location', 'Retry-After'],
           ),
         },
-        problems: [
-          'card-data-refused',
-          // Every token may cancel now. Generated clients have a type for this response, so it stays.
-          'forbidden',
-          'not-found',
-          'order-not-cancellable',
-          'engine-unavailable',
-        ],
+        problems: ['card-data-refused', 'not-found', 'order-not-cancellable', 'engine-unavailable'],
       },
       onRequest: allowEmptyBody,
       preValidation: rejectCardData(),

@@ -30,20 +30,20 @@ export function addOrderListRoutes(app: HttpApp, context: RouteContext): void {
   app.get(
     '/orders',
     {
-      config: { access: 'anyone' },
+      config: { access: 'anyone', spansTenants: false },
       schema: {
         operationId: 'listOrders',
         tags: ['orders'],
         summary: 'List orders, newest first',
         description:
-          'A tenant sees its own orders, and an operator sees those of all tenants. The steps of an open order may lag behind its workflow.',
+          'A tenant sees its own orders, and an operator sees those that its token reaches. The steps of an open order may lag behind its workflow.',
         querystring: ListQuery,
         response: {
           200: jsonResponse('A page of orders.', OrderList, {
             links: linksTo(['readOrder', ...AFTER_READ], '/orders/0/orderId'),
           }),
         },
-        problems: ['forbidden'],
+        problems: ['forbidden', 'not-found'],
       },
     },
     async (request) => {
@@ -68,15 +68,18 @@ export function addOrderListRoutes(app: HttpApp, context: RouteContext): void {
   );
 }
 
-/** @returns undefined for the orders of all tenants. @throws Problem `forbidden`. */
+/** @returns undefined for the orders of all tenants. @throws Problem `forbidden` or `not-found`. */
 function tenantToList(
-  { operatorOf, tenantOf }: Authentication,
+  { operatorOf, reachOf }: Authentication,
   request: FastifyRequest,
   wanted: string | undefined,
 ): string | undefined {
-  if (operatorOf(request) !== undefined) return wanted;
-  const own = tenantOf(request);
-  if (wanted === undefined || wanted === own) return own;
+  const own = reachOf(request);
+  if (own === undefined || wanted === undefined || wanted === own) return own ?? wanted;
+  if (operatorOf(request) !== undefined) {
+    const detail = `This token reaches only the tenant "${own}".`;
+    throw new Problem(PROTOCOL_PROBLEMS['not-found'], { detail });
+  }
   throw new Problem(PROTOCOL_PROBLEMS.forbidden, {
     detail: 'A tenant’s token lists only its own orders. Remove the parameter tenant.',
   });

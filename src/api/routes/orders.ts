@@ -111,7 +111,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
         tags: ['orders'],
         summary: 'Read an order',
         description:
-          'A tenant can read its own orders, and an operator can read any order. `orderId` is `ORD-` and 32 hex digits. Any other value returns 404.',
+          'A tenant can read its own orders, and an operator those that its token reaches. `orderId` is `ORD-` and 32 hex digits. Any other value returns 404.',
         params: OrderParams,
         querystring: NoQuery,
         response: {

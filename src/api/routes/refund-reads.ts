@@ -19,7 +19,6 @@ const RefundList = component('RefundList', Type.Object({ refunds: Type.Array(Ref
 /** Reads and lists refunds, for their tenant and for operators. */
 export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
   const { authentication, readOrder, refundStore, documents } = context;
-  const { operatorOf, tenantOf } = authentication;
 
   app.get(
     '/orders/:orderId/refunds',
@@ -67,20 +66,19 @@ export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
   app.get(
     '/refunds/needing-attention',
     {
-      config: { access: 'anyone' },
+      config: { access: 'anyone', spansTenants: false },
       schema: {
         operationId: 'listStuckRefunds',
         tags: ['operators'],
         summary: 'List the refunds that need an operator',
-        description: 'A tenant sees its own refunds, and an operator sees those of all tenants.',
+        description:
+          'A tenant sees its own refunds, and an operator sees those that its token reaches.',
         querystring: NoQuery,
         response: { 200: jsonResponse('The oldest 100 such refunds.', RefundList) },
       },
     },
     async (request) => {
-      const rows = await refundStore.needingAttention(
-        operatorOf(request) ? undefined : tenantOf(request),
-      );
+      const rows = await refundStore.needingAttention(authentication.reachOf(request));
       return { refunds: rows.map((row) => documentOfRefund(documents, row)) };
     },
   );

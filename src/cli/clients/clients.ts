@@ -1,8 +1,10 @@
+import type pg from 'pg';
 import { findStack } from '../../launcher/stack-file.js';
 import { createClientStore, TOKEN_ID_DIGITS } from '../../platform/client-store.js';
-import type { Client, ClientStore, ClientToken } from '../../platform/client-store.js';
+import type { Client, ClientToken } from '../../platform/client-store.js';
 import type { Config } from '../../platform/config.js';
 import { createPool, isDatabaseUnavailable, isNotMigrated } from '../../platform/postgres/pool.js';
+import { levelOf, LEVELS } from '../../platform/postgres/upgrade-level.js';
 import { digestOfToken, mintToken } from '../../platform/tokens.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { standaloneConfig } from '../command.js';
@@ -31,7 +33,7 @@ export async function clients(
       applicationName: 'order-saga clients',
       onIdleError: () => undefined,
     });
-    await execute(terminal, createClientStore(pool), request).finally(() => pool.end());
+    await execute(terminal, pool, request).finally(() => pool.end());
     return EXIT.done;
   } catch (error) {
     throw new CommandFailure(EXIT.failed, messageOf(error));
@@ -53,11 +55,8 @@ function messageOf(error: unknown): string {
   return isDatabaseUnavailable(error) ? `Postgres is unreachable: ${reason}` : reason;
 }
 
-async function execute(
-  terminal: Terminal,
-  store: ClientStore,
-  request: ClientsRequest,
-): Promise<void> {
+async function execute(terminal: Terminal, pool: pg.Pool, request: ClientsRequest): Promise<void> {
+  const store = createClientStore(pool);
   if (request.name === 'list') {
     const tokens = (await store.list()).filter(({ isGood }) => isGood || request.all);
     showList(terminal, tokens);
@@ -73,6 +72,11 @@ async function execute(
   }
   const token = mintToken();
   if (request.name === 'add') {
+    if (limitsText(client) !== '' && (await levelOf(pool)) < LEVELS.storedActions) {
+      throw new Error(
+        'An older API would reject a limited token. Run "npx order-saga upgrade" first.',
+      );
+    }
     if (!(await store.add(client, digestOfToken(token)))) {
       throw new Error(`${labelOf(client)} already exists. Rotate its token, or revoke it first.`);
     }
@@ -84,10 +88,18 @@ async function execute(
     throw new Error(`There is no ${labelOf(client)}.`);
   }
   const when = overlapSeconds === 0 ? 'at once' : `in ${overlapSeconds} s`;
-  showToken(terminal, client, token, `Save it. The old tokens expire ${when}.`);
+  showToken(
+    terminal,
+    (await store.find(digestOfToken(token))) ?? client,
+    token,
+    `Save it. The old tokens expire ${when}.`,
+  );
 }
 
 const labelOf = ({ kind, name }: Client): string => `${kind} "${name}"`;
+
+const limitsText = ({ tenant, readOnly }: Client): string =>
+  [tenant && `tenant ${tenant}`, readOnly && 'read-only'].filter(Boolean).join(', ');
 
 function showToken(
   { json, out, note }: Terminal,
@@ -97,18 +109,20 @@ function showToken(
 ): void {
   const tokenId = digestOfToken(token).slice(0, TOKEN_ID_DIGITS);
   out(json ? JSON.stringify({ ...client, tokenId, token }) : token);
-  if (!json) note(`The token of ${labelOf(client)}, id ${tokenId}. ${hint}`);
+  const label = [labelOf(client), limitsText(client)].filter(Boolean).join(', ');
+  if (!json) note(`The token of ${label}, id ${tokenId}. ${hint}`);
 }
 
 function showList({ json, out, note }: Terminal, tokens: readonly ClientToken[]): void {
-  const rows = tokens.map(({ kind, name, id, createdAt, expiresAt }) => [
-    kind,
-    name,
-    id,
-    createdAt.toISOString(),
-    expiresAt?.toISOString() ?? '-',
+  const rows = tokens.map((token) => [
+    token.kind,
+    token.name,
+    token.id,
+    token.createdAt.toISOString(),
+    token.expiresAt?.toISOString() ?? '-',
+    limitsText(token),
   ]);
   if (json) out(JSON.stringify(tokens));
   else if (rows.length === 0) note('There are no clients.');
-  else out(table([['KIND', 'NAME', 'TOKEN ID', 'CREATED', 'ENDS'], ...rows]).join('\n'));
+  else out(table([['KIND', 'NAME', 'TOKEN ID', 'CREATED', 'ENDS', 'LIMITS'], ...rows]).join('\n'));
 }

@@ -8,6 +8,8 @@ import type { ClientsRequest } from './clients.js';
 interface Options {
   readonly json?: boolean;
   readonly operator?: boolean;
+  readonly tenant?: string;
+  readonly readOnly?: true;
   readonly all?: boolean;
   readonly overlap: number;
   readonly token?: string;
@@ -24,6 +26,7 @@ The database is DATABASE_URL, or else the one of the stack that runs on DATA_DIR
 Examples:
   npx order-saga clients add acme
   npx order-saga clients add ada --operator
+  npx order-saga clients add bob --operator --tenant acme --read-only
   npx order-saga clients rotate acme --overlap 3600
   npx order-saga clients revoke acme --token 0123456789ab
 
@@ -39,12 +42,18 @@ export function addClientsCommand(program: Command, run: Run): void {
   // The options belong to `clients`, so that they may also come before the subcommand.
   const json = new Option('--json', 'print one JSON value');
   const operator = new Option('--operator', 'the client is an operator, not a tenant');
+  const tenant = new Option(
+    '--tenant <name>',
+    'for add: the operator reaches only this tenant',
+  ).argParser(clientName);
+  const readOnly = new Option('--read-only', 'for add: the operator cannot change anything');
   const all = new Option('--all', 'for list: include revoked and expired tokens');
   const overlap = new Option('--overlap <seconds>', 'for rotate: how long old tokens stay valid')
     .argParser(integer(0, MAX_OVERLAP_SECONDS))
     .default(0);
   const token = new Option('--token <id>', 'for revoke: only this token, as list shows it');
-  for (const option of [json, operator, all, overlap, token]) clients.addOption(option);
+  for (const option of [json, operator, tenant, readOnly, all, overlap, token])
+    clients.addOption(option);
 
   function subcommand(
     name: string,
@@ -63,6 +72,9 @@ export function addClientsCommand(program: Command, run: Run): void {
       if (options.token !== undefined && !/^[0-9a-f]{12}$/.test(options.token)) {
         command.error('error: --token must be an id as list shows it: 12 hexadecimal digits');
       }
+      if (options.operator !== true && (options.tenant ?? options.readOnly) !== undefined) {
+        command.error('error: --tenant and --read-only limit an operator: add --operator');
+      }
       const kind = options.operator === true ? 'operator' : 'tenant';
       const request = requestOf({ kind, name: command.args[0] ?? '' }, options);
       return run({ ...request, json: options.json === true }, async (context) =>
@@ -71,7 +83,10 @@ export function addClientsCommand(program: Command, run: Run): void {
     });
   }
 
-  subcommand('add', [operator, json], (client) => ({ name: 'add', client }))
+  subcommand('add', [operator, tenant, readOnly, json], (client, { tenant, readOnly }) => ({
+    name: 'add',
+    client: { ...client, ...(tenant && { tenant }), ...(readOnly && { readOnly }) },
+  }))
     .description('Create a client and print its token.')
     .addArgument(nameArgument());
   subcommand('list', [all, json], (_client, options) => ({
@@ -83,7 +98,9 @@ export function addClientsCommand(program: Command, run: Run): void {
     client,
     overlapSeconds: options.overlap,
   }))
-    .description('Create and print a new token. The old tokens expire at once, or after --overlap.')
+    .description(
+      'Print a new token with the same limits. The old ones expire at once, or after --overlap.',
+    )
     .addArgument(nameArgument());
   subcommand('revoke', [operator, token, json], (client, options) => ({
     name: 'revoke',
@@ -95,7 +112,9 @@ export function addClientsCommand(program: Command, run: Run): void {
 }
 
 const nameArgument = (): Argument =>
-  new Argument('<name>', '1 to 64 of A-Z a-z 0-9 . _ -').argParser((value) => {
-    if (/^[A-Za-z0-9._-]{1,64}$/.test(value)) return value;
-    throw new InvalidArgumentError('It must be 1 to 64 of A-Z a-z 0-9 . _ -');
-  });
+  new Argument('<name>', '1 to 64 of A-Z a-z 0-9 . _ -').argParser(clientName);
+
+function clientName(value: string): string {
+  if (/^[A-Za-z0-9._-]{1,64}$/.test(value)) return value;
+  throw new InvalidArgumentError('It must be 1 to 64 of A-Z a-z 0-9 . _ -');
+}

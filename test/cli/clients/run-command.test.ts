@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { createClientStore } from '../../../src/platform/client-store.js';
 import type { ClientStore } from '../../../src/platform/client-store.js';
+import { raiseLevel } from '../../../src/platform/postgres/upgrade-level.js';
 import { digestOfToken } from '../../../src/platform/tokens.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
@@ -30,6 +31,44 @@ describe('order-saga clients', () => {
     assert.match(out, /^osaga_[A-Za-z0-9_-]{43}\n$/);
     assert.deepEqual(await whoHas(out), { kind: 'tenant', name });
     assert.equal(await whoHas(`${out.trim().slice(0, -1)}!`), undefined);
+  });
+
+  it('adds a limited operator, and keeps its limits in lists and through a rotation', async () => {
+    const name = aName();
+    const limited = { kind: 'operator', name, tenant: 'acme', readOnly: true };
+
+    const added = await run('add', name, '--operator', '--tenant', 'acme', '--read-only');
+    assert.deepEqual(await whoHas(added.out), limited);
+    assert.equal((await run('add', name, '--operator')).exitCode, 1);
+    const rotated = await run('rotate', name, '--operator');
+
+    assert.deepEqual([await whoHas(added.out), await whoHas(rotated.out)], [undefined, limited]);
+    assert.match(
+      (await run('list')).out,
+      new RegExp(`operator +${name} .* tenant acme, read-only`),
+    );
+    await run('revoke', name, '--operator');
+    assert.equal(await whoHas(rotated.out), undefined);
+  });
+
+  it('takes limits only for a new operator', async () => {
+    for (const args of [
+      ['add', 'ada', '--read-only'],
+      ['add', 'ada', '--tenant', 'acme'],
+      ['add', 'ada', '--operator', '--tenant', ''],
+      ['rotate', 'ada', '--operator', '--read-only'],
+    ]) {
+      assert.equal((await run(...args)).exitCode, 2, args.join(' '));
+    }
+  });
+
+  it('adds no limited token before the upgrade', async () => {
+    await database.pool.query('update settings set workflow_version = 2');
+    const { exitCode, err } = await run('add', aName(), '--operator', '--read-only');
+    await raiseLevel(database.pool);
+
+    assert.equal(exitCode, 1);
+    assert.match(err, /order-saga upgrade/);
   });
 
   it('neither stores a token nor prints it again', async () => {
