@@ -220,6 +220,7 @@ services:
       # The API never calls Stripe. It reads the key so that a live one stops a start with the demo tokens.
       STRIPE_SECRET_KEY: ${STRIPE_SECRET_KEY:-}
       STRIPE_WEBHOOK_SECRET: ${STRIPE_WEBHOOK_SECRET:-}
+      INVENTORY_CAPABILITIES: ${INVENTORY_CAPABILITIES:-${INVENTORY_URL:+none,}returns}
       # The API calls the inventory service only for the playground.
       FAULTS: ${FAULTS:-off}
       INVENTORY_URL: ${INVENTORY_URL:-http://inventory:3002}

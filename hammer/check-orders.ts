@@ -224,10 +224,10 @@ const RESPONSES: Partial<Record<Invoke['request'], Responses>> = {
   },
   refund: {
     ...OF_KEYED_REQUESTS,
-    // A restock while money remains charged.
+    // A restock of a cancelled order that has kept money.
     400: ['validation-failed'],
     409: ['request-in-progress', 'order-not-refundable', 'order-disputed'],
-    422: ['refund-exceeds-charge', 'refund-failed'],
+    422: ['refund-exceeds-charge', 'restock-exceeds-order', 'refund-failed'],
   },
   'stripe-event': { 200: [], 408: ['request-timeout'], 503: [] },
 };

@@ -8,7 +8,7 @@ import {
   sum,
 } from './facts.js';
 import type { Facts, Request } from './facts.js';
-import type { ResponseEntry, RefundDocument } from './journal.js';
+import type { ResponseEntry, RefundDocument, Units } from './journal.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
 
@@ -70,23 +70,51 @@ export const REFUND_RULES: readonly Rule[] = [
     );
     for (const { orderId, listedRefunds } of orders.values()) {
       const expected = listedRefunds.flatMap((refund) => {
-        const { refundId, amount, status, restock, steps } = refund;
+        const { refundId, amount, status, items, steps } = refund;
         // Goods that have come back stay back if their refund fails later.
         const wasPaid =
           status === 'succeeded' || (hasFailedLate(changes, refund) && steps[0]?.state === 'done');
         return [
-          ...(status === 'succeeded' ? [`refund ${refundId}:refund ${amount}`] : []),
-          ...(wasPaid && restock ? [`release ${refundId}:restock`] : []),
+          ...(status === 'succeeded' && amount > 0 ? [`refund ${refundId}:refund ${amount}`] : []),
+          ...(wasPaid && items.length > 0 ? [`release ${refundId}:restock ${countOf(items)}`] : []),
         ];
       });
       const actual = (entries.get(orderId) ?? []).map((line) =>
-        [line.kind, line.key, ...('amount' in line ? [line.amount] : [])].join(' '),
+        [line.kind, line.key, 'amount' in line ? line.amount : countOf(line.items)].join(' '),
       );
       const [wanted, found] = [expected, actual].map((all) => all.toSorted().join(', '));
       if (wanted !== found)
         yield broken(
           'I18',
           `the API reports [${wanted ?? ''}], the ledgers [${found ?? ''}]`,
+          orderId,
+        );
+    }
+  },
+
+  // The service's own cap would otherwise hide a return that the API should have rejected.
+  function* returnsFitTheOrder({ orders, inventory }) {
+    const releases = groupBy(
+      inventory.filter(({ kind }) => kind === 'release'),
+      ({ orderId }) => orderId,
+    );
+    const unitsOf = (all: readonly { readonly items: Units }[]): number =>
+      countOf(all.flatMap(({ items }) => items));
+    for (const { orderId, document, reserves, listedRefunds } of orders.values()) {
+      const admitted = listedRefunds.filter(({ steps }) => steps[0]?.state !== 'refused');
+      const [ordered, released] = [unitsOf(reserves), unitsOf(releases.get(orderId) ?? [])];
+      for (const [witness, total] of Object.entries({
+        'the ledger': released,
+        'the API': unitsOf(admitted),
+      })) {
+        if (total > ordered)
+          yield broken('I22', `${witness} returned ${total} of ${ordered} units`, orderId);
+      }
+      const out = document?.returnable && countOf(document.returnable);
+      if (document?.status === 'confirmed' && out !== undefined && out !== ordered - released)
+        yield broken(
+          'I22',
+          `${out} units are returnable, and ${ordered - released} are out`,
           orderId,
         );
     }
@@ -166,6 +194,8 @@ const ofRefunds = (requests: readonly Request[]): Request[] =>
 
 const succeeded = (refunds: readonly RefundDocument[]): RefundDocument[] =>
   refunds.filter(({ status }) => status === 'succeeded');
+
+const countOf = (units: Units): number => sum(units.map(({ quantity }) => quantity));
 
 const totalOf = (items: readonly { readonly amount: number }[]): number =>
   sum(items.map(({ amount }) => amount));

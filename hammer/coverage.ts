@@ -110,6 +110,8 @@ const RESPONSES: readonly (readonly [string, RegExp])[] = [
   ['a cancel that came too late', /^409 .*order-not-cancellable/],
   ['a pending refund', /^202 .*refundId/],
   ['a refund beyond the charge', /^422 .*refund-exceeds-charge/],
+  ['a return beyond the order', /^422 .*restock-exceeds-order/],
+  ['a return without money', /^201 .*refundId.*"amount":0,/],
   ['a refund that the provider rejected', /^422 .*refund-failed/],
   ['an operator action on a refund', /^202 .*"needsAttention"/],
 ];

@@ -73,11 +73,13 @@ export interface PaymentLine {
   readonly createdAt: string;
 }
 
+export type Units = readonly { readonly sku: string; readonly quantity: number }[];
+
 export interface InventoryLine {
   readonly kind: 'reserve' | 'release' | 'void';
   readonly key: string;
   readonly orderId: string;
-  readonly items: readonly { readonly sku: string; readonly quantity: number }[];
+  readonly items: Units;
   readonly createdAt: string;
 }
 
@@ -102,6 +104,7 @@ export interface OrderDocument {
   readonly dispute: Dispute | null;
   readonly reason: string | null;
   readonly nextAction?: { readonly url?: string } | null;
+  readonly returnable?: Units;
   readonly steps: readonly {
     readonly name: string;
     readonly compensationState: string;
@@ -118,6 +121,7 @@ export interface RefundDocument {
   readonly origin: string;
   readonly providerRefundId?: string;
   readonly restock: boolean;
+  readonly items: Units;
   readonly needsAttention: boolean;
   readonly temporalUi?: string | null;
   readonly steps: readonly { readonly name: string; readonly state: string }[];

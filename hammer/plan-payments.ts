@@ -11,9 +11,11 @@ export interface PlannedCustomer {
 
 /** One idempotency key of a refund. */
 export interface PlannedRefund {
-  /** A share of the order's amount. Without it, the request asks for the remainder. */
+  /** A share of the order's amount. Without it, the request asks for the remainder. 0 returns only goods. */
   readonly share?: number;
   readonly restock: boolean;
+  /** How many units it returns. Without it, a restock returns all that are still out. */
+  readonly units?: number;
   /** How many requests are sent at once under the key. */
   readonly copies: number;
   /** Whether the client repeats the request until its response is final. */
@@ -40,6 +42,9 @@ export function planCustomer(random: Random): PlannedCustomer {
   ]);
 }
 
+/** The units of an order that gets refunds. */
+export const RETURNABLE_UNITS = 3;
+
 export function planRefunds(random: Random): PlannedRefunds {
   const one = (share?: number, restock = false): PlannedRefund => ({
     ...(share !== undefined && { share }),
@@ -47,6 +52,7 @@ export function planRefunds(random: Random): PlannedRefunds {
     copies: random.pick([1, 1, 2, 3]),
     persists: !random.chance(0.15),
   });
+  const oneUnit = (): PlannedRefund => ({ ...one(random.pick([0, 0.1, 0.1]), true), units: 1 });
   const remainder = [one(undefined, random.chance(0.6))];
   const part = [one(random.between(5, 60) / 100)];
   const hasOutsideRefund = random.chance(0.18);
@@ -58,6 +64,11 @@ export function planRefunds(random: Random): PlannedRefunds {
     // Three of the five fit.
     [Array.from({ length: 5 }, () => one(0.3))],
     [[one(), one(), one(0.5)]],
+    [[oneUnit()], remainder],
+    [Array.from({ length: RETURNABLE_UNITS + 2 }, oneUnit)],
+    [[oneUnit(), one(0.5, true), oneUnit()]],
+    // The goods arrive after the full refund.
+    [[one()], [one(undefined, true), one(0, true)]],
   ]);
   return { hasOutsideRefund, rounds };
 }

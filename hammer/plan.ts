@@ -1,4 +1,4 @@
-import { planCustomer, planRefunds } from './plan-payments.js';
+import { planCustomer, planRefunds, RETURNABLE_UNITS } from './plan-payments.js';
 import type { PlannedCustomer, PlannedRefunds } from './plan-payments.js';
 import { createRandom } from './random.js';
 import type { Random } from './random.js';
@@ -114,6 +114,7 @@ function planOrder(
     ...(isRefundSlow && { paymentMethod: SLOW_REFUND_METHOD }),
     ...(kind === 'pending' && { paymentMethod: 'pm_requires_action', returnUrl: RETURN_URL }),
     ...(kind === 'declined' && { paymentMethod: 'pm_declined' }),
+    ...(hasRefunds && { items: [{ sku: SKUS.plenty, quantity: RETURNABLE_UNITS }] }),
     ...(kind === 'sold-out' && { items: [{ sku: SKUS.none, quantity: 1 }] }),
     ...(kind === 'scarce' && { items: [{ sku: SKUS.scarce, quantity: random.between(1, 3) }] }),
   };

@@ -149,6 +149,7 @@ export async function startProduct(
     PAYMENT_TOKEN: SERVICE_TOKEN,
     INVENTORY_TOKEN: SERVICE_TOKEN,
     PAYMENT_CAPABILITIES: 'pending,capture,refunds,changes',
+    INVENTORY_CAPABILITIES: 'returns',
     ORDER_DEFAULTS: 'on',
     API_KEYS: TENANTS.map((tenant) => `${tenant}:${tokenOf(tenant)}`).join(','),
     OPERATOR_KEYS: `hammer:${OPERATOR_TOKEN}`,

@@ -2,8 +2,9 @@ import { AS_WORKER } from './downstream.js';
 import { OUTSIDE, problemOf, refundIdOf } from './facts.js';
 import { send } from './http.js';
 import type { Wire } from './http.js';
+import type { Units } from './journal.js';
 import type { PlannedRefund } from './plan-payments.js';
-import { SLOW_REFUND_METHOD } from './plan.js';
+import { SKUS, SLOW_REFUND_METHOD } from './plan.js';
 import type { PlannedOrder } from './plan.js';
 import type { Product } from './product.js';
 import { createRandom } from './random.js';
@@ -15,7 +16,7 @@ export interface RefundKey {
   readonly orderId: string;
   readonly order: PlannedOrder;
   readonly key: string;
-  readonly body: { readonly amount?: number; readonly restock: boolean };
+  readonly body: { readonly amount?: number; readonly restock: boolean; readonly items?: Units };
   /** Set once a response names it. */
   refundId?: string;
 }
@@ -60,7 +61,7 @@ export function createRefundClients(
         orderId,
         key,
         mayFail,
-        ...(body.amount && { amount: body.amount }),
+        ...(body.amount !== undefined && { amount: body.amount }),
       },
       `${random.pick(product.apis)}/orders/${orderId}/refunds`,
       {
@@ -80,9 +81,14 @@ export function createRefundClients(
     order: PlannedOrder,
     planned: PlannedRefund,
   ): Promise<void> {
-    const { share, restock, copies, persists } = planned;
+    const { share, restock, units, copies, persists } = planned;
     const amount = share && Math.ceil(order.body.amount * share);
-    const refund = newKey(orderId, order, { restock, ...(amount && { amount }) });
+    const sku = order.body.items?.[0]?.sku ?? SKUS.plenty;
+    const refund = newKey(orderId, order, {
+      restock,
+      ...(amount !== undefined && { amount }),
+      ...(units !== undefined && { items: [{ sku, quantity: units }] }),
+    });
     const once = (): Promise<boolean> =>
       request(refund, random.pick(['respond-async', 'wait=2', 'wait=4']));
     let hasEnded = (await Promise.all(Array.from({ length: copies }, once))).includes(true);

@@ -121,7 +121,7 @@ function duringRefund(name: string, fault: ServiceFault, act: Act): PlannedFault
       const key = refunds.newKey(
         orderId,
         order.planned,
-        restock ? { restock } : { restock, amount },
+        restock && context.random.chance(0.5) ? { restock } : { restock, amount },
       );
       const isCalled = async (): Promise<boolean> => {
         if (key.refundId === undefined) await refunds.request(key, 'respond-async');

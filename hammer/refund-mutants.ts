@@ -48,19 +48,33 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
     name: 'a refund before the upgrade',
     mistake: 'every worker knows the refund workflow',
     tests: GUARDS,
-    edits: [{ file: RULES, find: 'if (!isUpgraded)', replace: 'if (!isUpgraded && restock)' }],
+    edits: [
+      {
+        file: RULES,
+        find: 'if (!support.knowsRefunds)',
+        replace: 'if (!support.knowsRefunds && restock)',
+      },
+    ],
   },
   {
-    name: 'a restock with a partial refund',
-    mistake: 'any refund may return all the goods',
+    name: 'a return without a cap',
+    mistake: 'any units may come back while some are out',
     tests: GUARDS,
-    edits: [{ file: RULES, find: 'amountMinor === refundable && ', replace: '' }],
+    edits: [{ file: RULES, find: 'excess.length > 0 || ', replace: '' }],
   },
   {
-    name: 'a restock beside a pending refund',
-    mistake: 'a pending refund will succeed',
+    name: 'a release beside a pending return',
+    mistake: 'a pending return will succeed',
     tests: GUARDS,
-    edits: [{ file: RULES, find: ' && !isAnyPending', replace: '' }],
+    edits: [{ file: RULES, find: '(isRest ? ', replace: '(isRest && amount === 0 ? ' }],
+  },
+  {
+    name: 'a return after the release',
+    mistake: 'only returns use up a reservation',
+    tests: { files: ['test/services/inventory.test.ts'], grep: 'a return' },
+    edits: [
+      { file: 'src/services/inventory/returns.ts', find: 'held.isReleased || ', replace: '' },
+    ],
   },
   {
     name: 'a resolved refund that fails later',
@@ -126,8 +140,8 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
     edits: [
       {
         file: 'src/api/routes/refunds.ts',
-        find: 'earlier === undefined && amount === undefined;',
-        replace: 'earlier !== undefined && amount === 0;',
+        find: 'earlier === undefined && !isDeep',
+        replace: 'earlier !== undefined && !isDeep',
       },
     ],
   },

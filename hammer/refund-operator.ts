@@ -1,6 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
 import { AS_WORKER } from './downstream.js';
 import { ask } from './http.js';
-import type { RefundDocument } from './journal.js';
+import type { InventoryLine, RefundDocument } from './journal.js';
 import type { Product } from './product.js';
 import type { Random } from './random.js';
 import type { SendRecorded } from './sender.js';
@@ -56,25 +57,33 @@ export async function helpStuckRefunds(
 async function settleByHand(
   product: Product,
   sendRecorded: SendRecorded,
-  { orderId, refundId, amount }: RefundDocument,
+  { orderId, refundId, amount, items }: RefundDocument,
   step: string,
 ): Promise<boolean> {
   const key = `${refundId}:${step}`;
   product.stripe?.spare(orderId);
   const isKeySpent = product.stripe?.hasStoredError(key) === true;
-  const [url, body] =
-    step === 'refund'
-      ? [`${product.payment}/charges/${orderId}:pay/refunds`, { orderId, amount }]
-      : [`${product.inventory}/releases`, { orderId, reservationKey: `${orderId}:inv` }];
-  const sent = await sendRecorded(
-    { request: 'by-hand', tenant: 'operator', orderId, step, downstreamKey: key },
-    url,
-    {
-      method: 'POST',
-      headers: { ...AS_WORKER, 'idempotency-key': key },
-      body: JSON.stringify(body),
-    },
-  );
+  const reservationKey = `${orderId}:inv`;
+  const path = `/ledger?orderId=${orderId}`;
+  const ledger = await ask<InventoryLine[]>(`${product.inventory}${path}`, { headers: AS_WORKER });
+  if (step === 'restock' && ledger === undefined) return false;
+  // Only a restock of the whole order is a release.
+  const isRelease = isDeepStrictEqual(ledger?.[0]?.items, items);
+  const post = (url: string, body: object) =>
+    sendRecorded(
+      { request: 'by-hand', tenant: 'operator', orderId, step, downstreamKey: key },
+      url,
+      {
+        method: 'POST',
+        headers: { ...AS_WORKER, 'idempotency-key': key },
+        body: JSON.stringify(body),
+      },
+    );
+  const sent = await (step === 'refund'
+    ? post(`${product.payment}/charges/${orderId}:pay/refunds`, { orderId, amount })
+    : isRelease
+      ? post(`${product.inventory}/releases`, { orderId, reservationKey })
+      : post(`${product.inventory}/reservations/${reservationKey}/returns`, { orderId, items }));
   if (sent.kind !== 'ok') return false;
   // Stripe replays its 500 under this key, so only the Dashboard can return the money.
   if (isKeySpent && sent.wire.status === 503) {

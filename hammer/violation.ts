@@ -23,6 +23,7 @@ export type Invariant =
   | 'I19' // Every final state reaches the webhook receiver, signed, under one event ID and with one body.
   | 'I20' // An order shows the provider's refunds and dispute. If it keeps a customer's money, it needs an operator.
   | 'I21' // `order-saga audit` has the provider's amounts, and finds exactly the differences that the checker finds.
+  | 'I22' // Returned units never exceed the order's, and the order knows how many are still out.
   | 'API'; // Every response keeps the contract: no 500, and no 503 without `Retry-After`.
 
 export interface Violation {

@@ -88,11 +88,11 @@ export async function postCompensation(
 function post(
   service: Service,
   { path, key, body }: KeyedPost,
-  { signal }: StepAttempt,
+  { signal, tenant }: StepAttempt,
 ): Promise<ServiceResponse> {
   return inSpan(`POST ${path}`, { isCall: true }, async () => {
     const call = { method: 'POST', path, key, body, headers: traceHeaders() } as const;
-    const response = await callService(service, call, signal);
+    const response = await callService({ ...service, tenant }, call, signal);
     addAttributes({ 'http.request.method': 'POST', 'http.response.status_code': response.status });
     return response;
   });

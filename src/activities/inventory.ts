@@ -6,7 +6,7 @@ import { postCompensation, postStep } from './downstream.js';
 import type { Keyed } from './downstream.js';
 
 export type Reservation = Keyed & Pick<Order, 'items'>;
-export type Release = Keyed & { readonly reservationKey: string };
+export type Release = Keyed & Partial<Pick<Order, 'items'>> & { readonly reservationKey: string };
 
 export function inventoryActivities(inventory: Service) {
   return {
@@ -21,14 +21,26 @@ export function inventoryActivities(inventory: Service) {
         rejections: { 'out-of-stock': FAILURES.outOfStock },
       }),
 
-    /** Releases the reservation, or blocks it if it has not arrived. */
-    releaseInventory: ({ key, orderId, reservationKey }: Release, attempt: StepAttempt) =>
-      postCompensation(inventory, attempt, {
+    /** Releases the reservation, or blocks it if it has not arrived. With `items`, it returns only those, once per key. */
+    releaseInventory(
+      { key, orderId, reservationKey, items }: Release,
+      attempt: StepAttempt,
+    ): Promise<object> {
+      if (items !== undefined) {
+        return postStep(inventory, attempt, {
+          path: `/reservations/${encodeURIComponent(reservationKey)}/returns`,
+          key,
+          body: { orderId, items },
+          isDone: (body) => (body['returnKey'] ?? key) === key,
+        });
+      }
+      return postCompensation(inventory, attempt, {
         path: '/releases',
         key,
         body: { orderId, reservationKey },
         name: 'release',
         outcome: 'released',
-      }),
+      });
+    },
   };
 }

@@ -6,6 +6,9 @@ import type { ProblemType } from '../platform/http/problem.js';
 import { problemTypes, PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import type { StartProblem } from '../saga/fastify/index.js';
 
+export const invalid = (detail: string): Problem =>
+  new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
+
 export const UNTIL_UPGRADE =
   'until an operator has switched to workflow version 2 with "order-saga upgrade".';
 
@@ -62,6 +65,18 @@ export const API_PROBLEMS = problemTypes({
     status: 422,
     title: 'This deployment cannot refund confirmed orders',
     detail: 'The payment service must offer refunds, and PAYMENT_CAPABILITIES must list "refunds".',
+  },
+  'restock-exceeds-order': {
+    status: 422,
+    title: 'The return exceeds the units that are still out',
+    detail:
+      'No money has moved. Pending returns count too. The field returnable lists the units that are still out.',
+  },
+  'returns-not-supported': {
+    status: 422,
+    title: 'This deployment cannot make this return',
+    detail:
+      'To return part of an order, the inventory service must offer returns, and INVENTORY_CAPABILITIES must list "returns".',
   },
   'refund-not-stuck': {
     status: 409,

@@ -1,5 +1,6 @@
 import { InvalidArgumentError } from 'commander';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../domain/limits.js';
+import type { OrderItem } from '../domain/order.js';
 import { parseIdempotencyKey } from '../saga/model/index.js';
 
 /** Accepts only digits, so `1e3` and `0x10` are errors. */
@@ -41,4 +42,15 @@ export function collectMetadata(
   const key = pair.slice(0, at);
   if (Object.hasOwn(earlier, key)) throw new InvalidArgumentError('Its key is given twice.');
   return { ...earlier, [key]: pair.slice(at + 1) };
+}
+
+/** Adds one `SKU` or `SKU=2` to the earlier items. */
+export function collectItems(
+  value: string,
+  items: readonly OrderItem[] = [],
+): readonly OrderItem[] {
+  const [, sku = '', quantity = '1'] = /^(.+?)(?:=([0-9]+))?$/.exec(value) ?? [];
+  if (sku === '' || sku.endsWith('='))
+    throw new InvalidArgumentError('It must be a SKU with an optional quantity, as in SKU=2.');
+  return [...items, { sku, quantity: integer(1, ORDER_LIMITS.quantity)(quantity) }];
 }

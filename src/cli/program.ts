@@ -1,10 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { Command, InvalidArgumentError, Option } from 'commander';
-import { ORDER_LIMITS } from '../domain/limits.js';
+import { Command, Option } from 'commander';
 import { VERSION } from '../platform/version.js';
 import { SAGA_STATUSES } from '../saga/model/index.js';
 import { reasonOf } from '../util/reason-of.js';
-import { collectMetadata, integer, minorUnits } from './arguments.js';
+import { collectItems, collectMetadata, integer, minorUnits } from './arguments.js';
 import { operatorOption, withJson, withKey } from './command.js';
 import type { Runners } from './command.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
@@ -171,15 +170,4 @@ function addEnvFileOption(program: Command): void {
         }
       }
     });
-}
-
-/** Adds one `SKU` or `SKU=2` to the earlier items. */
-function collectItems(
-  value: string,
-  items: Submission['item'] = [],
-): NonNullable<Submission['item']> {
-  const [, sku = '', quantity = '1'] = /^(.+?)(?:=([0-9]+))?$/.exec(value) ?? [];
-  if (sku === '' || sku.endsWith('='))
-    throw new InvalidArgumentError('It must be a SKU with an optional quantity, as in SKU=2.');
-  return [...items, { sku, quantity: integer(1, ORDER_LIMITS.quantity)(quantity) }];
 }

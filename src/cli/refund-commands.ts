@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { refundSaga } from '../workflows/refund-saga.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
 import type { AsOperator } from './api.js';
-import { minorUnits } from './arguments.js';
+import { collectItems, minorUnits } from './arguments.js';
 import { operatorOption, withJson, withKey } from './command.js';
 import type { Run } from './command.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
@@ -15,9 +15,20 @@ export function addRefundCommands(program: Command, run: Run): void {
   withKey(withJson(program.command('refund')))
     .argument('<order>', 'an order id, ORD-…')
     .description('Refund a confirmed order, fully or partly. The same key is the same refund.')
-    .option('-a, --amount <n>', 'in minor units; default: all that remains', minorUnits(1))
+    .option('-a, --amount <n>', 'in minor units; default: all that remains', minorUnits(0))
     .option('-r, --reason <text>', 'stored with the refund')
-    .option('--restock', 'release the items; only if nothing remains charged afterwards')
+    .option(
+      '--restock',
+      'also return all units that are still out; with --amount 0, no money moves',
+    )
+    .addOption(
+      new Option(
+        '-i, --item <sku[=n]>',
+        'restock only these units; may be repeated; needs --amount',
+      )
+        .argParser(collectItems)
+        .implies({ restock: true }),
+    )
     .option('--who <name>', 'stored with the refund')
     .addOption(operatorOption())
     .addHelpText(
@@ -26,6 +37,7 @@ export function addRefundCommands(program: Command, run: Run): void {
 Examples:
   npx order-saga refund ORD-0190… --amount 300 --reason "damaged" --key return-17
   npx order-saga refund ORD-0190… --restock --operator --who ada
+  npx order-saga refund ORD-0190… --amount 800 --item BOOK=1
 
 If no response came, run the same command with the same key. A new key makes a second refund.
 ${EXIT_CODES_HELP}`,

@@ -1,3 +1,4 @@
+import { unitsInWords } from '../domain/items.js';
 import type { RefundDocument, StepDocument } from '../orders/documents.js';
 import { hasResolve, refundAdvice } from '../client/advice.js';
 import { actorOf, money } from '../client/order.js';
@@ -34,6 +35,8 @@ export function refundLines(
 
 function detailsOf(refund: RefundDocument): string[] {
   const { origin, reason, pendingReason, warning, failureCode, who, operator, steps } = refund;
+  // An API of an earlier release sends none.
+  const items = (refund as Partial<RefundDocument>).items ?? [];
   const actor = who ?? operator;
   return [
     origin === 'provider' && `made at the provider: ${refund.providerRefundId ?? ''}`,
@@ -41,6 +44,7 @@ function detailsOf(refund: RefundDocument): string[] {
     pendingReason && `pending at the provider: ${pendingReason}`,
     reason && `reason: ${reason}`,
     actor && `requested by ${actorOf({ who: actor, operator: operator ?? actor })}`,
+    items.length > 0 && `items: ${unitsInWords(items)}`,
     failureCode && `failure code: ${failureCode}`,
     ...steps.flatMap((step) => stepDetailsOf(step, refund)),
     steps.length === 0 && warning,

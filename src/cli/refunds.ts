@@ -1,3 +1,5 @@
+import { unitsInWords } from '../domain/items.js';
+import type { OrderItem } from '../domain/order.js';
 import type { RefundDocument } from '../orders/documents.js';
 import { REFUND_FAILED } from '../orders/refund-responses.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
@@ -14,7 +16,7 @@ import {
 } from './api.js';
 import type { Api, AsOperator, OperatorAction } from './api.js';
 import type { Context } from './command.js';
-import { CommandFailure, EXIT } from './exit-codes.js';
+import { CommandFailure, EXIT, usageError } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import { keyedJson, postOnce } from './keyed-request.js';
 import type { KeyedOptions, KeyedResponse } from './keyed-request.js';
@@ -27,6 +29,7 @@ export interface RefundOptions extends KeyedOptions, AsOperator {
   readonly amount?: number;
   readonly reason?: string;
   readonly restock?: boolean;
+  readonly item?: readonly OrderItem[];
   readonly who?: string;
 }
 
@@ -43,9 +46,16 @@ export async function refund(
   options: RefundOptions,
 ): Promise<ExitCode> {
   const { terminal } = context;
-  const { amount, reason, restock, who, wait } = options;
+  const { amount, reason, restock, item: items, who, wait } = options;
+  if (amount === 0 && !restock)
+    throw usageError('--amount must be at least 1, unless goods are restocked.');
+  if (items !== undefined && amount === undefined)
+    throw usageError('--item needs --amount: the money to refund for these units, or 0 for none.');
   const api = await apiFor(context, callerOf(options));
-  const request = { path: `${orderPath(orderId)}/refunds`, body: { amount, reason, restock, who } };
+  const request = {
+    path: `${orderPath(orderId)}/refunds`,
+    body: { amount, reason, restock, items, who },
+  };
   const response = await postOnce(api, terminal, request, options);
   const isRejected = slugOf(response.json) === REFUND_FAILED.slug;
   if (response.status >= 400 && !isRejected) throw failureOf(api, response);
@@ -87,6 +97,9 @@ function show(
   out(`${paint('bold', String(json['refundId']))}  ${label}${code}`);
   out(`  order     ${String(json['orderId'])}`);
   if (typeof amount === 'number') out(`  amount    ${money(amount, String(currency))}`);
+  // An API of an earlier release sends none.
+  const { items = [] }: Partial<RefundDocument> = current ?? {};
+  if (status !== 'failed' && items.length > 0) out(`  restock   ${plain(unitsInWords(items))}`);
   if (current?.pendingReason) out(`  pending   ${plain(current.pendingReason)}`);
   out(`  key       ${key}`);
   if (isReplayed) out('  replayed  the key was used before, so no second refund was made');

@@ -4,7 +4,7 @@ import type { Config, Environment } from '../platform/config.js';
 import { isLoopback } from '../platform/http/local-host.js';
 import { FIRST_CAPABILITIES, isLiveKey, PAYMENT_CAPABILITIES } from '../platform/payment-config.js';
 import { SETTINGS } from '../platform/settings/index.js';
-import { PROXY_ADDRESSES } from '../platform/settings/services.js';
+import { INVENTORY_CAPABILITIES, PROXY_ADDRESSES } from '../platform/settings/services.js';
 import { ALL_SERVERS } from '../platform/settings/setting.js';
 import { switchOf } from '../platform/variables.js';
 import { mintToken } from '../platform/tokens.js';
@@ -79,6 +79,9 @@ export function stackSettings(userEnv: Environment): StackSettings {
     ...DEFAULTS,
     ...(isTrial ? LOOPBACK_DEFAULTS : networkDefaults(set)),
     ...(isBundled && { PAYMENT_CAPABILITIES: PAYMENT_CAPABILITIES.join() }),
+    ...(set['INVENTORY_URL'] === undefined && {
+      INVENTORY_CAPABILITIES: INVENTORY_CAPABILITIES.join(),
+    }),
     ...(isStripe && isBundled && { PAYMENT_TOKEN: mintToken() }),
     ...set,
   };

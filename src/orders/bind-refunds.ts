@@ -1,8 +1,8 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { formatMoney } from '../domain/money.js';
 import { ORDER_ID_ATTRIBUTE } from '../domain/order.js';
+import { refundInWords } from '../domain/refund.js';
 import type { Refund } from '../domain/refund.js';
 import { limitsOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
@@ -47,9 +47,9 @@ export function bindRefunds(
     searchAttributes: ({ orderId }) => ({ [ORDER_ID_ATTRIBUTE]: orderId }),
     response: (outcome, { input }) => refundResponseOf(outcome, input),
     pending: ({ input }) => pendingRefundResponse(input),
-    describe: ({ refundId, orderId, amountMinor, currency }) => ({
-      staticSummary: `${orderId}: refund ${formatMoney(amountMinor, currency)}`,
-      staticDetails: `**Refund \`${refundId}\`** of the order \`${orderId}\``,
+    describe: (refund) => ({
+      staticSummary: `${refund.orderId}: ${refundInWords(refund)}`,
+      staticDetails: `**Refund \`${refund.refundId}\`** of the order \`${refund.orderId}\``,
     }),
   });
 }

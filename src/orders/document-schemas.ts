@@ -97,6 +97,11 @@ const amountIfAny = (description: string) =>
     Type.Integer({ minimum: 1, format: 'int64', description: `${description} Absent if 0.` }),
   );
 
+const units = (description: string) =>
+  Type.Array(Type.Object({ sku: Type.String(), quantity: Type.Integer({ minimum: 1 }) }), {
+    description,
+  });
+
 export const OrderSchema = Type.Object({
   orderId,
   sagaId,
@@ -158,7 +163,10 @@ export const OrderSchema = Type.Object({
       who: Type.Optional(Type.String()),
     }),
   ),
-  items: Type.Array(Type.Object({ sku: Type.String(), quantity: Type.Integer({ minimum: 1 }) })),
+  items: units('What was ordered.'),
+  returnable: units(
+    'The units of a confirmed order that no refund has returned or is about to return.',
+  ),
   steps: Type.Array(StepSchema),
   reason: orNull(
     Type.String({
@@ -175,7 +183,11 @@ export const OrderSchema = Type.Object({
 export const PlacedRefundSchema = Type.Object({
   refundId,
   orderId,
-  amount: Type.Integer({ minimum: 1, format: 'int64', description: 'Minor units.' }),
+  amount: Type.Integer({
+    minimum: 0,
+    format: 'int64',
+    description: 'Minor units. 0 for a return that moves no money.',
+  }),
   currency: Type.String({ description: 'ISO 4217.' }),
   status: oneOf(REFUND_STATUSES, 'A provider may turn `succeeded` into `failed` later.'),
 });
@@ -201,6 +213,7 @@ export const RefundSchema = Type.Object({
   failureCode: orNull(Type.String({ description: 'The provider’s code for the failure.' })),
   reason: orNull(Type.String()),
   restock: Type.Boolean(),
+  items: units('The units that it returns to stock, unless the provider rejects it.'),
   operator: orNull(Type.String({ description: 'The name of the token, if an operator asked.' })),
   who: orNull(Type.String()),
   steps: Type.Array(

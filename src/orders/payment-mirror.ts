@@ -90,12 +90,11 @@ export function createPaymentMirror(
         return true;
       }),
 
-    /** Locks an order for the admission of a refund. @returns the order with the money of its other refunds. */
-    async lockForRefund(tx: pg.ClientBase, known: OrderRow, refundId: string) {
+    /** Locks an order for the admission of a refund. @returns the order as its other refunds leave it. */
+    async lockForRefund(tx: pg.ClientBase, known: OrderRow, refundId: string): Promise<OrderRow> {
       const all = await refundStore.lockOfOrder(tx, known.tenant, known.id);
-      const others = all.filter(({ id }) => id !== refundId);
       const { order } = (await store.read(known.id, tx)) ?? { order: known };
-      return { order: withoutRefund(order, others, refundId), others };
+      return withoutRefund(order, all, refundId);
     },
   };
 

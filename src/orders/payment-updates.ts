@@ -29,6 +29,8 @@ export type PaymentUpdates = ReturnType<typeof createPaymentUpdates>;
 /** Tracks a payment between and after the workflow's calls. Its state always comes from the payment service. */
 export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
   const { payment, orders, refunds, refundStore, mirror, hasChanges, logger } = dependencies;
+  const chargeOf = ({ tenant, id }: Pick<SagaRef, 'tenant' | 'id'>) =>
+    readCharge({ ...payment, tenant }, keyOf(id, 'payment'));
 
   return {
     /**
@@ -40,7 +42,7 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
     async actionOf(
       order: Pick<SagaRef, 'tenant' | 'id'>,
     ): Promise<{ nextAction: NextAction | null } | undefined> {
-      const charge = await readCharge(payment, keyOf(order.id, 'payment')).catch((err: unknown) => {
+      const charge = await chargeOf(order).catch((err: unknown) => {
         logger.warn({ err, orderId: order.id }, 'could not read a pending payment');
       });
       if (charge?.isPending !== false) return { nextAction: charge?.nextAction ?? null };
@@ -91,7 +93,7 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
   async function read(order: OrderRow) {
     const before = hasChanges ? await mirror.store.read(order.id) : undefined;
     // The read also lets the service raise an alert about money on a cancelled order.
-    const charge = await readCharge(payment, keyOf(order.id, 'payment'));
+    const charge = await chargeOf(order);
     const view = before && charge?.view();
     return before && view
       ? { current: await mirror.add(before, view), failed: undefined }

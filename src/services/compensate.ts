@@ -2,10 +2,19 @@ import type pg from 'pg';
 import { Problem } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import type { Compensated } from '../saga/participant/index.js';
-import { inTransaction } from '../saga/postgres/index.js';
+import { inTransaction, prepared } from '../saga/postgres/index.js';
 import { SERVICE_PROBLEMS } from './problems.js';
 
 export const KEY_REUSED = PROTOCOL_PROBLEMS['idempotency-key-reused'];
+
+/** Stores a key with its request, or waits for the call that has stored it. @throws Problem `idempotency-key-reused`. */
+export async function takeKey(tx: pg.ClientBase, key: string, request: object): Promise<void> {
+  const values = [key, JSON.stringify(request)];
+  const insert = `insert into idempotency_keys (key, request) values ($1, $2) on conflict do nothing`;
+  if ((await tx.query(prepared(insert, values))).rowCount === 1) return;
+  const same = 'select from idempotency_keys where key = $1 and request = $2';
+  if ((await tx.query(same, values)).rowCount !== 1) throw new Problem(KEY_REUSED);
+}
 
 /**
  * Runs a compensation in a transaction, and maps its result to an outcome of the downstream contract.

@@ -1,6 +1,8 @@
 import type { Activities } from '../activities/index.js';
 import { FAILURES } from '../domain/failures.js';
 import { formatMoney } from '../domain/money.js';
+import { itemsInWords } from '../domain/order.js';
+import { returnsGoods } from '../domain/refund.js';
 import type { Refund } from '../domain/refund.js';
 import { defineForwardSaga } from '../saga/model/index.js';
 import { keyOf } from './order-saga.js';
@@ -16,6 +18,7 @@ export const refundSaga = defineForwardSaga<Refund, Activities>()({
   repair: 'repairRefund',
   steps: {
     refund: {
+      when: ({ amountMinor }) => amountMinor > 0,
       run: 'refundAmount',
       input: ({ orderId, amountMinor }) => ({
         orderId,
@@ -29,11 +32,15 @@ export const refundSaga = defineForwardSaga<Refund, Activities>()({
       subject: amountOf,
     },
     restock: {
-      when: ({ restock }) => restock,
+      when: returnsGoods,
       run: 'releaseInventory',
-      input: ({ orderId }) => ({ orderId, reservationKey: keyOf(orderId, 'inventory') }),
+      input: ({ orderId, items }) => ({
+        orderId,
+        reservationKey: keyOf(orderId, 'inventory'),
+        ...(items && { items }),
+      }),
       labels: { run: 'Restock' },
-      subject: ({ orderId }) => orderId,
+      subject: ({ orderId, items }) => (items ? itemsInWords(items) : orderId),
     },
   },
   cancelReason: 'refund-failed',

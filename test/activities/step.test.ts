@@ -209,7 +209,7 @@ describe('step activities', () => {
     }
   });
 
-  it('sends the key, the token and equal bytes on every attempt', async () => {
+  it('sends the key, the token, the tenant and equal bytes on every attempt', async () => {
     respond = script(DONE);
 
     await run('chargePayment', CHARGE, { token: 'secret', attempt: 1 });
@@ -219,6 +219,7 @@ describe('step activities', () => {
     assert.equal(first?.url, '/shop/charges');
     assert.equal(first.headers['idempotency-key'], CHARGE.key);
     assert.equal(first.headers.authorization, 'Bearer secret');
+    assert.equal(first.headers['order-saga-tenant'], 'demo');
     assert.equal(
       first.body,
       '{"orderId":"ORD-1","amount":1000,"currency":"JPY","paymentMethod":"pm_ok"}',

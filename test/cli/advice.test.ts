@@ -42,6 +42,7 @@ function refundWith(fields: Partial<StepRecord>): RefundEvidence {
     ...{
       key: 'REF-1:refund',
       request: {},
+      items: [],
       hasFailedLater: false,
       failedLaterCode: null,
       workflow: undefined,

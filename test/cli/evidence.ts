@@ -54,6 +54,7 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
       ...{ reference: null, metadata: {}, cancelledBy: {}, stepNotes: null },
       attention: [],
       payment: null,
+      returnable: [],
       money: moneyOf({ input: ORDER, status: outcome.status, steps }, [], null),
       status: outcome.status,
       decision: isConfirmed ? 'keep' : 'undo',

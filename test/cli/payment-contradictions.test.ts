@@ -74,6 +74,7 @@ function refund(
       plan,
       workflow: undefined,
       request: {},
+      items: [],
       hasFailedLater: false,
       failedLaterCode: null,
     },
@@ -116,6 +117,26 @@ const restocked = refunded(
   [refund('B', ALL, 'confirmed', 'done', 'done')],
   [entry('B:refund', ALL)],
 );
+const units = (quantity: number) => [{ sku: 'PEN', quantity }];
+/** An order of 3 units whose returns A and B asked for 1 and 2, without money. */
+function returned(...releases: [key: string, quantity: number][]): Evidence {
+  const returnOf = (id: string, quantity: number): RefundEvidence => {
+    const one = refund(id, 0, 'confirmed', 'pending', 'done');
+    return { ...one, steps: one.steps!.slice(1), input: { ...one.input, items: units(quantity) } };
+  };
+  const { order, ...rest } = refunded([returnOf('A', 1), returnOf('B', 2)], []);
+  const ledger = releases.map(([key, quantity]): LedgerEntry => ({
+    ...RESERVE,
+    kind: 'release',
+    key: `${key}:restock`,
+    items: units(quantity),
+  }));
+  return {
+    ...rest,
+    order: { ...order, input: { ...order.input, items: units(3) } },
+    inventory: { ledger: [{ ...RESERVE, items: units(3) }, ...ledger], calls: [] },
+  };
+}
 const OUTSIDE = [[entry('re_1', 300)], reported('re_1', 300)] as const;
 
 const SOUND: Readonly<Record<string, Evidence>> = {
@@ -141,6 +162,7 @@ const SOUND: Readonly<Record<string, Evidence>> = {
   'a refund that was resolved by bank transfer': refunded([RESOLVED], []),
   'a refund that was resolved at the provider': refunded([RESOLVED], ...OUTSIDE),
   'a restock': released(restocked, 'B:restock'),
+  'two returns without money': returned(['A', 1], ['B', 2]),
   'a compensation of what an outside refund left': {
     ...withPayment(cancelledOrder, [CHARGE, entry('re_1', 300), { ...REFUND, amount: ALL - 300 }]),
     charge: { state: 'refunded', refunds: [reported('re_1', 300)] },
@@ -250,6 +272,21 @@ const FAULTS: readonly (readonly [string, Evidence, RegExp])[] = [
     'money that a cancelled order keeps unnoticed',
     viewed(cancelledOrder, { ...VIEW, state: 'refunded' }),
     /shows amountKept 0, and the payment service 1000/,
+  ],
+  [
+    'a return that only another return has released',
+    returned(['A', 1]),
+    /B has restocked, and there is no release/,
+  ],
+  [
+    'a return of other units',
+    returned(['A', 1], ['B', 1]),
+    /B returns 2 × PEN, and its release 1 × PEN/,
+  ],
+  [
+    'a return that took effect twice',
+    returned(['A', 1], ['A', 1], ['B', 2]),
+    /2 lines of release under A:restock[^]*exceed the order by 1 × PEN/,
   ],
   ['a restock without a release', restocked, /B has restocked, and there is no release/],
   [

@@ -56,7 +56,7 @@ describe('the command line, after the order', () => {
     assert.equal((jsonOf(rest)['refund'] as RefundDocument).amount, 700);
     assert.match(
       (await run('list-refunds', orderId)).out,
-      /300 .*\n {2}reason: damaged\n.*700 .*\n {2}requested by ada \(token ops\)\n {2}restock: done\n$/,
+      /300 .*\n {2}reason: damaged\n.*700 .*\n {2}requested by ada \(token ops\)\n {2}items: 1 × DEFAULT\n {2}restock: done\n$/,
     );
     assert.match(
       await explained(orderId),
@@ -117,6 +117,32 @@ describe('the command line, after the order', () => {
       assert.match(await explained(orderId), action === 'retry' ? /, 1 refund, / : /, 0 refunds, /);
     });
   }
+
+  it('returns some units with money and the rest without, and explain and audit agree', async () => {
+    const orderId = orderIdOf(await run(...SUBMIT, '--item', 'DEFAULT=3'));
+    const refund = (...args: string[]) => run('refund', orderId, ...args);
+
+    const one = await refund('--amount', '300', '--item', 'DEFAULT');
+    const tooMany = await refund('--amount', '300', '--item', 'DEFAULT=3');
+    const unpriced = await refund('--item', 'DEFAULT');
+    const nothing = await refund('--amount', '0');
+    const rest = await refund('--amount', '0', '--restock');
+
+    assert.deepEqual(
+      [one, tooMany, unpriced, nothing, rest].map(({ exitCode }) => exitCode),
+      [0, 3, 2, 2, 0],
+    );
+    assert.match(one.out, /^ {2}restock {3}1 × DEFAULT$/m);
+    assert.match(tooMany.err, /restock-exceeds-order.*by 1 × DEFAULT/s);
+    assert.match(unpriced.err, /--item needs --amount/);
+    assert.match(
+      await explained(orderId),
+      /items: 2 × DEFAULT\n.*\n1 order, 1 charge, 1 refund, 1 reservation, 2 releases\n$/s,
+    );
+    const audit = await run('audit', '--from', '2020-01-01');
+    assert.match(audit.out, /orders/);
+    assert.ok(!audit.out.includes(orderId), audit.out);
+  });
 
   it('counts the money of a refund whose restock is stuck, and acts only on the named step', async () => {
     const orderId = await confirmed();

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Client, Connection } from '@temporalio/client';
 import pg from 'pg';
-import { whyNotRefundable } from '../../src/api/orders/refund-rules.js';
+import { refundOf, whyNotRefundable } from '../../src/api/orders/refund-rules.js';
+import type { RefundAsked } from '../../src/api/orders/refund-rules.js';
 import { refundScopeOf } from '../../src/orders/bind-refunds.js';
 import { createPaymentUpdates } from '../../src/orders/payment-updates.js';
 import type { PaymentUpdateDependencies } from '../../src/orders/payment-updates.js';
@@ -26,6 +27,9 @@ const STATES = {
   rejected: ['cancelled', 'undo', 'refused'],
 } as const;
 
+const BOOK = { sku: 'BOOK', quantity: 1 };
+const pens = (quantity: number) => [{ sku: 'PEN', quantity }];
+
 describe('the guards of a refund of an order of 1000', () => {
   let database: TestDatabase;
   let store: RefundStore;
@@ -36,35 +40,57 @@ describe('the guards of a refund of an order of 1000', () => {
     store = createRefundStore(database.pool);
   });
   beforeEach(() => {
-    const input = anOrder({ amountMinor: 1_000 });
+    const input = anOrder({ amountMinor: 1_000, items: [...pens(3), BOOK] });
     const row = { tenant: 'demo', id: input.orderId, input, status: 'confirmed', decision: 'keep' };
     order = { ...row, attention: [] } as unknown as OrderRow;
   });
   after(() => database.drop());
 
-  async function addRefund(amount: number, is: keyof typeof STATES): Promise<string> {
+  async function addRefund(
+    amount: number,
+    is: keyof typeof STATES,
+    items?: object[] | 'all',
+  ): Promise<string> {
     const id = `REF-${randomUUID()}`;
     const [status, decision, state] = STATES[is];
     const steps = [{ name: 'refund', key: `${id}:refund`, state, compensationState: 'none' }];
     await database.pool.query(
       `insert into order_refunds
-         (refund_id, workflow_id, order_id, tenant, amount_minor, currency, restock, plan, status, decision, steps)
-       values ($1, $1, $2, 'demo', $3, 'JPY', false, '{refund}', $4, $5, $6)`,
-      [id, order.id, amount, status, decision, JSON.stringify(steps)],
+         (refund_id, workflow_id, order_id, tenant, amount_minor, currency, restock, plan, status, decision, steps, items)
+       values ($1, $1, $2, 'demo', $3, 'JPY', $7, '{refund}', $4, $5, $6, $8)`,
+      [
+        id,
+        order.id,
+        amount,
+        status,
+        decision,
+        JSON.stringify(steps),
+        items !== undefined,
+        typeof items === 'object' ? JSON.stringify(items) : null,
+      ],
     );
     return id;
   }
 
-  /** @returns `admitted`, or the slug of the problem. */
-  async function ask(amountMinor: number, restock = false, support = {}): Promise<string> {
-    const refund = { refundId: 'new', orderId: order.id, amountMinor, currency: 'JPY', restock };
-    const others = await store.ofOrder('demo', order.id);
-    const supported = { isSupported: true, isUpgraded: true, ...support };
-    return (
-      whyNotRefundable(refund, withPayment(order, others, null), others, supported)?.type.slug ??
-      'admitted'
-    );
+  const current = async () => withPayment(order, await store.ofOrder('demo', order.id), null);
+
+  /** @returns the refund, or the slug of the problem. */
+  async function admit(asked: RefundAsked, support = {}) {
+    const locked = await current();
+    const refund = refundOf('new', asked, locked);
+    const all = { hasRefunds: true, hasReturns: true, knowsRefunds: true, knowsReturns: true };
+    const problem = whyNotRefundable(asked, refund, locked, { ...all, ...support });
+    return problem?.type.slug ?? { amount: refund.amountMinor, items: refund.items };
   }
+
+  /** @returns `admitted`, or the slug of the problem. */
+  async function ask(amount: number, support = {}): Promise<string> {
+    const result = await admit({ amount }, support);
+    return typeof result === 'string' ? result : 'admitted';
+  }
+
+  const restock = (asked: RefundAsked = {}, support = {}) =>
+    admit({ restock: true, ...asked }, support);
 
   it('admit the remainder and no more, counting pending refunds but not rejected ones', async () => {
     await addRefund(300, 'paid');
@@ -74,19 +100,61 @@ describe('the guards of a refund of an order of 1000', () => {
     assert.deepEqual([await ask(500), await ask(501)], ['admitted', 'refund-exceeds-charge']);
   });
 
-  it('admit a restock only with the whole remainder', async () => {
-    await addRefund(300, 'paid');
-
-    assert.deepEqual(
-      [await ask(700, true), await ask(699, true)],
-      ['admitted', 'validation-failed'],
-    );
-  });
-
-  it('admit no restock beside a pending refund, which may still fail', async () => {
+  it('release the whole reservation with any part of the money, also beside a pending refund', async () => {
     await addRefund(300, 'pending');
 
-    assert.deepEqual([await ask(700), await ask(700, true)], ['admitted', 'validation-failed']);
+    assert.deepEqual(await restock({ amount: 500 }), { amount: 500, items: undefined });
+    assert.deepEqual(await restock({ amount: 0 }), { amount: 0, items: undefined });
+    assert.deepEqual(await restock(), { amount: 700, items: undefined });
+  });
+
+  it('admit the units that are still out and no more, counting pending returns but not rejected ones', async () => {
+    await addRefund(100, 'paid', pens(1));
+    await addRefund(100, 'pending', pens(1));
+    await addRefund(100, 'rejected', pens(1));
+
+    assert.deepEqual(await restock({ amount: 1, items: pens(1) }), { amount: 1, items: pens(1) });
+    for (const items of [pens(2), [BOOK, { sku: 'pen', quantity: 1 }]])
+      assert.equal(await restock({ amount: 1, items }), 'restock-exceeds-order');
+  });
+
+  it('fix the units of a whole restock, so that it takes none of a pending return', async () => {
+    await addRefund(100, 'pending', pens(1));
+
+    assert.deepEqual(await restock(), { amount: 900, items: [...pens(2), BOOK] });
+  });
+
+  it('keep counting the units of a refund that fails later', async () => {
+    await store.markFailedLater('demo', await addRefund(1_000, 'paid', 'all'), 'expired_card');
+
+    assert.deepEqual((await current()).returnable, []);
+    assert.equal(await restock({ items: [BOOK] }), 'restock-exceeds-order');
+    assert.deepEqual(await restock(), { amount: 1_000, items: [] });
+  });
+
+  it('take goods back after the full refund, once', async () => {
+    await addRefund(1_000, 'paid');
+    assert.deepEqual(await restock(), { amount: 0, items: undefined });
+    assert.deepEqual(await restock({ items: [BOOK] }), { amount: 0, items: [BOOK] });
+
+    await addRefund(0, 'paid', 'all');
+    assert.equal(await restock(), 'refund-exceeds-charge');
+    assert.equal(await restock({ amount: 0 }), 'restock-exceeds-order');
+  });
+
+  it('take goods back without money from a service that makes no refunds', async () => {
+    const support = { hasRefunds: false };
+
+    assert.deepEqual(await restock({ amount: 0 }, support), { amount: 0, items: undefined });
+    assert.equal(await restock({}, support), 'refunds-not-supported');
+  });
+
+  it('admit no return that the inventory service or an older worker cannot handle', async () => {
+    for (const support of [{ hasReturns: false }, { knowsReturns: false }]) {
+      assert.equal(await restock({ items: pens(1) }, support), 'returns-not-supported');
+      assert.deepEqual(await restock({ amount: 1 }, support), { amount: 1, items: undefined });
+    }
+    assert.equal(await restock({ amount: 0 }, { knowsReturns: false }), 'returns-not-supported');
   });
 
   it('admit none unless the order is confirmed', async () => {
@@ -94,12 +162,13 @@ describe('the guards of a refund of an order of 1000', () => {
       order = { ...order, status };
 
       assert.equal(await ask(100), 'order-not-refundable');
+      assert.equal(await restock({ amount: 0 }), 'order-not-refundable');
     }
   });
 
   it('admit none that the payment service or an older worker cannot handle', async () => {
-    assert.equal(await ask(100, false, { isSupported: false }), 'refunds-not-supported');
-    assert.equal(await ask(100, false, { isUpgraded: false }), 'refunds-not-supported');
+    assert.equal(await ask(100, { hasRefunds: false }), 'refunds-not-supported');
+    assert.equal(await ask(100, { knowsRefunds: false }), 'refunds-not-supported');
   });
 
   it('free the amount of a paid refund that fails later, once', async () => {

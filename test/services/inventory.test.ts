@@ -29,6 +29,12 @@ describe('inventory service', () => {
       key,
       reserve: (changes: object = {}) =>
         inventory.post('/reservations', key, { orderId, items, ...changes }),
+      giveBack: (units: readonly object[], name = 'a', changes: object = {}) =>
+        inventory.post(`/reservations/${encodeURIComponent(key)}/returns`, `${orderId}:${name}`, {
+          orderId,
+          items: units,
+          ...changes,
+        }),
       release: (compensationKey = `${orderId}:comp:inv`, changes: object = {}) =>
         inventory.post('/releases', compensationKey, { orderId, reservationKey: key, ...changes }),
     };
@@ -36,6 +42,80 @@ describe('inventory service', () => {
   const effects = async (orderId: string) =>
     (await inventory.calls(orderId)).map(({ effect }) => effect);
   const outcomeOf = ({ status, body }: ServiceResponse) => [status, body['outcome']];
+
+  describe('a return', () => {
+    /** Reserves 3 of one SKU and 1 of another, each with 5 on hand. */
+    async function reserved() {
+      const [pen, book] = [await aSku(5), await aSku(5)];
+      const pens = (quantity: number) => [{ sku: pen, quantity }];
+      const books = [{ sku: book, quantity: 1 }];
+      const order = anOrder([...pens(3), ...books]);
+      await order.reserve();
+      const available = async () => [
+        (await stock(pen))['available'],
+        (await stock(book))['available'],
+      ];
+      return { ...order, pens, books, available };
+    }
+    const TOO_MANY = 'return-exceeds-reservation';
+
+    it('gives its units back once, and leaves the rest to the release', async () => {
+      const { orderId, key, pens, books, giveBack, release, available } = await reserved();
+
+      const responses = await Promise.all(Array.from({ length: 20 }, () => giveBack(pens(1))));
+      assert.deepEqual(await available(), [3, 4]);
+      await release();
+
+      const body = { returnKey: `${orderId}:a`, reservationKey: key, orderId, items: pens(1) };
+      for (const one of [...responses, await giveBack(pens(1))])
+        assert.deepEqual([one.status, one.body], [201, body]);
+      assert.deepEqual(await available(), [5, 5]);
+      assert.deepEqual(
+        (await inventory.entries(orderId)).slice(1).map((one) => [one.kind, one.key, one.items]),
+        [
+          ['release', `${orderId}:a`, pens(1)],
+          ['release', `${orderId}:comp:inv`, [...pens(2), ...books]],
+        ],
+      );
+      assert.equal(slugOf(await giveBack(pens(1), 'b')), TOO_MANY);
+    });
+
+    it('changes nothing if one unit is too many, or the call is not the order’s', async () => {
+      const { pens, books, giveBack, available } = await reserved();
+      await giveBack(pens(2));
+
+      assert.equal(slugOf(await giveBack([...books, ...pens(2)], 'b')), TOO_MANY);
+      assert.equal(slugOf(await giveBack(pens(1))), 'idempotency-key-reused');
+      assert.equal(slugOf(await giveBack(books, 'b', { orderId: 'other' })), 'order-mismatch');
+      assert.equal(slugOf(await giveBack([...pens(1), ...pens(1)], 'b')), 'validation-failed');
+      assert.deepEqual(await available(), [4, 4]);
+    });
+
+    it('takes nothing from a reservation that is unknown, rejected or blocked', async () => {
+      const { pens, available } = await reserved();
+      const [unknown, rejected, blocked] = [anOrder(pens(1)), anOrder(pens(9)), anOrder(pens(1))];
+      await Promise.all([rejected.reserve(), blocked.release()]);
+
+      for (const order of [unknown, rejected, blocked])
+        assert.equal(slugOf(await order.giveBack(pens(1))), TOO_MANY);
+      assert.deepEqual(await available(), [2, 4]);
+    });
+
+    it('never gives back more than was reserved, in a race with others and the release', async () => {
+      for (let round = 0; round < 10; round += 1) {
+        const { pens, giveBack, release, available } = await reserved();
+        // Another order holds units too, or the stock's own check would hide a second release.
+        await anOrder(pens(2)).reserve();
+
+        const calls = ['a', 'b', 'c', 'd', 'e'].map((name) => () => giveBack(pens(1), name));
+        calls.splice(round % calls.length, 0, () => release());
+        const responses = await Promise.all(calls.map((call) => call()));
+
+        assert.ok(responses.every(({ status }) => status < 500));
+        assert.deepEqual(await available(), [3, 5]);
+      }
+    });
+  });
 
   describe('a reservation', () => {
     it('returns 201, raises the reserved count and writes one ledger entry', async () => {

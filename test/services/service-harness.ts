@@ -16,6 +16,7 @@ export interface LedgerEntry {
   readonly kind: string;
   readonly key: string;
   readonly orderId: string;
+  readonly items?: readonly { readonly sku: string; readonly quantity: number }[];
   /** ISO 8601. */
   readonly createdAt: string;
 }

@@ -34,6 +34,7 @@ interface LedgerLine {
   readonly key: string;
   readonly orderId: string;
   readonly amount: number;
+  readonly items?: readonly { readonly sku: string; readonly quantity: number }[];
 }
 
 export interface SeenCall {

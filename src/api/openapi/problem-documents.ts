@@ -22,6 +22,8 @@ const WITH_ORDER = [
   'order-disputed',
   'refund-exceeds-charge',
   'refunds-not-supported',
+  'restock-exceeds-order',
+  'returns-not-supported',
 ];
 
 /** The headers of a stored final response. */
@@ -70,6 +72,7 @@ function exampleOf(type: ProblemType): string {
   const fields = {
     ...(WITH_ORDER.includes(type.slug) && { orderId: EXAMPLE_ORDER_ID }),
     ...(type.slug === 'refund-exceeds-charge' && { refundable: 100 }),
+    ...(type.slug === 'restock-exceeds-order' && { returnable: [{ sku: 'BOOK', quantity: 1 }] }),
     ...(type.slug === 'not-ready' && { checks: [EXAMPLE_CHECK] }),
   };
   return problemBody(new Problem(type, { fields }), EXAMPLE_REQUEST_ID);

@@ -1,51 +1,100 @@
+/** What a refund request means for an order, and whether it may start. */
 import { rulesOutRefunds } from '../../domain/dispute.js';
+import { areSameUnits, withoutUnits } from '../../domain/items.js';
+import { itemsInWords } from '../../domain/order.js';
+import type { OrderItem } from '../../domain/order.js';
+import { returnsGoods } from '../../domain/refund.js';
 import type { Refund } from '../../domain/refund.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
-import { refundStatusOf } from '../../orders/store/refund-rows.js';
-import type { RefundRow } from '../../orders/store/refund-rows.js';
 import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { API_PROBLEMS, UNTIL_UPGRADE } from '../problems.js';
+import { API_PROBLEMS, invalid, UNTIL_UPGRADE } from '../problems.js';
+import { inFieldOrder } from '../schemas/items.js';
 
-/**
- * @param order with the money of `others`, its other refunds.
- * @returns undefined if the refund may start.
- */
+export interface RefundAsked {
+  readonly amount?: number;
+  readonly restock?: boolean;
+  readonly items?: readonly OrderItem[];
+}
+
+export interface RefundSupport {
+  /** The capabilities of the two services. */
+  readonly hasRefunds: boolean;
+  readonly hasReturns: boolean;
+  /** Whether every worker knows the refund workflow. */
+  readonly knowsRefunds: boolean;
+  /** Whether every process knows `items` and the amount 0. A worker that does not would release all units. */
+  readonly knowsReturns: boolean;
+}
+
+/** Fills in what the request leaves open. @param order without this refund, here and below. */
+export function refundOf(refundId: string, asked: RefundAsked, order: OrderRow): Refund {
+  const { amount = order.money.remainder, restock = false } = asked;
+  const { orderId, currency } = order.input;
+  // A release would also take the units of a pending return, which may yet be rejected.
+  const isRest = restock && !areSameUnits(order.returnable, order.input.items);
+  const items = asked.items ?? (isRest ? order.returnable : undefined);
+  return {
+    ...{ refundId, orderId, amountMinor: amount, currency, restock },
+    ...(items && { items: inFieldOrder(items) }),
+  };
+}
+
+/** @returns undefined if the refund may start. */
 export function whyNotRefundable(
-  { orderId, amountMinor, restock }: Refund,
+  asked: RefundAsked,
+  refund: Refund,
   order: OrderRow,
-  others: readonly RefundRow[],
-  { isSupported, isUpgraded }: Readonly<Record<'isSupported' | 'isUpgraded', boolean>>,
+  support: RefundSupport,
 ): Problem | undefined {
+  const { orderId, amountMinor, restock } = refund;
   const fields = { orderId };
+  // Without an amount and without goods, a request with `restock` is a refund of nothing.
+  const isOnlyGoods =
+    order.status === 'confirmed' &&
+    amountMinor === 0 &&
+    (asked.amount === 0 || returnsGoods(refund));
+  if (isOnlyGoods) return whyNotReturnable(refund, order, support);
+
   const unsupported = API_PROBLEMS['refunds-not-supported'];
-  if (!isSupported) return new Problem(unsupported, { fields });
-  if (!isUpgraded)
+  if (!support.hasRefunds) return new Problem(unsupported, { fields });
+  if (!support.knowsRefunds)
     return new Problem(unsupported, { fields, detail: `Refunds are off ${UNTIL_UPGRADE}` });
-  const { remainder: refundable, amountKept, amountPending, dispute } = order.money;
+  const { remainder: refundable, amountKept, dispute } = order.money;
   if (order.decision !== null && rulesOutRefunds(dispute))
     return new Problem(API_PROBLEMS['order-disputed'], { fields });
   if (order.status !== 'confirmed' && amountKept === 0)
     return new Problem(API_PROBLEMS['order-not-refundable'], { fields });
-  if (restock && amountKept > 0) {
-    return new Problem(PROTOCOL_PROBLEMS['validation-failed'], {
-      detail: 'body/restock is not valid for a cancelled order, which holds no stock.',
-    });
-  }
-
-  if (refundable === 0 || amountMinor === 0 || amountMinor > refundable) {
+  if (restock && amountKept > 0)
+    return invalid('body/restock is not valid for a cancelled order, which holds no stock.');
+  if (amountMinor === 0 || amountMinor > refundable) {
     return new Problem(API_PROBLEMS['refund-exceeds-charge'], {
       fields: { orderId, refundable },
       detail: `body/amount is more than remains: ${refundable} of ${order.input.amountMinor} can be refunded, counting pending refunds.`,
     });
   }
-  const isAnyPending =
-    amountPending > 0 || others.some((other) => refundStatusOf(other) === 'pending');
-  if (!restock || (amountMinor === refundable && !isAnyPending)) return undefined;
-  const why = isAnyPending
-    ? 'another refund is pending'
-    : `${refundable - amountMinor} would remain`;
-  return new Problem(PROTOCOL_PROBLEMS['validation-failed'], {
-    detail: `body/restock is valid only if nothing remains charged afterwards, but ${why}.`,
-  });
+  return returnsGoods(refund) ? whyNotReturnable(refund, order, support) : undefined;
+}
+
+function whyNotReturnable(
+  { orderId, amountMinor, items }: Refund,
+  { returnable }: OrderRow,
+  { hasReturns, knowsReturns }: RefundSupport,
+): Problem | undefined {
+  const excess = withoutUnits(items ?? [], returnable);
+  if (excess.length > 0 || returnable.length === 0) {
+    const flaw =
+      excess.length > 0
+        ? `body/items exceeds the units that are still out by ${itemsInWords(excess)}`
+        : 'body/restock has nothing to return: no unit is still out';
+    return new Problem(API_PROBLEMS['restock-exceeds-order'], {
+      fields: { orderId, returnable },
+      detail: `${flaw}, counting pending returns. No money has moved.`,
+    });
+  }
+  const unsupported = API_PROBLEMS['returns-not-supported'];
+  if (items !== undefined && !hasReturns) return new Problem(unsupported, { fields: { orderId } });
+  if (knowsReturns || (items === undefined && amountMinor > 0)) return undefined;
+  const detail =
+    'A return of some units, or without money, is off until an operator has run "order-saga upgrade".';
+  return new Problem(unsupported, { fields: { orderId }, detail });
 }

@@ -7,17 +7,16 @@ import { oneOf, orderId, orNull, sagaId } from '../../orders/schema-parts.js';
 import { PRIVATE_FIELDS } from '../../orders/store/order-rows.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { isWaiting } from '../../saga/model/index.js';
-import type { JsonPath } from '../hooks/card-data.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';
 import { AFTER_READ, jsonResponse, linksTo, orderResponse } from '../openapi/responses.js';
 import { exceededLimit, FIELDS_WITH_DEFAULTS } from '../orders/order-limits.js';
 import type { OrderRules } from '../orders/order-limits.js';
+import { invalid } from '../problems.js';
 import { NoQuery, OrderParams } from '../schemas/common.js';
 import { OrderResponse } from '../schemas/documents.js';
+import { inFieldOrder, isShopId, requireDistinctSkus } from '../schemas/items.js';
 import {
   DEFAULT_CURRENCY,
   DEFAULT_ITEMS,
@@ -26,9 +25,6 @@ import {
   placeOrderBody,
 } from '../schemas/place-order.js';
 import type { RouteContext } from './context.js';
-
-/** A shop makes its own SKUs and order numbers, and some look like card numbers. */
-const isShopId = (path: JsonPath): boolean => /^(?:items,\d+,sku|reference)$/.test(path.join());
 
 // 201 and 202 share a schema, because many generated clients read every success into one type.
 const PlacedOrder = component(
@@ -89,7 +85,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
     },
     async (request, reply) => {
       const { body } = request;
-      requireDistinctSkus(body);
+      requireDistinctSkus(body.items);
       const detail = await exceededLimit(body, rules, orders);
       // A client that got an error for an accepted order would place it again under a new key.
       if (detail !== undefined && !(await request.isRepeat(orders))) throw invalid(detail);
@@ -137,18 +133,6 @@ function documentedBody({ maxAmount, orderDefaults }: OrderRules): object {
   return orderDefaults ? body : { ...body, required: [...body.required, ...FIELDS_WITH_DEFAULTS] };
 }
 
-function requireDistinctSkus({ items = [] }: PlaceOrderBody): void {
-  const seen = new Set<string>();
-  for (const [index, { sku }] of items.entries()) {
-    if (seen.has(sku))
-      throw invalid(`body/items/${index}/sku repeats a SKU: add up its quantities.`);
-    seen.add(sku);
-  }
-}
-
-const invalid = (detail: string): Problem =>
-  new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
-
 /** Fills in the defaults. The fingerprint is of the body without them. */
 function orderOf(body: PlaceOrderBody, orderId: string, tenant: string, rules: OrderRules): Order {
   const { paymentCustomer, returnUrl } = body;
@@ -157,8 +141,7 @@ function orderOf(body: PlaceOrderBody, orderId: string, tenant: string, rules: O
     tenant,
     amountMinor: body.amount,
     currency: body.currency ?? DEFAULT_CURRENCY,
-    // A fixed field order, or a service could take a retry for another request.
-    items: (body.items ?? DEFAULT_ITEMS).map(({ sku, quantity }) => ({ sku, quantity })),
+    items: inFieldOrder(body.items ?? DEFAULT_ITEMS),
     paymentMethod: body.paymentMethod ?? DEFAULT_PAYMENT_METHOD,
     ...(paymentCustomer !== undefined && { paymentCustomer }),
     ...(returnUrl !== undefined && { returnUrl }),

@@ -1,35 +1,35 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
-import type { Refund } from '../../domain/refund.js';
 import { refundIdOf, refundScopeOf } from '../../orders/bind-refunds.js';
 import { PlacedRefundSchema } from '../../orders/document-schemas.js';
 import { withoutRefund } from '../../orders/store/order-rows.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
 import { allowEmptyBody } from '../../platform/http/no-body.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { digestOf } from '../../saga/client/index.js';
 import { wasNull } from '../hooks/clean-requests.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';
 import { REFUND_LOCATION } from '../openapi/headers.js';
 import { jsonResponse } from '../openapi/responses.js';
-import { whyNotRefundable } from '../orders/refund-rules.js';
+import { refundOf, whyNotRefundable } from '../orders/refund-rules.js';
+import { invalid } from '../problems.js';
 import { closed, NoQuery, optional, optionalText, OrderParams, Who } from '../schemas/common.js';
+import { isShopId, itemList, requireDistinctSkus } from '../schemas/items.js';
 import type { RouteContext } from './context.js';
 
 const RefundBody = Type.Object(
   {
     amount: optional(
       Type.Integer({
-        minimum: 1,
+        minimum: 0,
         maximum: LARGEST_AMOUNT,
         format: 'int64',
         description:
-          'Minor units. Default: all that has not been refunded. `STRICT_REFUNDS=on` rejects null.',
+          'Minor units. Default: all that has not been refunded. 0 is valid only with `restock`. `STRICT_REFUNDS=on` rejects null.',
       }),
     ),
     reason: optionalText(
@@ -38,9 +38,13 @@ const RefundBody = Type.Object(
     ),
     restock: optional(
       Type.Boolean({
-        description: 'Release the order’s items. Valid only if nothing remains charged afterwards.',
+        description: 'Put goods back into stock, once the money is refunded.',
       }),
     ),
+    items: itemList({
+      description:
+        'The units to restock. Valid only with `restock`. Default: all that are still out.',
+    }),
     who: Who,
   },
   closed,
@@ -86,17 +90,22 @@ export function addRefundRoutes(app: HttpApp, context: RouteContext): void {
           'order-disputed',
           'refund-exceeds-charge',
           'refunds-not-supported',
+          'restock-exceeds-order',
+          'returns-not-supported',
           'refund-failed',
         ],
       },
       onRequest: allowEmptyBody,
-      preValidation: [noBodyAsEmpty, rejectCardData(({ raw }) => readIdempotencyKey(raw))],
+      preValidation: [
+        noBodyAsEmpty,
+        rejectCardData(({ raw }) => readIdempotencyKey(raw), isShopId),
+      ],
     },
     async (request, reply) => startRefund(context, request, reply),
   );
 }
 
-/** The new row reserves the amount. It is written, and checked, in one transaction with the idempotency record. */
+/** The new row reserves the amount and the units. It is written, and checked, in one transaction with the idempotency record. */
 async function startRefund(
   context: RouteContext,
   request: RefundRequest,
@@ -104,7 +113,8 @@ async function startRefund(
 ): Promise<FastifyReply> {
   const { authentication, readOrder, orders, refunds, refundStore, mirror, payments, config } =
     context;
-  const { amount, reason, restock = false, who } = request.body;
+  const { reason, who, ...asked } = request.body;
+  requireConsistent(request.body);
   const stored = await readOrder(request, request.params.orderId);
   const { tenant, id: orderId } = stored;
   const scope = refundScopeOf(orderId);
@@ -114,13 +124,13 @@ async function startRefund(
   // A client that got an error for an accepted refund would send it again under a new key.
   if (config.strictRefunds && earlier === undefined) requireStatedAmount(request);
   const order = earlier === undefined ? await payments.current(stored) : stored;
-  const refund: Refund = earlier ?? {
-    ...{ refundId, orderId, currency: order.input.currency, restock },
-    amountMinor: amount ?? withoutRefund(order, known, refundId).money.remainder,
+  const refund = earlier ?? refundOf(refundId, asked, withoutRefund(order, known, refundId));
+  const support = {
+    hasRefunds: config.payments.capabilities.includes('refunds'),
+    hasReturns: config.inventoryCapabilities.includes('returns'),
+    knowsRefunds: !(await orders.options.legacy?.isRequired()),
+    knowsReturns: (await refunds.options.isUpgraded?.()) === true,
   };
-  const isRemainder = earlier === undefined && amount === undefined;
-  const isSupported = config.payments.capabilities.includes('refunds');
-  const support = { isSupported, isUpgraded: !(await orders.options.legacy?.isRequired()) };
 
   try {
     return await reply.startOnce(refunds, () => refund, {
@@ -128,10 +138,10 @@ async function startRefund(
       scope,
       columns: { request: { reason, who, operator: authentication.operatorOf(request) } },
       admit: async (tx) => {
-        const { order: locked, others } = await mirror.lockForRefund(tx, order, refundId);
-        if (isRemainder && locked.money.remainder !== refund.amountMinor)
+        const locked = await mirror.lockForRefund(tx, order, refundId);
+        if (earlier === undefined && !isDeepStrictEqual(refundOf(refundId, asked, locked), refund))
           throw new RemainderChanged();
-        const problem = whyNotRefundable(refund, locked, others, support);
+        const problem = whyNotRefundable(asked, refund, locked, support);
         if (problem !== undefined) throw problem;
       },
     });
@@ -141,16 +151,23 @@ async function startRefund(
   }
 }
 
-/** Another refund was added, or failed, between the read of the remainder and the lock. Nothing was written. */
+/** Another refund was added, or failed, between the read of what remains and the lock. Nothing was written. */
 class RemainderChanged extends Error {}
+
+function requireConsistent({ amount, restock, items }: RefundRequest['body']): void {
+  requireDistinctSkus(items);
+  if (restock === true) return;
+  if (items !== undefined) throw invalid('body/items is valid only with "restock": true.');
+  if (amount === 0) throw invalid('body/amount must be >= 1, unless "restock" is true.');
+}
 
 /** JavaScript sends NaN as null, and a bug or a proxy can lose a body. Neither should refund everything. */
 function requireStatedAmount(request: FastifyRequest): void {
   if (hasBody(request) && !wasNull(request, 'amount')) return;
   const flaw = hasBody(request) ? 'body/amount must not be null' : 'The body must not be empty';
-  throw new Problem(PROTOCOL_PROBLEMS['validation-failed'], {
-    detail: `${flaw}, because STRICT_REFUNDS is on. Send an amount, or {} to refund all that remains.`,
-  });
+  throw invalid(
+    `${flaw}, because STRICT_REFUNDS is on. Send an amount, or {} to refund all that remains.`,
+  );
 }
 
 const hasBody = ({ headers }: FastifyRequest): boolean => headers['content-type'] !== undefined;

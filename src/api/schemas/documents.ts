@@ -49,6 +49,7 @@ export const ProblemResponse = component(
     refundable: Type.Optional(
       Type.Integer({ format: 'int64', description: 'What can still be refunded, in minor units.' }),
     ),
+    returnable: Type.Optional(OrderSchema.properties.returnable),
     final: Type.Optional(
       Type.Boolean({
         description: 'True on a 502 that ended the order. A retry with the same key replays it.',

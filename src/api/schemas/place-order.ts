@@ -3,6 +3,7 @@ import type { Static } from 'typebox';
 import { CURRENCIES } from '../../domain/currencies.js';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
 import { closed, NO_NUL, optional, optionalText, text } from './common.js';
+import { itemList } from './items.js';
 
 export const DEFAULT_CURRENCY = 'JPY';
 export const DEFAULT_ITEMS = [{ sku: 'DEFAULT', quantity: 1 }];
@@ -39,18 +40,7 @@ export const placeOrderBody = (maxAmount: number) =>
           description: 'The ISO 4217 code of a currency in use, such as USD, in any case.',
         }),
       ),
-      items: optional(
-        Type.Array(
-          Type.Object(
-            {
-              sku: text(ORDER_LIMITS.skuLength, 'The product. Each SKU may appear once.'),
-              quantity: Type.Integer({ minimum: 1, maximum: ORDER_LIMITS.quantity }),
-            },
-            closed,
-          ),
-          { minItems: 1, maxItems: ORDER_LIMITS.items, uniqueItems: true, default: DEFAULT_ITEMS },
-        ),
-      ),
+      items: itemList({ default: DEFAULT_ITEMS }),
       paymentMethod: optional(
         text(
           ORDER_LIMITS.paymentMethodLength,

@@ -46,16 +46,20 @@ export function createComparison(sources: Sources): Compare {
   const limit = pLimit(CONCURRENCY);
   let { rate } = sources;
 
-  async function readCharge(orderId: string): Promise<ChargeEvidence> {
-    const json = await sources.payment(chargePath(orderId), rate === undefined ? 0 : 1_000 / rate);
+  async function readCharge({ id, tenant }: OrderRow): Promise<ChargeEvidence> {
+    const json = await sources.payment(
+      chargePath(id),
+      rate === undefined ? 0 : 1_000 / rate,
+      tenant,
+    );
     const charge = parsed('payment', () => chargeEvidenceOf(json));
     // Only a provider gives a payment an ID of its own.
     if (charge.paymentId !== undefined) rate ??= DEFAULT_RATE;
     return charge;
   }
 
-  async function readLedger(name: BundledStep, orderId: string): Promise<ServiceEvidence> {
-    const json = await sources[name](`/ledger?orderId=${encodeURIComponent(orderId)}`);
+  async function readLedger(name: BundledStep, { id, tenant }: OrderRow): Promise<ServiceEvidence> {
+    const json = await sources[name](`/ledger?orderId=${encodeURIComponent(id)}`, 0, tenant);
     return { ledger: parsed(name, () => ledgerOf(json, name)), calls: undefined };
   }
 
@@ -67,10 +71,10 @@ export function createComparison(sources: Sources): Compare {
   ): Promise<Finding[]> {
     const records = await limit.map(orders, async (order) => {
       const untouched = isFirst ? untouchedCharge(order, listed.get(order.id)) : undefined;
-      const charge = untouched ?? (await readCharge(order.id));
+      const charge = untouched ?? (await readCharge(order));
       const [payment, inventory] = await Promise.all([
-        readLedger('payment', order.id),
-        readLedger('inventory', order.id),
+        readLedger('payment', order),
+        readLedger('inventory', order),
       ]);
       if (isFirst) sources.onRead();
       return { order, charge, payment, inventory };

@@ -26,7 +26,7 @@ const BUSY = new Set([429, 502, 503, 504]);
  * @returns the JSON of a successful response, or undefined if the service has no such object or route.
  * @throws CommandFailure if the service keeps failing.
  */
-export type Read = (path: string, spacingMs?: number) => Promise<unknown>;
+export type Read = (path: string, spacingMs?: number, tenant?: string) => Promise<unknown>;
 
 /** Reads from a service. If the service is busy, all reads pause, for at least its `Retry-After`. */
 export function createPatientReader(
@@ -46,24 +46,24 @@ export function createPatientReader(
   }
 
   /** Not `AbortSignal.any`, which leaves an entry on the long-lived signal for each call. */
-  async function call(path: string): ReturnType<typeof callService> {
+  async function call(path: string, tenant?: string): ReturnType<typeof callService> {
     const own = new AbortController();
     const abort = (): void => own.abort(new Error('it did not respond in time'));
     const timer = setTimeout(abort, CALL_TIMEOUT_MS);
     signal.addEventListener('abort', abort);
     try {
       signal.throwIfAborted();
-      return await callService(service, { method: 'GET', path }, own.signal);
+      return await callService({ ...service, tenant }, { method: 'GET', path }, own.signal);
     } finally {
       clearTimeout(timer);
       signal.removeEventListener('abort', abort);
     }
   }
 
-  return async (path, spacingMs = 0) => {
+  return async (path, spacingMs = 0, tenant) => {
     for (let attempt = 1; ; attempt += 1) {
       await takeTurn(spacingMs);
-      const result = await call(path).catch(reasonOf);
+      const result = await call(path, tenant).catch(reasonOf);
       signal.throwIfAborted();
       const isSilent = typeof result === 'string';
       if (!isSilent && NOT_OFFERED.has(result.status)) return undefined;

@@ -1,4 +1,4 @@
-/** The clauses of a payment service's optional capabilities. docs/downstream.md lists them. */
+/** The clauses of the services' optional capabilities. docs/downstream.md lists them. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { outcomeOf } from '../../platform/downstream/meaning.js';
@@ -9,6 +9,8 @@ import { assertReused, assertVoided, CONCURRENCY, COMPENSATE_AFTER_MS } from './
 import type { Contract } from './contract.js';
 import { assertFields, assertOutcome, assertRejected, paymentCalls } from './payment-calls.js';
 import type { Calls } from './payment-calls.js';
+import { returnChecks } from './return-checks.js';
+import type { Capability } from './request.js';
 import { checksOn } from './run-checks.js';
 import type { Check } from './run-checks.js';
 import type { ServiceUnderCheck, TestOrder } from './service.js';
@@ -32,12 +34,14 @@ const RACES = 3;
 export function capabilityChecksOf(
   service: ServiceUnderCheck,
   contract: Contract,
-  capabilities: readonly PaymentCapability[],
+  capabilities: readonly Capability[],
 ): readonly Check[] {
   const calls = paymentCalls(service, contract);
+  const ofPayment = capabilities.filter((one) => one !== 'returns');
   return capabilities.flatMap((capability) => {
+    if (capability === 'returns') return returnChecks(service, contract);
     const checksOf: ChecksOf = CHECKS[capability];
-    return checksOf(service, calls, capabilities);
+    return checksOf(service, calls, ofPayment);
   });
 }
 

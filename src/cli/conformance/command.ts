@@ -44,11 +44,11 @@ export function addConformanceCommand(program: Command, run: Run): void {
       seconds,
       2,
     )
-    .optionsGroup('Payment options:')
     .option(
       '--capabilities <list>',
-      'also check these: none, or a list of pending, capture, refunds and changes; default: none with --url, otherwise PAYMENT_CAPABILITIES',
+      'also check these: none, a list of pending, capture, refunds and changes for payment, or returns for inventory; default: none with --url, otherwise PAYMENT_CAPABILITIES or INVENTORY_CAPABILITIES',
     )
+    .optionsGroup('Payment options:')
     .option('--good-method <token>', 'a payment method that is charged; default: pm_ok', nonEmpty)
     .option(
       '--declined-method <token>',

@@ -18,7 +18,7 @@ export async function conformance(
   const request = requestOf(options);
   const { contract, patienceMs } = request;
   const config = standaloneConfig(env);
-  const service = serviceToCheck(request, config);
+  const service = { ...serviceToCheck(request, config), tenant: 'conformance' };
   const capabilities = capabilitiesToCheck(request, config);
   // Any response will do.
   await send(service, { method: 'GET', path: '/' }).catch((error: unknown) => {

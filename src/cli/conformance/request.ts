@@ -3,8 +3,11 @@ import type { Config } from '../../platform/config.js';
 import type { Body } from '../../platform/downstream/response.js';
 import { readService } from '../../platform/downstream/service.js';
 import type { Service } from '../../platform/downstream/service.js';
-import { readCapabilities } from '../../platform/payment-config.js';
-import type { PaymentCapability } from '../../platform/payment-config.js';
+import {
+  INVENTORY_CAPABILITIES,
+  PAYMENT_CAPABILITIES,
+  readCapabilities,
+} from '../../platform/settings/services.js';
 import { ConfigError, readVariables } from '../../platform/variables.js';
 import type { Environment, Variables } from '../../platform/variables.js';
 import { usageError } from '../exit-codes.js';
@@ -36,12 +39,15 @@ export interface CheckRequest {
   readonly contract: Contract;
   /** Undefined for the configured service. */
   readonly url: string | undefined;
-  readonly capabilities?: readonly PaymentCapability[];
+  readonly capabilities?: readonly Capability[];
   readonly patienceMs: number;
 }
 
+const CAPABILITIES = { payment: PAYMENT_CAPABILITIES, inventory: INVENTORY_CAPABILITIES };
+
+export type Capability = (typeof CAPABILITIES)[keyof typeof CAPABILITIES][number];
+
 const PAYMENT_FLAGS = {
-  '--capabilities': 'capabilities',
   '--good-method': 'goodMethod',
   '--declined-method': 'declinedMethod',
   '--pending-method': 'pendingMethod',
@@ -68,7 +74,7 @@ export function requestOf(options: ConformanceOptions): CheckRequest {
     service,
     contract: contractOf(options, service === 'step' ? undefined : CONTRACTS[service]),
     url,
-    ...(capabilities !== undefined && { capabilities: capabilitiesOf(capabilities) }),
+    ...(capabilities !== undefined && { capabilities: capabilitiesOf(service, capabilities) }),
     patienceMs: options.patience * 1_000,
   };
 }
@@ -88,9 +94,10 @@ export function serviceToCheck({ service, url }: CheckRequest, config: Config): 
 export function capabilitiesToCheck(
   { service, url, capabilities, contract }: CheckRequest,
   config: Config,
-): readonly PaymentCapability[] {
-  const isConfigured = service === 'payment' && url === undefined;
-  const checked = capabilities ?? (isConfigured ? config.payments.capabilities : []);
+): readonly Capability[] {
+  const configured =
+    service === 'payment' ? config.payments.capabilities : config.inventoryCapabilities;
+  const checked: readonly Capability[] = capabilities ?? (url === undefined ? configured : []);
   const isDivisible = Number(contract.step.body['amount']) >= MIN_REFUNDABLE_AMOUNT;
   if (checked.includes('refunds') && !isDivisible) {
     throw invalid(
@@ -100,9 +107,11 @@ export function capabilitiesToCheck(
   return checked;
 }
 
-function capabilitiesOf(text: string): readonly PaymentCapability[] {
+function capabilitiesOf(service: CheckRequest['service'], text: string): readonly Capability[] {
   const flag = '--capabilities';
-  return readFlags({ [flag]: text }, (variables) => readCapabilities(variables, flag)) ?? [];
+  if (service === 'step') throw invalid(`${flag} applies only to payment and inventory.`);
+  const known: readonly Capability[] = CAPABILITIES[service];
+  return readFlags({ [flag]: text }, (variables) => readCapabilities(variables, flag, known)) ?? [];
 }
 
 /** Checks flags by the rules of the variables that they replace. */

@@ -124,14 +124,14 @@ export async function investigate(
     const order = await readFrom('Postgres', findOrder());
     const { orderId, tenant } = order.input;
     // Before the ledger, which the service brings up to date when it reads from its provider.
-    const charge = await readChargeEvidence(config.payment, orderId);
+    const charge = await readChargeEvidence({ ...config.payment, tenant }, orderId);
     const [orders, claims, workflow, repair, payment, inventory] = await Promise.all([
       readFrom('Postgres', store.ordersOf(tenant, order.workflowId)),
       readFrom('Postgres', store.recordsOf(tenant, orderId)),
       readFrom('Temporal', readWorkflow(temporal.client, order.workflowId)),
       readFrom('Temporal', readWorkflow(temporal.client, repairWorkflowId(orderId))),
-      readFrom('payment', readService(config.payment, orderId)),
-      readFrom('inventory', readService(config.inventory, orderId)),
+      readFrom('payment', readService({ ...config.payment, tenant }, orderId)),
+      readFrom('inventory', readService({ ...config.inventory, tenant }, orderId)),
     ]);
     const others = orders.filter((other) => other.id !== orderId);
     // After the ledgers: a refund's row is older than its entries, so none of them looks unknown.

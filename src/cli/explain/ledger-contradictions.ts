@@ -1,10 +1,10 @@
-import type { OrderItem } from '../../domain/order.js';
+import { areSameUnits } from '../../domain/items.js';
 import { stepKeys } from '../../saga/model/index.js';
 import { keyOf, orderSaga } from '../../workflows/order-saga.js';
 import { isResolved } from './balance-contradictions.js';
 import { entriesOf } from './evidence.js';
 import type { BundledStep, Evidence, LedgerEntry, RecordedCall } from './evidence.js';
-import { refundKeysOf } from './refund-contradictions.js';
+import { hasRestockByHand, refundKeysOf } from './refund-contradictions.js';
 
 const KINDS = {
   payment: { forward: 'charge', compensation: 'refund' },
@@ -26,7 +26,7 @@ export function ledgerContradictions(evidence: Evidence): readonly string[] {
 function entryContradictions(evidence: Evidence, name: BundledStep): readonly string[] {
   const { orderId, amountMinor, currency, items } = evidence.order.input;
   const { key, compensationKey } = stepKeys(orderSaga, orderId, name);
-  // `refundContradictions` judges the keys and the amounts of these.
+  // `refundContradictions` judges the keys, the amounts and the units of these.
   const laterKeys = [
     ...refundKeysOf(evidence, name),
     ...(name === 'payment' ? evidence.charge.refunds.map(({ refundKey }) => refundKey) : []),
@@ -41,7 +41,8 @@ function entryContradictions(evidence: Evidence, name: BundledStep): readonly st
     const isLater = isCompensation && laterKeys.includes(entry.key);
     const expected = isCompensation ? compensationKey : key;
     // An operator who resolves a compensation may make it at the service, under a key of their own.
-    const isByHand = isCompensation && isResolved(evidence, name);
+    const isRestockByHand = entry.kind === 'release' && hasRestockByHand(evidence);
+    const isByHand = isRestockByHand || (isCompensation && isResolved(evidence, name));
     if (entry.key !== expected && !isLater && !isByHand)
       found.push(`a ${entry.kind} has the key ${entry.key}, not ${expected}`);
     if (entry.orderId !== orderId) found.push(`a ${entry.kind} is of the order ${entry.orderId}`);
@@ -51,7 +52,7 @@ function entryContradictions(evidence: Evidence, name: BundledStep): readonly st
     const matchesOrder =
       name === 'payment'
         ? (mayBePart || entry.amount === amountMinor) && entry.currency === currency
-        : sameItems(entry.items ?? [], items);
+        : isLater || isRestockByHand || areSameUnits(entry.items ?? [], items);
     if (!matchesOrder)
       found.push(`a ${entry.kind} is not of what the order is of: ${sizeOf(entry)}`);
   }
@@ -61,13 +62,13 @@ function entryContradictions(evidence: Evidence, name: BundledStep): readonly st
 function countContradictions(evidence: Evidence, name: BundledStep): readonly string[] {
   const { forward, compensation } = KINDS[name];
   const count = (kind: LedgerEntry['kind']): number => entriesOf(evidence[name], kind).length;
-  const found = (['authorize', forward, 'release', 'void'] as const)
+  const found = (['authorize', forward, 'void'] as const)
     .filter((kind) => count(kind) > 1)
     .map((kind) => `there are ${count(kind)} lines of ${kind}, not one`);
-  const refundKeys = entriesOf(evidence[name], 'refund').map(({ key }) => key);
-  for (const key of new Set(refundKeys)) {
-    const times = refundKeys.filter((other) => other === key).length;
-    if (times > 1) found.push(`there are ${times} lines of refund under ${key}, not one`);
+  const keys = entriesOf(evidence[name], compensation).map(({ key }) => key);
+  for (const key of new Set(keys)) {
+    const times = keys.filter((other) => other === key).length;
+    if (times > 1) found.push(`there are ${times} lines of ${compensation} under ${key}, not one`);
   }
   if (count(compensation) > 0 && count(forward) === 0)
     found.push(`there is a ${compensation} without a ${forward}`);
@@ -117,9 +118,3 @@ function callContradictions(evidence: Evidence, name: BundledStep): readonly str
 
 const sizeOf = ({ amount, currency, items }: LedgerEntry): string =>
   items === undefined ? `${amount ?? '?'} ${currency ?? '?'}` : JSON.stringify(items);
-
-function sameItems(one: readonly OrderItem[], other: readonly OrderItem[]): boolean {
-  const sorted = (items: readonly OrderItem[]): string =>
-    JSON.stringify(items.map(({ sku, quantity }) => [sku, quantity]).sort());
-  return sorted(one) === sorted(other);
-}

@@ -1,3 +1,5 @@
+import { areSameUnits, totalUnits, unitsInWords, withoutUnits } from '../../domain/items.js';
+import { returnsGoods } from '../../domain/refund.js';
 import { refundStatusOf } from '../../orders/store/refund-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
 import { stepKeys } from '../../saga/model/index.js';
@@ -30,6 +32,7 @@ export function refundContradictions(evidence: Evidence): readonly string[] {
       ...restockContradictions(evidence, refund),
     ]),
     ...totalContradictions(evidence),
+    ...unitContradictions(evidence),
     ...outsideContradictions(evidence),
   ];
 }
@@ -44,6 +47,7 @@ function moneyContradictions({ payment, charge }: Evidence, refund: RefundRow): 
   if (entry !== undefined && entry.amount !== amountMinor) {
     return [`${subject} is of ${amountMinor}, and its ledger entry of ${entry.amount ?? '?'}`];
   }
+  if (amountMinor === 0) return [];
   if (status === 'failed') {
     if (entry !== undefined) return [`${subject} has failed and has a ledger entry`];
     if (reported === undefined || reported.status === 'failed') return [];
@@ -59,19 +63,42 @@ function moneyContradictions({ payment, charge }: Evidence, refund: RefundRow): 
   return entry === undefined ? [`${subject} has succeeded and has no ledger entry`] : [];
 }
 
-function restockContradictions({ inventory }: Evidence, refund: RefundRow): readonly string[] {
-  if (!refund.input.restock) return [];
-  const { key, state } = refundStep(refund, 'restock');
+function restockContradictions(
+  { order, inventory }: Evidence,
+  refund: RefundRow,
+): readonly string[] {
+  if (!returnsGoods(refund.input)) return [];
+  const { key } = refundStep(refund, 'restock');
+  const { items } = refund.input;
   const releases = entriesOf(inventory, 'release');
-  if (refund.status === 'cancelled' && releases.some((entry) => entry.key === key)) {
-    return [`the refund ${refund.id} was rejected and has released the reservation`];
+  const own = releases.find((entry) => entry.key === key);
+  const subject = `the refund ${refund.id}`;
+  if (own !== undefined) {
+    if (refund.status === 'cancelled')
+      return [`${subject} was rejected and has released the reservation`];
+    const [wanted, found] = [items ?? order.input.items, own.items ?? []];
+    if (areSameUnits(wanted, found)) return [];
+    return [
+      `${subject} returns ${unitsInWords(wanted)}, and its release ${unitsInWords(found) || 'nothing'}`,
+    ];
   }
-  // The release may be that of an earlier refund, which failed after its restock.
-  const isMissing =
-    refund.status === 'confirmed' &&
-    !['resolved', 'unknown'].includes(state) &&
-    releases.length === 0;
-  return isMissing ? [`the refund ${refund.id} has restocked, and there is no release`] : [];
+  if (refund.status !== 'confirmed' || isByHand(refund)) return [];
+  // The release of the whole reservation may be that of an earlier refund, which failed after its restock.
+  return items === undefined && releases.length > 0
+    ? []
+    : [`${subject} has restocked, and there is no release`];
+}
+
+const isByHand = (refund: RefundRow): boolean =>
+  ['resolved', 'unknown'].includes(refundStep(refund, 'restock').state);
+
+/** An operator who resolves a restock may make it at the service, under a key of their own. */
+export const hasRestockByHand = ({ refunds }: Evidence): boolean => refunds.some(isByHand);
+
+function unitContradictions({ order, inventory }: Evidence): readonly string[] {
+  const returned = entriesOf(inventory, 'release').flatMap(({ items = [] }) => items);
+  const excess = withoutUnits(totalUnits(returned), order.input.items);
+  return excess.length > 0 ? [`the releases exceed the order by ${unitsInWords(excess)}`] : [];
 }
 
 function totalContradictions({ order, refunds, payment }: Evidence): readonly string[] {

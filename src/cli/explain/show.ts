@@ -1,4 +1,6 @@
+import { unitsInWords } from '../../domain/items.js';
 import { moneyStatement } from '../../domain/money-statement.js';
+import { returnsGoods } from '../../domain/refund.js';
 import { documentOfRow, documentOfStep, refundDocuments } from '../../orders/documents.js';
 import type { RefundDocument } from '../../orders/documents.js';
 import { refundStatusOf } from '../../orders/store/refund-rows.js';
@@ -167,7 +169,7 @@ function refundLines(
   refund: RefundEvidence,
   shown: RefundDocument | undefined,
 ): readonly string[] {
-  const { amountMinor, currency, restock } = refund.input;
+  const { amountMinor, currency } = refund.input;
   const status = paintedRefundStatus(terminal, {
     status: refundStatusOf(refund),
     needsAttention: refund.status === 'needs_attention',
@@ -177,9 +179,12 @@ function refundLines(
   const details = [
     workflowLine(refund.workflowId, refund.workflow),
     ...table([
-      callRow(payment, 'Refund', stateOf(repaid), repaid.key),
-      ...(restock ? [callRow(inventory, 'Restock', restocked.state, restocked.key)] : []),
+      ...(amountMinor > 0 ? [callRow(payment, 'Refund', stateOf(repaid), repaid.key)] : []),
+      ...(returnsGoods(refund.input)
+        ? [callRow(inventory, 'Restock', restocked.state, restocked.key)]
+        : []),
     ]),
+    ...(refund.items.length > 0 ? [`items: ${plain(unitsInWords(refund.items))}`] : []),
     ...[repaid, restocked].flatMap((step) => operatorLines(step, refundAdvice(step, shown ?? {}))),
   ];
   return [

@@ -1,7 +1,8 @@
 import type { Attention } from '../../domain/attention.js';
+import { withoutUnits } from '../../domain/items.js';
 import { moneyOf } from '../../domain/order-money.js';
 import type { Money, PaymentRecord } from '../../domain/order-money.js';
-import type { Order } from '../../domain/order.js';
+import type { Order, OrderItem } from '../../domain/order.js';
 import { amountColumns, amountOf } from '../../platform/amount-columns.js';
 import type { Limits } from '../../saga/model/index.js';
 import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
@@ -71,6 +72,8 @@ export interface OrderRow extends SagaRow<Order>, PrivateFields {
   /** Null unless the payment was read under the capability `changes`. */
   readonly payment: PaymentRecord | null;
   readonly money: Money;
+  /** The units that are still out: no refund has returned them or is about to. */
+  readonly returnable: readonly OrderItem[];
   readonly attention: readonly Attention[];
   readonly cancelledBy: Actor;
 }
@@ -87,16 +90,22 @@ export function toOrderRow(row: Columns): OrderRow {
   return withPayment(order, refunds, payment ? PAYMENT.fromRow(payment) : null);
 }
 
-/** An order with the money that follows from these refunds and this view. */
+/** An order with the money and the units that follow from these refunds and this view. */
 export function withPayment(
-  order: Omit<OrderRow, 'payment' | 'money'>,
+  order: Omit<OrderRow, 'payment' | 'money' | 'returnable'>,
   refunds: readonly RefundRow[],
   payment: PaymentRecord | null,
 ): OrderRow {
   const money = moneyOf(order, refunds.map(toOwnRefund), payment);
   const attention: Attention[] = order.attention.filter((value) => value !== 'money-kept');
   if (money.amountKept > 0) attention.push('money-kept');
-  return { ...order, payment, money, attention: attention.sort() };
+  const { items } = order.input;
+  // A rejected refund returns nothing. One that fails later has returned its units all the same.
+  const returned = refunds
+    .filter(({ status, input }) => input.restock && status !== 'cancelled')
+    .flatMap(({ input }) => input.items ?? items);
+  const returnable = order.status === 'confirmed' ? withoutUnits(items, returned) : [];
+  return { ...order, payment, money, returnable, attention: attention.sort() };
 }
 
 /** An order as it would be without one refund. The provider may have it already, if a restore has lost its row. */

@@ -1,11 +1,12 @@
 import type { OwnRefund } from '../../domain/order-money.js';
+import type { OrderItem } from '../../domain/order.js';
 import type { PaymentView, ReportedRefund } from '../../domain/payment.js';
 import type { Refund, RefundStatus } from '../../domain/refund.js';
 import { stepKeys } from '../../saga/model/index.js';
 import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
-import { column, derived, mappingOf, required } from './columns.js';
+import { column, derived, mappingOf, optional, required } from './columns.js';
 import { SUPPORT_TABLES } from './support-tables.js';
 
 /** The workflow's input. */
@@ -15,6 +16,7 @@ const INPUT = mappingOf<Refund>({
   amountMinor: column('amount_minor', Number),
   currency: required('currency'),
   restock: required('restock'),
+  items: optional('items'),
 });
 
 /** Who acted: the name of an operator's token, and the name that the caller gave. */
@@ -41,7 +43,8 @@ export const REFUNDS_TABLE: SagaTable<Refund> = {
 };
 
 /** The select list of a `RefundRow`, for the alias `o`. Add the column `payment` for what the provider reports. */
-export const REFUND_COLUMNS = `${columnsOf(REFUNDS_TABLE)}, o.failed_later_at, o.failed_later_code`;
+export const REFUND_COLUMNS = `${columnsOf(REFUNDS_TABLE)}, o.failed_later_at, o.failed_later_code,
+  (select k.items from orders k where k.order_id = o.order_id and o.restock and o.items is null) as order_items`;
 
 /** The column `payment`, for an order or a refund with the alias `o`. */
 export const PAYMENT_COLUMN = `(select to_jsonb(p) from order_payments p where p.order_id = o.order_id) as payment`;
@@ -49,6 +52,8 @@ export const PAYMENT_COLUMN = `(select to_jsonb(p) from order_payments p where p
 export interface RefundRow extends SagaRow<Refund>, PrivateRefundFields {
   /** The key of its call to the payment service. */
   readonly key: string;
+  /** The units that it returns, unless it is rejected. A row that was read with its order lacks those of a whole restock. */
+  readonly items: readonly OrderItem[];
   readonly hasFailedLater: boolean;
   readonly failedLaterCode: string | null;
   /** What the stored view of the payment has under that key. */
@@ -63,6 +68,7 @@ export function toRefundRow(row: Columns): RefundRow {
     ...saga,
     ...PRIVATE_FIELDS.fromRow(row),
     key,
+    items: saga.input.items ?? ((row['order_items'] ?? []) as readonly OrderItem[]),
     hasFailedLater: row['failed_later_at'] !== null,
     failedLaterCode: row['failed_later_code'] as string | null,
     reported: payment?.view.providerRefunds.find(({ refundKey }) => refundKey === key),

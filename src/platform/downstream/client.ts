@@ -65,6 +65,7 @@ async function send(
       ...(call.body !== undefined && { 'content-type': 'application/json' }),
       ...(call.key !== undefined && { 'idempotency-key': call.key }),
       ...(authorization !== undefined && { authorization }),
+      ...(service.tenant && { 'order-saga-tenant': service.tenant }),
       ...call.headers,
     },
     body: call.body === undefined ? null : JSON.stringify(call.body),

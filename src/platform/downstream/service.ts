@@ -20,6 +20,8 @@ export interface Service {
   /** Added to every call, without its `?`. Some gateways take their key there. */
   readonly query?: string;
   readonly proxy?: OutboundProxy | undefined;
+  /** Sent as `Order-Saga-Tenant`. Set it for every call about an order. */
+  readonly tenant?: string | undefined;
 }
 
 /** The names of the variables, or flags, that describe a service. */

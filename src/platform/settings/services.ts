@@ -37,6 +37,9 @@ export const PROXY_ADDRESSES = {
   }),
 };
 
+/** What an inventory service may offer beyond reservations and their release. */
+export const INVENTORY_CAPABILITIES = ['returns'] as const;
+
 export const DOWNSTREAM = {
   paymentUrl: setting('PAYMENT_URL', url(HTTP), {
     usedBy: API_AND_WORKER,
@@ -58,6 +61,16 @@ export const DOWNSTREAM = {
     usedBy: [...API_AND_WORKER, 'inventory'],
     description: 'The same for inventory.',
   }),
+  inventoryCapabilities: setting(
+    'INVENTORY_CAPABILITIES',
+    { read: (from, name) => readCapabilities(from, name, INVENTORY_CAPABILITIES) ?? [] },
+    {
+      usedBy: ['api'],
+      description:
+        'What the service at INVENTORY_URL offers: none, or returns. Unset: none. `npm start` and Compose set returns for the bundled service.',
+      compose: 'own default',
+    },
+  ),
   outboundProxy: setting('OUTBOUND_PROXY', outboundProxy, {
     usedBy: PROXY_USERS,
     description:
@@ -81,6 +94,10 @@ export type PaymentCapability = (typeof PAYMENT_CAPABILITIES)[number];
 
 /** A bank debit is out of scope, and a card's hold lasts about a week. */
 const WEEK_SECONDS = 604_800;
+
+const paymentCapabilities = {
+  read: (from: Variables, name: string) => readCapabilities(from, name, PAYMENT_CAPABILITIES),
+};
 
 const baseUrl = mapped(url(HTTP), (value) => value?.replace(/\/+$/, ''));
 
@@ -115,27 +132,19 @@ export const PAYMENTS = {
     usedBy: API_AND_WORKER,
     description: 'How long an order waits for a pending payment, such as 3-D Secure.',
   }),
-  capabilities: setting(
-    'PAYMENT_CAPABILITIES',
-    { read: readCapabilities },
-    {
-      usedBy: API_AND_WORKER,
-      description: [
-        'What the service at PAYMENT_URL offers: none, or a list of pending, capture, refunds and changes.',
-        'Unset: all four with Stripe, and otherwise none. `npm start` and Compose set all four for the demo service.',
-      ],
-      compose: 'own default',
-    },
-  ),
-  extraCapabilities: setting(
-    'PAYMENT_EXTRA_CAPABILITIES',
-    { read: readCapabilities },
-    {
-      usedBy: API_AND_WORKER,
-      description:
-        'Adds to PAYMENT_CAPABILITIES, unless that is none. Put changes here if processes of dd6131c share the variables.',
-    },
-  ),
+  capabilities: setting('PAYMENT_CAPABILITIES', paymentCapabilities, {
+    usedBy: API_AND_WORKER,
+    description: [
+      'What the service at PAYMENT_URL offers: none, or a list of pending, capture, refunds and changes.',
+      'Unset: all four with Stripe, and otherwise none. `npm start` and Compose set all four for the demo service.',
+    ],
+    compose: 'own default',
+  }),
+  extraCapabilities: setting('PAYMENT_EXTRA_CAPABILITIES', paymentCapabilities, {
+    usedBy: API_AND_WORKER,
+    description:
+      'Adds to PAYMENT_CAPABILITIES, unless that is none. Put changes here if processes of dd6131c share the variables.',
+  }),
   publicUrl: setting('PAYMENT_PUBLIC_URL', baseUrl, {
     usedBy: ['payment'],
     description:
@@ -146,20 +155,20 @@ export const PAYMENTS = {
 };
 
 /** @param variable the name of a variable or a flag. @returns undefined if it is not set. */
-export function readCapabilities(
+export function readCapabilities<Capability extends string>(
   { text, reject }: Variables,
   variable: string,
-): readonly PaymentCapability[] | undefined {
+  known: readonly Capability[],
+): readonly Capability[] | undefined {
   const names = text(variable)
     ?.toLowerCase()
     .split(/[\s,]+/);
   if (names === undefined) return undefined;
-  const wrong = names.find((name) => ![...PAYMENT_CAPABILITIES, 'none', ''].includes(name));
+  const wrong = names.find((name) => ![...known, 'none', ''].includes(name));
   if (wrong !== undefined) {
-    const known = PAYMENT_CAPABILITIES.join(', ');
-    reject(`${variable} must be "none" or a list of ${known}, not "${wrong}".`);
+    reject(`${variable} must be "none" or a list of ${known.join(', ')}, not "${wrong}".`);
   }
   // Compose has no "else", so it puts "none" in front of the default list.
   if (names.includes('none')) return [];
-  return PAYMENT_CAPABILITIES.filter((capability) => names.includes(capability));
+  return known.filter((capability) => names.includes(capability));
 }

@@ -104,6 +104,8 @@ export interface StepAttempt {
   readonly timeoutMs?: number;
   /** Whether the workflow knows of an earlier forward call: `pending` if there was none, `done` if one has succeeded. */
   readonly stepState?: StepState;
+  /** The tenant that the saga belongs to. */
+  readonly tenant?: string;
 }
 
 /** The `ApplicationFailure` types that the library throws. */

@@ -132,7 +132,7 @@ function runStep(
       cancellationSignal().throwIfAborted();
       const stepAttempt = begin();
       isCalled = true;
-      const result = await call({ ...stepAttempt, stepState: stepState() });
+      const result = await call({ ...stepAttempt, stepState: stepState(), tenant: context.tenant });
       if (!isPending(result) || context.canWait) return { result, isCalled };
       throw new Error('The result is pending, and this call cannot wait');
     } catch (error) {

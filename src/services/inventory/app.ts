@@ -3,11 +3,12 @@ import { ORDER_LIMITS } from '../../domain/limits.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { closed, Key, OrderId, OrderQuery, Sku } from '../schemas.js';
+import { closed, Key, KeyParams, OrderId, OrderQuery, Sku } from '../schemas.js';
 import { createServiceApp } from '../service-app.js';
 import type { ServiceDeps } from '../service-app.js';
 import { createInventoryLedger } from './ledger.js';
 import { INVENTORY_PROBLEMS } from './problems.js';
+import { returnUnits } from './returns.js';
 import { readStock, setOnHand } from './stock.js';
 import type { Item } from './stock.js';
 
@@ -48,6 +49,20 @@ export function buildInventoryApp(deps: ServiceDeps): HttpApp {
         run: async (key) => {
           const { reservation, first } = await ledger.reserve(key, body);
           return { status: 201, body: reservation, effect: first };
+        },
+      });
+    });
+
+    const returnSchema = { params: KeyParams, body: ReservationBody };
+    app.post('/reservations/:key/returns', { schema: returnSchema }, (request, reply) => {
+      const body = { ...request.body, reservationKey: request.params.key };
+      requireDistinctSkus(body.items);
+      return handleKeyedCall(request, reply, {
+        operation: 'release',
+        orderId: body.orderId,
+        run: async (key) => {
+          const effect = await returnUnits(deps.pool, key, body);
+          return { status: 201, body: { returnKey: key, ...body }, effect };
         },
       });
     });

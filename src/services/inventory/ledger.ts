@@ -4,7 +4,8 @@ import { participant } from '../../saga/participant/index.js';
 import { inTransaction } from '../../saga/postgres/index.js';
 import { compensate, KEY_REUSED } from '../compensate.js';
 import { INVENTORY_PROBLEMS } from './problems.js';
-import { returnStock, takeStock } from './stock.js';
+import { releaseRest } from './returns.js';
+import { takeStock } from './stock.js';
 import type { Item } from './stock.js';
 
 /** About 20 MB: more than any test run leaves, so that a test can add them all up. */
@@ -76,12 +77,12 @@ export function createInventoryLedger(pool: pg.Pool) {
       throw new Problem(type, { fields: { skus } });
     },
 
-    /** Releases a reservation once, or blocks it if it has not arrived. */
+    /** Releases what remains of a reservation once, or blocks it if it has not arrived. */
     release(key: string, { orderId, reservationKey }: ReleaseRequest) {
       const request = { operation: 'release', orderId, reservationKey };
       const call = { key, owner: orderId, stepKey: reservationKey, request };
       return compensate(pool, 'released', (tx) =>
-        reservations.compensateOnce(tx, call, ({ items }) => returnStock(tx, items)),
+        reservations.compensateOnce(tx, call, () => releaseRest(tx, reservationKey)),
       );
     },
 
@@ -130,6 +131,8 @@ const ENTRIES = `
     from reservations where kind <> 'refusal'
     union all
     select 'release', release_key, order_id, items, created_at, 2 from releases
+    union all
+    select 'release', return_key, order_id, items, created_at, 2 from returns
   ) as entry
   where $1::text is null or order_id = $1
   order by created_at desc, side desc limit $2`;

@@ -6,6 +6,11 @@ export const INVENTORY_PROBLEMS = problemTypes({
     title: 'There is not enough stock',
     detail: 'Nothing was reserved, and a repeat under this key gets the same response.',
   },
+  'return-exceeds-reservation': {
+    status: 422,
+    title: 'The reservation does not hold these units',
+    detail: 'Nothing was returned. Earlier returns and the release count too.',
+  },
   'reservation-voided': {
     status: 409,
     title: 'The reservation was compensated',

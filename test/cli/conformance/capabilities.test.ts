@@ -215,6 +215,7 @@ describe('conformance of capabilities', () => {
       assert.deepEqual(serviceToCheck(parse('payment'), config), config.payment);
       assert.deepEqual(checked('payment'), ['capture']);
       assert.deepEqual(checked('inventory'), []);
+      assert.deepEqual(checked('inventory', '--capabilities', 'returns'), ['returns']);
       assert.deepEqual(checked('payment', ...url), []);
       assert.deepEqual(checked('payment', '--capabilities', 'none'), []);
       assert.deepEqual(checked('payment', ...url, '--capabilities', 'refunds, pending'), [

@@ -85,10 +85,6 @@ describe('guarantee: a refund happens once', () => {
       (await refund({ amount: 301 }, 'k')).json['type'],
       '/problems/idempotency-key-reused',
     );
-    assert.match(
-      String((await refund({ amount: 1, restock: true })).json['detail']),
-      /^body\/restock .* 699 would remain/,
-    );
 
     const rest = await refund({ restock: true, who: 'ada' }, 'rest', WAIT, 'ops-token');
 

@@ -13,9 +13,10 @@ def before_call(context, case, kwargs):
     if isinstance(body, dict) and isinstance(body.get("items"), list):
         # No duplicate SKUs: uniqueItems compares whole items, not one field.
         body = {**body, "items": list({item["sku"]: item for item in body["items"]}.values())}
-    if isinstance(body, dict) and body.get("restock") is True:
-        # Only a refund of the whole remainder may restock.
-        body = {name: field for name, field in body.items() if name != "amount"}
+    is_refund = isinstance(body, dict) and case.path.endswith("/refunds")
+    if is_refund and (body.get("items") or body.get("amount") == 0):
+        # Only a restock may name units, or move no money.
+        body = {**body, "restock": True}
     if body != case.body or repr(body) != repr(case.body):
         case.body = body
     for name in ("createdFrom", "createdTo"):

@@ -153,6 +153,7 @@ function listed(orderId: string, origin: string, amount: number, status: string)
     amount,
     status,
     restock: false,
+    items: [],
     needsAttention: false,
     steps: [],
   };

@@ -56,6 +56,18 @@ const PLANTED: Readonly<Record<string, readonly [RegExp, (run: RefundedRun) => v
     /^I18: the API reports/,
     (run) => remove(run.inventory, ({ key }) => key.startsWith(LAST)),
   ],
+  'a unit that came back twice': [
+    /^I22: the ledger returned 2 of 1 units/,
+    (run) => run.inventory.push({ ...release(1), key: `${FIRST}:restock` }),
+  ],
+  'returns admitted beyond the order': [
+    /^I22: the API returned 2 of 1 units/,
+    (run) => change(run, FIRST, { items: release(1).items }),
+  ],
+  'a returned unit that is still returnable': [
+    /^I22: 1 units are returnable, and 0 are out/,
+    (run) => Object.assign(orderOf(run, CONFIRMED).document!, { returnable: release(1).items }),
+  ],
   'a wrong amountRefunded': [
     /^I18: amountRefunded is 101, not 71/,
     (run) => change(run, FIRST, { status: 'failed' }),
@@ -126,7 +138,7 @@ function refundedRun(): RefundedRun {
   const listed = [
     documentOf(FIRST, 30, 'succeeded'),
     documentOf(SECOND, 20, 'failed'),
-    { ...documentOf(LAST, 71, 'succeeded'), restock: true },
+    { ...documentOf(LAST, 71, 'succeeded'), restock: true, items: release(1).items },
   ];
   const run = { ...cleanRun(), listed, reserved: 0 };
   const order = orderOf(run, CONFIRMED);
@@ -167,6 +179,7 @@ function documentOf(refundId: string, amount: number, status: string): RefundDoc
     amount,
     status,
     restock: false,
+    items: [],
     origin: 'api',
     needsAttention: false,
     steps: [{ name: 'refund', state: status === 'failed' ? 'refused' : 'done' }],

@@ -4,7 +4,7 @@ import { amountColumns } from '../../../platform/amount-columns.js';
 import { Problem } from '../../../platform/http/problem.js';
 import { participant } from '../../../saga/participant/index.js';
 import { inTransaction, prepared } from '../../../saga/postgres/index.js';
-import { KEY_REUSED } from '../../compensate.js';
+import { takeKey } from '../../compensate.js';
 import { SERVICE_PROBLEMS } from '../../problems.js';
 import type { Charge, ChargeRef, ChargeRequest, Dispute, ListedRefund } from '../payments.js';
 import { readCharge } from './reads.js';
@@ -41,7 +41,7 @@ export function withCharge<T>(
   work: (tx: pg.ClientBase, charge: StoredCharge | undefined) => Promise<T>,
 ): Promise<T> {
   return inTransaction(pool, async (tx) => {
-    if (call !== undefined) await takeKey(tx, [call.key, JSON.stringify(call.request)]);
+    if (call !== undefined) await takeKey(tx, call.key, call.request);
     await tx.query(prepared('select lock_charge($1)', [chargeKey]));
     return work(tx, await readCharge(tx, chargeKey));
   });
@@ -50,13 +50,6 @@ export function withCharge<T>(
 export function requireOrder(stored: StoredCharge | undefined, orderId: string): void {
   if (stored === undefined || stored.orderId === orderId) return;
   throw new Problem(SERVICE_PROBLEMS['order-mismatch']);
-}
-
-async function takeKey(tx: pg.ClientBase, values: [key: string, request: string]): Promise<void> {
-  const insert = `insert into idempotency_keys (key, request) values ($1, $2) on conflict do nothing`;
-  if ((await tx.query(prepared(insert, values))).rowCount === 1) return;
-  const same = 'select from idempotency_keys where key = $1 and request = $2';
-  if ((await tx.query(same, values)).rowCount !== 1) throw new Problem(KEY_REUSED);
 }
 
 /** @param approvalToken undefined if the customer has nothing to approve. */
