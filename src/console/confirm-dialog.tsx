@@ -58,6 +58,7 @@ export function ConfirmDialog({ title, confirm, send, onClose, children }: Confi
     >
       <form
         onKeyDown={pressOnce}
+        onInput={() => setFailure('')}
         onSubmit={(event) => {
           event.preventDefault();
           void submit(event.currentTarget);
@@ -85,7 +86,7 @@ export function ConfirmDialog({ title, confirm, send, onClose, children }: Confi
 export function WhoField({ value = '' }: { readonly value?: string | undefined }) {
   return (
     <label>
-      Your name (optional, shown as typed beside your token)
+      Your name (optional, not verified)
       <input name="who" maxLength={ORDER_LIMITS.whoLength} defaultValue={value} />
     </label>
   );

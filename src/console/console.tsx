@@ -70,6 +70,8 @@ function Pages({ tokens }: { readonly tokens: Tokens }) {
           </>,
         )}
         {hasPlayground === true &&
+          tokens.tenant !== '' &&
+          !tokens.caller.readOnly &&
           tab(LINKS.playground(), route.page === 'playground', 'Playground')}
       </nav>
       {route.page === 'orders' && <OrderList tokens={tokens} query={route.query} />}

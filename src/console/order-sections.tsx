@@ -29,21 +29,29 @@ export function Timeline({ entries, showFailed }: TimelineProps) {
   return (
     <Card title="Timeline">
       <ol class="timeline">
-        {entries.map(({ at, title, tone, facts = {}, details, failed }, index) => (
-          <li key={failed?.id ?? entries.length - index} data-tone={tone}>
-            <div class="entry-head">
+        {entries.map(({ at, title, tone, facts = {}, details, failed }, index) => {
+          const head = (
+            <>
               <strong>{title}</strong>
+              {details && <span class="more">Details</span>}
               {at !== undefined && <Time at={at} />}
-            </div>
-            <Facts facts={facts} />
-            {failed && showFailed(failed)}
-            {details && (
-              <Folded>
-                <Facts facts={details} />
-              </Folded>
-            )}
-          </li>
-        ))}
+            </>
+          );
+          return (
+            <li key={failed?.id ?? entries.length - index} data-tone={tone}>
+              {details ? (
+                <details>
+                  <summary class="entry-head">{head}</summary>
+                  <Facts facts={details} />
+                </details>
+              ) : (
+                <div class="entry-head">{head}</div>
+              )}
+              <Facts facts={facts} />
+              {failed && showFailed(failed)}
+            </li>
+          );
+        })}
       </ol>
     </Card>
   );
@@ -82,8 +90,8 @@ export function Customer({
             ),
           }}
         />
+        {children}
       </Folded>
-      {children}
     </Card>
   );
 }

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { areSameUnits } from '../domain/items.js';
 import { ORDER_LIMITS } from '../domain/limits.js';
 import { formatMoney } from '../domain/money.js';
 import { newKey, problemText, slugOf } from '../client/http.js';
@@ -7,7 +8,7 @@ import { call } from './api.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
 import type { OrderDocument } from './documents.js';
-import { itemCount, ReturnedItems, unitsOf } from './returned-items.js';
+import { itemCount, ReturnedItems } from './returned-items.js';
 import { useSessionState } from './session-state.js';
 
 /** A refund that takes longer is followed on the order's page. */
@@ -68,7 +69,7 @@ export function RefundDialog({ order, refundable: current, token, onClose }: Ref
     }
     if (amount > refundable) throw new Error(`Amount must be at most ${money(refundable)}.`);
     if (restock && chosen.length === 0) throw new Error('Enter at least one unit to restock.');
-    const items = restock && unitsOf(chosen) < unitsOf(returnable) ? chosen : undefined;
+    const items = restock && !areSameUnits(chosen, returnable) ? chosen : undefined;
     return { key, body: { amount, reason: field('reason'), restock, items, who: field('who') } };
   }
 
@@ -148,7 +149,7 @@ export function RefundDialog({ order, refundable: current, token, onClose }: Ref
               checked={restock}
               onChange={(event) => setRestock(event.currentTarget.checked)}
             />
-            Restock items that came back
+            Restock items (with the amount 0, no money moves)
           </label>
         )}
         {restock && returnable.length > 0 && (

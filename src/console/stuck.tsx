@@ -85,13 +85,13 @@ export function StuckNotice({ stuck, canOperate, onAction }: StuckNoticeProps) {
     <div class="card stuck">
       <h2>{name} needs an operator</h2>
       <p>The {stuck.isMoney ? 'payment' : 'inventory'} service has not confirmed it.</p>
-      {lastError !== undefined && <Folded>Last error: {lastError}</Folded>}
       {warning !== undefined && <p>{warning}</p>}
       {lastAction?.action === 'retry' && (
         <p>
           It is still stuck after the retry of <Time at={lastAction.at} />.
         </p>
       )}
+      {lastError !== undefined && <Folded>Last error: {lastError}</Folded>}
       {advice !== undefined ? (
         <p>{advice}</p>
       ) : canOperate ? (

@@ -1,4 +1,5 @@
 /** Puts everything that happened to an order into one list. */
+import { unitsInWords } from '../domain/items.js';
 import { formatMoney } from '../domain/money.js';
 import { labelsOf } from '../workflows/order-saga.js';
 import { compensationAdvice, refundAdvice } from '../client/advice.js';
@@ -145,9 +146,7 @@ function ofRefund(refund: RefundDocument, tenant: string): Entry[] {
       // Without steps, no request of ours is known.
       ...(steps.length > 0 && actorOf(refund, `Tenant token ${tenant}`)),
       Reason: reason,
-      Items: restock
-        ? refund.items.map(({ sku, quantity }) => `${quantity} × ${sku}`).join(', ')
-        : undefined,
+      Items: restock ? unitsInWords(refund.items) || 'None were still out' : undefined,
       'Pending at the provider':
         refund.pendingReason ?? (status === 'pending' && steps.length === 0 ? 'yes' : undefined),
     },

@@ -194,6 +194,7 @@ describe('support console', function () {
     const userId = randomUUID();
     await open(await place({ userId, metadata: { email: userId } }));
 
+    await page.getByRole('region', { name: 'Customer' }).getByText('Details').click();
     await press('Erase personal data');
     await press('Erase');
 

@@ -91,7 +91,11 @@ describe('support work in the console, with 80 orders in three tenants', () => {
         await takeScreenshot(page, `list-${name}-${width}`);
         await search('south-1');
         await sees(main(), seesAll ? southOrder.slice(-8) : 'No orders match');
-        for (const text of ['jo.doe@example.com', paid.slice(-8), `#${reference.slice(4)}`]) {
+        for (const text of [
+          'jo.doe@example.com',
+          `ORD-…${paid.slice(-8)}`,
+          `#${reference.slice(4)}`,
+        ]) {
           await search('no such order');
           await sees(main(), 'No orders match');
           await search(text);
