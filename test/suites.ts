@@ -43,6 +43,7 @@ const SUITES = {
       'orders/stripe-mirror',
       'e2e/upgrade/data-folder',
       'e2e/upgrade/staff-tokens',
+      'e2e/upgrade/webhook-queue',
     ],
     // These share the stack of `npm start`.
     [

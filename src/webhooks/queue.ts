@@ -64,13 +64,15 @@ const PAUSE_AFTER = 50;
 const QUEUED = `status = 'pending' and overdue_at is null`;
 const STARTED = `status = 'pending' and overdue_at is not null`;
 
-/** Whether the endpoint `e` has such a delivery. Unlike `exists`, it never becomes a join that reads a whole backlog. */
-const has = (state: string): string =>
-  `(select true from webhook_deliveries where endpoint_id = e.endpoint_id and ${state} limit 1)`;
+/** Whether the endpoint `e` has such a delivery. Without the index's order, Postgres would scan another endpoint's backlog. */
+const has = (state: string): string => `(
+  select true from webhook_deliveries where endpoint_id = e.endpoint_id and ${state}
+  order by ${state === QUEUED ? 'created_at' : 'round_attempts'} limit 1)`;
 
 /**
  * Each endpoint has only a few first attempts open at once, so a backlog waits here and not in Temporal. Each event
- * type has its own queue, and failing types come last.
+ * type has its own queue, and failing types come last. With `=` in place of `between`, Postgres may take an index
+ * without the type, and read the whole backlog of a paused type.
  */
 const TAKE = `
   with candidates as (
@@ -84,9 +86,9 @@ const TAKE = `
       left join (select * from webhook_failures where endpoint_id = e.endpoint_id) f using (event_type)
     ) t, lateral (
       select delivery_id, created_at from webhook_deliveries
-      where endpoint_id = e.endpoint_id and event_type = t.event_type and ${QUEUED}
+      where endpoint_id = e.endpoint_id and event_type between t.event_type and t.event_type and ${QUEUED}
         and room > 0 and not (is_failing and total >= ${PAUSE_AFTER} and last_failed_at > now() - ${GRACE})
-      order by created_at limit ${SLOTS_PER_ENDPOINT} for update skip locked
+      order by event_type, created_at limit ${SLOTS_PER_ENDPOINT} for update skip locked
     ) d
     where e.status = 'enabled' and ${has(QUEUED)}
   ),

@@ -249,7 +249,7 @@ describe('explain and doctor', () => {
     const json = await run('doctor', '--json');
 
     assert.equal(text.exitCode, 0, text.out);
-    assert.match(text.out, /\n19 ok, 0 to look at, 0 failed\n$/);
+    assert.match(text.out, /\n20 ok, 0 to look at, 0 failed\n$/);
     const { isSound, checks } = jsonOf(json) as {
       isSound: boolean;
       checks: { name: string; state: string }[];

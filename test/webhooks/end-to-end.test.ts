@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { command } from '../cli/command.js';
 import { ORDER, SOLD_OUT } from '../faults/orders.js';
 import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
@@ -18,9 +19,11 @@ describe('webhooks, on the servers of npm start,', () => {
   const workflows = async () =>
     (await stack.temporal.workflow.count(`WorkflowType = 'deliverWebhook'`)).count;
 
-  async function subscribe(respond?: Respond): Promise<Receiver & { secret: string }> {
+  async function subscribe(respond?: Respond, login = ''): Promise<Receiver & { secret: string }> {
     const receiver = await startReceiver(respond);
-    const { json } = await stack.send('/webhook-endpoints', { body: { url: receiver.url } });
+    const { json } = await stack.send('/webhook-endpoints', {
+      body: { url: receiver.url.replace('//', `//${login}`) },
+    });
     cleanUps.push(async () => {
       const headers = { authorization: 'Bearer demo-token' };
       await fetch(api(`/webhook-endpoints/${String(json['id'])}`), { method: 'DELETE', headers });
@@ -95,6 +98,24 @@ describe('webhooks, on the servers of npm start,', () => {
     );
     assert.equal(refunded.type, 'refund.succeeded');
     assert.deepEqual({ refunds: [refunded.data] }, (await stack.get(refunds)).json);
+  });
+
+  it('carry Basic credentials, and are reported without them if a receiver returns 410', async () => {
+    const { received } = await subscribe(
+      (response) => response.writeHead(410).end(),
+      'jo:hunter%402@',
+    );
+    const metrics = async () => (await fetch(api('/metrics'))).text();
+
+    await stack.post(ORDER);
+    await until(async () =>
+      (await metrics()).includes('order_saga_webhook_endpoints{state="disabled"} 1'),
+    );
+
+    const { out } = await command(stack.env, ['doctor']);
+    assert.equal(received[0]?.headers['authorization'], `Basic ${btoa('jo:hunter@2')}`);
+    assert.match(out, /^warn +webhook endpoints +we_\w+ of demo is disabled\n.*recover/m);
+    assert.doesNotMatch(out + (await metrics()), /hunter/);
   });
 
   it('are retried and counted, while a hanging receiver holds up no order', async () => {

@@ -192,6 +192,16 @@ describe('the webhook routes', () => {
     assert.equal((await api.get(path.replace(orderId, await order()))).status, 404);
   });
 
+  it('are documented with the payload of each event type', async () => {
+    const { webhooks } = (await api.get('/openapi.json')).json as {
+      webhooks: Record<string, object>;
+    };
+
+    assert.deepEqual(Object.keys(webhooks), EVENT_TYPES);
+    assert.match(JSON.stringify(webhooks['order.disputed']), /schemas\/WebhookOrderEvent/);
+    assert.match(JSON.stringify(webhooks['refund.failed']), /schemas\/WebhookRefundEvent/);
+  });
+
   it('name the field that is wrong', async () => {
     for (const [body, detail] of [
       [{ url: 'shop.example/hook' }, /^body\/url must be an absolute/],

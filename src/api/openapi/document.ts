@@ -31,6 +31,7 @@ const DOCUMENT: Partial<OpenAPIV3_1.Document> = {
     { name: 'orders', description: 'Place, read, cancel and refund orders.' },
     { name: 'operators', description: 'Retry or resolve stuck compensations and refunds.' },
     { name: 'webhooks', description: 'Signed events about orders and refunds.' },
+    { name: 'events', description: 'The requests that a webhook endpoint receives.' },
     {
       name: 'server',
       description: 'Probes, metrics and documentation. These need no tenant token.',

@@ -35,7 +35,8 @@ export const WEBHOOK_EVENTS = Object.fromEntries(
       operationId: `on.${type}`.replaceAll(/[._](.)/g, (_match, first: string) =>
         first.toUpperCase(),
       ),
-      tags: ['webhooks'],
+      // A generator writes one class for each tag, so these must not share one with the routes.
+      tags: ['events'],
       summary: `Receive ${type}`,
       security: [],
       parameters,
