@@ -30,7 +30,7 @@ for (const release of RELEASES.filter(({ level }) => level === 2)) {
       this.timeout(BUILD_TIMEOUT_MS);
       const root = await releasedBuild(release);
       const load = (name: string) =>
-        import(pathToFileURL(join(root, `dist/webhooks/${name}.js`)).href);
+        import(pathToFileURL(join(root, `dist/webhooks/${name}.js`)).href) as Promise<object>;
       released = Object.assign(
         {},
         ...(await Promise.all(['queue', 'endpoints', 'deliveries'].map(load))),
