@@ -255,7 +255,7 @@ describe('the command line, after the order', () => {
   for (const [args, says] of [
     [[...SUBMIT, '-m', 'note'], /key=value/],
     [[...SUBMIT, '-m', 'a=1', '-m', 'a=2'], /given twice/],
-    [['refund', 'ORD-1', '--amount', '0'], /integer from 1/],
+    [['refund', 'ORD-1', '--amount', '0'], /at least 1, unless goods/],
     [['ops', 'resolve-refund', 'ORD-1', 'REF-1'], /'--why <text>'/],
   ] as const) {
     it(`rejects "${args.join(' ')}" with 2`, async () => {
