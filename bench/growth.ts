@@ -1,7 +1,7 @@
 /**
  * `npm run bench:growth`: places orders with empty tables, with a million finished orders, and while a million
  * expired idempotency records are purged. It also compares searches among a million orders and among ten thousand.
- * It takes about ten minutes, and prints ratios within this one run.
+ * It takes about twenty minutes, and prints ratios within this one run.
  */
 import { createHash, randomInt } from 'node:crypto';
 import pg from 'pg';
@@ -23,13 +23,25 @@ const SETTINGS = { PURGE_INTERVAL_SECONDS: '5', RATE_LIMIT_PER_MINUTE: '10000000
 const SEARCH_WARM_UP = 20;
 const SEARCH_SAMPLES = 100;
 
-/** By name, the query that finds the `n`th order of `fill`, or a full page around it. */
+const md5 = (text: string): string => createHash('md5').update(text).digest('hex');
+
+/** By name, the query that finds the `n`th order of `fill`, or a full page around it. A `miss` finds nothing. */
 const SEARCHES: Readonly<Record<string, (n: number) => Record<string, string>>> = {
-  'q=order id': (n) => ({ q: `ORD-${createHash('md5').update(`kept-${n}`).digest('hex')}` }),
+  'q=order id': (n) => ({ q: `ORD-${md5(`kept-${n}`)}` }),
   'q=reference': (n) => ({ q: `ref-kept-${n}` }),
   'q=key': (n) => ({ q: `kept-${n}` }),
-  'q=user': (n) => ({ q: `u${Math.floor(n / 10)}` }),
+  'q=user': (n) => ({ q: `U${Math.floor(n / 10)}@example.com` }),
   'q=user with 10% of orders': () => ({ q: 'regular' }),
+  'search=end of order id': (n) => ({ search: md5(`kept-${n}`).slice(-8) }),
+  'search=payment id': (n) => ({ search: `pi_${md5(String(n))}` }),
+  'search=reference': (n) => ({ search: `#REF-kept-${n}` }),
+  'search=part of reference': (n) => ({ search: `t-${n}` }),
+  'search=three digits': (n) => ({ search: String(100 + (n % 900)) }),
+  'search=user': (n) => ({ search: `u${Math.floor(n / 10)}@EXAMPLE.com` }),
+  'search=part of 90% of users': () => ({ search: 'example.com' }),
+  'search=metadata of all orders': () => ({ search: 'web' }),
+  'search=common part and status': () => ({ search: 'example.com', status: 'cancelled' }),
+  'search=miss': (n) => ({ search: `nobody${n}@example.com` }),
   reference: (n) => ({ reference: `ref-kept-${n}` }),
   status: () => ({ status: 'cancelled' }),
   'status and date': (n) => ({
@@ -58,12 +70,14 @@ async function fill(database: pg.Client, batch: string, rows: number, ttl: strin
        from generate_series($2::int, 1, -1) n
      ), filled as (
        insert into orders (order_id, tenant, workflow_id, user_id, reference, amount_minor, currency, items,
-         payment_method, status, decision, reason, created_at)
+         payment_method, metadata, steps, status, decision, reason, created_at)
        select 'ORD-' || md5(key), tenant,
          'order-' || left(encode(sha256(
            (length(tenant) || ':' || tenant || '12:POST:/orders' || length(key) || ':' || key)::bytea), 'hex'), 32),
-         case when n % 10 = 0 then 'regular' else 'u' || n / 10 end, 'ref-' || key, 1000, 'JPY',
-         '[{"sku": "BOOK-1", "quantity": 1}]', 'pm_ok',
+         case when n % 10 = 0 then 'regular' else 'U' || n / 10 || '@example.com' end, 'ref-' || key, 1000, 'JPY',
+         '[{"sku": "BOOK-1", "quantity": 1}]', 'pm_ok', '{"channel": "web"}',
+         jsonb_build_array(jsonb_build_object('name', 'payment', 'state', 'done', 'compensationState', 'none',
+           'details', jsonb_build_object('paymentId', 'pi_' || md5(n::text)))),
          case when is_cancelled then 'cancelled' else 'confirmed' end,
          case when is_cancelled then 'undo' else 'keep' end,
          case when is_cancelled then 'out-of-stock' end, now() - n * interval '1 second'
@@ -80,17 +94,19 @@ async function fill(database: pg.Client, batch: string, rows: number, ttl: strin
   await database.query('analyze');
 }
 
-/** @returns milliseconds. @throws Error if the search finds nothing. */
+/** @returns milliseconds. @throws Error if the search finds nothing, or if a miss finds something. */
 async function timeSearch(
   url: string,
   token: string,
   query: Record<string, string>,
+  isMiss: boolean,
 ): Promise<number> {
   const address = `${url}/orders?${new URLSearchParams(query).toString()}`;
   const begun = performance.now();
   const response = await fetch(address, { headers: { authorization: `Bearer ${token}` }, signal });
   const { orders = [] } = (await response.json()) as { orders?: unknown[] };
-  if (orders.length === 0) throw new Error(`${address} returned ${response.status} and no order.`);
+  if (!response.ok || (orders.length === 0) !== isMiss)
+    throw new Error(`${address} returned ${response.status} and ${orders.length} orders.`);
   return performance.now() - begun;
 }
 
@@ -99,22 +115,26 @@ async function compareSearches(few: System, many: System): Promise<void> {
   say(`search, median with ${FEW_ROWS} orders and with ${ROWS}:`);
   const anOrderAmong = (rows: number): number => 2 * randomInt(1, rows / 2);
   let worst = 0;
+  let slowestMs = 0;
   for (const [who, token] of Object.entries({ tenant: many.token, operator: OPERATOR_TOKEN })) {
     for (const [name, queryFor] of Object.entries(SEARCHES)) {
+      const isMiss = name.endsWith('miss');
       const fewMs: number[] = [];
       const manyMs: number[] = [];
       while (fewMs.length < SEARCH_WARM_UP + SEARCH_SAMPLES) {
-        fewMs.push(await timeSearch(few.url, token, queryFor(anOrderAmong(FEW_ROWS))));
-        manyMs.push(await timeSearch(many.url, token, queryFor(anOrderAmong(ROWS))));
+        fewMs.push(await timeSearch(few.url, token, queryFor(anOrderAmong(FEW_ROWS)), isMiss));
+        manyMs.push(await timeSearch(many.url, token, queryFor(anOrderAmong(ROWS)), isMiss));
       }
       const before = percentile(fewMs.slice(SEARCH_WARM_UP), 0.5);
       const after = percentile(manyMs.slice(SEARCH_WARM_UP), 0.5);
-      worst = Math.max(worst, after / before);
+      if (name.startsWith('search=')) slowestMs = Math.max(slowestMs, after);
+      else worst = Math.max(worst, after / before);
       const times = `${before.toFixed(1)} ms, ${after.toFixed(1)} ms`;
       say(`  ${who}, ${name}: ${times}, × ${(after / before).toFixed(2)}`);
     }
   }
-  say(`  worst: × ${worst.toFixed(2)}; the goal is at most × 2`);
+  say(`  worst exact filter: × ${worst.toFixed(2)}; the goal is at most × 2`);
+  say(`  slowest search=: ${slowestMs.toFixed(1)} ms; the goal is under 100 ms`);
 }
 
 async function expired(database: pg.Client): Promise<number> {

@@ -20,6 +20,7 @@ import { addHealthRoutes } from './routes/health.js';
 import { addOrderActionRoutes } from './routes/order-actions.js';
 import { addOrderEventRoutes } from './routes/order-events.js';
 import { addOrderListRoutes } from './routes/order-lists.js';
+import { addOrderRedactionRoute } from './routes/order-redaction.js';
 import { addOrderRoutes } from './routes/orders.js';
 import { addPaymentNotificationRoutes } from './routes/payment-notifications.js';
 import { addRefundActionRoutes } from './routes/refund-actions.js';
@@ -37,6 +38,7 @@ const ROUTES: readonly ((app: HttpApp, context: RouteContext) => void)[] = [
   addOrderEventRoutes,
   addOrderListRoutes,
   addOrderActionRoutes,
+  addOrderRedactionRoute,
   addRefundRoutes,
   addRefundReadRoutes,
   addRefundActionRoutes,

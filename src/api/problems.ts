@@ -38,6 +38,12 @@ export const API_PROBLEMS = problemTypes({
     detail:
       'The order is confirmed. To return its money, refund it with POST /orders/{orderId}/refunds.',
   },
+  'order-not-finished': {
+    status: 409,
+    title: 'The order is not finished',
+    detail:
+      'An order can be redacted once it and all its refunds have ended, and it needs no operator.',
+  },
   'undo-not-stuck': {
     status: 409,
     title: 'This compensation does not need an operator',

@@ -1,9 +1,12 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { call, CallError, slugOf } from '../client/http.js';
 import type { ApiResponse, Call } from '../client/http.js';
+import type { OrderDocument } from '../client/order.js';
 import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import { credentialOf, findDeployment } from './deployment.js';
 import type { Caller } from './deployment.js';
+import type { Terminal } from './terminal.js';
 
 /** The API's address, with the caller's token. */
 export interface Api {
@@ -81,6 +84,47 @@ export async function requireSuccess(
   const response = await callApi(...args);
   if (response.status >= 400) throw failureOf(args[0], response);
   return response.json;
+}
+
+/** Repeats a call after a 429. Ctrl-c ends the wait, and the next `callApi` then throws. */
+export async function withinRateLimit(
+  { interrupted }: Api,
+  terminal: Terminal,
+  call: () => Promise<ApiResponse>,
+): Promise<ApiResponse> {
+  for (;;) {
+    const response = await call();
+    if (response.status !== 429) return response;
+    const seconds = Number(response.headers.get('retry-after')) || 1;
+    terminal.note(`The API's rate limit was reached. Resuming in ${seconds} s.`);
+    await sleep(seconds * 1_000, undefined, { signal: interrupted }).catch(() => undefined);
+  }
+}
+
+/** One page of orders, newest first. */
+export interface OrderPage {
+  readonly orders: readonly OrderDocument[];
+  /** Null on the last page. */
+  readonly nextCursor: string | null;
+}
+
+/** Yields the orders of a list. It reads pages on demand. */
+export async function* listedOrders(
+  api: Api,
+  terminal: Terminal,
+  filter: Readonly<Record<string, string>>,
+): AsyncGenerator<OrderDocument> {
+  const query = new URLSearchParams({ ...filter, limit: '100' });
+  for (;;) {
+    const response = await withinRateLimit(api, terminal, () =>
+      callApi(api, `/orders?${query.toString()}`),
+    );
+    if (response.status >= 400) throw failureOf(api, response, 'tenant');
+    const { orders, nextCursor } = response.json as unknown as OrderPage;
+    yield* orders;
+    if (nextCursor === null) return;
+    query.set('cursor', nextCursor);
+  }
 }
 
 /** @throws CommandFailure for a tenant's token, whose lists would look complete but hold only its own orders. */

@@ -1,16 +1,21 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { StepName } from '../workflows/order-saga.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
 import { slugOf } from '../client/http.js';
 import type { ApiResponse } from '../client/http.js';
-import { apiFor, callApi, requireOperator, orderPath, failureOf } from './api.js';
+import {
+  apiFor,
+  callApi,
+  requireOperator,
+  orderPath,
+  failureOf,
+  listedOrders,
+  withinRateLimit,
+} from './api.js';
 import type { Api, OperatorAction } from './api.js';
 import type { Context } from './command.js';
 import { EXIT, usageError } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
-import type { OrderPage } from './orders.js';
 import { plain } from './terminal.js';
-import type { Terminal } from './terminal.js';
 
 export interface RetryOptions extends OperatorAction {
   /** Retries this step's stuck compensations in all orders. */
@@ -84,7 +89,12 @@ async function retryAll(
   const failed: { readonly orderId: string; readonly error: ApiResponse['json'] }[] = [];
   let exitCode: ExitCode = EXIT.done;
   try {
-    for await (const orderId of stuckOrders(api, terminal, step, options.user)) {
+    const filter = {
+      status: 'needs_attention',
+      ...(options.user !== undefined && { userId: options.user }),
+    };
+    for await (const { orderId, steps } of listedOrders(api, terminal, filter)) {
+      if (steps.find(({ name }) => name === step)?.compensationState !== 'stuck') continue;
       const response = await withinRateLimit(api, terminal, () =>
         sendAction(api, 'retry', orderId, step, options),
       );
@@ -105,45 +115,6 @@ async function retryAll(
   }
   if (terminal.json) terminal.out(JSON.stringify({ retried, failed }));
   return exitCode;
-}
-
-/** Yields the orders of all tenants in which this step's compensation is stuck. It reads pages on demand. */
-async function* stuckOrders(
-  api: Api,
-  terminal: Terminal,
-  step: StepName,
-  userId: string | undefined,
-): AsyncGenerator<string> {
-  const query = new URLSearchParams({ status: 'needs_attention', limit: '100' });
-  if (userId !== undefined) query.set('userId', userId);
-  for (;;) {
-    const response = await withinRateLimit(api, terminal, () =>
-      callApi(api, `/orders?${query.toString()}`),
-    );
-    if (response.status >= 400) throw failureOf(api, response);
-    const { orders, nextCursor } = response.json as unknown as OrderPage;
-    for (const { orderId, steps } of orders) {
-      const found = steps.find(({ name }) => name === step);
-      if (found?.compensationState === 'stuck') yield orderId;
-    }
-    if (nextCursor === null) return;
-    query.set('cursor', nextCursor);
-  }
-}
-
-/** Repeats a call after a 429. Ctrl-c ends the wait, and the next `callApi` then throws. */
-async function withinRateLimit(
-  { interrupted }: Api,
-  terminal: Terminal,
-  call: () => Promise<ApiResponse>,
-): Promise<ApiResponse> {
-  for (;;) {
-    const response = await call();
-    if (response.status !== 429) return response;
-    const seconds = Number(response.headers.get('retry-after')) || 1;
-    terminal.note(`The API's rate limit was reached. Resuming in ${seconds} s.`);
-    await sleep(seconds * 1_000, undefined, { signal: interrupted }).catch(() => undefined);
-  }
 }
 
 const sendAction = (

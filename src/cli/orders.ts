@@ -5,7 +5,7 @@ import type { OrderDocument } from '../client/order.js';
 import { watchOrder } from '../client/watch-order.js';
 import { isFinal } from '../saga/model/index.js';
 import { apiFor, callerOf, requireSuccess, requireOperator, orderPath } from './api.js';
-import type { AsOperator } from './api.js';
+import type { AsOperator, OrderPage } from './api.js';
 import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
@@ -148,20 +148,25 @@ export interface ListOptions extends AsOperator {
   readonly cursor?: string;
 }
 
-/** One page of orders, newest first. */
-export interface OrderPage {
-  readonly orders: readonly OrderDocument[];
-  /** Null on the last page. */
-  readonly nextCursor: string | null;
-}
-
-/** `list`: a tenant's orders, or for an operator those of all tenants, newest first. */
-export async function list(context: Context, options: ListOptions): Promise<ExitCode> {
+/** `list`: a tenant's orders, or for an operator those of all tenants, newest first. `search` adds `text`. */
+export async function list(
+  context: Context,
+  options: ListOptions,
+  text?: string,
+): Promise<ExitCode> {
   const { terminal } = context;
   const { operator = false, search, reference, createdFrom, createdTo, tenant } = options;
   const api = await apiFor(context, callerOf(options));
   if (operator) await requireOperator(api);
-  const filters = { q: search, reference, createdFrom, createdTo, tenant };
+  const filters = {
+    q: search,
+    search: text,
+    userId: options.user,
+    reference,
+    createdFrom,
+    createdTo,
+    tenant,
+  };
   // An operator who is not searching gets the orders that need one.
   const { status } = options;
   const isQueue =
@@ -171,7 +176,6 @@ export async function list(context: Context, options: ListOptions): Promise<Exit
     ...filters,
     status: status === 'all' ? undefined : status,
     attention: isQueue || options.attention ? 'true' : undefined,
-    userId: options.user,
     limit: options.limit?.toString(),
     cursor: options.cursor,
   };

@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { VERSION } from '../platform/version.js';
-import { SAGA_STATUSES } from '../saga/model/index.js';
 import { reasonOf } from '../util/reason-of.js';
 import { collectItems, collectMetadata, integer, minorUnits } from './arguments.js';
 import { operatorOption, withJson, withKey } from './command.js';
 import type { Runners } from './command.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
+import { addListCommands } from './list-commands.js';
 import { addOperatorCommands } from './operator-commands.js';
-import { cancel, list, status, watch } from './orders.js';
+import { cancel, status, watch } from './orders.js';
 import type { CancelOptions, ListOptions } from './orders.js';
 import { addRefundCommands } from './refund-commands.js';
 import { addStandaloneCommands } from './standalone-commands.js';
@@ -111,40 +111,7 @@ ${EXIT_CODES_HELP}`,
       run(options, (context) => cancel(context, order, options)),
     );
 
-  withJson(program.command('list'))
-    .description(
-      'List or search orders, newest first. --operator alone lists those that need an operator.',
-    )
-    .addOption(
-      new Option('-s, --status <status>', 'only orders with this status').choices([
-        ...SAGA_STATUSES,
-        'all',
-      ]),
-    )
-    .option('--attention', 'only orders that need an operator')
-    .option('-u, --user <id>', 'only orders of this user')
-    .option('-q, --search <text>', 'an exact order id, reference, user id or idempotency key')
-    .option('--reference <text>', 'your own order number')
-    .option('--created-from <time>', 'inclusive: 2026-01-31 (UTC) or 2026-01-31T09:30:00Z')
-    .option('--created-to <time>', 'inclusive, in the same form')
-    .addOption(
-      new Option('-t, --tenant <name>', 'only orders of this tenant; implies --operator').implies({
-        operator: true,
-      }),
-    )
-    .option('-l, --limit <n>', 'the page size', integer(1, 100), 20)
-    .option('--cursor <cursor>', 'the previous page’s nextCursor, with the same filters')
-    .addOption(operatorOption())
-    .addHelpText(
-      'after',
-      `
-Examples:
-  npx order-saga list --status cancelled --user ada --limit 5
-  npx order-saga list --operator --search A-17
-  npx order-saga list --tenant acme --created-from 2026-01-01 --created-to 2026-01-31`,
-    )
-    .action((options: ListOptions) => run(options, (context) => list(context, options)));
-
+  addListCommands(program, run);
   addRefundCommands(program, run);
   addOperatorCommands(program, run);
   return program;

@@ -115,7 +115,9 @@ export const OrderSchema = Type.Object({
         'Why the order needs an operator. It is empty for a healthy order. `overdue` means that the order or one of its refunds is open past all its deadlines, and `money-kept` that the provider holds the money of a cancelled order. Later releases may add values.',
     },
   ),
-  userId: orNull(Type.String({ description: 'Null if the order was rebuilt from Temporal.' })),
+  userId: orNull(
+    Type.String({ description: 'Null if the order was redacted, or rebuilt from Temporal.' }),
+  ),
   reference: orNull(Type.String()),
   metadata: Type.Unsafe<Record<string, string>>({
     type: 'object',
@@ -177,6 +179,7 @@ export const OrderSchema = Type.Object({
   ),
   createdAt: time('When the order was received.'),
   updatedAt: time('When the order last changed.'),
+  redactedAt: Type.Optional(time('When its personal fields were erased.')),
   temporalUi: orNull(Type.String({ description: 'The workflow in the Temporal Web UI.' })),
 });
 

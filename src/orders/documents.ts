@@ -63,6 +63,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     cancelRequest: cancelRequestedAt && { at: cancelRequestedAt.toISOString(), ...row.cancelledBy },
     createdAt: row.createdAt.toISOString(),
     updatedAt: row.updatedAt.toISOString(),
+    ...(row.redactedAt && { redactedAt: row.redactedAt.toISOString() }),
     temporalUi: linkTo(ui, workflowId),
   };
 }

@@ -337,9 +337,7 @@ describe('the statements of GET /orders', () => {
         return database.pool.query(sql, values);
       };
       const lists = createOrderLists({ query } as unknown as pg.Pool, LIMITS);
-      const searches = ['regular', 'u1', 'r1', 'nothing'].map((text) => ({
-        search: { text, orderId: text, workflowIdOf: () => 'order-1' },
-      }));
+      const searches = ['regular', 'u1', 'r1', 'nothing'].map((q) => ({ q }));
       const choices: readonly (readonly Partial<ListFilter>[])[] = [
         [{}, { tenant: 'small' }, { tenant: 'large' }],
         [{}, { status: 'processing' }, { status: 'confirmed' }, { status: 'needs_attention' }],

@@ -356,6 +356,9 @@ describe('/openapi.json', () => {
         forbidden: () => send('listOrders', { url: '/orders?tenant=tenant-b' }),
         'not-found': () => api.get('/orders?tenant=tenant-b', viewer),
       },
+      redactOrder: {
+        'order-not-finished': async () => send('redactOrder', { path: await stuckOrder() }),
+      },
       cancelOrder: {
         'card-data-refused': () => sendBody('cancelOrder', { who: '4242 4242 4242 4242' }),
         'order-not-cancellable': () => send('cancelOrder'),

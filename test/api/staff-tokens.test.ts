@@ -110,7 +110,7 @@ describe('staff tokens', () => {
   it('show a stuck refund and its order only within their reach, however they are looked up', async () => {
     const { orderId = '' } = ids;
     const queries = ['', 'attention=true', 'userId=u1', 'status=confirmed'].concat(
-      [orderId, 'key-of-a', 'u1'].flatMap((text) => [`q=${text}`]),
+      [orderId, 'key-of-a', 'u1'].flatMap((text) => [`q=${text}`, `search=${text}`]),
     );
     for (const holder of HOLDERS) {
       const token = await tokenOf(holder);

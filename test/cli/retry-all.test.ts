@@ -42,7 +42,7 @@ describe('ops retry --all', () => {
   it('reads every page, and exits with 3 if a retry was rejected', async () => {
     const ran = await run(['--user', 'u1']);
 
-    const list = '?status=needs_attention&limit=100&userId=u1';
+    const list = '?status=needs_attention&userId=u1&limit=100';
     assert.deepEqual(asked, [
       '?limit=1',
       list,

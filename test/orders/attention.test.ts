@@ -152,12 +152,11 @@ describe('what needs an operator', () => {
     await refund(withRefund, STUCK_REFUND);
     const foreign = await insertOrder(database.pool, 'other', STUCK);
     const healthy = await order({ user_id: userId });
-    const search = { text: userId, orderId: '', workflowIdOf: undefined };
 
     assert.deepEqual(await listed({ attention: true, tenant: 'other' }), [foreign]);
     assert.deepEqual(await listed({ attention: true, status: 'confirmed' }), [withRefund]);
-    assert.deepEqual(await listed({ attention: true, search }), [stuck]);
-    assert.deepEqual(await listed({ attention: false, search }), [healthy]);
+    assert.deepEqual(await listed({ attention: true, q: userId }), [stuck]);
+    assert.deepEqual(await listed({ attention: false, q: userId }), [healthy]);
     const lists = createOrderLists(database.pool, LIMITS);
     const filter = { tenant: undefined, attention: true };
     const first = await lists.page(filter, undefined, 2);

@@ -14,6 +14,7 @@ import { createOrderNotes } from '../../src/orders/store/order-notes.js';
 import { createOrderPeriods } from '../../src/orders/store/order-periods.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
 import { createPaymentStore } from '../../src/orders/store/payments.js';
+import { createRedaction } from '../../src/orders/store/redaction.js';
 import { createRefundStore } from '../../src/orders/store/refunds.js';
 import { cancelledOutcome, CONFIRMED, SAGA_STATUSES } from '../../src/saga/common/index.js';
 import { anInput, anOrder, LIMITS, orderStore, workflowIdOf } from '../support/orders.js';
@@ -154,6 +155,8 @@ const INTRUSIONS: {
       const filter = { tenant: INTRUDER, status: undefined, userId: undefined };
       const { orders } = await lists.page(filter, undefined, PAGE);
       assert.ok(orders.every(({ id }) => id !== owned.orderId));
+      const found = await lists.page({ ...filter, search: owned.orderId }, undefined, 10);
+      assert.deepEqual(found.orders, []);
     },
   },
   periods: {
@@ -172,6 +175,11 @@ const INTRUSIONS: {
   },
   notes: {
     noteCanceller: ({ notes }, { wanted }) => notes.noteCanceller(anInput(wanted), { who: 'eve' }),
+  },
+  redaction: {
+    redact: async ({ redaction }, { wanted }) => {
+      assert.equal(await redaction.redact(anInput(wanted)), false);
+    },
   },
   refunds: {
     lockOfOrder: async ({ refunds }, { owned }) => {
@@ -397,6 +405,7 @@ describe('statements on idempotency records and orders', () => {
       'orders/store/order-periods.ts',
       'orders/store/orders.ts',
       'orders/store/payments.ts',
+      'orders/store/redaction.ts',
       'orders/store/refunds.ts',
       'saga/postgres/lists.ts',
       'saga/postgres/records.ts',
@@ -426,6 +435,7 @@ function storesOn(pool: pg.Pool) {
     lists: createOrderLists(pool, LIMITS),
     periods: createOrderPeriods(pool, LIMITS),
     notes: createOrderNotes(pool),
+    redaction: createRedaction(pool, LIMITS),
     refunds: { lockOfOrder: createRefundStore(pool).lockOfOrder.bind(undefined, pool as never) },
     evidence: createOrderEvidence(pool, LIMITS),
   };

@@ -2,13 +2,10 @@ import type { FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
 import { documentOfRow } from '../../orders/documents.js';
 import { createOrderLists } from '../../orders/store/order-lists.js';
-import type { Search } from '../../orders/store/order-lists.js';
 import { limitsOf } from '../../platform/config.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { workflowIdFor } from '../../saga/client/index.js';
-import { parseIdempotencyKey } from '../../saga/model/index.js';
 import type { Authentication } from '../hooks/auth.js';
 import { component } from '../openapi/components.js';
 import { AFTER_READ, jsonResponse, linksTo } from '../openapi/responses.js';
@@ -47,10 +44,13 @@ export function addOrderListRoutes(app: HttpApp, context: RouteContext): void {
       },
     },
     async (request) => {
-      const { q, status, attention, userId, reference, tenant, cursor, limit } = request.query;
+      const { q, search, status, attention, userId, reference, tenant, cursor, limit } =
+        request.query;
       const filter = {
         tenant: tenantToList(authentication, request, tenant),
-        search: q === undefined ? undefined : searchFor(q),
+        q,
+        // An empty search box lists every order.
+        search: search?.trim() === '' ? undefined : search,
         status,
         attention: attention === undefined ? undefined : attention === 'true',
         userId,
@@ -83,18 +83,4 @@ function tenantToList(
   throw new Problem(PROTOCOL_PROBLEMS.forbidden, {
     detail: 'A tenant’s token lists only its own orders. Remove the parameter tenant.',
   });
-}
-
-/** A key is found through its workflow ID, which the order keeps after the idempotency record is purged. */
-function searchFor(text: string): Search {
-  const key = parseIdempotencyKey(text);
-  return {
-    text,
-    // Like an order's URL, its id may come in any case.
-    orderId: text.toLowerCase().replace(/^ord-/, 'ORD-'),
-    workflowIdOf:
-      key === undefined
-        ? undefined
-        : (tenant) => workflowIdFor('order-', { tenant, scope: 'POST:/orders', key }),
-  };
 }

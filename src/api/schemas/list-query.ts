@@ -70,6 +70,14 @@ export const ListQuery = Type.Object(
         description: '`true` lists the orders that need an operator, and `false` all others.',
       }),
     ),
+    search: Type.Optional(
+      Type.String({
+        maxLength: 2 * ORDER_LIMITS.metadataValueLength,
+        pattern: '^[^\\x00]*$',
+        description:
+          'Matches the end of the order ID (8 characters or more), the payment ID, the idempotency key, a metadata value, or any part of the reference or user ID (3 characters or more). It ignores case, outer spaces and a leading `#`.',
+      }),
+    ),
   },
   { additionalProperties: false },
 );

@@ -1,9 +1,13 @@
 import type pg from 'pg';
+import { workflowIdFor } from '../../saga/client/index.js';
+import { parseIdempotencyKey } from '../../saga/model/index.js';
 import type { Limits, SagaStatus } from '../../saga/model/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import { attentionCases } from './attention.js';
 import { orderColumns, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
+import { bareText, createOrderSearch } from './order-search.js';
+import type { ListSql } from './order-search.js';
 
 /** A cursor between two orders of a list. New orders do not move it. */
 export interface ListPosition {
@@ -23,16 +27,10 @@ export interface ListFilter {
   readonly reference?: string | undefined;
   readonly createdFrom?: Date;
   readonly createdBefore?: Date;
-  readonly search?: Search | undefined;
-}
-
-/** An order must match one of these. */
-export interface Search {
-  /** A reference or a user id. */
-  readonly text: string;
-  readonly orderId: string;
-  /** The workflow ID that the text has as a tenant's idempotency key. Undefined if it cannot be a key. */
-  readonly workflowIdOf: ((tenant: string) => string) | undefined;
+  /** Exactly an order id, a reference, a user id or an idempotency key. */
+  readonly q?: string | undefined;
+  /** What a person has typed. */
+  readonly search?: string | undefined;
 }
 
 export interface OrderPage {
@@ -46,29 +44,47 @@ export type OrderLists = ReturnType<typeof createOrderLists>;
 /** Reads lists of orders, newest first. */
 export function createOrderLists(pool: pg.Pool, limits: Limits) {
   const sql = statementsFor(limits);
+  const findIds = createOrderSearch(pool, sql.list);
 
-  async function searchValues(search: Search, tenant: string | undefined): Promise<unknown[]> {
-    const { text, orderId, workflowIdOf } = search;
-    if (workflowIdOf === undefined) return [text, orderId, []];
+  /** A key is found through its workflow ID, which the order keeps after the idempotency record is purged. */
+  async function workflowIds(
+    texts: readonly string[],
+    tenant: string | undefined,
+  ): Promise<string[]> {
+    const keys = [...new Set(texts)].flatMap((text) => parseIdempotencyKey(text) ?? []);
+    if (keys.length === 0) return [];
     const tenants =
       tenant === undefined ? (await pool.query<{ tenant: string }>(TENANTS)).rows : [{ tenant }];
-    return [text, orderId, tenants.map((row) => workflowIdOf(row.tenant))];
+    return tenants.flatMap((row) =>
+      keys.map((key) =>
+        workflowIdFor('order-', { tenant: row.tenant, scope: 'POST:/orders', key }),
+      ),
+    );
+  }
+
+  async function rowsOf({ q, search, tenant }: ListFilter, values: readonly unknown[]) {
+    if (q === undefined && search === undefined) return pool.query<ListRow>(sql.page, [...values]);
+    // Like an order's URL, its id may come in any case.
+    const orderId = q?.toLowerCase().replace(/^ord-/, 'ORD-');
+    const withQ = [...values, q, orderId, await workflowIds(q === undefined ? [] : [q], tenant)];
+    if (search === undefined) return pool.query<ListRow>(sql.exact, withQ);
+    const keys = [search.trim(), bareText(search), bareText(search).toLowerCase()];
+    const found = [await findIds(search, withQ), await workflowIds(keys, tenant)];
+    return pool.query<ListRow>(sql.found, [...withQ, ...found]);
   }
 
   return {
     /** @param after the end of the previous page, or undefined for the first page. */
     async page(
-      { attention, search, ...fields }: ListFilter,
+      fields: ListFilter,
       after: ListPosition | undefined,
       limit: number,
     ): Promise<OrderPage> {
       const { tenant, status, userId, reference, createdFrom, createdBefore } = fields;
       const filter = [tenant, status, userId, reference, createdFrom, createdBefore];
       // The extra row shows whether there is a next page.
-      const values = [...filter, after?.createdAtUs, after?.orderId, limit + 1, attention];
-      const { rows } = await (search === undefined
-        ? pool.query<ListRow>(sql.page, values)
-        : pool.query<ListRow>(sql.search, [...values, ...(await searchValues(search, tenant))]));
+      const values = [...filter, after?.createdAtUs, after?.orderId, limit + 1, fields.attention];
+      const { rows } = await rowsOf(fields, values);
       const shown = rows.slice(0, limit);
       const last = rows.length > limit ? shown.at(-1) : undefined;
       return {
@@ -84,30 +100,40 @@ interface ListRow extends Columns {
   readonly created_at_us: string;
 }
 
-/** Postgres plans each call with its values, so it drops the null conditions and picks an index for the rest. */
-const FILTERED = `from orders o
-  where ($1::text is null or o.tenant = $1)
-    and ($2::text is null or o.status = $2)
-    and ($3::text is null or o.user_id = $3)
-    and ($4::text is null or o.reference = $4)
+const IN_RANGE = `($1::text is null or o.tenant = $1)
     and ($5::timestamptz is null or o.created_at >= $5)
     and ($6::timestamptz is null or o.created_at < $6)
     and ($7::bigint is null
       or (o.created_at, o.order_id) < (timestamptz 'epoch' + $7 * interval '1 microsecond', $8))`;
 
+/** Postgres plans each call with its values, so it drops the null conditions and picks an index for the rest. */
+const FILTERED = `from orders o
+  where ${IN_RANGE}
+    and ($2::text is null or o.status = $2)
+    and ($3::text is null or o.user_id = $3)
+    and ($4::text is null or o.reference = $4)`;
+
 const NEWEST = 'order by o.created_at desc, o.order_id desc limit $9';
 
-function statementsFor(limits: Limits): Readonly<Record<'page' | 'search', string>> {
+function statementsFor(
+  limits: Limits,
+): Readonly<Record<'page' | 'exact' | 'found', string> & { list: ListSql }> {
   const columns = `${orderColumns(limits)}, (extract(epoch from o.created_at) * 1000000)::bigint as created_at_us`;
   // With the ids in an array, Postgres reads these few orders by their key and sorts them.
   const filtered = `${FILTERED}
     and ($10::boolean is not true or o.order_id = any(array(table needing)))
     and ($10 is not false or o.order_id not in (table needing))`;
   const needing = `needing as (select order_id from ${attentionCases(limits)})`;
+  const withQ = `${filtered} and ($11::text is null
+    or o.reference = $11 or o.user_id = $11 or o.order_id = $12 or o.workflow_id = any($13::text[]))`;
   return {
+    list: { with: needing, filtered: withQ, inRange: IN_RANGE },
+    found: `
+      with ${needing} select ${columns} ${withQ}
+        and (o.order_id = any($14::text[]) or o.workflow_id = any($15::text[])) ${NEWEST}`,
     page: `with ${needing} select ${columns} ${filtered} ${NEWEST}`,
     // Each branch reads at most a page from its own index. One condition with "or" would sort all of a user's orders.
-    search: `
+    exact: `
       with ${needing}, found as materialized (
         (select o.* ${filtered} and o.reference = $11 ${NEWEST})
         union all (select o.* ${filtered} and o.user_id = $11 ${NEWEST})

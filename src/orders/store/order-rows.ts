@@ -55,7 +55,7 @@ export const ORDERS_TABLE: SagaTable<Order> = {
   columns: [...PRIVATE_FIELDS.columns, ...INPUT.columns],
 };
 
-const OWN_COLUMNS = `${columnsOf(ORDERS_TABLE)}, o.cancelled_by`;
+const OWN_COLUMNS = `${columnsOf(ORDERS_TABLE)}, o.cancelled_by, o.redacted_at`;
 
 const REFUNDS = `
   select jsonb_agg(r order by r.created_at, r.refund_id) from order_refunds r where r.order_id = o.order_id`;
@@ -76,6 +76,7 @@ export interface OrderRow extends SagaRow<Order>, PrivateFields {
   readonly returnable: readonly OrderItem[];
   readonly attention: readonly Attention[];
   readonly cancelledBy: Actor;
+  readonly redactedAt?: Date | undefined;
 }
 
 export function toOrderRow(row: Columns): OrderRow {
@@ -84,6 +85,7 @@ export function toOrderRow(row: Columns): OrderRow {
     ...PRIVATE_FIELDS.fromRow(row),
     attention: row['attention'] as readonly Attention[],
     cancelledBy: row['cancelled_by'] ?? {},
+    redactedAt: (row['redacted_at'] ?? undefined) as Date | undefined,
   };
   const refunds = ((row['refunds'] ?? []) as Columns[]).map(toRefundRow);
   const payment = row['payment'] as Columns | null | undefined;

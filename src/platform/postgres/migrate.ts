@@ -32,14 +32,26 @@ export async function migrate(
     throw new Error(`The database for ${database} can't be used: ${reasonOf(cause)}`, { cause });
   });
   try {
-    return await applyMigrations(
+    const applied = await applyMigrations(
       client,
       () => migrationsOf(database, client),
       // No older process can be using a new database.
       database === 'orders' ? () => raiseLevel(client) : undefined,
     );
+    if (database === 'orders') await addOlderOrdersToSearch(client);
+    return applied;
   } finally {
     await client.end();
+  }
+}
+
+/** Each batch commits, so that orders go on meanwhile and an interrupted call resumes. */
+async function addOlderOrdersToSearch(client: pg.ClientBase): Promise<void> {
+  for (let hasMore = true; hasMore;) {
+    await client.query('begin isolation level read committed; set local statement_timeout = 0');
+    const { rowCount } = await client.query('select where search_add_backlog()');
+    await client.query('commit');
+    hasMore = rowCount === 1;
   }
 }
 

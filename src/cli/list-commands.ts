@@ -1,0 +1,76 @@
+import { Option } from 'commander';
+import type { Command } from 'commander';
+import { SAGA_STATUSES } from '../saga/model/index.js';
+import { integer } from './arguments.js';
+import { operatorOption, withJson } from './command.js';
+import type { Run } from './command.js';
+import { list } from './orders.js';
+import type { ListOptions } from './orders.js';
+import { redact } from './redact.js';
+import type { RedactOptions } from './redact.js';
+
+/** Adds the commands that select many orders. */
+export function addListCommands(program: Command, run: Run): void {
+  withFilters(program.command('list'))
+    .description('List orders, newest first. --operator alone lists those that need an operator.')
+    .option('-q, --search <text>', 'an exact order id, reference, user id or idempotency key')
+    .addHelpText(
+      'after',
+      `
+Examples:
+  npx order-saga list --status cancelled --user ada --limit 5
+  npx order-saga list --operator --search A-17
+  npx order-saga list --tenant acme --created-from 2026-01-01 --created-to 2026-01-31`,
+    )
+    .action((options: ListOptions) => run(options, (context) => list(context, options)));
+
+  withFilters(program.command('search'))
+    .argument('<text>', 'as a customer or a colleague gave it')
+    .description('Find orders by a part of their reference or user id, or by another id.')
+    .addHelpText(
+      'after',
+      `
+It matches any part of a reference or user id (3 characters or more), the end of an order id (8 or more), the payment
+id, the idempotency key and a metadata value. It ignores case, outer spaces and a leading #.
+
+Example:
+  npx order-saga search jo.doe@example.com --operator`,
+    )
+    .action((text: string, options: ListOptions) =>
+      run(options, (context) => list(context, options, text)),
+    );
+
+  withJson(program.command('redact'))
+    .description('Permanently erase a user’s personal fields from their finished orders.')
+    .requiredOption('-u, --user <id>', 'the exact user id')
+    .addOption(tenantOption())
+    .addOption(operatorOption())
+    .addHelpText(
+      'after',
+      '\nIt exits with 3 if an order is not finished. Run it again later for that order.',
+    )
+    .action((options: RedactOptions) => run(options, (context) => redact(context, options)));
+}
+
+const tenantOption = (): Option =>
+  new Option('-t, --tenant <name>', 'only orders of this tenant; implies --operator').implies({
+    operator: true,
+  });
+
+const withFilters = (command: Command): Command =>
+  withJson(command)
+    .addOption(
+      new Option('-s, --status <status>', 'only orders with this status').choices([
+        ...SAGA_STATUSES,
+        'all',
+      ]),
+    )
+    .option('--attention', 'only orders that need an operator')
+    .option('-u, --user <id>', 'only orders of this user')
+    .option('--reference <text>', 'your own order number')
+    .option('--created-from <time>', 'inclusive: 2026-01-31 (UTC) or 2026-01-31T09:30:00Z')
+    .option('--created-to <time>', 'inclusive, in the same form')
+    .addOption(tenantOption())
+    .option('-l, --limit <n>', 'the page size', integer(1, 100), 20)
+    .option('--cursor <cursor>', 'the previous page’s nextCursor, with the same filters')
+    .addOption(operatorOption());
