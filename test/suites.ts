@@ -18,7 +18,7 @@ const SUITES = {
     // These share the stack with short timeouts.
     ['e2e/cancel-and-operator', 'e2e/watched-orders', 'e2e/interrupted/'],
     // These compile, pack and install. They may rebuild `dist`, so they must not overlap each other.
-    ['cli/processes', 'e2e/compatibility/library', 'e2e/packages/', 'saga/test-kit'],
+    ['cli/processes', 'cli/streams', 'e2e/compatibility/library', 'e2e/packages/', 'saga/test-kit'],
     // No stack, but they wait for a real timeout, start processes, put load on the API, or may need Java.
     [
       'workflows/time-skipping-server',

@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { ConfigError, parseConfig } from '../platform/config.js';
-import type { Config, Environment } from '../platform/config.js';
+import type { Config, Environment, Names } from '../platform/config.js';
 import { idempotencyKey, integer } from './arguments.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
@@ -24,15 +24,15 @@ export interface Runners {
   readonly run: Run;
   /**
    * For `start`, `migrate`, `demo`, `clients`, `conformance` and `stripe-check`. They get Node's default handling of
-   * signals and of a closed pipe, or install their own. Their failures go to standard error, even with `--json`.
+   * signals, or install their own. Their failures go to standard error, even with `--json`.
    */
   readonly runStandalone: Run;
 }
 
 /** Parses the environment for a standalone command, which exits with 1 if it is invalid. @throws CommandFailure */
-export function standaloneConfig(env: Environment): Config {
+export function standaloneConfig(env: Environment, used: Names): Config {
   try {
-    return parseConfig(env);
+    return parseConfig(env, used);
   } catch (error) {
     throw error instanceof ConfigError ? new CommandFailure(EXIT.failed, error.message) : error;
   }

@@ -1,8 +1,9 @@
 import { parseConfig } from '../platform/config.js';
-import type { Config, Credential, Environment } from '../platform/config.js';
+import type { Config, Credential, Environment, Names } from '../platform/config.js';
 import { childEnvironment } from '../launcher/environment.js';
 import { findStack } from '../launcher/stack-file.js';
 import { usageError } from './exit-codes.js';
+import { USES } from './used-settings.js';
 
 /** The servers that a command works on. */
 export interface Deployment {
@@ -23,12 +24,16 @@ export const isSet = (env: Environment, name: string): boolean => (env[name] ?? 
 /**
  * The local stack, or else the servers that the environment names.
  *
+ * @param used the variables that the command needs. Default: those that name the API.
  * @throws ConfigError, CommandFailure if neither knows an API.
  */
-export async function findDeployment(env: Environment): Promise<Deployment> {
-  const local = await findLocalStack(env);
+export async function findDeployment(env: Environment, used?: Names): Promise<Deployment> {
+  const local = await findLocalStack(env, used ?? USES.address);
   if (local !== undefined) return local;
-  const config = parseConfig(env);
+  const config = parseConfig(
+    env,
+    used ?? (isSet(env, 'ORDER_SAGA_URL') ? USES.address : USES.localApi),
+  );
   if (!['ORDER_SAGA_URL', ...SERVERS].some((name) => isSet(env, name))) {
     throw usageError(
       `No stack runs on ${config.dataDir}.`,
@@ -40,16 +45,19 @@ export async function findDeployment(env: Environment): Promise<Deployment> {
 }
 
 /** The stack on DATA_DIR, unless the environment names other servers or another API. @throws ConfigError */
-export async function findLocalStack(env: Environment): Promise<Deployment | undefined> {
+export async function findLocalStack(
+  env: Environment,
+  used: Names,
+): Promise<Deployment | undefined> {
   if (SERVERS.some((name) => isSet(env, name))) return undefined;
-  const { dataDir, orderSagaUrl } = parseConfig(env);
+  const { dataDir, orderSagaUrl } = parseConfig(env, USES.address);
   const stack = await findStack(dataDir);
   const api = stack?.roles.api?.url;
   if (stack === undefined || api === undefined) return undefined;
   if (orderSagaUrl !== undefined && canonical(orderSagaUrl) !== canonical(api)) return undefined;
   const joined = childEnvironment(env, stack.env);
   // Its own address, not ORDER_SAGA_URL: "localhost" may resolve to another server, which must not get its tokens.
-  return { config: parseConfig(joined), env: joined, api, stackFolder: stack.dataDir };
+  return { config: parseConfig(joined, used), env: joined, api, stackFolder: stack.dataDir };
 }
 
 function canonical(address: string): string {

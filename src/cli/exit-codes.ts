@@ -10,6 +10,8 @@ export const EXIT = {
   checkFailed: 5,
   /** The order or refund is still running. */
   unfinished: 6,
+  /** The command succeeded, but a write to standard output failed. */
+  unwritten: 7,
   interrupted: 130,
 } as const;
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
@@ -23,6 +25,7 @@ Exit codes:
   4    the API, Postgres, Temporal or a service is unreachable; nothing is lost, try again
   5    explain or audit found a contradiction, or a doctor check failed
   6    the order or refund is still running: its payment is pending, or the wait timed out
+  7    the command succeeded, but its output could not be written
   130  interrupted by ctrl-c; an order or refund that was sent keeps running`;
 
 /** An expected failure. The CLI prints its message without a stack trace. */

@@ -12,14 +12,14 @@ import { standaloneConfig } from './command.js';
 import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
+import { USES } from './used-settings.js';
 
 /**
  * `migrate`: migrates each configured database, and registers the search attributes if Temporal is configured.
- * It is safe to repeat, and to run concurrently. It prints with `console`, which ignores a closed pipe, so that a
- * reader that leaves cannot stop it halfway.
+ * It is safe to repeat, and to run concurrently.
  */
 export async function migrate({ env }: Context): Promise<ExitCode> {
-  const config = standaloneConfig(env);
+  const config = standaloneConfig(env, USES.migrate);
   try {
     await migrateDatabases(config);
     if (config.temporalAddress !== undefined) await registerAttributes(env);

@@ -4,7 +4,6 @@ import { STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
 import type { StepName } from '../workflows/order-saga.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
 import type { OperatorAction } from './api.js';
-import { integer, sku } from './arguments.js';
 import { addAuditCommand } from './audit/command.js';
 import { withJson } from './command.js';
 import type { Run } from './command.js';
@@ -13,6 +12,7 @@ import type { ExplainOptions } from './explain/explain.js';
 import { retry, settle } from './ops.js';
 import type { RetryOptions } from './ops.js';
 import { addStuckRefundCommands } from './refund-commands.js';
+import { addStockCommands } from './stock/command.js';
 import type { UpgradeOptions } from './upgrade.js';
 
 /** Adds the commands for operators, which reach the orders of all tenants. */
@@ -75,31 +75,7 @@ workflow version. "npx order-saga start" switches by itself.`,
       run(options, async (context) => (await import('./upgrade.js')).upgrade(context, options)),
     );
 
-  const stocks = program
-    .command('stock')
-    .description('Read or set the stock of a SKU in the bundled inventory service.')
-    .addHelpText(
-      'after',
-      `
-It takes INVENTORY_URL and INVENTORY_TOKEN, or else the stack on DATA_DIR.
-
-Examples:
-  npx order-saga stock set BOOK 25
-  npx order-saga stock get BOOK`,
-    );
-  withJson(stocks.command('get'))
-    .description('Show how many units are on hand, reserved and available.')
-    .argument('<sku>', 'as orders name it', sku)
-    .action((name: string, options: object) =>
-      run(options, async (context) => (await import('./stock.js')).stock(context, name)),
-    );
-  withJson(stocks.command('set'))
-    .description('Set the units on hand, and create the SKU if it is new.')
-    .argument('<sku>', 'as orders name it', sku)
-    .argument('<on-hand>', 'includes the units that orders have reserved', integer(0, 1e9))
-    .action((name: string, onHand: number, options: object) =>
-      run(options, async (context) => (await import('./stock.js')).stock(context, name, onHand)),
-    );
+  addStockCommands(program, run);
 
   const ops = program
     .command('ops')

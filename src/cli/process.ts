@@ -1,6 +1,9 @@
+import { fstatSync, writeFileSync } from 'node:fs';
 import { processEnvironment } from '../platform/config.js';
 import type { Environment } from '../platform/config.js';
+import { EXIT } from './exit-codes.js';
 import { runCommandLine } from './run.js';
+import type { Streams } from './terminal.js';
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
@@ -8,28 +11,47 @@ const SHELL_CHECK_INTERVAL_MS = 200;
 
 /** Runs a command line with this process's environment, streams and signals, and sets its exit code. */
 export async function runCli(args: readonly string[]): Promise<void> {
-  const { stdout, stderr } = process;
   const env = processEnvironment();
   const interrupted = new AbortController();
   const interrupt = (): void => interrupted.abort();
-  // A reader such as `head` closes the pipe once it has enough.
-  const quit = (): never => process.exit(0);
   for (const signal of SIGNALS) process.once(signal, interrupt);
-  stdout.on('error', quit);
   stopWithNpm(env);
 
   const exitCode = await runCommandLine(args, {
     env,
-    stdout,
-    stderr,
+    ...guardedStreams(),
     interrupted: interrupted.signal,
     removeHandlers: () => {
       for (const signal of SIGNALS) process.off(signal, interrupt);
-      stdout.off('error', quit);
     },
   });
-  // `start <process>` returns while its server runs, and the server may have set a code.
+  // `start <process>` returns while its server runs, and the server or a failed write may have set a code.
   if (exitCode !== 0) process.exitCode = exitCode;
+}
+
+/** A failed write never stops a command, which may be halfway through a change. It only turns exit code 0 into an error. */
+function guardedStreams(): Streams {
+  const { stdout, stderr } = process;
+  let hasFailed = false;
+  const fail = ({ code, message }: NodeJS.ErrnoException): void => {
+    // A reader such as `head` closes the pipe once it has enough.
+    if (hasFailed || code === 'EPIPE' || code === 'ECONNRESET') return;
+    hasFailed = true;
+    stderr.write(`The output was not written: ${message}. The command has still taken effect.\n`);
+    if (!process.exitCode) process.exitCode = EXIT.unwritten;
+  };
+  stdout.on('error', fail);
+  stderr.on('error', () => undefined);
+  if (!fstatSync(stdout.fd).isFile()) return { stdout, stderr };
+  // Node's stream for a file ignores a partial write, as when the disk fills up.
+  const write = (text: string): void => {
+    try {
+      writeFileSync(stdout.fd, text);
+    } catch (error) {
+      fail(error as Error);
+    }
+  };
+  return { stdout: { write }, stderr };
 }
 
 /**

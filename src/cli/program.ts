@@ -1,11 +1,10 @@
-import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { VERSION } from '../platform/version.js';
 import { SAGA_STATUSES } from '../saga/model/index.js';
-import { reasonOf } from '../util/reason-of.js';
 import { collectItems, collectMetadata, integer, minorUnits } from './arguments.js';
 import { operatorOption, withJson, withKey } from './command.js';
 import type { Runners } from './command.js';
+import { addEnvFileOption } from './env-file.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
 import { addOperatorCommands } from './operator-commands.js';
 import { cancel, list, status, watch } from './orders.js';
@@ -148,26 +147,4 @@ Examples:
   addRefundCommands(program, run);
   addOperatorCommands(program, run);
   return program;
-}
-
-/** Adds `--env-file` with Node's rules: the environment wins over every file, and a later file over an earlier one. */
-function addEnvFileOption(program: Command): void {
-  program
-    .option(
-      '--env-file <file>',
-      'read variables from a file; may be repeated',
-      (file: string, earlier?: readonly string[]) => [file, ...(earlier ?? [])],
-    )
-    .hook('preAction', () => {
-      // The last file comes first, because loadEnvFile never overwrites a variable.
-      for (const file of program.opts<{ envFile?: readonly string[] }>().envFile ?? []) {
-        try {
-          // loadEnvFile alone does not report why a file is unreadable.
-          readFileSync(file);
-          process.loadEnvFile(file);
-        } catch (error) {
-          program.error(`error: --env-file ${file} cannot be read: ${reasonOf(error)}`);
-        }
-      }
-    });
 }

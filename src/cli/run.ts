@@ -10,7 +10,7 @@ import type { Streams, Terminal } from './terminal.js';
 
 /** The parts of a process that a command line uses. */
 export interface Host extends Streams, Omit<Context, 'terminal'> {
-  /** Removes the CLI's handlers for signals and for a closed standard output. */
+  /** Removes the CLI's signal handlers. */
   readonly removeHandlers: () => void;
 }
 

@@ -74,7 +74,7 @@ Exit codes: 0 every count is right, 1 one is wrong or the stack did not start, 2
       run(options, async (context) => {
         const { demo } = await import('./demo/demo.js');
         // Exits like the launcher, so that no leftover connection keeps the process alive.
-        return process.exit(await demo(context, options));
+        return process.exit((await demo(context, options)) || process.exitCode);
       }),
     );
 

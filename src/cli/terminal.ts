@@ -7,6 +7,8 @@ export interface Terminal {
   readonly json: boolean;
   /** A line of the result, on standard output. */
   readonly out: (line: string) => void;
+  /** The text of a file, on standard output. Only a TTY gets it without control characters. */
+  readonly data: (text: string) => void;
   /** A line of progress or advice, on standard error. */
   readonly note: (line: string) => void;
   readonly paint: (style: Style, text: string) => string;
@@ -30,6 +32,7 @@ export function createTerminal({ stdout, stderr }: Streams, json: boolean): Term
     json,
     // JSON is not sanitized, so that its values stay unchanged.
     out: (line) => void stdout.write(`${json ? line : printable(line)}\n`),
+    data: (text) => void stdout.write(stdout.isTTY ? printable(text) : text),
     note: (line) =>
       void stderr.write(`${printable(hasColours(stderr) ? painted('dim', line) : line)}\n`),
     paint: (style, text) => (isColoured ? painted(style, text) : text),

@@ -13,6 +13,7 @@ import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
 import { findDeployment } from './deployment.js';
+import { USES } from './used-settings.js';
 
 export interface UpgradeOptions {
   readonly force?: boolean;
@@ -23,7 +24,7 @@ export async function upgrade(
   { env, terminal }: Context,
   { force = false }: UpgradeOptions,
 ): Promise<ExitCode> {
-  const { config } = await findDeployment(env);
+  const { config } = await findDeployment(env, USES.database);
   const pool = createPool({
     connectionString: required('DATABASE_URL', config.databaseUrl),
     max: 1,

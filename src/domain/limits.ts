@@ -29,6 +29,13 @@ export const ORDER_LIMITS = {
   whyLength: 1_000,
 } as const;
 
+/** The bundled inventory service's. `units` fits a Postgres integer. */
+export const STOCK_LIMITS = {
+  units: 1_000_000_000,
+  importRows: 250_000,
+  importBytes: 64 * 1_024 * 1_024,
+} as const;
+
 /** What processes of workflow version 1 accept. These limits hold until `order-saga upgrade`. */
 export const VERSION_1_LIMITS = {
   amount: 10_000_000,

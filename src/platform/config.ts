@@ -2,24 +2,25 @@ import type { Limits } from '../saga/model/index.js';
 import { readService } from './downstream/service.js';
 import type { Service } from './downstream/service.js';
 import { readConfig } from './read-config.js';
+import { usedByProcess } from './settings/index.js';
 import { ConfigError, readVariables } from './variables.js';
-import type { Credential, Environment } from './variables.js';
+import type { Credential, Environment, Names } from './variables.js';
 
 export { ConfigError };
-export type { Credential, Environment, Service };
+export type { Credential, Environment, Names, Service };
 
 /** Everything the environment can set. The table in `settings/` describes each field. */
 export type Config = Readonly<ReturnType<typeof readConfig>>;
 
-/** @throws ConfigError that names every invalid variable and the values that it accepts. */
-export function parseConfig(env: Environment): Config {
-  return readVariables(env, readConfig);
+/** @param used the variables to check. Default: all. @throws ConfigError that names every invalid variable and the values that it accepts. */
+export function parseConfig(env: Environment, used?: Names): Config {
+  return readVariables(env, readConfig, used);
 }
 
-/** Parses `process.env`. If it is invalid, prints the problems to standard error and exits with 1. */
-export function configOfProcess(): Config {
+/** Parses `process.env`. If a variable that the process uses is invalid, prints the problems to standard error and exits with 1. */
+export function configOfProcess(processName: string): Config {
   try {
-    return parseConfig(process.env);
+    return parseConfig(process.env, usedByProcess(processName));
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     process.stderr.write(`${error.message}\n`);

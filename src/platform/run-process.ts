@@ -13,7 +13,7 @@ export async function runProcess(
   name: string,
   run: (config: Config, logger: FastifyBaseLogger) => Promise<void>,
 ): Promise<void> {
-  const config = configOfProcess();
+  const config = configOfProcess(name);
   const logger = createLogger(name, config.logLevel);
   // Node would print warnings, such as pg's about sslmode, as plain text.
   process.removeAllListeners('warning').on('warning', (err) => logger.warn({ err }, err.name));

@@ -46,14 +46,28 @@ export interface Variables {
   readonly credentials: (name: string) => readonly Credential[];
   /** IP addresses and subnets. */
   readonly addresses: (name: string) => readonly string[];
-  /** Reports an invalid value. @param problem must name the variable, and must not repeat a secret. */
+  /** Reports an invalid value. @param problem must begin with the variable's name, and must not repeat a secret. */
   readonly reject: (problem: string) => void;
 }
 
-/** @throws ConfigError that names every wrong variable that `read` has asked for. */
-export function readVariables<T>(env: Environment, read: (variables: Variables) => T): T {
+/** Selects variables by name. A RegExp fits. */
+export interface Names {
+  readonly test: (name: string) => boolean;
+}
+
+/**
+ * @param used the variables to check. Default: all. A wrong value of any other reads as its fallback.
+ * @throws ConfigError that names every wrong variable that `read` has asked for.
+ */
+export function readVariables<T>(
+  env: Environment,
+  read: (variables: Variables) => T,
+  used?: Names,
+): T {
   const problems: string[] = [];
-  const reject = (problem: string): void => void problems.push(problem);
+  const reject = (problem: string): void => {
+    if (used?.test(problem.replace(/\W.*/s, '')) !== false) problems.push(problem);
+  };
   const text: Variables['text'] = (name) => env[name]?.trim() || undefined;
   const list = (name: string): string[] =>
     (text(name) ?? '').split(',').flatMap((value) => value.trim() || []);

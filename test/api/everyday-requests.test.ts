@@ -46,6 +46,10 @@ describe('requests as real clients send them', () => {
     for (const [what, variant] of Object.entries<Post>({
       'the clean form itself': {},
       'a padded currency in mixed case': { body: { ...CLEAN, currency: 'Usd ' } },
+      'PHP’s empty map as metadata': { body: { ...CLEAN, metadata: [] } },
+      'empty optional text': {
+        body: { ...CLEAN, reference: '', paymentCustomer: '', returnUrl: '', metadata: '' },
+      },
       'a byte order mark': { body: `\ufeff${TEXT}` },
       'a quantity with a decimal point': { body: TEXT.replace(':10}', ':10.0}') },
       'a quantity with an exponent': { body: TEXT.replace(':10}', ':1E+1}') },
@@ -83,6 +87,26 @@ describe('requests as real clients send them', () => {
       assert.deepEqual([placed.status, placed.body], [201, (await api.post(other)).body]);
     });
 
+    it('numbers, booleans and nulls in metadata', async () => {
+      const other = { key: randomUUID() };
+      const sent = '{"cart":1042,"id":9007199254740993,"amount":19.90,"gift":false,"coupon":null}';
+      const metadata = { cart: '1042', id: '9007199254740993', amount: '19.90', gift: 'false' };
+
+      const placed = await api.post({ ...other, body: TEXT.replace('{', `{"metadata":${sent},`) });
+
+      assert.deepEqual((await api.get(`/orders/${idOf(placed)}`)).json['metadata'], metadata);
+      assert.equal((await api.post({ ...other, body: { ...CLEAN, metadata } })).body, placed.body);
+    });
+
+    it('a refund with an empty reason and name', async () => {
+      const refund = { url: `/orders/${idOf(first)}/refunds`, key: randomUUID() };
+
+      const made = await api.post({ ...refund, body: { amount: 1, reason: '', who: '' } });
+
+      assert.equal((await api.get(made.headers['location']!)).json['reason'], null);
+      assert.equal((await api.post({ ...refund, body: { amount: 1 } })).body, made.body);
+    });
+
     it('an order id and a status in another case, and empty list parameters', async () => {
       for (const id of [idOf(first).toLowerCase(), idOf(first).toUpperCase()]) {
         assert.equal(idOf(await api.get(`/orders/${id}`)), idOf(first));
@@ -113,6 +137,7 @@ describe('requests as real clients send them', () => {
       ['{"userId":42,"amount":1}', /^body\/userId must be string, not a number/],
       ['{"userId":"a\\u0000","amount":1}', /^body\/userId contains U\+0000/],
       ['{"userId":"4242 4242 4242 4242 12/30","amount":1}', /^In body\/userId\. /],
+      [withFields('"amount":1,"metadata":{"n":4242424242424242}'), /^In body\/metadata\/n\. /],
       [withItem('{"sku":"a","quantity":1.5}'), /^body\/items\/0\/quantity .*not a fraction/],
       [withItem('{"sku":"a","quantity":1,"name":"A"}'), /^body\/items\/0 .*unknown field name/],
       [withItem('{"sku":"a","quantity":1},{"sku":"a","quantity":2}'), /^body\/items\/1\/sku/],
@@ -152,6 +177,38 @@ describe('requests as real clients send them', () => {
       assert.equal(status, 415);
       assert.match(String(json['detail']), /charset/);
     });
+  });
+
+  it('accepts a return URL that is not encoded', async () => {
+    for (const returnUrl of ['https://bücher.example/vielen dank', ' shop://完了?a=b c\n']) {
+      assert.equal((await api.post({ body: { ...A_BODY, returnUrl } })).status, 201, returnUrl);
+    }
+  });
+
+  it('rejects a null or missing refund amount only with STRICT_REFUNDS, and not in a repeat', async () => {
+    const strict = await startApi({
+      config: { strictRefunds: true, waitSeconds: 0 },
+      pool: () => Promise.resolve(openPool(api.database.url)),
+    });
+    try {
+      const url = `/orders/${idOf(await api.post())}/refunds`;
+      const headers = { authorization: 'Bearer token-a', 'idempotency-key': 'all' };
+      const request = { url, key: 'all', body: { amount: null } };
+
+      const nulled = await strict.post(request);
+      const bodiless = await strict.inject({ method: 'POST', url, headers });
+      const lenient = await api.post(request);
+
+      assert.match(String(nulled.json['detail']), /^body\/amount must not be null.*STRICT_REFUNDS/);
+      assert.match(String(bodiless.json['detail']), /^The body must not be empty.*STRICT_REFUNDS/);
+      assert.deepEqual([nulled.status, bodiless.status], [400, 400]);
+      assert.deepEqual([lenient.status, lenient.json['amount']], [201, A_BODY.amount]);
+      assert.equal((await strict.post(request)).body, lenient.body);
+      const other = `/orders/${idOf(await api.post())}/refunds`;
+      assert.equal((await strict.post({ url: other, body: {} })).status, 202);
+    } finally {
+      await strict.stop();
+    }
   });
 
   it('does not mistake a shop’s numeric IDs for card numbers', async () => {

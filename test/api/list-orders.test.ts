@@ -211,6 +211,7 @@ describe('GET /orders', () => {
     assert.deepEqual(await between('2024-02-29', '2024-02-29'), [last, first]);
     assert.deepEqual(await between(shownAt, shownAt), [last]);
     assert.deepEqual(await between('2024-02-29T09:00+09:00', '2024-02-29T09:00:00 09:00'), [first]);
+    assert.deepEqual(await between('2024-02-29T09:00:00+0900', '2024-02-29 09:00 09'), [first]);
     assert.deepEqual(await between('0000-01-01', '9999-12-31'), [after, last, first, before]);
     assert.deepEqual(await between('2024-03-01', '2024-02-28'), []);
     assert.deepEqual(await ids({ q: userId, createdFrom: '2024-03-01' }), [after]);

@@ -16,6 +16,9 @@ describe('order-saga, as a process,', () => {
     await writeFile(join(cwd, 'a.env'), 'DATA_DIR=from-a # a comment\nPORT=3000\n');
     await writeFile(join(cwd, 'b.env'), 'DATA_DIR="from b"\n');
     await writeFile(join(cwd, 'bad.env'), 'PORT=http\n');
+    await writeFile(join(cwd, 'hash.env'), 'PORT=3000\n  \nMETRICS_TOKEN=tok#123\n');
+    await writeFile(join(cwd, 'windows.env'), '\ufeffDATA_DIR=from-windows\r\n');
+    await writeFile(join(cwd, 'unused.env'), 'PAYMENT_CAPTURE=manual\nLOG_LEVEL=loud\n');
   });
   after(() => rm(cwd, { recursive: true }));
 
@@ -31,6 +34,20 @@ describe('order-saga, as a process,', () => {
     ['stock get A --env-file=none.env', 2, /--env-file none\.env cannot be read: ENOENT/],
     ['migrate --env-file .', 2, /--env-file \. cannot be read: EISDIR/],
     ['list --env-file', 2, /'--env-file <file>' argument missing/],
+    [
+      'start api --env-file hash.env',
+      2,
+      /hash\.env cannot be read: line 3: the # in METRICS_TOKEN/,
+    ],
+    ['list --env-file windows.env', 2, /No stack runs on from-windows\./],
+    ['list --env-file unused.env', 2, /No stack runs on \.data\./],
+    ['clients add a --env-file unused.env', 1, /No stack runs on \.data\./],
+    ['stock list --env-file unused.env', 2, /No inventory service is known/],
+    ['migrate --env-file unused.env', 1, /One of DATABASE_URL, .* must be set/],
+    ['start worker --env-file unused.env', 1, /PAYMENT_CAPTURE=manual needs/],
+    ['start inventory --env-file unused.env', 1, /usable:\n  LOG_LEVEL must[^\n]*\n$/],
+    ['refund ORD-1 --amount 10.50', 2, /Amounts are in minor units/],
+    ['submit -u ada --amount 10,50', 2, /Amounts are in minor units/],
     ['start everything', 2, /Allowed choices are app, api, worker, payment, inventory/],
     ['migrate', 1, /One of DATABASE_URL, .* must be set/],
     ['demo --kep', 2, /unknown option '--kep'\n\(Did you mean --keep\?\)/],

@@ -7,19 +7,15 @@ import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { SAGA_STATUSES } from '../../saga/model/index.js';
 import type { SagaStatus } from '../../saga/model/index.js';
+import { MOMENT_PATTERN, parseMoment } from '../../util/moment.js';
+import type { Period } from '../../util/moment.js';
 import { CURSOR_PATTERN } from '../orders/list-cursor.js';
 
 export const DEFAULT_PAGE_SIZE = 20;
 
-const DAY_MS = 86_400_000;
 const TENANT_LENGTH = 64;
 /** A reference, a user id and an idempotency key are each at most this long. */
 const SEARCH_LENGTH = 255;
-
-const DATE = '[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])';
-const HOUR_AND_MINUTE = '([01][0-9]|2[0-3]):[0-5][0-9]';
-/** A `+` that the client did not encode arrives as a space. */
-const TIME = `T${HOUR_AND_MINUTE}(:[0-5][0-9](\\.[0-9]{1,9})?)?(Z|[+ -]${HOUR_AND_MINUTE})`;
 
 const text = (maxLength: number, description: string) =>
   Type.Optional(Type.String({ minLength: 1, maxLength, pattern: '^[^\\x00]*$', description }));
@@ -27,7 +23,7 @@ const text = (maxLength: number, description: string) =>
 const moment = (description: string) =>
   Type.Optional(
     Type.String({
-      pattern: `^$|^${DATE}(${TIME})?$`,
+      pattern: `^$|${MOMENT_PATTERN}`,
       description: `${description} Use an ISO 8601 date in UTC, such as 2026-01-31, or a date and time with an offset, such as 2026-01-31T09:30:00Z.`,
     }),
   );
@@ -75,30 +71,21 @@ export const ListQuery = Type.Object(
 );
 export type ListQuery = Static<typeof ListQuery>;
 
-/**
- * A date includes its whole day. A time includes its whole millisecond, because `createdAt` shows no more than that.
- *
- * @throws Problem `validation-failed`
- */
+/** Both ends are inclusive. @throws Problem `validation-failed` */
 export function periodOf({
   createdFrom: from,
   createdTo: to,
 }: ListQuery): Pick<ListFilter, 'createdFrom' | 'createdBefore'> {
   return {
-    ...(from && { createdFrom: new Date(startOf('createdFrom', from)) }),
-    ...(to && {
-      createdBefore: new Date(startOf('createdTo', to) + (to.includes('T') ? 1 : DAY_MS)),
-    }),
+    ...(from && { createdFrom: momentOf('createdFrom', from).from }),
+    ...(to && { createdBefore: momentOf('createdTo', to).to }),
   };
 }
 
-function startOf(name: string, value: string): number {
-  const [date = ''] = value.split('T');
-  // JavaScript reads February 30 as a day in March.
-  if (!new Date(date).toISOString().startsWith(date)) {
-    throw new Problem(PROTOCOL_PROBLEMS['validation-failed'], {
-      detail: `querystring/${name} is not valid. Its month has no such day.`,
-    });
-  }
-  return Date.parse(value.replace(' ', '+'));
+function momentOf(name: string, value: string): Period {
+  const period = parseMoment(value);
+  if (period !== undefined) return period;
+  throw new Problem(PROTOCOL_PROBLEMS['validation-failed'], {
+    detail: `querystring/${name} is not valid. Its month has no such day.`,
+  });
 }

@@ -8,6 +8,7 @@ import { CommandFailure, EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
 import { CALL_TIMEOUT_MS } from '../service-json.js';
 import { requireNamed, unnamedServers } from '../unnamed-servers.js';
+import { USES } from '../used-settings.js';
 import { createComparison } from './compare.js';
 import type { Sources } from './compare.js';
 import { openCsv } from './csv.js';
@@ -31,7 +32,7 @@ export async function audit(
 ): Promise<ExitCode> {
   const { note } = terminal;
   const scope = { ...periodOf(options.from, options.to), tenant: options.tenant };
-  const deployment = await findDeployment(env);
+  const deployment = await findDeployment(env, USES.audit);
   const { config, stackFolder } = deployment;
   requireNamed(unnamedServers(deployment).filter((name) => name !== 'TEMPORAL_ADDRESS'));
   if (stackFolder !== undefined) note(`Using the stack on ${stackFolder}.`);

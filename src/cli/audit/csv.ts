@@ -1,6 +1,8 @@
 import { open } from 'node:fs/promises';
+import { stringify } from 'csv-stringify/sync';
 import { reasonOf } from '../../util/reason-of.js';
 import { usageError } from '../exit-codes.js';
+import { escapeFormulas } from '../formulas.js';
 import { netOf } from './finding.js';
 import type { Finding } from './finding.js';
 
@@ -27,9 +29,6 @@ const COLUMNS: Readonly<Record<string, (finding: Finding) => Cell>> = {
 /** Without it, Excel reads UTF-8 as the machine's code page. */
 const BYTE_ORDER_MARK = '\ufeff';
 
-/** Where a spreadsheet would see a formula begin. It may split a row at semicolons, tabs or line breaks, despite quotes. */
-const FORMULA_START = /(?<=^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])|^(?=[\t\r\n])/g;
-
 export interface CsvFile {
   readonly write: (findings: readonly Finding[]) => Promise<void>;
   readonly close: () => Promise<void>;
@@ -53,11 +52,8 @@ export async function openCsv(path: string): Promise<CsvFile> {
 }
 
 /** A row by RFC 4180. An apostrophe turns what looks like a formula into text. */
-export function rowOf(cells: readonly Cell[]): string {
-  const texts = cells.map((cell) => {
-    if (typeof cell !== 'string') return cell ?? '';
-    const text = cell.replaceAll(FORMULA_START, "'");
-    return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+export const rowOf = (cells: readonly Cell[]): string =>
+  stringify([cells.map((cell) => (typeof cell === 'string' ? escapeFormulas(cell) : cell))], {
+    record_delimiter: 'windows',
+    quoted_match: /[;\t\r\n]/,
   });
-  return `${texts.join(',')}\r\n`;
-}

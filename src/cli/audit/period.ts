@@ -1,27 +1,21 @@
 import { InvalidArgumentError } from 'commander';
+import { MOMENT_PATTERN, parseMoment } from '../../util/moment.js';
+import type { Period } from '../../util/moment.js';
 import { usageError } from '../exit-codes.js';
 
 const DAY_MS = 86_400_000;
 
-/** `to` is exclusive. */
-export interface Period {
-  readonly from: Date;
-  readonly to: Date;
-}
+export type { Period };
 
 /** Parses a day, which is whole and in UTC, or a time with its offset. */
 export function dayOrTime(value: string): Period {
-  const [, day, time] = /^([1-8]\d{3}-\d\d-\d\d)(T[\d:.]+(?:Z|[+-]\d\d:\d\d))?$/.exec(value) ?? [];
-  const start = Date.parse(value);
-  if (day === undefined || Number.isNaN(start)) {
-    throw new InvalidArgumentError(
-      'It must be a date such as 2026-01-31, or a time such as 2026-01-31T09:30:00Z.',
-    );
-  }
-  // JavaScript reads February 30 as a day in March.
-  if (!new Date(day).toISOString().startsWith(day))
-    throw new InvalidArgumentError('Its month has no such day.');
-  return { from: new Date(start), to: new Date(start + (time === undefined ? DAY_MS : 1)) };
+  const period = /^[1-8]/.test(value) ? parseMoment(value) : undefined;
+  if (period !== undefined) return period;
+  throw new InvalidArgumentError(
+    /^[1-8]/.test(value) && new RegExp(MOMENT_PATTERN).test(value)
+      ? 'Its month has no such day.'
+      : 'It must be a date such as 2026-01-31, or a time such as 2026-01-31T09:30:00Z.',
+  );
 }
 
 /** A missing end is today, or the other end's day if today would leave the period empty. @throws CommandFailure */

@@ -13,6 +13,7 @@ import { CommandFailure, EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
 import { table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
+import { USES } from '../used-settings.js';
 
 export type ClientsRequest =
   | { readonly name: 'list'; readonly all: boolean }
@@ -25,7 +26,7 @@ export async function clients(
   { env, terminal }: Context,
   request: ClientsRequest,
 ): Promise<ExitCode> {
-  const config = standaloneConfig(env);
+  const config = standaloneConfig(env, USES.database);
   try {
     const pool = createPool({
       connectionString: await databaseUrl(config),

@@ -2,6 +2,7 @@ import { standaloneConfig } from '../command.js';
 import type { Context } from '../command.js';
 import { EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
+import { USES } from '../used-settings.js';
 import { capabilityChecksOf } from './capability-checks.js';
 import { checksOf } from './checks.js';
 import { capabilitiesToCheck, requestOf, serviceToCheck } from './request.js';
@@ -17,7 +18,7 @@ export async function conformance(
 ): Promise<ExitCode> {
   const request = requestOf(options);
   const { contract, patienceMs } = request;
-  const config = standaloneConfig(env);
+  const config = standaloneConfig(env, USES.conformance[request.service]);
   const service = { ...serviceToCheck(request, config), tenant: 'conformance' };
   const capabilities = capabilitiesToCheck(request, config);
   // Any response will do.

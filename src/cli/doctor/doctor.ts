@@ -7,6 +7,7 @@ import type { Deployment } from '../deployment.js';
 import { table } from '../terminal.js';
 import type { Style, Terminal } from '../terminal.js';
 import { unnamedServers } from '../unnamed-servers.js';
+import { USES } from '../used-settings.js';
 import { httpChecks } from './api-checks.js';
 import { attentionChecks } from './attention-checks.js';
 import { warn } from './check.js';
@@ -23,7 +24,7 @@ const COLOURS: Readonly<Record<Check['state'], Style>> = {
 
 /** `doctor`: checks everything that an order depends on, and changes nothing. */
 export async function doctor({ env: given, terminal }: Context): Promise<ExitCode> {
-  const deployment = await findDeployment(given);
+  const deployment = await findDeployment(given, USES.doctor);
   const { config, env, stackFolder } = deployment;
   terminal.note(
     stackFolder === undefined

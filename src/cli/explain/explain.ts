@@ -20,6 +20,7 @@ import { readFrom } from '../read-from.js';
 import { CALL_TIMEOUT_MS } from '../service-json.js';
 import { plain } from '../terminal.js';
 import { requireNamed, unnamedServers } from '../unnamed-servers.js';
+import { USES } from '../used-settings.js';
 import { readChargeEvidence } from './charge.js';
 import { contradictionsIn, MAX_READS, REREAD_AFTER_MS } from './contradictions.js';
 import { countsInWords, countsOf } from './counts.js';
@@ -46,7 +47,7 @@ export async function explain(
   orderOrKey: string,
   options: ExplainOptions,
 ): Promise<ExitCode> {
-  const deployment = await findDeployment(env);
+  const deployment = await findDeployment(env, USES.explain);
   if (deployment.stackFolder !== undefined) {
     terminal.note(`Using the stack on ${deployment.stackFolder}.`);
   }

@@ -6,6 +6,7 @@ import { reasonOf } from '../../util/reason-of.js';
 import type { Context } from '../command.js';
 import { EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
+import { USES } from '../used-settings.js';
 import { changeChecks } from './change-checks.js';
 import { browserCheck, CHECKS } from './checks.js';
 import type { Check } from './checks.js';
@@ -40,7 +41,7 @@ async function runChecks(
   { env, terminal: { json, out } }: Context,
   { browser, patience }: StripeCheckOptions,
 ): Promise<ExitCode> {
-  const config = parseConfig(env);
+  const config = parseConfig(env, USES.stripe);
   if (!/^[sr]k_test_/.test(config.payments.stripe.secretKey ?? '')) {
     throw new Error(
       'STRIPE_SECRET_KEY must be a test key, which begins with sk_test_ or rk_test_.',

@@ -4,9 +4,11 @@
  * To add a setting, add a row to a section, run `npx tsx scripts/env-example.ts`, and pass the variable on in
  * docker-compose.yml. A test fails if either file disagrees with the table.
  */
+import type { Names } from '../variables.js';
 import { CLIENTS, COMMAND_LINE, ORDERS } from './orders.js';
 import { DATABASES, LAUNCHER, LISTENING, REVERSE_PROXY, TEMPORAL } from './servers.js';
 import { DOWNSTREAM, PAYMENTS } from './services.js';
+import { ALL_SERVERS } from './setting.js';
 import type { Section, Setting } from './setting.js';
 import { LOGS_AND_METRICS, TRACES } from './telemetry.js';
 
@@ -28,3 +30,14 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
 export const SETTINGS: readonly Setting[] = Object.values(SECTIONS).flatMap((section) =>
   Object.values(section),
 );
+
+/** @returns undefined, which means all, for a process that is several in one. */
+export function usedByProcess(processName: string): Names | undefined {
+  const server = ALL_SERVERS.find((one) => one === processName);
+  if (server === undefined) return undefined;
+  // A demo token beside a live key must stop every process that moves money.
+  const guards: readonly Setting[] =
+    server === 'inventory' ? [] : [CLIENTS.apiKeys, CLIENTS.operatorKeys];
+  const unused = SETTINGS.filter((one) => !one.usedBy.includes(server) && !guards.includes(one));
+  return { test: (name) => !unused.some((one) => one.name === name) };
+}

@@ -1,16 +1,13 @@
 import { Type } from 'typebox';
 import { ORDER_LIMITS } from '../../domain/limits.js';
 import type { HttpApp } from '../../platform/http/app.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { closed, Key, KeyParams, OrderId, OrderQuery, Sku } from '../schemas.js';
 import { createServiceApp } from '../service-app.js';
 import type { ServiceDeps } from '../service-app.js';
 import { createInventoryLedger } from './ledger.js';
 import { INVENTORY_PROBLEMS } from './problems.js';
 import { returnUnits } from './returns.js';
-import { readStock, setOnHand } from './stock.js';
-import type { Item } from './stock.js';
+import { addStockRoutes, requireDistinctSkus } from './stock-routes.js';
 
 const ReservationBody = Type.Object(
   {
@@ -26,12 +23,6 @@ const ReservationBody = Type.Object(
   closed,
 );
 const ReleaseBody = Type.Object({ orderId: OrderId, reservationKey: Key }, closed);
-const StockParams = Type.Object({ sku: Sku }, closed);
-/** The maximum fits a Postgres integer. */
-const StockBody = Type.Object(
-  { onHand: Type.Integer({ minimum: 0, maximum: 1_000_000_000 }) },
-  closed,
-);
 
 /**
  * Builds the inventory service, which reserves once per key and compensates permanently. The caller starts listening.
@@ -79,26 +70,9 @@ export function buildInventoryApp(deps: ServiceDeps): HttpApp {
       });
     });
 
-    app.get('/stock/:sku', { schema: { params: StockParams } }, async (request) =>
-      found(await readStock(deps.pool, request.params.sku)),
-    );
-    app.put('/stock/:sku', { schema: { params: StockParams, body: StockBody } }, async (request) =>
-      found(await setOnHand(deps.pool, request.params.sku, request.body.onHand)),
-    );
+    addStockRoutes(app, deps.pool);
     app.get('/ledger', { schema: { querystring: OrderQuery } }, (request) =>
       ledger.entries(request.query.orderId),
     );
   });
-}
-
-/** Two items with the same SKU would each be checked against the whole stock. */
-function requireDistinctSkus(items: readonly Item[]): void {
-  if (new Set(items.map(({ sku }) => sku)).size === items.length) return;
-  const detail = 'body/items must not name a SKU twice';
-  throw new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
-}
-
-function found<T>(value: T | undefined): T {
-  if (value === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
-  return value;
 }

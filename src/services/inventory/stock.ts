@@ -28,14 +28,22 @@ export async function readStock(pool: pg.Pool, sku: string): Promise<Stock | und
   return rows[0];
 }
 
-/** Sets the units on hand. They may be fewer than the reserved ones, for example after goods were damaged. */
-export async function setOnHand(
+/** @returns the next page by ascending SKU, which is empty after the last. */
+export async function listStock(pool: pg.Pool, after = ''): Promise<readonly Stock[]> {
+  return (await pool.query<Stock>(LIST, [after])).rows;
+}
+
+/**
+ * Sets one count. `onHand` may be less than what is reserved, for example after goods were damaged. `available` is
+ * added to the reserved units under the row's lock, so no concurrent order is lost.
+ */
+export async function setStock(
   pool: pg.Pool,
   sku: string,
-  onHand: number,
+  count: 'onHand' | 'available',
+  units: number,
 ): Promise<Stock | undefined> {
-  const { rows } = await pool.query<Stock>(SET_ON_HAND, [sku, onHand]);
-  return rows[0];
+  return (await pool.query<Stock>(SET, [sku, units, count === 'available'])).rows[0];
 }
 
 /** Reserves what is available, in the caller's transaction. @returns the SKUs that are short: roll back if any. */
@@ -66,9 +74,12 @@ const SEED = `
 
 const READ = `select ${COLUMNS} from stock where sku = $1`;
 
-const SET_ON_HAND = `
+/** A page of the longest SKUs stays below the downstream client's limit for a response. */
+const LIST = `select ${COLUMNS} from stock where sku > $1 order by sku limit 2000`;
+
+const SET = `
   insert into stock (sku, on_hand) values ($1, $2)
-  on conflict (sku) do update set on_hand = excluded.on_hand
+  on conflict (sku) do update set on_hand = excluded.on_hand + case when $3 then stock.reserved else 0 end
   returning ${COLUMNS}`;
 
 /** Locks the rows by ascending SKU first, so that no two calls can deadlock. */

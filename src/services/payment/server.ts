@@ -3,7 +3,7 @@ import { configOfProcess, required } from '../../platform/config.js';
 import { runService } from '../run-service.js';
 import { buildPaymentApp } from './app.js';
 
-const config = configOfProcess();
+const config = configOfProcess('payment');
 
 if (config.payments.provider === 'stripe') {
   // Imported here, so that the demo service does not load Stripe's SDK.

@@ -170,8 +170,10 @@ describe('the payment service in Stripe mode', () => {
     });
 
     it('redirects if it has a return URL, and is paid after the approval', async () => {
-      const fields = { ...NEEDS_ACTION, returnUrl: 'https://shop.example/done' };
+      const fields = { ...NEEDS_ACTION, returnUrl: 'https://bücher.example/danke' };
       await service.charge(order, fields);
+      const { next_action: action } = stripe.account.intentOf(paymentId());
+      assert.equal(action?.redirect_to_url?.return_url, 'https://xn--bcher-kva.example/danke');
       const { url } = (await service.read(order))['nextAction'] as { url: string };
 
       await fetch(url, { method: 'POST', body: new URLSearchParams({ result: 'approve' }) });

@@ -14,6 +14,7 @@ import type { Log } from './errors.js';
 import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
 import { hasAccountFault, isOurs, toPayment, toRefund } from './objects.js';
 import { allowedTypes } from './payment-methods.js';
+import { encodeReturnUrl } from './return-url.js';
 import { createTotals } from './totals.js';
 
 const MAX_KEY_LENGTH = 255;
@@ -57,7 +58,7 @@ export function createStripeProvider(config: Config, log: Log): Required<Provide
     },
     retrieve,
     async confirm(id, key, { returnUrl, paymentMethod }) {
-      const params = returnUrl === undefined ? {} : { return_url: returnUrl };
+      const params = returnUrl === undefined ? {} : { return_url: encodeReturnUrl(returnUrl) };
       try {
         return await intents.confirm(id, params, keyed(key)).then(fresh, fail);
       } catch (error) {

@@ -1,0 +1,61 @@
+import type pg from 'pg';
+import { Type } from 'typebox';
+import { STOCK_LIMITS } from '../../domain/limits.js';
+import type { HttpApp } from '../../platform/http/app.js';
+import { Problem } from '../../platform/http/problem.js';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
+import { closed, Sku } from '../schemas.js';
+import { importStock } from './stock-import.js';
+import { listStock, readStock, setStock } from './stock.js';
+
+const Units = Type.Integer({ minimum: 0, maximum: STOCK_LIMITS.units });
+const StockParams = Type.Object({ sku: Sku }, closed);
+const StockBody = Type.Object(
+  { onHand: Type.Optional(Units), available: Type.Optional(Units) },
+  closed,
+);
+const ListQuery = Type.Object({ after: Type.Optional(Sku) }, closed);
+const Count = Type.Object({ sku: Sku, available: Units }, closed);
+const ImportBody = Type.Object(
+  { items: Type.Array(Count, { maxItems: STOCK_LIMITS.importRows }) },
+  closed,
+);
+
+/** The routes that `order-saga stock` calls. They are not part of the downstream contract. */
+export function addStockRoutes(app: HttpApp, pool: pg.Pool): void {
+  app.get('/stock', { schema: { querystring: ListQuery } }, async ({ query }) => ({
+    items: await listStock(pool, query.after),
+  }));
+  const bodyLimit = STOCK_LIMITS.importBytes;
+  app.post('/stock', { schema: { body: ImportBody }, bodyLimit }, ({ body }) => {
+    requireDistinctSkus(body.items);
+    return importStock(pool, body.items).catch(explainOverflow);
+  });
+  app.get('/stock/:sku', { schema: { params: StockParams } }, async ({ params }) => {
+    const stock = await readStock(pool, params.sku);
+    if (stock === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
+    return stock;
+  });
+  app.put('/stock/:sku', { schema: { params: StockParams, body: StockBody } }, (request) => {
+    const { onHand, available } = request.body;
+    const units = onHand ?? available;
+    if (units === undefined || (onHand !== undefined && available !== undefined))
+      throw invalid('body must have either onHand or available');
+    const count = onHand === undefined ? 'available' : 'onHand';
+    return setStock(pool, request.params.sku, count, units).catch(explainOverflow);
+  });
+}
+
+/** Two items with the same SKU would each be checked against the whole stock, or overwrite each other. */
+export function requireDistinctSkus(items: readonly { readonly sku: string }[]): void {
+  if (new Set(items.map(({ sku }) => sku)).size < items.length)
+    throw invalid('body/items must not name a SKU twice');
+}
+
+function explainOverflow(error: unknown): never {
+  if ((error as { code?: string }).code !== '22003') throw error;
+  throw invalid('The available and reserved units of a SKU must add up to less than 2^31.');
+}
+
+const invalid = (detail: string): Problem =>
+  new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });

@@ -1,0 +1,198 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buildInventoryApp } from '../../src/services/inventory/app.js';
+import type { Stock } from '../../src/services/inventory/stock.js';
+import { startService } from '../services/service-harness.js';
+import type { ServiceUnderTest } from '../services/service-harness.js';
+import { until } from '../support/until.js';
+import { command, jsonOf } from './command.js';
+
+describe('order-saga stock, with counts and files,', () => {
+  let inventory: ServiceUnderTest;
+  let folder: string;
+
+  before(async () => {
+    inventory = await startService('inventory', buildInventoryApp);
+    folder = await mkdtemp(join(tmpdir(), 'order-saga-stock-'));
+  });
+  beforeEach(() => inventory.pool.query('delete from stock'));
+  after(async () => {
+    await inventory.stop();
+    await rm(folder, { recursive: true });
+  });
+
+  const stock = (...args: string[]) =>
+    command({ INVENTORY_URL: `http://127.0.0.1:${inventory.port}` }, ['stock', ...args]);
+  const load = async (content: string | Buffer, ...flags: string[]) => {
+    await writeFile(join(folder, 'stock.csv'), content);
+    return stock('import', join(folder, 'stock.csv'), ...flags);
+  };
+  const available = async (): Promise<Record<string, number>> => {
+    const items = jsonOf(await stock('list', '--json'))['items'] as Stock[];
+    return Object.fromEntries(items.map((one) => [one.sku, one.available]));
+  };
+  const reserve = (quantity: number, ...skus: string[]) =>
+    inventory.post('/reservations', randomUUID(), {
+      orderId: 'ORD-1',
+      items: skus.map((sku) => ({ sku, quantity })),
+    });
+  const put = (items: readonly object[]) => inventory.send('POST', '/stock', { items });
+
+  it('sets a shelf count, whatever was sold before', async () => {
+    await stock('set', 'A', '10');
+    await reserve(6, 'A');
+
+    const ran = await stock('set', 'A', '4', '--available');
+
+    assert.equal(ran.out, 'A: 10 on hand, 6 reserved, 4 available\n');
+    assert.deepEqual([(await reserve(4, 'A')).status, (await reserve(1, 'A')).status], [201, 422]);
+  });
+
+  it('counts a reservation that commits while a count waits for its row', async () => {
+    await load('sku,available\nA,10\nB,10');
+    const order = await inventory.pool.connect();
+    await order.query('begin; update stock set reserved = 3');
+    const counting = Promise.all([
+      stock('set', 'A', '4', '--available'),
+      load('sku,available\nB,10'),
+    ]);
+    const waiting = `select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`;
+    await until(async () => (await inventory.pool.query(waiting)).rowCount === 2);
+
+    await order.query('commit');
+    order.release();
+    await counting;
+
+    assert.deepEqual(await available(), { A: 4, B: 10 });
+  });
+
+  it('shows the changes in a dry run, and applies them without it', async () => {
+    await load('sku,available\nA,10\nB,1\nD,9');
+    await reserve(6, 'A');
+    const file = 'sku,available\nA,5\nB,1\nC,0';
+
+    const dry = await load(file, '--dry-run');
+    assert.deepEqual(await available(), { A: 4, B: 1, D: 9 });
+    const real = await load(file);
+
+    assert.equal(
+      dry.out,
+      'A: 4 → 5\nC: new → 0\nDry run, nothing was applied: 1 new, 1 changed, 1 unchanged.\n',
+    );
+    assert.equal(real.out, 'Imported: 1 new, 1 changed, 1 unchanged.\n');
+    assert.deepEqual(await available(), { A: 5, B: 1, C: 0, D: 9 });
+  });
+
+  it('applies no row if the database rejects the last', async () => {
+    await load('sku,available\nA,1\nZ,1');
+    await inventory.pool.query(`update stock set reserved = 2e9 where sku = 'Z'`);
+
+    const ran = await load('sku,available\nA,2\nNEW,2\nZ,1000000000');
+
+    assert.match(ran.err, /must add up to less than/);
+    assert.deepEqual([ran.exitCode, await available()], [3, { A: 1, Z: 0 }]);
+  });
+
+  it('does not deadlock with orders or other imports, and lists more than a page', async () => {
+    const skus = Array.from({ length: 2_500 }, (_, index) => `${'aB_'[index % 3]}-${index}`);
+    const counts = (units: number) => skus.map((sku) => ({ sku, available: units }));
+    await put(counts(100).slice(0, 1_000));
+
+    const responses = await Promise.all([
+      put(counts(200)),
+      put(counts(300).reverse()),
+      ...Array.from({ length: 20 }, (_, at) =>
+        reserve(1, ...skus.slice(at * 40, at * 40 + 200).reverse()),
+      ),
+    ]);
+
+    assert.deepEqual(new Set(responses.map(({ status }) => status)), new Set([200, 201]));
+    assert.equal(Object.keys(await available()).length, skus.length);
+  });
+
+  for (const flags of [['--csv'], []]) {
+    it(`imports any SKU that "list ${flags.join('')}" prints, and prints no formula`, async () => {
+      const skus = [
+        ...['=1+1', "'=1+1", "''@a", '-5', 'a;=1', 'a\n\n+1', '\tx', "'\tx", '="007"', "'plain"],
+        ...[' a', 'a ', ' ', '\u00a0a', 'a,b', 'a|b', '12" pipe', '"q"\r\nr', '\u001b[2J', '..'],
+        ...['sku', 'Total', "'Total", '4.1E+12', '007', '緑茶', '=\ufffd', '😀'.repeat(255)],
+      ];
+      await put(skus.map((sku, index) => ({ sku, available: index })));
+      const before = await available();
+      const { out } = await stock('list', ...flags);
+      await inventory.pool.query('delete from stock');
+
+      assert.equal((await load(out)).err, '');
+
+      assert.equal(Object.keys(before).length, skus.length);
+      assert.deepEqual(await available(), before);
+      assert.doesNotMatch(out, /(?:^|[,;\t])[\s"]*[=+@-]/m);
+    });
+  }
+
+  const CLEAN = 'sku,available\nCAFÉ,1200\n007,0\n';
+  for (const [what, content] of Object.entries({
+    'semicolons and Windows line ends': '\ufeffsep=;\r\nSKU;Available\r\nCAFÉ;1.200,00\r\n007;0,0',
+    'tabs in UTF-16': Buffer.from(`\ufeff${CLEAN.replaceAll(',', '\t')}`, 'utf16le'),
+    'empty cells between tabs': 'name\tsku\tnote\tavailable\n\t"CAFÉ"\t\t1200\n\t007\t\t0\t',
+    'Windows-1252': Buffer.from(CLEAN, 'latin1'),
+    'a title and empty rows':
+      'Count, "May"; sku\n,,\n\nsku,available,\n\nCAFÉ,1 200,\n,,\n007,0,\n',
+    'other columns': 'Available ,Name, SKU\n1200,"two\nlines", CAFÉ \n0,12" pipe,="007"\n',
+    'a repeated header': 'sku|available\rCAFÉ|1200\rsku|available\r007|0\r',
+  })) {
+    it(`reads a file with ${what}`, async () => {
+      const { exitCode, err } = await load(content);
+
+      assert.equal(exitCode, 0, err);
+      assert.deepEqual(await available(), { CAFÉ: 1_200, '007': 0 });
+    });
+  }
+
+  it('detects Shift JIS and the signs of Windows-1252, and takes any other encoding by name', async () => {
+    const bytes = (sku: string) => Buffer.from(`sku,available\n${sku},1`, 'latin1');
+
+    await load(bytes('\x83\x79\x83\x93'));
+    await load(bytes('5\x80'));
+    const unclear = await load(bytes('\xf7\xe0\xe9'));
+    await load(bytes('\xf7\xe0\xe9'), '--encoding', 'windows-1251');
+
+    assert.match(unclear.err, /line 2 .*--encoding/);
+    assert.deepEqual(await available(), { ペン: 1, '5€': 1, чай: 1 });
+  });
+
+  for (const [rows, says] of [
+    ['B,"1,050"', /line 4 \("B"\): available is ambiguous/],
+    ['B,1.050', /line 4 \("B"\): available is ambiguous/],
+    ['B,1,050', /line 4 .*more cells than the header/],
+    ['B,1.5\nC,-1\nD,\nE', /line 4 .*whole number.*\nline 5 .*\nline 6 .*\nline 7 /],
+    ['B,1000000001', /line 4 .*from 0 to 1000000000/],
+    [',1', /line 4: sku must have 1 to 255/],
+    ['B,1\nB,1', /line 5 .*also on line 4/],
+    ['4.00638E+12,1', /line 4 .*a spreadsheet/],
+    ['Total,1', /line 4 .*a spreadsheet/],
+    ['"B,1\nC,2', /line 4: a quote is not closed/],
+    ['1" B,1\n"C,1\n"D",2', /line 5: a quote is not closed/],
+  ] as const) {
+    it(`names the bad row in ${JSON.stringify(rows)}, and changes nothing`, async () => {
+      const ran = await load(`sku,available\r\n"A\r\n",1\r\n${rows}`);
+
+      assert.match(ran.err, says);
+      assert.deepEqual([ran.exitCode, await available()], [2, {}]);
+    });
+  }
+
+  for (const [content, says] of [
+    ['', /no header row/],
+    ['sku,quantity\nA,1', /no header row with the columns sku and available/],
+    ['sku,available,Available\nA,1,2', /line 1: two columns are named available/],
+    ['PK\x03\x04', /Save it as CSV/],
+  ] as const) {
+    it(`rejects the file ${JSON.stringify(content)}`, async () => {
+      assert.match((await load(content)).err, says);
+    });
+  }
+});

@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { RequestListener, Server } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { built, ROOT } from '../support/build.js';
+import { runProcess } from '../support/process.js';
+
+const BIN = join(ROOT, 'bin/order-saga.js');
+const SUBMIT = ['submit', '-u', 'ada', '-a', '1'];
+
+/** Declines every order, and has a list that is larger than one block. */
+const api: RequestListener = ({ method }, response) => {
+  const declined = { type: '/problems/payment-declined', orderId: 'ORD-1', status: 402 };
+  const list = { orders: [], nextCursor: 'c'.repeat(10_000) };
+  response.writeHead(method === 'POST' ? 402 : 200, { 'content-type': 'application/json' });
+  response.end(JSON.stringify(method === 'POST' ? declined : list));
+};
+
+async function listen(server: Server): Promise<number> {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return (server.address() as AddressInfo).port;
+}
+
+describe('order-saga, with its streams and certificates,', () => {
+  const server = createServer(api);
+  let cwd: string;
+  let env: Record<string, string | undefined>;
+
+  before(async () => {
+    await built();
+    cwd = await mkdtemp(join(tmpdir(), 'order-saga-streams-'));
+    const ORDER_SAGA_URL = `http://127.0.0.1:${await listen(server)}`;
+    env = { PATH: process.env['PATH'], ORDER_SAGA_URL, ORDER_SAGA_TOKEN: 't' };
+  });
+  after(async () => {
+    server.close();
+    await rm(cwd, { recursive: true });
+  });
+
+  for (const [args, exitCode] of [
+    [SUBMIT, 1],
+    [['list', '--json'], 0],
+    [['list', '--limit', '0'], 2],
+  ] as const) {
+    it(`keeps the exit code ${exitCode} of "${args.join(' ')}" if its pipes are closed`, async () => {
+      const child = spawn(BIN, args, { cwd, env });
+      child.stdout.destroy();
+      child.stderr.destroy();
+
+      assert.deepEqual(await once(child, 'exit'), [exitCode, null]);
+    });
+  }
+
+  for (const [args, exitCode] of [
+    [['list', '--json'], 7],
+    [['--help'], 7],
+    [SUBMIT, 1],
+  ] as const) {
+    it(`reports a failed write of "${args.join(' ')}", and exits with ${exitCode}`, async () => {
+      // Standard output is open only for reading.
+      const ran = await runProcess('sh', ['-c', '"$@" 1< "$1"', 'sh', BIN, ...args], { cwd, env });
+
+      assert.equal(ran.exitCode, exitCode);
+      assert.match(ran.stderr, /The output was not written/);
+    });
+  }
+
+  it('reports a file that takes only a part of the output', async () => {
+    const script = 'ulimit -f 1; "$@" > list.json';
+
+    const ran = await runProcess('sh', ['-c', script, 'sh', BIN, 'list', '--json'], { cwd, env });
+
+    assert.equal(ran.exitCode, 7);
+    assert.match(ran.stderr, /EFBIG/);
+  });
+
+  it('trusts the NODE_EXTRA_CA_CERTS of an env file', async () => {
+    const request = 'req -x509 -newkey rsa:2048 -nodes -keyout - -subj /CN=test -addext';
+    const made = await runProcess('openssl', [
+      ...request.split(' '),
+      'subjectAltName=IP:127.0.0.1',
+    ]);
+    const secure = createTlsServer({ key: made.stdout, cert: made.stdout }, api);
+    const options = {
+      cwd,
+      env: { ...env, ORDER_SAGA_URL: `https://127.0.0.1:${await listen(secure)}` },
+    };
+    await writeFile(join(cwd, 'ca.pem'), made.stdout.replace(/.*(?=-----BEGIN CERT)/s, ''));
+    await writeFile(join(cwd, 'ca.env'), 'NODE_EXTRA_CA_CERTS=ca.pem\n');
+
+    const without = await runProcess(BIN, ['list', '--json'], options);
+    const trusting = await runProcess(BIN, ['list', '--json', '--env-file', 'ca.env'], options);
+    secure.close();
+
+    assert.deepEqual([without.exitCode, trusting.exitCode], [4, 0]);
+  });
+});
