@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import tls from 'node:tls';
 import type { Command } from 'commander';
-import { ConfigError, parseConfig } from '../platform/config.js';
+import { ConfigError, parseConfig, setIfUnset } from '../platform/config.js';
 import { decodeText } from '../platform/http/text.js';
 import { SETTINGS } from '../platform/settings/index.js';
 import { reasonOf } from '../util/reason-of.js';
@@ -43,9 +43,7 @@ export function addEnvFileOption(program: Command): void {
 
 function load(file: string, warn: (text: string) => void): void {
   for (const { name, value, line } of parseEnvFile(readFileSync(file)).toReversed()) {
-    if (process.env[name] !== undefined) continue;
-    process.env[name] = value;
-    if (value === '') continue;
+    if (!setIfUnset(name, value) || value === '') continue;
     if (name === 'NODE_EXTRA_CA_CERTS') trustCertificates(value, line);
     if (READ_AT_START.test(name))
       warn(`${file}, line ${line}: Node has started without ${name}. Set it in the environment.\n`);

@@ -51,6 +51,13 @@ export function serviceOf(config: Config, name: string, env: Environment = proce
 /** The raw environment, for the command line and for libraries that read their own variables. */
 export const processEnvironment = (): Environment => process.env;
 
+/** Adds a variable to this process's environment. @returns false if it has one of that name already. */
+export function setIfUnset(name: string, value: string): boolean {
+  if (process.env[name] !== undefined) return false;
+  process.env[name] = value;
+  return true;
+}
+
 /** Returns the value of a mandatory variable. @throws ConfigError if it is unset. */
 export function required(name: string, value: string | undefined, by = 'this process'): string {
   if (value === undefined) throw new ConfigError([`${name} must be set for ${by}.`]);
