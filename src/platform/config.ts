@@ -2,24 +2,25 @@ import type { Limits } from '../saga/model/index.js';
 import { readService } from './downstream/service.js';
 import type { Service } from './downstream/service.js';
 import { readConfig } from './read-config.js';
+import { usedByProcess } from './settings/index.js';
 import { ConfigError, readVariables } from './variables.js';
-import type { Credential, Environment } from './variables.js';
+import type { Credential, Environment, Names } from './variables.js';
 
 export { ConfigError };
-export type { Credential, Environment, Service };
+export type { Credential, Environment, Names, Service };
 
 /** Everything the environment can set. The table in `settings/` describes each field. */
 export type Config = Readonly<ReturnType<typeof readConfig>>;
 
-/** @throws ConfigError that names every invalid variable and the values that it accepts. */
-export function parseConfig(env: Environment): Config {
-  return readVariables(env, readConfig);
+/** @param used the variables to check. Default: all. @throws ConfigError that names every invalid variable and the values that it accepts. */
+export function parseConfig(env: Environment, used?: Names): Config {
+  return readVariables(env, readConfig, used);
 }
 
-/** Parses `process.env`. If it is invalid, prints the problems to standard error and exits with 1. */
-export function configOfProcess(): Config {
+/** Parses `process.env`. If a variable that the process uses is invalid, prints the problems to standard error and exits with 1. */
+export function configOfProcess(processName: string): Config {
   try {
-    return parseConfig(process.env);
+    return parseConfig(process.env, usedByProcess(processName));
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     process.stderr.write(`${error.message}\n`);
@@ -49,6 +50,13 @@ export function serviceOf(config: Config, name: string, env: Environment = proce
 
 /** The raw environment, for the command line and for libraries that read their own variables. */
 export const processEnvironment = (): Environment => process.env;
+
+/** Adds a variable to this process's environment. @returns false if it has one of that name already. */
+export function setIfUnset(name: string, value: string): boolean {
+  if (process.env[name] !== undefined) return false;
+  process.env[name] = value;
+  return true;
+}
 
 /** Returns the value of a mandatory variable. @throws ConfigError if it is unset. */
 export function required(name: string, value: string | undefined, by = 'this process'): string {
