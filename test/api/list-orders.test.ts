@@ -211,6 +211,7 @@ describe('GET /orders', () => {
     assert.deepEqual(await between('2024-02-29', '2024-02-29'), [last, first]);
     assert.deepEqual(await between(shownAt, shownAt), [last]);
     assert.deepEqual(await between('2024-02-29T09:00+09:00', '2024-02-29T09:00:00 09:00'), [first]);
+    assert.deepEqual(await between('2024-02-29T09:00:00+0900', '2024-02-29 09:00 09'), [first]);
     assert.deepEqual(await between('0000-01-01', '9999-12-31'), [after, last, first, before]);
     assert.deepEqual(await between('2024-03-01', '2024-02-28'), []);
     assert.deepEqual(await ids({ q: userId, createdFrom: '2024-03-01' }), [after]);
@@ -337,9 +338,7 @@ describe('the statements of GET /orders', () => {
         return database.pool.query(sql, values);
       };
       const lists = createOrderLists({ query } as unknown as pg.Pool, LIMITS);
-      const searches = ['regular', 'u1', 'r1', 'nothing'].map((text) => ({
-        search: { text, orderId: text, workflowIdOf: () => 'order-1' },
-      }));
+      const searches = ['regular', 'u1', 'r1', 'nothing'].map((q) => ({ q }));
       const choices: readonly (readonly Partial<ListFilter>[])[] = [
         [{}, { tenant: 'small' }, { tenant: 'large' }],
         [{}, { status: 'processing' }, { status: 'confirmed' }, { status: 'needs_attention' }],
