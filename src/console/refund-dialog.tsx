@@ -149,11 +149,14 @@ export function RefundDialog({ order, refundable: current, token, onClose }: Ref
               checked={restock}
               onChange={(event) => setRestock(event.currentTarget.checked)}
             />
-            Restock items (with the amount 0, no money moves)
+            Restock items
           </label>
         )}
         {restock && returnable.length > 0 && (
           <ReturnedItems returnable={returnable} chosen={chosen} onChange={setChosen} />
+        )}
+        {restock && hasAmount && (
+          <p class="quiet">To return items without a refund, enter the amount 0.</p>
         )}
         <label>
           Reason (optional)
