@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import tls from 'node:tls';
 import type { Command } from 'commander';
-import { ConfigError, parseConfig, setIfUnset } from '../platform/config.js';
+import { ConfigError, parseConfig, processEnvironment, setIfUnset } from '../platform/config.js';
 import { decodeText } from '../platform/http/text.js';
 import { SETTINGS } from '../platform/settings/index.js';
 import { reasonOf } from '../util/reason-of.js';
@@ -43,9 +43,11 @@ export function addEnvFileOption(program: Command): void {
 
 function load(file: string, warn: (text: string) => void): void {
   for (const { name, value, line } of parseEnvFile(readFileSync(file)).toReversed()) {
-    if (!setIfUnset(name, value) || value === '') continue;
-    if (name === 'NODE_EXTRA_CA_CERTS') trustCertificates(value, line);
-    if (READ_AT_START.test(name))
+    const isNew = setIfUnset(name, value);
+    // Without `--` before the script, some versions of Node have set it from the file, but too late.
+    if (name === 'NODE_EXTRA_CA_CERTS' && value && processEnvironment()[name] === value)
+      trustCertificates(value, line);
+    if (isNew && value && READ_AT_START.test(name))
       warn(`${file}, line ${line}: Node has started without ${name}. Set it in the environment.\n`);
   }
 }

@@ -45,7 +45,7 @@ describe('order-saga, as a process,', () => {
     ['stock list --env-file unused.env', 2, /No inventory service is known/],
     ['migrate --env-file unused.env', 1, /One of DATABASE_URL, .* must be set/],
     ['start worker --env-file unused.env', 1, /PAYMENT_CAPTURE=manual needs/],
-    ['start inventory --env-file unused.env', 1, /usable:\n  LOG_LEVEL must[^\n]*\n$/],
+    ['start inventory --env-file unused.env', 1, /usable:\n +LOG_LEVEL must[^\n]*\n$/],
     ['refund ORD-1 --amount 10.50', 2, /Amounts are in minor units/],
     ['submit -u ada --amount 10,50', 2, /Amounts are in minor units/],
     ['start everything', 2, /Allowed choices are app, api, worker, payment, inventory/],

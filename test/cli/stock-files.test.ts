@@ -142,7 +142,7 @@ describe('order-saga stock, with counts and files,', () => {
     'a title and empty rows':
       'Count, "May"; sku\n,,\n\nsku,available,\n\nCAFÉ,1 200,\n,,\n007,0,\n',
     'other columns': 'Available ,Name, SKU\n1200,"two\nlines", CAFÉ \n0,12" pipe,="007"\n',
-    'a repeated header': 'sku|available\rCAFÉ|1200\rsku|available\r007|0\r',
+    'a repeated header': 'sku|available\rCAFÉ|1200\rsku|available\r007|0e+00\r',
   })) {
     it(`reads a file with ${what}`, async () => {
       const { exitCode, err } = await load(content);
@@ -169,6 +169,7 @@ describe('order-saga stock, with counts and files,', () => {
     ['B,1.050', /line 4 \("B"\): available is ambiguous/],
     ['B,1,050', /line 4 .*more cells than the header/],
     ['B,1.5\nC,-1\nD,\nE', /line 4 .*whole number.*\nline 5 .*\nline 6 .*\nline 7 /],
+    ['B,1.23E+05', /line 4 .*whole number/],
     ['B,1000000001', /line 4 .*from 0 to 1000000000/],
     [',1', /line 4: sku must have 1 to 255/],
     ['B,1\nB,1', /line 5 .*also on line 4/],

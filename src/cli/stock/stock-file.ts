@@ -115,7 +115,8 @@ function unitsIn(cell: string): number {
     /^\+?(\d+)(?:[.,]0+)?$/.exec(text) ??
     /^\+?([1-9]\d{0,2}([ '’.,])\d{3}(?:\2\d{3})*)(?:(?!\2)[.,]0+)?$/.exec(text) ??
     [];
-  const units = Number(whole?.replaceAll(/\D/g, ''));
+  // R writes 1e+05. A spreadsheet's 1.23E+05 may be rounded, and is rejected.
+  const units = Number(/^\de\+\d+$/i.test(text) ? text : whole?.replaceAll(/\D/g, ''));
   if (units <= STOCK_LIMITS.units) return units;
   throw new Error(
     `available must be a whole number from 0 to ${STOCK_LIMITS.units}, not ${shown(cell)}`,

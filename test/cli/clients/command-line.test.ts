@@ -100,9 +100,13 @@ describe('the command line of clients', () => {
   });
 
   it('reports a failure on standard error with exit code 1, even with --json', async () => {
-    const { exitCode, out, err } = await command({ PORT: 'x' }, ['clients', 'list', '--json']);
+    const { exitCode, out, err } = await command({ DATABASE_URL: 'x' }, [
+      'clients',
+      'list',
+      '--json',
+    ]);
 
     assert.deepEqual([exitCode, out], [1, '']);
-    assert.match(err, /PORT must be an integer/);
+    assert.match(err, /DATABASE_URL must be a URL/);
   });
 });
