@@ -37,6 +37,8 @@ export function FailedDelivery({ delivery, tokens, onResent }: FailedDeliveryPro
         onResent();
       });
   };
+  // Without an attempt, the error says why it was not sent.
+  const noResponse = delivery.attempts === 0 ? delivery.lastError : 'None';
   const unscheduled = status === 'pending' ? 'Queued' : 'None, unless you resend it';
   return (
     <>
@@ -45,7 +47,7 @@ export function FailedDelivery({ delivery, tokens, onResent }: FailedDeliveryPro
           To: delivery.url,
           Response:
             lastStatusCode === null ? (
-              `None. ${delivery.lastError ?? ''}`
+              noResponse
             ) : (
               <>
                 HTTP {lastStatusCode} <code>{lastResponse}</code>
@@ -55,10 +57,6 @@ export function FailedDelivery({ delivery, tokens, onResent }: FailedDeliveryPro
           'Next attempt': nextAttemptAt === null ? unscheduled : <Time at={nextAttemptAt} />,
         }}
       />
-      <details onToggle={(event) => event.currentTarget.open && loadPayload()}>
-        <summary>Payload</summary>
-        <pre>{payload}</pre>
-      </details>
       {!tokens.caller.readOnly && (
         <div class="buttons resend">
           <SendButton isOff={isSending} onPress={resend}>
@@ -67,6 +65,10 @@ export function FailedDelivery({ delivery, tokens, onResent }: FailedDeliveryPro
           <span aria-live="polite">{result}</span>
         </div>
       )}
+      <details onToggle={(event) => event.currentTarget.open && loadPayload()}>
+        <summary>Payload</summary>
+        <pre>{payload}</pre>
+      </details>
     </>
   );
 }

@@ -141,7 +141,12 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
         <Timeline
           entries={timelineOf(order, refunds, deliveries)}
           showFailed={(delivery) => (
-            <FailedDelivery delivery={delivery} tokens={tokens} onResent={reload} />
+            <FailedDelivery
+              key={order.redactedAt}
+              delivery={delivery}
+              tokens={tokens}
+              onResent={reload}
+            />
           )}
         />
       </div>

@@ -187,7 +187,7 @@ function withActions(
     at: one.at,
     title: `Operator chose to ${one.action}: ${name}`,
     tone: 'calm',
-    facts: { ...actorOf(one, 'No token: a signal sent to Temporal'), Reason: one.why },
+    facts: { ...actorOf(one, 'No token on record'), Reason: one.why },
   }));
   if (isStuck) return [...entries, ...actions];
   return [...entries.slice(0, -1), ...actions, ...entries.slice(-1)];
@@ -200,7 +200,15 @@ function ofDelivery(delivery: DeliveryDocument): Entry[] {
   if (status === 'succeeded') return [{ at, title: `${name} delivered`, tone: 'good', details }];
   if (status === 'pending' && lastError === null)
     return [{ at, title: `${name} pending`, tone: 'busy', details }];
-  return [{ at, title: `${name} failed`, tone: 'bad', failed: delivery }];
+  return [
+    {
+      at,
+      title: `${name} failed`,
+      tone: 'bad',
+      failed: delivery,
+      details: { 'Last error': lastError },
+    },
+  ];
 }
 
 const isManualCapture = ({ steps }: OrderDocument): boolean =>

@@ -15,6 +15,10 @@ export interface OrderDetails {
   readonly deliveries: readonly DeliveryDocument[];
 }
 
+const isBusy = ({ refunds, deliveries }: OrderDetails): boolean =>
+  refunds.some(({ status }) => status === 'pending') ||
+  deliveries.some(({ status, nextAttemptAt }) => status === 'pending' && nextAttemptAt === null);
+
 /** Keeps an order current. Its event stream ends when the order does, so refunds and deliveries are polled. */
 export function useOrder(orderId: string, token: string): Polled<OrderDetails> {
   const path = `/orders/${orderId}`;
@@ -28,8 +32,7 @@ export function useOrder(orderId: string, token: string): Polled<OrderDetails> {
       ]);
       return { order, refunds, deliveries };
     },
-    (details) =>
-      details?.refunds.some(({ status }) => status === 'pending') ? PENDING_REFRESH_MS : REFRESH_MS,
+    (details) => (details !== undefined && isBusy(details) ? PENDING_REFRESH_MS : REFRESH_MS),
   );
 
   const isOpen = polled.data !== undefined && !isFinal(polled.data.order.status);

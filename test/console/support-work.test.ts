@@ -109,8 +109,12 @@ describe('support work in the console, with 80 orders in three tenants', () => {
         assert.ok((await topOf('Customer')) <= (await topOf('Timeline')));
         await checkPage(page, `order-${name}-${width}`);
         if (canChange) {
-          rejected.delete(reference);
-          await press('Resend');
+          await page.route('**/resend', (route) => {
+            rejected.delete(reference);
+            return route.continue();
+          });
+          const [resent] = await Promise.all([page.waitForResponse('**/resend'), press('Resend')]);
+          assert.equal(resent.status(), 202);
           await sees(entries(), 'order.confirmed delivered');
           await press('Refund');
           await page.getByLabel('Amount').fill('10,50');
@@ -121,7 +125,7 @@ describe('support work in the console, with 80 orders in three tenants', () => {
           await sees(page.getByRole('heading', { level: 1 }), 'Partly refunded');
           const by = `${isOperator ? 'Operator' : 'Tenant'} token ${name}`;
           await sees(entries(), 'Refund of €10.50', by, '“The boss” (not verified)');
-        } else assert.equal(await main().getByRole('button').count(), 0);
+        } else assert.equal(await main().locator('button').count(), 0);
 
         await page.getByRole('link', { name: /^Needs an operator/ }).click();
         await page.getByRole('link', { name: stuck.slice(-8) }).click();
@@ -133,7 +137,7 @@ describe('support work in the console, with 80 orders in three tenants', () => {
           await page.keyboard.press('Enter');
           await sees(page.getByRole('heading', { level: 1 }), 'Sold out');
           await sees(entries(), 'chose to retry', `Operator token ${name}`);
-        } else assert.equal(await main().getByRole('button').count(), 0);
+        } else assert.equal(await main().locator('button').count(), 0);
       });
     }
   }
