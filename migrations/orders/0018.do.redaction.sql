@@ -1,5 +1,25 @@
 -- Redaction marks rows with redacted_at, and triggers erase the personal fields of a marked row at every write. So neither
 -- a repair, a reset, an attempt in flight nor a process of an older release can bring them back from a history.
+
+-- Running transactions lock these tables in different orders. Each try gives up before a deadlock would cost a victim.
+do $$
+declare
+  usual_timeout text := current_setting('lock_timeout');
+begin
+  set local lock_timeout = 100;
+  for try in 1 .. 50 loop
+    begin
+      lock table claims, orders, order_refunds, operator_actions, persistent_calls, webhook_events, webhook_deliveries;
+      exit;
+    exception when lock_not_available then
+      if try = 50 then raise; end if;
+      perform pg_sleep(0.1);
+    end;
+  end loop;
+  perform set_config('lock_timeout', usual_timeout, true);
+end
+$$;
+
 alter table orders add column redacted_at timestamptz;
 alter table order_refunds add column redacted_at timestamptz;
 alter table webhook_events add column redacted_at timestamptz;

@@ -1,6 +1,6 @@
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import { VERSION } from '../platform/version.js';
-import { collectItems, collectMetadata, integer, minorUnits } from './arguments.js';
+import { collectItems, collectMetadata, minorUnits } from './arguments.js';
 import { operatorOption, withJson, withKey } from './command.js';
 import type { Runners } from './command.js';
 import { addEnvFileOption } from './env-file.js';

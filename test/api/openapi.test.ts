@@ -208,9 +208,9 @@ describe('/openapi.json', () => {
     };
     const sendBody = (id: string, body: object, headers = {}): Promise<ApiResponse> =>
       send(id, { payload: JSON.stringify(body), headers });
-    const withoutPostgres = async (id: string): Promise<ApiResponse> => {
+    const withoutPostgres = async (id: string, headers = {}): Promise<ApiResponse> => {
       await postgres.close();
-      const response = await send(id);
+      const response = await send(id, { headers });
       await postgres.heal();
       return response;
     };
@@ -355,6 +355,11 @@ describe('/openapi.json', () => {
       listOrders: {
         forbidden: () => send('listOrders', { url: '/orders?tenant=tenant-b' }),
         'not-found': () => api.get('/orders?tenant=tenant-b', viewer),
+      },
+      // Only a stored token needs Postgres here.
+      readCaller: {
+        'store-unavailable': async () =>
+          withoutPostgres('readCaller', as(await api.addOperator({}))),
       },
       redactOrder: {
         'order-not-finished': async () => send('redactOrder', { path: await stuckOrder() }),

@@ -8,7 +8,13 @@ import { migratorOf } from '../../src/saga/postgres/index.js';
 import { LIMITS } from '../support/orders.js';
 import { createDatabase, openPool } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
+import { until } from '../support/until.js';
 import { insertOrder } from '../webhooks/support.js';
+
+const MIGRATIONS = {
+  folder: new URL('../../migrations/orders', import.meta.url),
+  table: 'schema_versions',
+};
 
 const paid = (paymentId: string) => ({ steps: [{ name: 'payment', details: { paymentId } }] });
 
@@ -82,8 +88,7 @@ describe('the forgiving search', () => {
       try {
         const client = new pg.Client({ connectionString: url.href });
         await client.connect();
-        const folder = new URL('../../migrations/orders', import.meta.url);
-        await migratorOf(client, { folder, table: 'schema_versions' })
+        await migratorOf(client, MIGRATIONS)
           .migrate('14')
           .finally(() => client.end());
         const ids: string[] = [];
@@ -160,6 +165,39 @@ describe('the forgiving search', () => {
         wanted.map((index) => ids[index]),
         JSON.stringify(filter),
       );
+    }
+  });
+
+  it('resumes an interrupted backlog at the next migration', async () => {
+    const { pool, url } = database;
+    const id = await insertOrder(pool, 'd', { reference: 'left behind' });
+    await pool.query('delete from order_search where order_id = $1', [id]);
+    await pool.query('insert into order_search_backlog values ($1)', [id.slice(0, -1)]);
+
+    assert.deepEqual(await migrate('orders', url), []);
+
+    assert.deepEqual(await search(pool, { search: 'behind' }), [id]);
+  });
+
+  it('is migrated without a deadlock beside a transaction that holds a record and then writes its order', async () => {
+    const { pool, url, drop } = await createDatabase('orders');
+    const tx = await pool.connect();
+    try {
+      await tx.query('drop schema public cascade; create schema public');
+      await migratorOf(tx, MIGRATIONS).migrate('14');
+      await tx.query('begin; delete from claims');
+      const migrated = migrate('orders', url);
+      const waiting = `select from pg_locks where relation = 'claims'::regclass and not granted`;
+      await until(async () => (await pool.query(waiting)).rowCount === 1);
+
+      const id = await insertOrder(tx as unknown as pg.Pool, 'shop');
+      await tx.query('commit');
+      await migrated;
+
+      assert.deepEqual(await search(pool, { search: 'U1' }), [id]);
+    } finally {
+      tx.release();
+      await drop();
     }
   });
 
