@@ -162,7 +162,7 @@ describe('the webhook routes', () => {
     for (const [since, queued] of [
       ['9999-12-31T23:59:59.999999-12:00', 0],
       ['0000-01-01', 1],
-      ['2020-01-31T09:30:00Z', 0],
+      ['2020-01-31T09:30:00+0900', 0],
     ] as const) {
       const { status, json } = await post(`${path}/recover`, { since });
       assert.deepEqual([status, json], [202, { queued }]);

@@ -2,6 +2,7 @@ import type { FastifyRequest } from 'fastify';
 import { limitsOf } from '../../platform/config.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { allowEmptyBody } from '../../platform/http/no-body.js';
+import { parseMoment } from '../../util/moment.js';
 import { createDeliveries } from '../../webhooks/deliveries.js';
 import { createEndpoints } from '../../webhooks/endpoints.js';
 import { renderBody } from '../../webhooks/event-body.js';
@@ -117,7 +118,8 @@ export function addWebhookDeliveryRoutes(app: HttpApp, context: RouteContext): v
     async (request, reply) => {
       const tenant = tenantOf(request);
       const { id } = found(await endpoints.read(tenant, asId(request.params.endpointId)));
-      const since = timeOf(request.body.since);
+      const since = parseMoment(request.body.since)?.from;
+      if (since === undefined) throw invalid('body/since is not valid. Its month has no such day.');
       await endpoints.update(tenant, id, { status: 'enabled' });
       return reply.code(202).send({ queued: await deliveries.recover(tenant, id, since) });
     },
@@ -183,13 +185,4 @@ export function addWebhookDeliveryRoutes(app: HttpApp, context: RouteContext): v
         .send(found(await deliveries.resend(tenant, delivery.endpointId, delivery.id)));
     },
   );
-}
-
-function timeOf(since: string): Date {
-  const day = since.slice(0, 10);
-  // JavaScript reads February 30 as a day in March.
-  if (Number.isNaN(Date.parse(since)) || !new Date(day).toISOString().startsWith(day)) {
-    throw invalid('body/since is not valid. There is no such date or time.');
-  }
-  return new Date(since);
 }

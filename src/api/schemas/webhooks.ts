@@ -1,5 +1,6 @@
 import { Type } from 'typebox';
 import { orNull } from '../../orders/schema-parts.js';
+import { MOMENT_PATTERN } from '../../util/moment.js';
 import { DELIVERY_STATUSES } from '../../webhooks/deliveries.js';
 import { EVENT_TYPES } from '../../webhooks/endpoints.js';
 import type { EventType } from '../../webhooks/endpoints.js';
@@ -49,8 +50,7 @@ export const EndpointChangeBody = Type.Object(
 export const RecoverBody = Type.Object(
   {
     since: Type.String({
-      pattern:
-        '^[0-9]{4}-[0-9]{2}-[0-9]{2}(T[0-9]{2}:[0-9]{2}(:[0-9]{2}(\\.[0-9]+)?)?(Z|[+-][0-9]{2}:[0-9]{2}))?$',
+      pattern: MOMENT_PATTERN,
       description:
         'An ISO 8601 date in UTC, such as 2026-01-31, or a date and time with an offset, such as 2026-01-31T09:30:00Z.',
       examples: ['2026-01-31T09:30:00Z'],
