@@ -1,7 +1,7 @@
 /**
  * `npm run bench:growth`: places orders with empty tables, with a million finished orders, and while a million
  * expired idempotency records are purged. It also compares searches among a million orders and among ten thousand.
- * It takes about twenty minutes, and prints ratios within this one run.
+ * It takes about half an hour, and prints ratios within this one run.
  */
 import { createHash, randomInt } from 'node:crypto';
 import pg from 'pg';

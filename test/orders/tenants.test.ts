@@ -406,6 +406,7 @@ describe('statements on idempotency records and orders', () => {
       'orders/store/orders.ts',
       'orders/store/payments.ts',
       'orders/store/redaction.ts',
+      'orders/store/refund-rows.ts',
       'orders/store/refunds.ts',
       'saga/postgres/lists.ts',
       'saga/postgres/records.ts',
