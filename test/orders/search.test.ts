@@ -21,7 +21,7 @@ const paid = (paymentId: string) => ({ steps: [{ name: 'payment', details: { pay
 /** An order's columns, texts that find it, and texts that do not. */
 const CASES: readonly (readonly [object, readonly string[], readonly string[]])[] = [
   [{ reference: '1001' }, ['#1001', ' # 1001\t', '100', '\u00a01001\u3000'], ['10', '10011', '#']],
-  [{ reference: ' #7 ' }, ['7', '#7'], ['77']],
+  [{ reference: ' #7 ' }, ['7', '#7', '＃7'], ['77', '＃＃＃', '＃10']],
   [{ reference: 'WEB-20417' }, ['20417', 'web-2', '#Web-20417'], ['WEB-20418']],
   [{ user_id: 'Jo.Doe@example.com' }, ['jo.doe@example.com', 'DOE@'], ['jo_doe', 'jo%doe']],
   [{ reference: 'abcd-bcde' }, ['d-b'], ['abcde']],

@@ -19,8 +19,8 @@ export interface ListSql {
   readonly inRange: string;
 }
 
-/** Removes what people add when they type or paste. */
-export const bareText = (text: string): string => text.replace(/^[\s#]+/, '').trimEnd();
+/** Removes what people add when they type or paste. `search_fold` reads the wide and the small # as # too. */
+export const bareText = (text: string): string => text.replace(/^[\s#＃﹟]+/, '').trimEnd();
 
 /**
  * Makes a function that finds the IDs of a page.
