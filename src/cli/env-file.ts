@@ -15,10 +15,17 @@ interface Assignment {
 
 /** A blank line, a comment, an assignment with a quoted value that may span lines, or any other line. */
 const STATEMENT =
-  /[^\S\n]*(?:(?:#|;|\/\/)[^\n]*|(?:export[ \t]+)?([\w.-]+)[^\S\n]*=(?:[^\S\n]*("[^"]*"|'[^']*'|`[^`]*`)[^\S\n]*(?:[#;][^\n]*)?|([^\n]*))|([^\n]*))(?:\n|$)/g;
+  /[^\S\n]*(?:(?:#|;|\/\/)[^\n]*|(?:export[ \t]+)?([\w.-]+)[^\S\n]*=(?:[^\S\n]*("[^"]*"|'[^']*'|`[^`]*`)[^\S\n]*(?:(?:#|;|\/\/)[^\n]*)?|([^\n]*))|([^\n]*))(?:\n|$)/g;
 
 /** Libraries read these. */
-const OF_LIBRARIES = /^(?:PG|TEMPORAL_|OTEL_|NODE_)/;
+const OF_LIBRARIES = /^(?:PG(?:[A-Z]+|(?:CONNECT|CLIENT)_\w+)$|TEMPORAL_|OTEL_|NODE_)/;
+
+/** Lines for a shell that reads the same file. They have no value. */
+const OF_SHELLS = /^(?:export(?:\s+[A-Z][A-Z\d_]*)+|set\s+[+-][\w ]+)\s*(?:#.*)?$/;
+
+/** Assignments in which the first # can only begin a comment. In a URL, one before an @ may be in the password. */
+const COMMENTED =
+  /^(?:(?:HOST|TEMPORAL_ADDRESS|NODE_ENV)=|\w+_URL=\w+:\/\/[^#?]+#[^@]*$|\w+_(?:TOKEN|KEYS?)=[^#]+#\s)/;
 
 const READ_AT_START = /^(?:NODE_OPTIONS|NODE_USE_\w+|SSL_CERT_(?:FILE|DIR)|OPENSSL_CONF)$/;
 
@@ -62,7 +69,8 @@ export function parseEnvFile(bytes: Uint8Array): readonly Assignment[] {
       throw new Error(`line ${line}: ${flaw}.`);
     };
     if (statement.includes('\0')) fail('save the file as UTF-8');
-    if (other) fail('it must be NAME=value, or a comment that begins with #');
+    if (other && !isForAnotherProgram(other))
+      fail('it must be NAME=value, or a comment that begins with #');
     if (name !== undefined) {
       const value = quoted === undefined ? bareValue(name, bare, fail) : unquote(quoted);
       if (value.includes('\ufffd') && isOurs(name)) fail(`${name} is not UTF-8`);
@@ -80,6 +88,12 @@ const unquote = (quoted: string): string =>
 const isOurs = (name: string): boolean =>
   OF_LIBRARIES.test(name) || SETTINGS.some((setting) => setting.name === name);
 
+/** Such as `export PORT` or `Logging:Level=debug`, but not `set PORT=3000`, whose value would be lost. */
+function isForAnotherProgram(line: string): boolean {
+  const names = /^([^=]+)=/.exec(line)?.[1]?.match(/\w+/g);
+  return OF_SHELLS.test(line) || names?.some(isOurs) === false;
+}
+
 function bareValue(name: string, written: string, fail: (flaw: string) => never): string {
   const value = written.replace(/\s#.*/s, '').trim();
   if (!isOurs(name)) return value;
@@ -88,7 +102,8 @@ function bareValue(name: string, written: string, fail: (flaw: string) => never)
       `the value of ${name} must end with its quote. Enclose it in a kind of quote that it lacks`,
     );
   if (!value.includes('#')) return value;
-  if (cannotHaveHash(name, value)) return value.replace(/\s*#.*/s, '');
+  if (COMMENTED.test(`${name}=${value}`) || cannotHaveHash(name, value))
+    return value.replace(/\s*#.*/s, '');
   return fail(`the # in ${name} is ambiguous. Quote the value, or put a space before a comment`);
 }
 

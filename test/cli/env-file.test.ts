@@ -20,6 +20,10 @@ describe('an env file', () => {
     ['METRICS_TOKEN=a=$b"c"', 'a=$b"c"'],
     ['METRICS_TOKEN=old\nMETRICS_TOKEN=new\n;METRICS_TOKEN=off', 'new'],
     ['COLOUR=#fff\nJSON="{"a":1}"\nMETRICS_TOKEN=tok', 'tok'],
+    ['Logging:Level=debug\nhosts[0]=a\nPGADMIN_PASSWORD=a#b\nMETRICS_TOKEN=tok', 'tok'],
+    ['METRICS_TOKEN=tok\nexport METRICS_TOKEN\nset +a\n', 'tok'],
+    ['METRICS_TOKEN="tok" // a comment', 'tok'],
+    ['METRICS_TOKEN=tok# a comment', 'tok'],
   ] as const) {
     it(`reads ${JSON.stringify(content.toString())}`, () => {
       assert.equal(read(content)['METRICS_TOKEN'], value);
@@ -34,7 +38,19 @@ describe('an env file', () => {
     });
   });
 
+  it('takes a # after an address for a comment', () => {
+    assert.deepEqual(read('HOST=127.0.0.1#local\nDATABASE_URL=postgres://shop:pw@db/orders#main'), {
+      HOST: '127.0.0.1',
+      DATABASE_URL: 'postgres://shop:pw@db/orders',
+    });
+  });
+
   for (const line of [
+    'DATABASE_URL=postgres://db/orders?password=secret#1',
+    '$env:METRICS_TOKEN="secret"',
+    'METRICS_TOKEN: secret==',
+    'secret',
+    'export METRICS_TOKEN secret',
     'METRICS_TOKEN=secret#123',
     'METRICS_TOKEN=#secret',
     'API_KEYS=shop:secret#1',
