@@ -40,7 +40,7 @@ describe('GET /orders/{orderId}', () => {
       tenant: 'tenant-a',
       userId: 'u1',
       ...{ reference: null, metadata: {}, amountRefunded: 0, paymentId: null, attention: [] },
-      ...{ nextAction: null, failure: null, cancelRequest: null, dispute: null },
+      ...{ nextAction: null, failure: null, cancelRequest: null, dispute: null, returnable: items },
       amount: 1000,
       currency: 'EUR',
       items,

@@ -56,17 +56,24 @@ describe('/openapi.json', () => {
     document = JSON.parse((await api.get('/openapi.json')).body) as OpenAPIV3_1.Document;
     byId = new Map(operationsOf(document).map((one) => [one.operationId, one]));
     order = (await api.post()).headers['location']!;
-    for (const token of ['token-a', 'token-ops']) {
-      await strict.get('/orders/ORD-1', token);
-      await strict.post({ token, url: '/orders/ORD-1/cancel' });
-    }
-    await strict.get('/problems/not-found');
   });
   after(async () => {
     await Promise.all([temporal.heal(), postgres.heal()]);
     await Promise.all([api.stop(), strict.stop()]);
     await Promise.all([temporal.close(), postgres.close()]);
   });
+
+  /** Uses up each counter. A counter starts again after a minute, so it must also have some time left. */
+  async function areLimitsExhausted(): Promise<boolean> {
+    const responses = await Promise.all([
+      strict.get('/problems/not-found'),
+      ...['token-a', 'token-ops'].flatMap((token) => [
+        strict.get('/orders/ORD-1', token),
+        strict.post({ token, url: '/orders/ORD-1/cancel' }),
+      ]),
+    ]);
+    return responses.every(({ headers }) => Number(headers['retry-after']) > 3);
+  }
 
   it('is a valid OpenAPI 3.1 document, and needs no token', async () => {
     const { valid, errors } = await new Validator().validate(structuredClone(document));
@@ -228,7 +235,10 @@ describe('/openapi.json', () => {
       'body-too-large': (id) => send(id, { payload: `"${'a'.repeat(600_000)}"` }),
       'unsupported-media-type': (id) => send(id, { headers: { 'content-type': 'text/plain' } }),
       'store-unavailable': withoutPostgres,
-      'rate-limited': (id) => strict.inject(valid(id)),
+      'rate-limited': async (id) => {
+        await until(areLimitsExhausted);
+        return strict.inject(valid(id));
+      },
     };
 
     const ACTIONS = ['retryUndo', 'resolveUndo', 'retryRefund', 'resolveRefund'];
