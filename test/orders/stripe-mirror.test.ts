@@ -228,7 +228,9 @@ describe('an order whose money changes at Stripe', () => {
       stripe.account.settleRefund(lastRefundOf(id), 'succeeded');
 
       await untilOrder(id, ({ status }) => status === 'cancelled');
-      assert.deepEqual([(await read(id)).amountRefunded, await refundsOf(id)], [4_500, []]);
+      assert.equal((await read(id)).amountRefunded, 4_500);
+      // The compensation's own retry may end the order before the payment is read again.
+      await until(async () => (await refundsOf(id)).length === 0);
     });
 
     it('warns at a resolve, and shows that the provider has paid after all', async () => {
