@@ -65,6 +65,7 @@ describe('Schemathesis on a live stack, with all checks', () => {
 
     assert.deepEqual([...entered].sort(), [
       'DELETE /webhook-endpoints/…',
+      'GET /caller',
       'GET /healthz',
       'GET /metrics',
       'GET /orders',
@@ -82,6 +83,7 @@ describe('Schemathesis on a live stack, with all checks', () => {
       'POST /orders',
       'POST /orders/…/cancel',
       'POST /orders/…/deliveries/…/resend',
+      'POST /orders/…/redact',
       'POST /orders/…/refunds',
       'POST /orders/…/refunds/…/resolve',
       'POST /orders/…/refunds/…/retry',
