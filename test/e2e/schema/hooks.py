@@ -1,6 +1,7 @@
 """Applies the rules for a valid request that JSON Schema cannot express."""
 
 import calendar
+import re
 
 import schemathesis
 
@@ -26,8 +27,9 @@ def before_call(context, case, kwargs):
 
 def on_a_real_day(moment):
     """The pattern allows 31 days in every month."""
-    last = calendar.monthrange(int(moment[:4]), int(moment[5:7]))[1]
-    return moment if int(moment[8:10]) <= last else f"{moment[:8]}{last}{moment[10:]}"
+    date = re.match(r"(\d{4})-?(\d\d)-?(\d\d)", moment)
+    last = calendar.monthrange(int(date[1]), int(date[2]))[1]
+    return moment if int(date[3]) <= last else f"{moment[:date.start(3)]}{last}{moment[date.end(3):]}"
 
 
 def written_plainly(value):
