@@ -8,6 +8,7 @@ import { createEndpoints } from '../../webhooks/endpoints.js';
 import { renderBody } from '../../webhooks/event-body.js';
 import { queryOf } from '../../webhooks/queue.js';
 import { jsonResponse } from '../openapi/responses.js';
+import { invalid } from '../problems.js';
 import { NoQuery, OrderParams } from '../schemas/common.js';
 import { DEFAULT_PAGE_SIZE } from '../schemas/list-query.js';
 import {
@@ -24,7 +25,7 @@ import {
   WebhookRecovery,
 } from '../schemas/webhooks.js';
 import type { RouteContext } from './context.js';
-import { asId, ENDPOINT, found, invalid } from './webhooks.js';
+import { asId, ENDPOINT, found } from './webhooks.js';
 
 const OF_ORDER = '/orders/:orderId/deliveries';
 

@@ -8,6 +8,7 @@ import type { Target } from '../../webhooks/credentials.js';
 import { createEndpoints, EVENT_TYPES, MAX_ENDPOINTS } from '../../webhooks/endpoints.js';
 import { targetError } from '../../webhooks/targets.js';
 import { jsonResponse } from '../openapi/responses.js';
+import { invalid } from '../problems.js';
 import { NoQuery } from '../schemas/common.js';
 import {
   EndpointBody,
@@ -174,9 +175,6 @@ export function addWebhookRoutes(
 function hasSameLogin(url: string, current: string | undefined): boolean {
   return current !== undefined && new URL('/', url).href === new URL('/', current).href;
 }
-
-export const invalid = (detail: string): Problem =>
-  new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
 
 export function found<T>(value: T | undefined): T {
   if (value === undefined) throw new Problem(PROTOCOL_PROBLEMS['not-found']);
