@@ -17,6 +17,7 @@ export interface Intent {
   /** Seconds. */
   readonly created: number;
   readonly customer: string | null;
+  readonly description: string | null;
   readonly livemode: false;
   readonly metadata: Readonly<Record<string, string>>;
   status: string;
@@ -55,6 +56,15 @@ export class ApiError extends Error {
 }
 
 const MAX_AMOUNT = 99_999_999;
+const TOKEN_TTL_MS = 12 * 3_600_000;
+
+interface Token {
+  readonly method: string;
+  /** The Payment Element's option, which must agree with the PaymentIntent. */
+  readonly isManual: boolean;
+  readonly expiresAt: number;
+  isUsed: boolean;
+}
 
 export type Account = ReturnType<typeof createAccount>;
 
@@ -65,6 +75,7 @@ export function createAccount(world: {
   readonly minimumAmount: number;
 }) {
   const intents = new Map<string, Intent>();
+  const tokens = new Map<string, Token>();
   const refunds: Refund[] = [];
   const refundsByIntent = new Map<string, Refund[]>();
   const disputes = createDisputes(world.emit);
@@ -119,6 +130,17 @@ export function createAccount(world: {
   function requireActive(): void {
     if (fault === undefined) return;
     throw new ApiError(400, 'Your account cannot currently do this.', { code: fault });
+  }
+
+  /** @returns the token's payment method. Stripe documents no error codes for these rejections. */
+  function useToken(id: string, intent: Intent): string {
+    const param = 'confirmation_token';
+    const token = tokens.get(id);
+    if (token === undefined) throw missing(404, param, id);
+    const fits = token.isManual === (intent.capture_method === 'manual');
+    if (token.isUsed || token.expiresAt <= world.now() || !fits) throw invalid(param);
+    token.isUsed = true;
+    return token.method;
   }
 
   const approve = (intent: Intent): Intent =>
@@ -180,6 +202,13 @@ export function createAccount(world: {
     /** Without a balance, new refunds are pending with `insufficient_funds` until `settleRefund`. */
     setBalance: (isEnough: boolean): void => void (hasBalance = isEnough),
 
+    /** What Stripe.js does in the browser. @returns the ConfirmationToken's ID. */
+    createToken(method: string, { isManual = false } = {}): string {
+      const id = newId('ctoken');
+      tokens.set(id, { method, isManual, expiresAt: world.now() + TOKEN_TTL_MS, isUsed: false });
+      return id;
+    },
+
     create(params: Params): Intent {
       requireActive();
       const amount = Number(params['amount']);
@@ -191,7 +220,8 @@ export function createAccount(world: {
       if (method !== undefined && !(method in METHODS))
         throw missing(400, 'payment_method', method);
       requireAllowed(params);
-      const { customer = null } = params;
+      const { customer = null, description = null } = params;
+      if (Array.from(description ?? '').length > 1_000) throw invalid('description');
       if (customer?.startsWith('cus_') === false) throw missing(400, 'customer', customer);
       const id = newId('pi');
       const intent: Intent = {
@@ -205,6 +235,7 @@ export function createAccount(world: {
         client_secret: `${id}_${newId('secret')}`,
         created: seconds(),
         customer,
+        description,
         livemode: false,
         metadata: metadataOf(params),
         status: method === undefined ? 'requires_payment_method' : 'requires_confirmation',
@@ -219,7 +250,9 @@ export function createAccount(world: {
 
     confirm(id: string, params: Params): Intent {
       const intent = inState(id, 'requires_confirmation', 'requires_payment_method');
-      intent.payment_method = params['payment_method'] ?? intent.payment_method;
+      const token = params['confirmation_token'];
+      const ofToken = token === undefined ? undefined : useToken(token, intent);
+      intent.payment_method = params['payment_method'] ?? ofToken ?? intent.payment_method;
       const result = METHODS[intent.payment_method ?? ''];
       if (result === undefined) throw invalid('payment_method', 'payment_intent_unexpected_state');
       if (fault !== undefined) decline(intent, { type: 'invalid_request_error', code: fault });
@@ -229,7 +262,8 @@ export function createAccount(world: {
       if (result === 'requires_action') {
         const returnUrl = params['return_url'];
         move(intent, result, result).next_action =
-          returnUrl === undefined
+          // A token sets `use_stripe_sdk`.
+          returnUrl === undefined || token !== undefined
             ? { type: 'use_stripe_sdk' }
             : {
                 type: 'redirect_to_url',

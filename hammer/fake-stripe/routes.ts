@@ -16,7 +16,7 @@ const ACCEPTED: Readonly<Partial<Record<Operation, string>>> = {
     'automatic_payment_methods allowed_payment_method_types',
   list: `${PAGING} created expand`,
   search: 'query limit',
-  confirm: 'return_url payment_method off_session',
+  confirm: 'return_url payment_method off_session confirmation_token',
   cancel: 'cancellation_reason',
   refund: 'payment_intent amount metadata reason',
   'list-refunds': `${PAGING} payment_intent`,

@@ -37,7 +37,7 @@ interface KeyedPost {
  * Makes a forward call.
  *
  * @param call `isDone` checks the body of a success, and `isPending` that of a 202. `rejections` maps the service's
- *   problem types to failure types.
+ *   problem types to failure types. `olderBody` is sent to a service that rejects `body` as malformed.
  */
 export async function postStep(
   service: Service,
@@ -45,6 +45,7 @@ export async function postStep(
   call: KeyedPost & {
     readonly isDone: (body: Body) => boolean;
     readonly isPending?: (body: Body) => boolean;
+    readonly olderBody?: Body | undefined;
     readonly rejections?: Readonly<Record<string, string>>;
   },
 ): Promise<Facts | Pending> {
@@ -54,6 +55,12 @@ export async function postStep(
   const isAccepted = response.status === 202 && body['status'] === 'pending';
   if (isAccepted && call.isPending?.(body)) return pending(factsOf(body));
   if (!isDefiniteError(response)) throw unknownOutcome(call, response, attempt);
+  if (response.status === 400 && call.olderBody !== undefined) {
+    log.warn(`${describe(call, response)}. Sending it without its newer fields.`, {
+      key: call.key,
+    });
+    return postStep(service, attempt, { ...call, body: call.olderBody, olderBody: undefined });
+  }
   const rejections = new Map(Object.entries(call.rejections ?? {}));
   const type = isVoided(response)
     ? FAILURES.stepVoided

@@ -19,13 +19,15 @@ export function paymentActivities(payment: Service, hasPending: boolean) {
     /** Charges once, however often it is called with the key. With manual capture it only places a hold. */
     chargePayment(charge: Charge, attempt: StepAttempt) {
       const { key, orderId, amountMinor: amount, currency, paymentMethod } = charge;
-      const { paymentCustomer, returnUrl } = charge;
+      const { paymentCustomer, returnUrl, description } = charge;
+      const body = { orderId, amount, currency, paymentMethod, paymentCustomer, returnUrl };
       return postStep(payment, attempt, {
         path: charge.capture === 'manual' ? '/authorizations' : '/charges',
         key,
-        body: { orderId, amount, currency, paymentMethod, paymentCustomer, returnUrl },
-        isDone: (body) => body['chargeKey'] === key && body['amount'] === amount,
-        isPending: (body) => hasPending && body['chargeKey'] === key,
+        body: { ...body, description },
+        olderBody: description === undefined ? undefined : body,
+        isDone: (result) => result['chargeKey'] === key && result['amount'] === amount,
+        isPending: (result) => hasPending && result['chargeKey'] === key,
         rejections: DECLINE,
       });
     },

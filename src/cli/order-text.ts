@@ -64,6 +64,7 @@ function factsOf(order: OrderDocument): readonly (readonly string[])[] {
     ['tenant', order.tenant],
     ['user', order.userId],
     ['reference', order.reference],
+    ['description', order.description],
     ['items', order.items.map(({ sku, quantity }) => `${quantity} × ${sku}`).join(', ')],
     ...Object.entries(metadata).map(
       ([key, value], index) => [index === 0 ? 'metadata' : '', `${key}=${value}`] as const,

@@ -61,6 +61,7 @@ ${EXIT_CODES_HELP}`,
     )
     .option('--payment-customer <id>', 'the provider’s customer who owns a saved payment method')
     .option('--return-url <url>', 'where the customer goes after approving a pending payment')
+    .option('--description <text>', 'shown with the payment at the provider')
     .option('--reference <text>', 'your own order number; it is searchable')
     .option('-m, --metadata <key=value>', 'stored with the order; may be repeated', collectMetadata)
     .addHelpText(

@@ -20,6 +20,7 @@ export interface Submission extends KeyedOptions {
   readonly paymentMethod?: string;
   readonly paymentCustomer?: string;
   readonly returnUrl?: string;
+  readonly description?: string;
   readonly reference?: string;
   readonly metadata?: Readonly<Record<string, string>>;
 }
@@ -54,6 +55,7 @@ function bodyOf(submission: Submission): object {
     paymentMethod,
     paymentCustomer,
     returnUrl,
+    description: submission.description,
     reference,
     metadata,
   };

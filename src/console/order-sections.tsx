@@ -68,6 +68,7 @@ export function Customer({
         facts={{
           User: userId && <a href={LINKS.orders({ userId, tenant })}>{userId}</a>,
           Reference: order.reference,
+          Description: order.description,
           'Data erased': order.redactedAt && <Time at={order.redactedAt} />,
           Tenant: tenant,
           Ordered: <Time at={order.createdAt} />,

@@ -17,6 +17,7 @@ export const ORDER_LIMITS = {
   paymentCustomerLength: 255,
   returnUrlLength: 2_048,
   referenceLength: 255,
+  descriptionLength: 1_000,
   /** The same limits as Stripe's. */
   metadataKeys: 50,
   metadataKeyLength: 40,

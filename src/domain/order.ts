@@ -4,7 +4,7 @@ export interface OrderItem {
 }
 
 /**
- * The workflow's input. It has only ids, amounts and tokens, and no user: a history is retained for a long time, shown
+ * The workflow's input. It has no user, reference or metadata: a history is retained for a long time, shown
  * in the Web UI and not encrypted by default.
  */
 export interface Order {
@@ -22,9 +22,11 @@ export interface Order {
   readonly paymentCustomer?: string;
   /** Where the provider sends the customer after an approval. */
   readonly returnUrl?: string;
+  /** The shop's text for the payment. Set only from level 3, because an older worker would drop it. */
+  readonly description?: string;
   /** Set if the payment is only authorized at first, and captured once the items are reserved. */
   readonly capture?: 'manual';
-  /** Selects the texts of the final response, so that every worker stores the same bytes. Set from level 3. */
+  /** Selects the texts and fields of the final response, so that every worker stores the same bytes. Set from level 3. */
   readonly responseVersion?: 2;
 }
 

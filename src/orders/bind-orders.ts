@@ -44,7 +44,8 @@ export function bindOrders(
     stepExecution: config.stepExecution,
     workflowIdPrefix: 'order-',
     mintId: mintOrderId,
-    response: (outcome, { id, workflowId, input }) => responseOf(outcome, id, workflowId, input),
+    response: (outcome, { id, workflowId, input }, steps) =>
+      responseOf(outcome, id, workflowId, input, steps),
     pending: ({ id, workflowId }) => pendingResponse(id, workflowId),
     describe,
     isUpgraded: levelCheck(pool, LEVELS.storedActions),

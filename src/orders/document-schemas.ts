@@ -119,6 +119,7 @@ export const OrderSchema = Type.Object({
     Type.String({ description: 'Null if the order was redacted, or rebuilt from Temporal.' }),
   ),
   reference: orNull(Type.String()),
+  description: orNull(Type.String()),
   metadata: Type.Unsafe<Record<string, string>>({
     type: 'object',
     additionalProperties: { type: 'string' },

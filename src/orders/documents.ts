@@ -17,7 +17,7 @@ import type { RefundRow } from './store/refund-rows.js';
 import { refundSaga } from '../workflows/refund-saga.js';
 import type { OrderSchema, RefundSchema, StepSchema } from './document-schemas.js';
 import type { DocumentOf } from './schema-parts.js';
-import { stepsOf } from './steps.js';
+import { detailsOf, stepsOf } from './steps.js';
 
 export interface TemporalUi {
   readonly namespace: string;
@@ -42,6 +42,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     attention: row.attention,
     userId: row.userId,
     reference: row.reference,
+    description: order.description ?? null,
     metadata: row.metadata,
     amount: order.amountMinor,
     amountRefunded,
@@ -188,17 +189,6 @@ export function documentOfStep(step: StepRecord): StepDocument {
   const outcome = compensationOutcomeOf(step);
   return { ...shown, ...(outcome !== undefined && { compensationOutcome: outcome }) };
 }
-
-/** What the services have reported. The activities check the types. */
-interface Details {
-  readonly paymentId?: string;
-  readonly declineCode?: string;
-  readonly failureCode?: string;
-  readonly skus?: readonly string[];
-}
-
-const detailsOf = (steps: readonly StepRecord[]): Details =>
-  Object.assign({}, ...steps.map(({ details }) => details)) as Details;
 
 function linkTo({ namespace, temporalUiUrl }: TemporalUi, workflowId: string): string | null {
   if (temporalUiUrl === undefined) return null;

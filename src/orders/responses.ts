@@ -1,9 +1,10 @@
 import { mintedAtMs } from '../domain/order-id.js';
 import type { Order } from '../domain/order.js';
 import { expiredReason, stepOf, unavailableReason } from '../saga/model/index.js';
-import type { SagaOutcome } from '../saga/model/index.js';
+import type { SagaOutcome, StepRecord } from '../saga/model/index.js';
 import type { StoredResponse } from '../saga/postgres/index.js';
 import { orderSaga, STEP_NAMES } from '../workflows/order-saga.js';
+import { detailsOf } from './steps.js';
 
 interface OutcomeProblem {
   readonly slug: string;
@@ -129,6 +130,7 @@ export function responseOf(
   orderId: string,
   workflowId: string,
   { capture, responseVersion }: Pick<Order, 'capture' | 'responseVersion'>,
+  steps: readonly StepRecord[] = [],
 ): StoredResponse {
   const location = `/orders/${orderId}`;
   if (outcome.status === 'confirmed') {
@@ -144,6 +146,7 @@ export function responseOf(
   if (known === undefined) throw new TypeError(`This build has no reason "${outcome.reason}".`);
   const { slug, status, title, detail, final } = known;
   const problem = { type: `/problems/${slug}`, title, status, detail };
+  const { declineCode, skus } = detailsOf(responseVersion === 2 ? steps : []);
   return {
     status,
     headers: { 'content-type': 'application/problem+json; charset=utf-8', location },
@@ -152,6 +155,8 @@ export function responseOf(
       ...(final === undefined ? {} : { final }),
       orderId,
       sagaId: workflowId,
+      ...(status === 402 && { declineCode }),
+      ...(slug === 'out-of-stock' && { skus }),
     }),
   };
 }

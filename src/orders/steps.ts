@@ -9,3 +9,14 @@ export function stepsOf({ id, plan, steps }: SagaRow): readonly StepRecord[] {
   const known = (plan ?? VERSION_1_PLAN).filter((name) => name in orderSaga.steps);
   return steps ?? pendingSteps(orderSaga, id, known);
 }
+
+/** What the services have reported. The activities check the types. */
+interface Details {
+  readonly paymentId?: string;
+  readonly declineCode?: string;
+  readonly failureCode?: string;
+  readonly skus?: readonly string[];
+}
+
+export const detailsOf = (steps: readonly StepRecord[]): Details =>
+  Object.assign({}, ...steps.map(({ details }) => details)) as Details;

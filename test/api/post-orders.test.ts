@@ -354,7 +354,7 @@ describe('POST /orders rejects', () => {
     ].map(async (response) => (await response).json['detail']);
 
     assert.deepEqual(await Promise.all(details), [
-      'body has the unknown field discount. It may have userId, amount, currency, items, paymentMethod, paymentCustomer, returnUrl, reference, metadata',
+      'body has the unknown field discount. It may have userId, amount, currency, items, paymentMethod, paymentCustomer, returnUrl, description, reference, metadata',
       'body/items/0 has the unknown field price. It may have sku, quantity',
       'querystring has the unknown field dryRun. It must be empty',
       'body/currency is not valid. The ISO 4217 code of a currency in use, such as USD, in any case.',

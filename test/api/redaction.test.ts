@@ -17,6 +17,7 @@ const personal = (change: object = {}) => ({
   metadata: { [`${MARK}-name`]: `${MARK}-value` },
   ...{ paymentMethod: `pm_${MARK}`, paymentCustomer: `cus_${MARK}` },
   returnUrl: `https://shop.example/${MARK}`,
+  description: `${MARK}-description`,
   ...change,
 });
 const ACTOR = { who: `${MARK}-who`, why: `${MARK}-why` };
@@ -95,7 +96,14 @@ describe('redaction', () => {
 
     assert.deepEqual(await tablesWithMark(), []);
     const { redactedAt, steps } = redacted.json;
-    const erased = { userId: null, reference: null, metadata: {}, redactedAt, steps };
+    const erased = {
+      userId: null,
+      reference: null,
+      description: null,
+      metadata: {},
+      redactedAt,
+      steps,
+    };
     assert.deepEqual(redacted.json, { ...before, ...erased });
     assert.equal(typeof redactedAt, 'string');
     for (const url of searches) assert.deepEqual((await api.get(url)).json['orders'], [], url);

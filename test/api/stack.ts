@@ -186,19 +186,24 @@ function configFor(taskQueue: string, change: Partial<Config>): Config {
 /** Fake activities. The payment method, SKU or refund amount selects the result. */
 function fakeServices(): Activities {
   const lost = (): Error => ApplicationFailure.nonRetryable('no answer', FAILURES.stepUnknown);
-  const rejection = (type: string): Error => ApplicationFailure.nonRetryable('no', type);
+  const rejection = (type: string, ...facts: object[]): Error =>
+    ApplicationFailure.nonRetryable('no', type, ...facts);
   const done = { outcome: '' };
   const untilCancelled = (): Promise<never> => Context.current().cancelled;
   /* eslint-disable @typescript-eslint/require-await -- activities are asynchronous by contract */
   return {
     chargePayment: async ({ paymentMethod }) => {
       if (paymentMethod === 'pm_declined') throw rejection(FAILURES.paymentDeclined);
+      if (paymentMethod === 'pm_no_funds')
+        throw rejection(FAILURES.paymentDeclined, { declineCode: 'insufficient_funds' });
       if (paymentMethod === 'pm_lost') throw lost();
       if (paymentMethod === 'pm_hold') await untilCancelled();
       return paymentMethod === 'pm_pending' ? pending() : {};
     },
     reserveInventory: async ({ items }) => {
       if (items.some(({ sku }) => sku === 'SOLD-OUT')) throw rejection(FAILURES.outOfStock);
+      if (items.some(({ sku }) => sku === 'GONE'))
+        throw rejection(FAILURES.outOfStock, { skus: ['GONE'] });
       if (items.some(({ sku }) => sku === 'LOST')) throw lost();
       return {};
     },

@@ -86,11 +86,42 @@ describe('the demo payment service’s capabilities', () => {
 
       const { statusCode, headers } = await submit(await order.page(), 'decline');
 
-      assert.deepEqual([statusCode, headers.location], [303, 'https://shop.test/zur%C3%BCck?a=1']);
+      assert.deepEqual(
+        [statusCode, headers.location],
+        [303, `https://shop.test/zur%C3%BCck?a=1&orderId=${order.orderId}`],
+      );
       const { status, body } = await order.charge();
       assert.deepEqual([status, body['declineCode']], [402, 'authentication_failed']);
       assert.equal((await order.read())['declineCode'], 'authentication_failed');
       assert.deepEqual(await order.ledger(), []);
+    });
+
+    for (const [returnUrl, expected] of [
+      ['https://shop.test/done?a=b%20c#top', 'https://shop.test/done?a=b%20c&orderId=ID#top'],
+      ['my-shop://checkout/完了', 'my-shop://checkout/%E5%AE%8C%E4%BA%86?orderId=ID'],
+      ['JavaScript://%0Aalert(1)', undefined],
+      ['data://text/html,hello', undefined],
+    ] as const) {
+      it(`returns to ${expected ?? 'nowhere'} for ${returnUrl}, and links there afterwards`, async () => {
+        const order = anOrder({ ...PENDING, returnUrl });
+        await order.charge();
+        const page = await order.page();
+
+        const { headers } = await submit(page, 'approve');
+
+        const url = expected?.replace('ID', order.orderId);
+        const link = /href="(.*?)"/.exec((await payment.app.inject(page)).body)?.[1];
+        assert.deepEqual([headers.location, link?.replaceAll('&#38;', '&')], [url, url]);
+      });
+    }
+
+    it('is the same charge with and without its description', async () => {
+      const { orderId, charge } = anOrder(PENDING);
+      await charge();
+
+      const repeat = await anOrder({ ...PENDING, description: 'Two books' }, orderId).charge();
+
+      assert.equal(repeat.status, 202);
     });
 
     it('stays pending after a wrong form or a wrong URL', async () => {

@@ -21,6 +21,9 @@ export async function exceededLimit(
   if (missing.length > 0) {
     return `${missing.map((name) => `body/${name}`).join(', ')} must be set, because ORDER_DEFAULTS is off.`;
   }
+  if (body.description !== undefined && !(await orders.options.isUpgraded?.())) {
+    return 'body/description must be left out until an operator has run "order-saga upgrade".';
+  }
   const exceeded =
     payments.capture === 'manual'
       ? 'PAYMENT_CAPTURE=manual takes no orders'

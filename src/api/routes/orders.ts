@@ -135,7 +135,7 @@ function documentedBody({ maxAmount, orderDefaults }: OrderRules): object {
 
 /** Fills in the defaults. The fingerprint is of the body without them. */
 function orderOf(body: PlaceOrderBody, orderId: string, tenant: string, rules: OrderRules): Order {
-  const { paymentCustomer, returnUrl } = body;
+  const { paymentCustomer, returnUrl, description } = body;
   return {
     orderId,
     tenant,
@@ -145,6 +145,7 @@ function orderOf(body: PlaceOrderBody, orderId: string, tenant: string, rules: O
     paymentMethod: body.paymentMethod ?? DEFAULT_PAYMENT_METHOD,
     ...(paymentCustomer !== undefined && { paymentCustomer }),
     ...(returnUrl !== undefined && { returnUrl }),
+    ...(description !== undefined && { description }),
     ...(rules.payments.capture === 'manual' && { capture: 'manual' }),
   };
 }

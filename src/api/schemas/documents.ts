@@ -50,6 +50,14 @@ export const ProblemResponse = component(
       Type.Integer({ format: 'int64', description: 'What can still be refunded, in minor units.' }),
     ),
     returnable: Type.Optional(OrderSchema.properties.returnable),
+    declineCode: Type.Optional(
+      Type.String({ description: 'Why the payment was declined, if the payment service said so.' }),
+    ),
+    skus: Type.Optional(
+      Type.Array(Type.String(), {
+        description: 'Up to 100 SKUs that are out of stock, if the inventory service named them.',
+      }),
+    ),
     final: Type.Optional(
       Type.Boolean({
         description: 'True on a 502 that ended the order. A retry with the same key replays it.',

@@ -44,7 +44,7 @@ export const placeOrderBody = (maxAmount: number) =>
       paymentMethod: optional(
         text(
           ORDER_LIMITS.paymentMethodLength,
-          'The provider’s token for the payment method, such as a Stripe PaymentMethod ID.',
+          'The provider’s token for the payment method, such as the ID of a Stripe ConfirmationToken or PaymentMethod.',
           {
             default: DEFAULT_PAYMENT_METHOD,
           },
@@ -61,6 +61,10 @@ export const placeOrderBody = (maxAmount: number) =>
           pattern: `^$|${ABSOLUTE_URL}`,
           examples: ['https://shop.example.com/checkout/done'],
         },
+      ),
+      description: optionalText(
+        ORDER_LIMITS.descriptionLength,
+        'Shown with the payment at the provider. It is in the workflow’s history, so leave out personal data.',
       ),
       reference: optionalText(
         ORDER_LIMITS.referenceLength,

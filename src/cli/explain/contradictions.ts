@@ -55,7 +55,13 @@ function recordContradictions({ order, others, claims }: Evidence): readonly str
       continue;
     }
     if (outcome === undefined) continue;
-    const response = responseOf(outcome, order.id, order.workflowId, order.input);
+    const response = responseOf(
+      outcome,
+      order.id,
+      order.workflowId,
+      order.input,
+      order.steps ?? [],
+    );
     if (record.answerStatus !== response.status || record.answerBody !== response.body) {
       found.push(
         `the stored response, ${record.answerStatus ?? 'none'}, is not that of the order’s outcome, ${response.status}`,

@@ -27,6 +27,7 @@ const INPUT = mappingOf<Order>({
   paymentMethod: required('payment_method'),
   paymentCustomer: optional('payment_customer'),
   returnUrl: optional('return_url'),
+  description: optional('description'),
   capture: derived((row) =>
     (row['plan'] as string[] | null)?.includes('capture') ? 'manual' : undefined,
   ),

@@ -11,6 +11,7 @@ import type {
   SagaRef,
   SagaStart,
   StepExecution,
+  StepRecord,
 } from '../common/index.js';
 import { sagaStore } from '../postgres/index.js';
 import type { SagaStore, StoredResponse } from '../postgres/index.js';
@@ -66,8 +67,14 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
   /**
    * The final response. It must be pure: whoever ends the saga, also a repair, stores the same bytes.
    * Default: 201 `{id, status, result}`, or 422 `{id, status, reason}`.
+   *
+   * @param steps as they are stored with the outcome. Use only their `details`: times and attempts differ in a repair.
    */
-  response(outcome: SagaOutcome<Result>, saga: WithInput<Input>): HttpResponse;
+  response(
+    outcome: SagaOutcome<Result>,
+    saga: WithInput<Input>,
+    steps: readonly StepRecord[],
+  ): HttpResponse;
   /** In place of `mintId`: derives the id from the key, so that it outlives the key's record and its workflow. */
   deriveId?(record: RecordRef): string;
   /** `local` tries each forward step as a local activity first. Default `regular`. It applies to new workflows. */

@@ -66,20 +66,26 @@ export function createOutcomes<Input>(
   async function saveOutcome(saga: SagaInstance<Input>, ending: Ending): Promise<Decision> {
     const outcome = await withFirstResult(saga, ending.outcome);
     if (isIdDerived) await store.rewriteInput(saga);
+    const steps = ending.steps ?? stepsAfter(definition, saga.id, planOf(saga), outcome);
     return store.saveOutcome(saga, {
       ...ending,
       outcome,
       onCommit:
         onCommit && ((tx) => onCommit(tx, saga, 'result' in outcome ? outcome.result : undefined)),
-      steps: ending.steps ?? stepsAfter(definition, saga.id, planOf(saga), outcome),
+      steps,
       ttlSeconds: ending.ttlSeconds ?? limits.recordTtlSeconds,
-      response: responseOf(outcome, saga),
+      response: responseOf(outcome, saga, steps),
+      responseFor: (stored) => responseOf(outcome, saga, stored),
     });
   }
 
-  function responseOf(outcome: SagaOutcome, saga: SagaInstance<Input>): StoredResponse {
+  function responseOf(
+    outcome: SagaOutcome,
+    saga: SagaInstance<Input>,
+    steps: readonly StepRecord[],
+  ): StoredResponse {
     try {
-      return toStored(options.response(outcome, saga));
+      return toStored(options.response(outcome, saga, steps));
     } catch (cause) {
       throw new ResponseFailed(`\`response\` of ${definition.workflow} threw: ${reasonOf(cause)}`, {
         cause,

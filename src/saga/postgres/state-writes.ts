@@ -33,6 +33,8 @@ export interface OutcomeWrite {
   readonly steps: readonly StepRecord[];
   readonly record: RecordRef;
   readonly response: StoredResponse;
+  /** Replaces `response` if the stored steps also have what other runs have reported. */
+  readonly responseFor?: (steps: readonly StepRecord[]) => StoredResponse;
   readonly ttlSeconds: number;
   /** The run that is writing. Without one the workflow has closed, and a pending cancel is too late. */
   readonly runId?: string | undefined;
@@ -203,7 +205,9 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
       const steps = await writer.stepsWith(tx, saga, row, report);
       const isInFlight =
         row && !isFinal(row.status) && steps.some((step) => step[field] === 'stuck');
-      return isInFlight ? undefined : end(tx, saga, { ...write, steps });
+      if (isInFlight) return undefined;
+      const response = write.responseFor?.(steps) ?? write.response;
+      return end(tx, saga, { ...write, steps, response });
     });
   }
 

@@ -17,6 +17,8 @@ export const ChargeRequest = Type.Object(
     paymentMethod: text(ORDER_LIMITS.paymentMethodLength),
     paymentCustomer: Type.Optional(text(ORDER_LIMITS.paymentCustomerLength)),
     returnUrl: Type.Optional(text(ORDER_LIMITS.returnUrlLength)),
+    /** Not compared between repeats of a key, because a worker leaves it out for an older replica. */
+    description: Type.Optional(text(ORDER_LIMITS.descriptionLength)),
   },
   closed,
 );

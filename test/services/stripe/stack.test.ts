@@ -83,6 +83,7 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
   it('shows a decline’s code', async () => {
     const order = await pay('pm_card_visa_chargeDeclinedInsufficientFunds');
 
+    assert.equal(order.json['declineCode'], 'insufficient_funds');
     assert.deepEqual(
       [order.status, (await read(order)).failure],
       [402, { declineCode: 'insufficient_funds' }],
@@ -93,6 +94,16 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
     const order = await pay('pm_card_visa', { items: [{ sku: 'SOLD-OUT', quantity: 1 }] });
 
     assert.deepEqual([order.status, stripe.moneyOf(idOf(order))], [422, NOTHING]);
+    assert.deepEqual(order.json['skus'], ['SOLD-OUT']);
+  });
+
+  it('charges a ConfirmationToken, with the order’s description', async () => {
+    const token = stripe.account.createToken('pm_card_visa', { isManual: true });
+
+    const order = await pay(token, { description: 'Two books' });
+
+    assert.deepEqual([order.status, stripe.moneyOf(idOf(order))], [201, PAID]);
+    assert.equal(stripe.intentOf(idOf(order)).description, 'Two books');
   });
 
   it('resumes after 3-D Secure when the webhook comes', async () => {

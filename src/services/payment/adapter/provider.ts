@@ -14,6 +14,7 @@ export interface NewPayment {
   readonly paymentMethod: string;
   readonly paymentCustomer?: string | undefined;
   readonly returnUrl?: string | undefined;
+  readonly description?: string | undefined;
 }
 
 export interface ProviderPayment {

@@ -15,7 +15,13 @@ const FORM = `<form method="post">
       <button name="result" value="decline">Decline</button>
     </form>`;
 
-export function approvalPage({ state, orderId, amount, currency }: ChargeDetails): string {
+export function approvalPage(
+  { state, orderId, amount, currency }: ChargeDetails,
+  shopUrl: string | undefined,
+): string {
+  const exit = shopUrl
+    ? `<a href="${escapeHtml(shopUrl)}">Return to the shop</a>`
+    : 'You can close this page.';
   const price = currency === null ? String(amount) : formatMoney(amount, currency);
   return `<!doctype html>
 <html lang="en">
@@ -30,7 +36,7 @@ export function approvalPage({ state, orderId, amount, currency }: ChargeDetails
   <main>
     <h1>${HEADINGS[state]}</h1>
     <p><strong>${escapeHtml(price)}</strong> for order ${escapeHtml(orderId)}</p>
-    ${state === 'pending' ? FORM : '<p>You can close this page.</p>'}
+    ${state === 'pending' ? FORM : `<p>${exit}</p>`}
     <p><small>This is the demo payment service. No real money moves.</small></p>
   </main>
 </html>

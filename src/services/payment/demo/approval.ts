@@ -22,7 +22,10 @@ interface Route {
   readonly Params: { readonly token: string };
 }
 
-/** The URL is the customer's only credential, so it must not reach a cache or the shop's `Referer`. */
+/**
+ * The URL is the customer's only credential, so it must not reach a cache or the shop's `Referer`.
+ * The policy has no `form-action`, because browsers apply that to the redirect to the shop too.
+ */
 const HEADERS = {
   'cache-control': 'no-store',
   'referrer-policy': 'no-referrer',
@@ -50,13 +53,23 @@ export function addApprovalRoutes(app: HttpApp, { pool, notify }: ServiceDeps): 
       await decide(pool, (await findCharge(pool, token)).chargeKey, request.body);
       const charge = await findCharge(pool, token);
       await notify?.(charge.orderId);
-      const returnUrl = URL.parse(charge.returnUrl ?? '');
-      if (returnUrl === null || !/^https?:$/.test(returnUrl.protocol))
-        return sendPage(reply, charge);
-      return reply.headers(HEADERS).redirect(returnUrl.href, 303);
+      const shopUrl = shopUrlOf(charge);
+      if (shopUrl === undefined) return sendPage(reply, charge);
+      return reply.headers(HEADERS).redirect(shopUrl, 303);
     });
     done();
   });
+}
+
+/** Schemes that run code or open local content. Any other one may belong to an app. */
+const UNSAFE_SCHEME = /^(?:javascript|vbscript|data|blob|file|filesystem|about|view-source):$/;
+
+/** The order's return URL with `orderId` appended. The shop's own query keeps its encoding. */
+function shopUrlOf({ returnUrl, orderId }: StoredCharge): string | undefined {
+  const url = URL.parse(returnUrl ?? '');
+  if (url === null || UNSAFE_SCHEME.test(url.protocol)) return undefined;
+  url.search += `${url.search && '&'}orderId=${encodeURIComponent(orderId)}`;
+  return url.href;
 }
 
 /** Only the first decision counts, and only if the payment has not been cancelled. */
@@ -74,4 +87,7 @@ async function findCharge(pool: pg.Pool, token: string): Promise<StoredCharge> {
 }
 
 const sendPage = (reply: FastifyReply, charge: StoredCharge): FastifyReply =>
-  reply.headers(HEADERS).type('text/html; charset=utf-8').send(approvalPage(charge));
+  reply
+    .headers(HEADERS)
+    .type('text/html; charset=utf-8')
+    .send(approvalPage(charge, shopUrlOf(charge)));

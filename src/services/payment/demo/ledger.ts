@@ -98,7 +98,8 @@ async function chargeLater(
   return { charge: liveCharge(stored), isPending: stored.state === 'pending', isFirst };
 }
 
-const chargeCall = (key: string, request: ChargeRequest, capture: Capture) => ({
+// eslint-disable-next-line @typescript-eslint/no-unused-vars -- the description does not identify a charge
+const chargeCall = (key: string, { description, ...request }: ChargeRequest, capture: Capture) => ({
   key,
   request: { operation: capture === 'manual' ? 'authorize' : 'charge', ...request },
 });

@@ -57,7 +57,8 @@ export function translate(error: unknown, log: Log, isNotFoundDefinite = false):
   if (status >= 500 || rawType === 'idempotency_error') return new KeySpent(message);
   if (isAboutAccount(error))
     return new AccountFault(code === undefined ? message : `${message} (${code})`, { isReplay });
-  const isDefinite = status === 400 || status === 402 || (status === 404 && isNotFoundDefinite);
+  const isMissing = status === 404 && (isNotFoundDefinite || param === 'confirmation_token');
+  const isDefinite = status === 400 || status === 402 || isMissing;
   if (!isDefinite || isBusy(error)) return new Error(message);
   log.info({ code, param }, message);
   const field = /^\w+$/.test(param ?? '') ? param : undefined;

@@ -23,7 +23,8 @@ const REFUND_STATUSES: Readonly<Record<string, ProviderRefund['status']>> = {
 };
 
 export function toPayment(intent: Stripe.PaymentIntent): ProviderPayment {
-  const status = hasAccountFault(intent) ? 'created' : PAYMENT_STATUSES[intent.status];
+  const status =
+    hasAccountFault(intent) || awaitsToken(intent) ? 'created' : PAYMENT_STATUSES[intent.status];
   if (status === undefined) throw unknownStatus('PaymentIntent', intent.status);
   const currency = intent.currency.toUpperCase();
   // Somebody may have captured only a part in the Dashboard.
@@ -40,6 +41,12 @@ export function toPayment(intent: Stripe.PaymentIntent): ProviderPayment {
     nextAction: nextActionOf(intent),
   };
 }
+
+/** A PaymentIntent for a ConfirmationToken starts in the status that a decline leads to, but has had no attempt. */
+const awaitsToken = (intent: Stripe.PaymentIntent): boolean =>
+  intent.status === 'requires_payment_method' &&
+  !intent.last_payment_error &&
+  !intent.latest_charge;
 
 /** Whether its confirm failed because of the shop's account. That is no decline, so it is confirmed again. */
 export const hasAccountFault = ({

@@ -19,6 +19,12 @@ import { createTotals } from './totals.js';
 
 const MAX_KEY_LENGTH = 255;
 
+/**
+ * Only a confirm takes a ConfirmationToken, which brings its own mandate data and `use_stripe_sdk`. It is single-use,
+ * so a repeated confirm is either replayed or rejected, and the PaymentIntent's status decides the outcome.
+ */
+const isToken = (paymentMethod: string): boolean => paymentMethod.startsWith('ctoken_');
+
 export function createStripeProvider(config: Config, log: Log): Required<Provider> {
   const stripe = createStripeClient(config);
   const { paymentIntents: intents, refunds } = stripe;
@@ -59,6 +65,10 @@ export function createStripeProvider(config: Config, log: Log): Required<Provide
     retrieve,
     async confirm(id, key, { returnUrl, paymentMethod }) {
       const params = returnUrl === undefined ? {} : { return_url: encodeReturnUrl(returnUrl) };
+      if (isToken(paymentMethod)) {
+        const withToken = { ...params, confirmation_token: paymentMethod };
+        return intents.confirm(id, withToken, keyed(key)).then(fresh, fail);
+      }
       try {
         return await intents.confirm(id, params, keyed(key)).then(fresh, fail);
       } catch (error) {
@@ -122,13 +132,14 @@ export function createStripeProvider(config: Config, log: Log): Required<Provide
 }
 
 function paramsOf(payment: NewPayment): Stripe.PaymentIntentCreateParams {
-  const { amount, currency, paymentCustomer: customer } = payment;
+  const { amount, currency, paymentMethod, paymentCustomer: customer, description } = payment;
   return {
     amount: toStripeAmount(amount, currency),
     currency: currency.toLowerCase(),
-    payment_method: payment.paymentMethod,
+    ...(!isToken(paymentMethod) && { payment_method: paymentMethod }),
     metadata: { order_id: payment.orderId, charge_key: payment.chargeKey },
     ...(customer !== undefined && { customer }),
+    ...(description !== undefined && { description }),
     ...(payment.capture === 'manual' && { capture_method: 'manual' }),
     // Stripe rejects this together with `automatic_payment_methods`.
     allowed_payment_method_types: allowedTypes(payment.returnUrl !== undefined),

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { A_BODY, startApi } from './stack.js';
+import type { ApiResponse, ApiStack } from './stack.js';
+
+const DECLINED = { ...A_BODY, paymentMethod: 'pm_no_funds' };
+const SOLD_OUT = { ...A_BODY, items: ['BOOK', 'GONE'].map((sku) => ({ sku, quantity: 1 })) };
+
+describe('the fields of a checkout', () => {
+  let api: ApiStack;
+  const sql = (text: string, ...values: unknown[]) => api.database.pool.query(text, values);
+  const read = async ({ headers }: ApiResponse) => (await api.get(headers['location']!)).json;
+
+  before(async () => {
+    api = await startApi();
+    await api.startWorker();
+  });
+  after(() => api.stop());
+
+  // First, because a process that has seen level 3 does not read the level again.
+  it('wait for the upgrade', async () => {
+    await sql('update settings set workflow_version = 2');
+    const described = await api.post({ body: { ...A_BODY, description: 'Two books' } });
+    const declined = await api.post({ key: 'early', body: DECLINED });
+    const soldOut = await api.post({ body: SOLD_OUT });
+    await sql('update settings set workflow_version = 3');
+
+    assert.equal(described.status, 400);
+    assert.match(String(described.json['detail']), /^body\/description .* "order-saga upgrade"/);
+    assert.deepEqual([declined.status, soldOut.status], [402, 422]);
+    assert.doesNotMatch(declined.body + soldOut.body, /declineCode|skus/);
+    await api.client.workflow.result(String(declined.json['sagaId']));
+    await sql(`delete from claims where idempotency_key = 'early'`);
+    assert.equal((await api.post({ key: 'early', body: DECLINED })).body, declined.body);
+  });
+
+  it('include a description of 1,000 characters, which is part of the fingerprint', async () => {
+    const body = { ...A_BODY, description: '📚'.repeat(1_000) };
+
+    const order = await api.post({ key: 'described', body });
+
+    assert.equal((await read(order))['description'], body.description);
+    const other = { ...body, description: 'Other' };
+    assert.equal((await api.post({ key: 'described', body: other })).status, 409);
+    const long = await api.post({ body: { ...body, description: `${body.description}!` } });
+    assert.match(String(long.json['detail']), /^body\/description must NOT have more than 1000/);
+  });
+
+  for (const [name, body, value] of [
+    ['declineCode', DECLINED, 'insufficient_funds'],
+    ['skus', SOLD_OUT, ['GONE']],
+  ] as const) {
+    it(`put ${name} into the final response, also if Postgres has lost it or the order`, async () => {
+      const post = { key: randomUUID(), body: { ...body, description: 'Two books' } };
+      const first = await api.post(post);
+      assert.deepEqual(first.json[name], value);
+      await api.client.workflow.result(String(first.json['sagaId']));
+      const forget = (table: string, id: string) =>
+        sql(`delete from ${table} where ${id} = $1`, first.json['orderId']);
+
+      await forget('claims', 'resource_id');
+      assert.equal((await api.post(post)).body, first.body);
+      await forget('claims', 'resource_id');
+      await forget('orders', 'order_id');
+      assert.equal((await api.post(post)).body, first.body);
+      assert.equal((await read(first))['description'], 'Two books');
+    });
+  }
+});
