@@ -1,67 +1,62 @@
-/** Starts the workflows of deliveries. It polls Postgres, so Temporal has no work while there are none. */
+/** Polls the outbox and makes first attempts. Temporal sees only the deliveries that must be retried. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Client } from '@temporalio/client';
-import { defineSearchAttributeKey } from '@temporalio/common';
-import pLimit from 'p-limit';
-import { ORDER_ID_ATTRIBUTE } from '../domain/order.js';
-import { withinTimeLimit } from '../saga/client/index.js';
-import type { DeliveryRef, deliverWebhook } from '../workflows/deliver-webhook.js';
-import type { Queue, TakenDelivery } from './queue.js';
+import { attempt } from './attempt.js';
+import type { Sender } from './attempt.js';
+import type { TakenDelivery } from './queue.js';
+import type { StartRetries } from './retries.js';
+import { SLOTS_WHILE_FAILING } from './slots.js';
 
-/** The pause between polls doubles while they find nothing. */
-const MIN_POLL_MS = 25;
+/** A poll that fills an endpoint's slots suggests a backlog. The pause doubles while polls find nothing. */
+const BACKLOG_POLL_MS = 25;
+const POLL_MS = 100;
 const MAX_POLL_MS = 500;
 const AFTER_ERROR_MS = 5_000;
 
-const START_TIMEOUT_MS = 3_000;
-const CONCURRENT_STARTS = 10;
-
-const ORDER_ID = defineSearchAttributeKey(ORDER_ID_ATTRIBUTE, 'KEYWORD');
-
-export interface DispatcherOptions {
-  readonly queue: Queue;
-  readonly client: Client;
-  readonly taskQueue: string;
-  readonly onError: (error: unknown) => void;
+export interface Dispatcher extends Sender {
+  readonly startRetries: StartRetries;
+  /** How long a stop waits for attempts in flight. The queue hands the rest out again when they are overdue. */
+  readonly graceMs: number;
 }
 
-export const workflowIdOf = ({ deliveryId, round }: DeliveryRef): string =>
-  `webhook-${deliveryId}-${round}`;
-
-export async function dispatch(options: DispatcherOptions, signal: AbortSignal): Promise<void> {
+export async function dispatch(dispatcher: Dispatcher, signal: AbortSignal): Promise<void> {
+  const warn = (err: unknown): void =>
+    dispatcher.logger.warn({ err }, 'cannot start webhook deliveries now');
+  const inFlight = new Set<Promise<void>>();
   let pauseMs = MAX_POLL_MS;
   while (!signal.aborted) {
     try {
-      const deliveries = await options.queue.take();
-      await startAll(options, deliveries);
-      pauseMs = deliveries.length > 0 ? MIN_POLL_MS : Math.min(2 * pauseMs, MAX_POLL_MS);
+      const deliveries = await dispatcher.queue.take();
+      for (const delivery of deliveries) {
+        const delivering = deliver(dispatcher, delivery).catch(warn);
+        inFlight.add(delivering);
+        void delivering.then(() => inFlight.delete(delivering));
+      }
+      if (deliveries.length === 0) pauseMs = Math.min(2 * pauseMs, MAX_POLL_MS);
+      else pauseMs = deliveries.length < SLOTS_WHILE_FAILING ? POLL_MS : BACKLOG_POLL_MS;
     } catch (error) {
-      options.onError(error);
+      warn(error);
       pauseMs = AFTER_ERROR_MS;
     }
     await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
   }
+  await Promise.race([Promise.all(inFlight), sleep(dispatcher.graceMs, undefined, { ref: false })]);
 }
 
-/** Stops at the first error. The queue hands the remaining deliveries out again when they are overdue. */
-async function startAll(
-  { client, taskQueue }: DispatcherOptions,
-  deliveries: readonly TakenDelivery[],
-): Promise<void> {
-  const limit = pLimit(CONCURRENT_STARTS);
-  const errors: unknown[] = [];
-  await limit.map(deliveries, async ({ orderId, type, ...delivery }) => {
-    if (errors.length > 0) return;
-    await withinTimeLimit(client.connection, START_TIMEOUT_MS, () =>
-      client.workflow.start<typeof deliverWebhook>('deliverWebhook', {
-        taskQueue,
-        workflowId: workflowIdOf(delivery),
-        workflowIdConflictPolicy: 'USE_EXISTING',
-        args: [delivery],
-        typedSearchAttributes: [{ key: ORDER_ID, value: orderId }],
-        staticSummary: `${orderId}: webhook ${type}`,
-      }),
-    ).catch((error: unknown) => errors.push(error));
-  });
-  if (errors.length > 0) throw errors[0];
+async function deliver(dispatcher: Dispatcher, taken: TakenDelivery): Promise<void> {
+  const { queue, takeSlot, startRetries } = dispatcher;
+  const { deliveryId, endpointId, round } = taken;
+  if (!taken.isEnabled) return;
+  if (taken.roundAttempts > 0) return startRetries(taken, 0);
+  const freeSlot = takeSlot(endpointId, taken.isFailing, 'dispatcher');
+  if (freeSlot === undefined) return queue.postpone(taken);
+  try {
+    const result = await attempt(dispatcher, { deliveryId, endpointId, round }, taken).finally(
+      freeSlot,
+    );
+    if (typeof result !== 'string') await startRetries(taken, result.retryInMs);
+  } catch (error) {
+    // The workflow retries our own failures too, and gives up if they last.
+    await startRetries(taken, 0);
+    throw error;
+  }
 }

@@ -28,15 +28,17 @@ export interface PendingDelivery {
   readonly roundAttempts: number;
 }
 
-export interface TakenDelivery extends DeliveryRef {
+export interface TakenDelivery extends DeliveryRef, PendingDelivery {
   readonly orderId: string;
-  /** The event's type. */
-  readonly type: string;
+  /** Whether its endpoint is enabled. If not, `endOrphans` fails the delivery. */
+  readonly isEnabled: boolean;
 }
 
 export interface Queue {
-  /** Takes the deliveries whose workflows should be started. One that is not attempted soon is taken again. */
+  /** Takes the deliveries that need a first attempt or may lack a workflow. One that is not attempted soon is taken again. */
   take(): Promise<TakenDelivery[]>;
+  /** Has a delivery that got no slot for its first attempt taken again in a second. */
+  postpone(delivery: DeliveryRef): Promise<void>;
   /** @returns undefined if nothing should be sent. */
   read(delivery: DeliveryRef): Promise<PendingDelivery | undefined>;
   /** @param retryInMs undefined if the delivery ends with this attempt. */
@@ -69,8 +71,17 @@ const has = (state: string): string => `(
   select true from webhook_deliveries where endpoint_id = e.endpoint_id and ${state}
   order by ${state === QUEUED ? 'created_at' : 'round_attempts'} limit 1)`;
 
+/** A `PendingDelivery`, from the delivery `d`, its event `v` and its endpoint `e`. */
+const PENDING = `
+  v.event_id as "eventId", v.type, v.body, e.url, e.credentials, d.round_attempts as "roundAttempts",
+  exists (select from webhook_failures f
+    where f.endpoint_id = d.endpoint_id and f.event_type = v.type and f.failures >= ${FAILING_AFTER}) as "isFailing",
+  e.secret || array(
+    select secret from jsonb_to_recordset(e.old_secrets) as rotated (secret text, "expiresAt" timestamptz)
+    where "expiresAt" > now()) as secrets`;
+
 /**
- * Each endpoint has only a few first attempts open at once, so a backlog waits here and not in Temporal. Each event
+ * Each endpoint has only a few first attempts open at once, so a backlog waits here and not in memory. Each event
  * type has its own queue, and failing types come last. With `=` in place of `between`, Postgres may take an index
  * without the type, and read the whole backlog of a paused type.
  */
@@ -97,17 +108,18 @@ const TAKE = `
     select delivery_id from webhook_deliveries where ${STARTED} and overdue_at <= now()
     order by overdue_at limit 20 for update skip locked
   )
-  update webhook_deliveries d set overdue_at = now() + ${GRACE} from webhook_events v
-  where delivery_id = any (array(table queued union all table overdue)) and v.event_id = d.event_id
-  returning delivery_id as "deliveryId", endpoint_id as "endpointId", round, v.order_id as "orderId", v.type`;
+  update webhook_deliveries d set overdue_at = now() + ${GRACE} from webhook_events v, webhook_endpoints e
+  where delivery_id = any (array(table queued union all table overdue))
+    and v.event_id = d.event_id and e.endpoint_id = d.endpoint_id
+  returning delivery_id as "deliveryId", d.endpoint_id as "endpointId", round, v.order_id as "orderId",
+    e.status = 'enabled' as "isEnabled", ${PENDING}`;
+
+const POSTPONE = `
+  update webhook_deliveries set overdue_at = now() + interval '1 second'
+  where delivery_id = $1 and round = $2 and round_attempts = 0`;
 
 const READ = `
-  select event_id as "eventId", v.type, v.body, e.url, e.credentials, d.round_attempts as "roundAttempts",
-    exists (select from webhook_failures f
-      where f.endpoint_id = d.endpoint_id and f.event_type = v.type and f.failures >= ${FAILING_AFTER}) as "isFailing",
-    e.secret || array(
-    select secret from jsonb_to_recordset(e.old_secrets) as rotated (secret text, "expiresAt" timestamptz)
-    where "expiresAt" > now()) as secrets
+  select ${PENDING}
   from webhook_deliveries d join webhook_events v using (event_id) join webhook_endpoints e using (endpoint_id)
   where d.delivery_id = $1 and d.round = $2 and d.status = 'pending' and e.status = 'enabled'`;
 
@@ -155,6 +167,9 @@ const PURGE = `
 export function createQueue(query: Query): Queue {
   return {
     take: () => query<TakenDelivery>(TAKE, [EVENT_TYPES]),
+    postpone: async ({ deliveryId, round }) => {
+      await query(POSTPONE, [deliveryId, round]);
+    },
     read: async ({ deliveryId, round }) =>
       (await query<PendingDelivery>(READ, [deliveryId, round]))[0],
     record: async ({ deliveryId, round }, { statusCode, error, response }, retryInMs) => {

@@ -1,25 +1,35 @@
-/** Limits a worker's requests in flight. Each holds one of the activity slots that orders need too. */
+/** Limits a worker's requests in flight. */
 
 export const SLOTS_PER_ENDPOINT = 10;
 
 /** An event type that keeps failing gets no slot above this number. The rest stay free for the accepted types. */
 export const SLOTS_WHILE_FAILING = 5;
 
-/** Above this number, only an endpoint with nothing in flight gets a slot. Hanging receivers cannot take them all. */
+/**
+ * These limit retries only, because each holds one of the activity slots that orders need too. Above the first number,
+ * only an endpoint with no retry in flight gets a slot, so hanging receivers cannot take them all.
+ */
 const SHARED_SLOTS = 40;
 const MAX_SLOTS = 100;
 
+type Holder = 'activity' | 'dispatcher';
+
 /** Returns the function that frees the slot, or undefined if there is none. */
-export type TakeSlot = (endpointId: string, isFailing?: boolean) => (() => void) | undefined;
+export type TakeSlot = (
+  endpointId: string,
+  isFailing?: boolean,
+  holder?: Holder,
+) => (() => void) | undefined;
 
 export function createSlots(): TakeSlot {
-  const taken = new Set<{ readonly endpointId: string }>();
-  return (endpointId, isFailing = false) => {
-    const own = [...taken].filter((slot) => slot.endpointId === endpointId).length;
-    const limit = own === 0 ? MAX_SLOTS : SHARED_SLOTS;
-    if (own >= (isFailing ? SLOTS_WHILE_FAILING : SLOTS_PER_ENDPOINT) || taken.size >= limit)
-      return undefined;
-    const slot = { endpointId };
+  const taken = new Set<{ readonly endpointId: string; readonly holder: Holder }>();
+  return (endpointId, isFailing = false, holder = 'activity') => {
+    const own = [...taken].filter((slot) => slot.endpointId === endpointId);
+    if (own.length >= (isFailing ? SLOTS_WHILE_FAILING : SLOTS_PER_ENDPOINT)) return undefined;
+    const retries = [...taken].filter((slot) => slot.holder === 'activity');
+    const limit = own.some((slot) => slot.holder === 'activity') ? SHARED_SLOTS : MAX_SLOTS;
+    if (holder === 'activity' && retries.length >= limit) return undefined;
+    const slot = { endpointId, holder };
     taken.add(slot);
     return () => void taken.delete(slot);
   };

@@ -10,11 +10,14 @@ import { registry } from '../platform/metrics/registry.js';
 import { keepDoing } from '../util/keep-doing.js';
 import type { WebhookActivities } from '../workflows/deliver-webhook.js';
 import { createWebhookActivities } from './activities.js';
+import type { Sender } from './attempt.js';
 import { dispatch } from './dispatcher.js';
 import { renderBody } from './event-body.js';
 import { ENDPOINT_FAULTS, failingEndpoints } from './failing-endpoints.js';
 import { createQueue, queryOf } from './queue.js';
 import type { Query } from './queue.js';
+import { retriesOn } from './retries.js';
+import { createSlots } from './slots.js';
 
 /** Of the worker's pool. The others stay free for orders. */
 const MAX_CONNECTIONS = 2;
@@ -31,7 +34,7 @@ const failing = new Gauge({
 
 export interface WebhookWorker {
   readonly activities: WebhookActivities;
-  /** Starts deliveries and cleans up until the signal comes. It never rejects. */
+  /** Makes first attempts and cleans up until the signal comes. It never rejects. */
   readonly run: (signal: AbortSignal) => Promise<void>;
 }
 
@@ -46,14 +49,16 @@ export function createWebhookWorker(
   const queue = createQueue(query);
   const ui = { namespace: client.options.namespace, temporalUiUrl: config.temporalUiUrl };
   const warn = (message: string) => (err: unknown) => logger.warn({ err }, message);
+  const sender: Sender = {
+    queue,
+    takeSlot: createSlots(),
+    renderBody: (delivery) => renderBody(query, ui, limitsOf(config), delivery),
+    sendOptions: { allowPrivate: config.webhookAllowPrivate },
+    logger,
+  };
 
   return {
-    activities: createWebhookActivities({
-      queue,
-      renderBody: (delivery) => renderBody(query, ui, limitsOf(config), delivery),
-      sendOptions: { allowPrivate: config.webhookAllowPrivate },
-      logger,
-    }),
+    activities: createWebhookActivities(sender),
     run: async (signal) => {
       const purge = async (): Promise<void> => {
         while (!signal.aborted && (await queue.purge()));
@@ -65,9 +70,9 @@ export function createWebhookWorker(
           failing.set({ state }, endpoints.filter((one) => one.state === state).length);
       };
       const purgeMs = 1_000 * Math.min(config.purgeIntervalSeconds, MAX_PURGE_INTERVAL_SECONDS);
-      const onError = warn('cannot start webhook deliveries now');
+      const startRetries = retriesOn(client, config.taskQueue, warn('cannot retry webhooks now'));
       await Promise.all([
-        dispatch({ queue, client, taskQueue: config.taskQueue, onError }, signal),
+        dispatch({ ...sender, startRetries, graceMs: config.stepTimeoutMs }, signal),
         keepDoing(watchEndpoints, ORPHAN_PACE, warn('cannot end webhook deliveries now'), signal),
         keepDoing(
           purge,

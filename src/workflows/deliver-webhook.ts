@@ -33,7 +33,7 @@ const { sendWebhook } = proxyActivities<WebhookActivities>({
 });
 const { giveUpWebhook } = proxyActivities<WebhookActivities>(options);
 
-/** Delivers one event to one endpoint. Cancelling the workflow fails the delivery. */
+/** Retries the delivery of one event to one endpoint. Cancelling the workflow fails the delivery. */
 export async function deliverWebhook(delivery: DeliveryRef): Promise<DeliveryResult> {
   try {
     return await sendWebhook(delivery);

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { Client } from '@temporalio/client';
+import { Client, WorkflowNotFoundError } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { parseConfig } from '../../src/platform/config.js';
 import { createLogger } from '../../src/platform/logger.js';
 import { createDeliveries } from '../../src/webhooks/deliveries.js';
 import type { Delivery } from '../../src/webhooks/deliveries.js';
-import { workflowIdOf } from '../../src/webhooks/dispatcher.js';
 import { createEndpoints, EVENT_TYPES } from '../../src/webhooks/endpoints.js';
+import { workflowIdOf } from '../../src/webhooks/retries.js';
 import { createWebhookWorker } from '../../src/webhooks/worker.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
@@ -80,8 +80,8 @@ describe('a webhook delivery, with time skipping,', () => {
     await until(async () => (await deliveriesOf(orderId))[0]?.status !== 'pending');
     return (await deliveriesOf(orderId))[0]!;
   }
-  const workflowOf = ({ id, endpointId }: Delivery) =>
-    client.workflow.getHandle(workflowIdOf({ deliveryId: id, endpointId, round: 1 }));
+  const workflowOf = ({ id, endpointId }: Delivery, round = 1) =>
+    client.workflow.getHandle(workflowIdOf({ deliveryId: id, endpointId, round }));
   /** By the workflow's clock, until its last attempt began. */
   async function lastAttemptAfterMs(delivery: Delivery): Promise<number> {
     await workflowOf(delivery).result();
@@ -120,6 +120,19 @@ describe('a webhook delivery, with time skipping,', () => {
     }
   });
 
+  it('starts no workflow if it is accepted at once, also when it is resent', async () => {
+    const endpoint = await subscribe();
+    const orderId = await order();
+
+    const { id } = await ended(orderId);
+    await createDeliveries(database.pool).resend(tenant, endpoint.id, id);
+    const delivery = await ended(orderId);
+
+    assert.deepEqual([delivery.status, delivery.attempts], ['succeeded', 2]);
+    for (const round of [1, 2])
+      await assert.rejects(workflowOf(delivery, round).describe(), WorkflowNotFoundError);
+  });
+
   it('waits as long as Retry-After asks', async () => {
     await subscribe((response, count) =>
       response.writeHead(count === 1 ? 429 : 200, { 'retry-after': '3600' }).end(),
@@ -153,7 +166,7 @@ describe('a webhook delivery, with time skipping,', () => {
   });
 
   it('gives the workflow the order’s ID as a search attribute, and a summary', async () => {
-    await subscribe((response) => response.writeHead(200).end());
+    await subscribe((response, count) => response.writeHead(count === 1 ? 500 : 200).end());
     const orderId = await order();
 
     const described = await workflowOf(await ended(orderId)).describe();
@@ -195,16 +208,18 @@ describe('a webhook delivery, with time skipping,', () => {
   });
 
   it('is started again if its workflow is terminated', async () => {
-    const endpoint = await subscribe((response, count) => count > 1 && response.end());
+    const endpoint = await subscribe(
+      (response, count) => count !== 2 && response.writeHead(count === 1 ? 500 : 200).end(),
+    );
     const orderId = await order();
-    await until(() => endpoint.received.length === 1);
+    await until(() => endpoint.received.length === 2);
 
     await workflowOf((await deliveriesOf(orderId))[0]!).terminate();
     await database.pool.query('update webhook_deliveries set overdue_at = now()');
 
     assert.equal((await ended(orderId)).status, 'succeeded');
     assert.equal(
-      endpoint.received[1]?.headers['webhook-id'],
+      endpoint.received[2]?.headers['webhook-id'],
       endpoint.received[0]?.headers['webhook-id'],
     );
   });
@@ -212,13 +227,14 @@ describe('a webhook delivery, with time skipping,', () => {
   it('fails if its workflow is cancelled', async () => {
     let cancelling: Promise<unknown> | undefined;
     const endpoint = await subscribe((response, count) => {
+      if (count === 1) return withStatus(500)(response, count);
       cancelling ??= deliveriesOf(orderId).then(([delivery]) => workflowOf(delivery!).cancel());
       return cancelling.then(() => withStatus(500)(response, count));
     });
     const orderId = await order();
 
     assert.equal((await ended(orderId)).status, 'failed');
-    assert.equal(endpoint.received.length, 1);
+    assert.equal(endpoint.received.length, 2);
   });
 
   it('reaches a healthy endpoint while another hangs with thousands of deliveries', async () => {

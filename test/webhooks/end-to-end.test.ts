@@ -38,7 +38,7 @@ describe('webhooks, on the servers of npm start,', () => {
   });
   afterEach(() => Promise.all(cleanUps.splice(0).map((cleanUp) => cleanUp())));
 
-  it('carry the order’s document, and cost a tenant without endpoints no workflow', async () => {
+  it('carry the order’s document, and cost no workflow if they are accepted at once', async () => {
     const { received, secret } = await subscribe();
     const before = await workflows();
     const other = await stack.post(ORDER, { token: 'other-token' });
@@ -57,8 +57,7 @@ describe('webhooks, on the servers of npm start,', () => {
       assert.deepEqual(event.data, (await stack.get(`/orders/${String(orderId)}`)).json);
     }
 
-    await until(async () => (await workflows()) >= before + 2);
-    assert.equal(await workflows(), before + 2);
+    assert.equal(await workflows(), before);
     assert.deepEqual(await deliveriesOf(other.json['orderId'], 'other-token'), []);
   });
 
