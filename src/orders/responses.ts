@@ -130,7 +130,7 @@ export function responseOf(
   orderId: string,
   workflowId: string,
   { capture, responseVersion }: Pick<Order, 'capture' | 'responseVersion'>,
-  steps: readonly StepRecord[] = [],
+  steps: readonly Pick<StepRecord, 'details'>[] = [],
 ): StoredResponse {
   const location = `/orders/${orderId}`;
   if (outcome.status === 'confirmed') {
@@ -155,7 +155,7 @@ export function responseOf(
       ...(final === undefined ? {} : { final }),
       orderId,
       sagaId: workflowId,
-      ...(status === 402 && { declineCode }),
+      ...(slug === 'payment-declined' && { declineCode }),
       ...(slug === 'out-of-stock' && { skus }),
     }),
   };

@@ -18,5 +18,5 @@ interface Details {
   readonly skus?: readonly string[];
 }
 
-export const detailsOf = (steps: readonly StepRecord[]): Details =>
+export const detailsOf = (steps: readonly Pick<StepRecord, 'details'>[]): Details =>
   Object.assign({}, ...steps.map(({ details }) => details)) as Details;

@@ -89,6 +89,8 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
       Object.keys(problem).sort(),
       Object.keys(example.value as object)
         .filter((field) => !(isUnnamed && field === 'orderId'))
+        // A service need not give these.
+        .filter((field) => field in problem || !['declineCode', 'skus'].includes(field))
         .map((field) => (namesRefund && field === 'orderId' ? 'refundId' : field))
         .sort(),
       label,

@@ -57,7 +57,13 @@ export const problemExamples = (): Record<string, OpenAPIV3_1.ExampleObject> =>
 
 function exampleOf(type: ProblemType): string {
   if (isOutcome(type.slug)) {
-    return responseOf(cancelledOutcome(type.slug), EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID, {}).body;
+    const details = {
+      ...(type.slug === 'payment-declined' && { declineCode: 'insufficient_funds' }),
+      skus: ['BOOK'],
+    };
+    const outcome = cancelledOutcome(type.slug);
+    const order = { responseVersion: 2 } as const;
+    return responseOf(outcome, EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID, order, [{ details }]).body;
   }
   if (type === REFUND_FAILED) {
     const refund = {
