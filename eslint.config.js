@@ -34,7 +34,7 @@ const LAYERS = {
   api: ['saga', 'domain', 'platform', ...SAGAS, 'orders', 'webhooks'],
   worker: ['saga', 'domain', 'platform', 'activities', ...SAGAS, 'orders', 'webhooks'],
   'app.ts': ['platform', 'api', 'worker'],
-  client: ['saga/model', 'domain', ...SAGAS, 'orders/documents.ts'],
+  client: ['saga/model', 'domain', ...SAGAS, 'orders', 'api/schemas', 'webhooks/endpoints.ts'],
   console: ['saga/model', 'domain', ...SAGAS, 'orders/documents.ts', 'client'],
   launcher: ['saga', 'domain', 'platform', 'services'],
   cli: [
@@ -160,7 +160,7 @@ export default tseslint.config(
   ),
   typesOnly(
     ['src/console/**', 'src/client/**'],
-    '^node:|/(orders|platform)/|/saga/(?!model/)|/keep-doing',
+    '^node:|/(api|orders|platform|webhooks)/|/saga/(?!model/)|/keep-doing',
     'This code runs in a browser, and reaches the API over HTTP.',
   ),
   {

@@ -1,13 +1,10 @@
 /** `npm run pack:core [-- folder]`: packs `src/saga` as `@order-saga/core`, and prints the tarball's path. */
-import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import ENTRY_POINTS from '../src/saga/entry-points.json' with { type: 'json' };
+import { compile, pack, ROOT } from './pack.js';
+import type { AppManifest } from './pack.js';
 
-const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const SUBPATHS = ENTRY_POINTS.filter((name) => name !== 'client');
 const DEPENDENCIES = [
   '@types/pg',
@@ -19,15 +16,7 @@ const DEPENDENCIES = [
 ];
 const TEMPORAL = ['activity', 'client', 'common', 'testing', 'worker', 'workflow'];
 
-interface Manifest {
-  readonly version: string;
-  readonly license: string;
-  readonly engines: object;
-  readonly dependencies: Readonly<Record<string, string>>;
-  readonly devDependencies: Readonly<Record<string, string>>;
-}
-
-function manifestOf({ version, license, engines, ...app }: Manifest): object {
+function manifestOf(app: AppManifest): object {
   const versions = { ...app.devDependencies, ...app.dependencies };
   // The app may pin a version. The library accepts any compatible one.
   const ranges = (names: readonly string[]): object =>
@@ -39,7 +28,6 @@ function manifestOf({ version, license, engines, ...app }: Manifest): object {
   return {
     name: '@order-saga/core',
     description: 'Idempotent HTTP requests and compensating sagas on Temporal and Postgres',
-    ...{ version, license, engines, private: true, type: 'module', sideEffects: false },
     types: entry('client').types,
     exports: {
       '.': entry('client'),
@@ -57,25 +45,10 @@ function manifestOf({ version, license, engines, ...app }: Manifest): object {
   };
 }
 
-const destination = resolve(process.argv[2] ?? ROOT);
-const staging = mkdtempSync(join(tmpdir(), 'order-saga-core-'));
-try {
-  const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc');
-  const project = ['-p', join(ROOT, 'tsconfig.core.json'), '--outDir', join(staging, 'dist')];
-  execFileSync(process.execPath, [tsc, ...project], { stdio: 'inherit' });
-  const app = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as Manifest;
-  writeFileSync(join(staging, 'package.json'), JSON.stringify(manifestOf(app), undefined, 2));
+pack(manifestOf, (staging) => {
+  compile(join(ROOT, 'tsconfig.core.json'), join(staging, 'dist'));
   cpSync(join(ROOT, 'migrations/saga'), join(staging, 'migrations/saga'), { recursive: true });
-  cpSync(join(ROOT, 'LICENSE'), join(staging, 'LICENSE'));
   cpSync(join(ROOT, 'docs/library.md'), join(staging, 'README.md'));
   const tutorial = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');
   writeFileSync(join(staging, 'tutorial.md'), tutorial.replaceAll('](library.md', '](README.md'));
-  // On Windows npm is a batch file, which only a shell can run.
-  const options = { cwd: staging, encoding: 'utf8', shell: process.platform === 'win32' } as const;
-  const name = execFileSync('npm', ['pack', '--silent'], options).trim();
-  mkdirSync(destination, { recursive: true });
-  cpSync(join(staging, name), join(destination, name));
-  process.stdout.write(`${join(destination, name)}\n`);
-} finally {
-  rmSync(staging, { recursive: true, force: true });
-}
+});

@@ -1,8 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { Type } from 'typebox';
 import type { Static } from 'typebox';
-import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
 import { refundIdOf, refundScopeOf } from '../../orders/bind-refunds.js';
 import { PlacedRefundSchema } from '../../orders/document-schemas.js';
 import { withoutRefund } from '../../orders/store/order-rows.js';
@@ -17,38 +15,10 @@ import { REFUND_LOCATION } from '../openapi/headers.js';
 import { jsonResponse } from '../openapi/responses.js';
 import { refundOf, whyNotRefundable } from '../orders/refund-rules.js';
 import { invalid } from '../problems.js';
-import { closed, NoQuery, optional, optionalText, OrderParams, Who } from '../schemas/common.js';
-import { isShopId, itemList, requireDistinctSkus } from '../schemas/items.js';
+import { NoQuery, OrderParams } from '../schemas/common.js';
+import { isShopId, requireDistinctSkus } from '../schemas/items.js';
+import { RefundBody } from '../schemas/refund.js';
 import type { RouteContext } from './context.js';
-
-const RefundBody = Type.Object(
-  {
-    amount: optional(
-      Type.Integer({
-        minimum: 0,
-        maximum: LARGEST_AMOUNT,
-        format: 'int64',
-        description:
-          'Minor units. Default: all that has not been refunded. 0 is valid only with `restock`. `STRICT_REFUNDS=on` rejects null.',
-      }),
-    ),
-    reason: optionalText(
-      ORDER_LIMITS.whyLength,
-      'Kept with the refund, and not sent to the provider.',
-    ),
-    restock: optional(
-      Type.Boolean({
-        description: 'Put goods back into stock, once the money is refunded.',
-      }),
-    ),
-    items: itemList({
-      description:
-        'The units to restock. Valid only with `restock`. Default: all that are still out.',
-    }),
-    who: Who,
-  },
-  closed,
-);
 
 const PlacedRefund = component('PlacedRefund', PlacedRefundSchema);
 

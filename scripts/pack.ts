@@ -1,0 +1,53 @@
+/** What `pack:core` and `pack:client` have in common. */
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export const ROOT = fileURLToPath(new URL('..', import.meta.url));
+
+export interface AppManifest {
+  readonly version: string;
+  readonly license: string;
+  readonly engines: object;
+  readonly dependencies: Readonly<Record<string, string>>;
+  readonly devDependencies: Readonly<Record<string, string>>;
+}
+
+export function compile(project: string, outDir: string): void {
+  const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc');
+  execFileSync(process.execPath, [tsc, '-p', project, '--outDir', outDir], { stdio: 'inherit' });
+}
+
+/**
+ * Packs into the folder that the command line names, and prints the tarball's path.
+ *
+ * @param fill writes the package's files into a folder that has its package.json and licence.
+ */
+export function pack(
+  manifestOf: (app: AppManifest) => object,
+  fill: (staging: string) => void,
+): void {
+  const destination = resolve(process.argv[2] ?? ROOT);
+  const staging = mkdtempSync(join(tmpdir(), 'order-saga-pack-'));
+  try {
+    const app = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as AppManifest;
+    const { version, license, engines } = app;
+    const shared = { version, license, engines, private: true, type: 'module', sideEffects: false };
+    const manifest = JSON.stringify({ ...manifestOf(app), ...shared }, undefined, 2);
+    writeFileSync(join(staging, 'package.json'), manifest);
+    cpSync(join(ROOT, 'LICENSE'), join(staging, 'LICENSE'));
+    fill(staging);
+    // On Windows npm is a batch file, which only a shell can run.
+    const shell = process.platform === 'win32';
+    const options = { cwd: staging, encoding: 'utf8', shell } as const;
+    const name = execFileSync('npm', ['pack', '--silent'], options).trim();
+    mkdirSync(destination, { recursive: true });
+    cpSync(join(staging, name), join(destination, name));
+    process.stdout.write(`${join(destination, name)}\n`);
+  } finally {
+    rmSync(staging, { recursive: true, force: true });
+  }
+}

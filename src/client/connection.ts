@@ -1,0 +1,150 @@
+/** Sends requests, and repeats them by the rules in docs/api.md. */
+import { invalid, OrderSagaError, problemOf, problemText, slugOf } from './errors.js';
+import { backoffMs, pause, retryAfterMs, withTimeout } from './timing.js';
+import type { ApiResponse, CallOptions } from './types.js';
+
+const DEFAULT_TIMEOUT_MS = 60_000;
+
+/** Added to the requested wait. The API limits its own waits, and returns 503 within ten seconds. */
+const RESPONSE_TIMEOUT_MS = 15_000;
+
+export const NO_JSON: ApiResponse['json'] = Object.freeze({});
+
+export interface ClientOptions extends Omit<CallOptions, 'signal'> {
+  /** The API's address, with any path prefix. */
+  readonly url: string | URL;
+  readonly token: string;
+  /** Default: the global `fetch`. */
+  readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
+}
+
+export interface RawRequest {
+  /** Default `GET`. */
+  readonly method?: string | undefined;
+  /** Sent as JSON. */
+  readonly body?: unknown;
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface Call<T> extends Pick<RawRequest, 'method' | 'body'> {
+  readonly path: string;
+  readonly idempotencyKey?: string;
+  readonly waitSeconds?: number;
+  /** @returns undefined unless this is the route's result. A proxy may return anything, with any status. */
+  readonly read: (response: ApiResponse) => T | undefined;
+}
+
+export interface Connection {
+  readonly open: (path: string, request: RawRequest) => Promise<Response>;
+  readonly send: (path: string, request: RawRequest) => Promise<ApiResponse>;
+  readonly call: <T>(call: Call<T>, options: CallOptions) => Promise<T>;
+  readonly timeoutOf: (options: CallOptions) => number;
+}
+
+export function connect(client: ClientOptions): Connection {
+  const { token, fetch: fetchOnce = (url, init) => fetch(url, init) } = client;
+  const base = String(client.url).replace(/\/+$/, '');
+  if (!/^https?:\/\/[^\s/?#@]+(\/[^?#]*)?$/i.test(base))
+    throw invalid('url must be an http or https address, without credentials or a query.');
+  if (typeof token !== 'string') throw invalid('token must be a string.');
+
+  const open: Connection['open'] = (path, { method = 'GET', body, headers, signal }) =>
+    fetchOnce(`${base}${path}`, {
+      method,
+      headers: {
+        authorization: `Bearer ${token}`,
+        ...(body !== undefined && { 'content-type': 'application/json' }),
+        ...headers,
+      },
+      body: body === undefined ? null : JSON.stringify(body),
+      signal: signal ?? null,
+    });
+  const send: Connection['send'] = async (path, request) => readResponse(await open(path, request));
+
+  function timeoutOf({ timeoutMs = client.timeoutMs ?? DEFAULT_TIMEOUT_MS }: CallOptions): number {
+    if (typeof timeoutMs === 'number' && timeoutMs >= 0) return timeoutMs;
+    throw invalid('timeoutMs must be a number of at least 0.');
+  }
+
+  async function call<T>(request: Call<T>, options: CallOptions): Promise<T> {
+    const { path, method, idempotencyKey, waitSeconds = 0, read } = request;
+    const { signal, maxRetries = client.maxRetries ?? Infinity } = options;
+    // A copy, so that each attempt sends the same body even if the caller changes theirs.
+    const body: unknown = request.body && JSON.parse(JSON.stringify(request.body));
+    const deadline = Date.now() + timeoutOf(options);
+    let orderId: string | undefined;
+    let mayHaveActed = false;
+    for (let retries = 0; ; retries += 1) {
+      const leftMs = deadline - Date.now();
+      // The wait ends before the deadline, so that an open order is a result and not an unknown outcome.
+      const wait = Math.max(Math.min(waitSeconds, Math.floor(leftMs / 1_000 - 0.5)), 0);
+      const prefer = wait > 0 ? `wait=${wait}` : 'respond-async';
+      const headers = idempotencyKey ? { 'idempotency-key': idempotencyKey, prefer } : {};
+      let cause: unknown;
+      const lastResponse = await withTimeout(
+        Math.min(leftMs, RESPONSE_TIMEOUT_MS + wait * 1_000),
+        signal,
+        (attempt) => send(path, { method, body, headers, signal: attempt }),
+      ).catch((error: unknown) => void (cause = error));
+      const result = lastResponse && read(lastResponse);
+      if (result !== undefined) return result;
+
+      const problem = lastResponse && problemOf(lastResponse);
+      orderId = problem?.orderId ?? orderId;
+      const details = { problem, lastResponse, idempotencyKey, orderId };
+      if (lastResponse && isRejection(lastResponse)) {
+        // The API returns 409 and 422 only after it has looked for an earlier attempt.
+        const outcomeUnknown = mayHaveActed && ![409, 422].includes(lastResponse.status);
+        const caveat = outcomeUnknown
+          ? ` An earlier attempt got no result.${unknown(request)}`
+          : '';
+        const message = `${problemText(lastResponse)}${caveat}`;
+        throw new OrderSagaError(slugOf(lastResponse.json), message, {
+          ...details,
+          outcomeUnknown,
+        });
+      }
+      mayHaveActed ||= method !== undefined && problem?.status !== 429;
+
+      const delayMs = Math.max(backoffMs(retries), retryAfterMs(lastResponse?.headers));
+      const isLast = retries >= maxRetries || Date.now() + delayMs >= deadline;
+      if (!isLast) await pause(delayMs, signal);
+      if (!isLast && !signal?.aborted) continue;
+      if (signal?.aborted) cause = signal.reason;
+      const last = lastResponse ? problemText(lastResponse) : 'No response came.';
+      const why = signal?.aborted ? 'The call was aborted.' : `Gave up at attempt ${retries + 1}.`;
+      const more = { ...details, cause, outcomeUnknown: true };
+      throw new OrderSagaError('outcome-unknown', `${why} ${last}${unknown(request)}`, more);
+    }
+  }
+
+  return { open, send, call, timeoutOf };
+}
+
+const unknown = ({ idempotencyKey }: Call<unknown>): string =>
+  idempotencyKey === undefined
+    ? ' The outcome is unknown.'
+    : ` The outcome is unknown: repeat the request with the same body and the idempotency key "${idempotencyKey}".`;
+
+/** Whether the API has rejected the request, so that a repeat would not help. */
+export function isRejection(response: ApiResponse): boolean {
+  const { status, headers, json } = response;
+  if (problemOf(response) === undefined || status >= 500 || [408, 429].includes(status))
+    return false;
+  const slug = slugOf(json);
+  if (slug.startsWith('idempotency-key-')) return true;
+  return slug !== 'request-in-progress' && !headers.has('retry-after');
+}
+
+/** @throws if the connection ends before the body does. */
+export async function readResponse(response: Response): Promise<ApiResponse> {
+  const { status, headers } = response;
+  const text = await response.text();
+  try {
+    const json: unknown = JSON.parse(text);
+    return { status, headers, json: json && typeof json === 'object' ? (json as typeof NO_JSON) : NO_JSON };
+  } catch {
+    return { status, headers, json: NO_JSON };
+  }
+}

@@ -1,0 +1,19 @@
+/** An API of an earlier release omits the newer fields. These functions fill them in, and keep the order of the others. */
+import type { Order, Refund } from './schemas.js';
+
+const withDefaults = <T extends object>(sent: T, defaults: Partial<T>): T => ({
+  ...sent,
+  ...Object.fromEntries(Object.entries(defaults).filter(([name]) => !(name in sent))),
+});
+
+export const completeOrder = (order: Order): Order =>
+  withDefaults(order, {
+    attention: order.status === 'needs_attention' ? ['compensation-stuck'] : [],
+    // Such an API does not report returns. It rejects a second restock itself.
+    returnable: order.status === 'confirmed' ? order.items : [],
+    ...{ tenant: '', reference: null, metadata: {}, amountRefunded: 0, dispute: null },
+    ...{ paymentId: null, nextAction: null, failure: null, cancelRequest: null },
+  });
+
+export const completeRefund = (refund: Refund): Refund =>
+  withDefaults(refund, { origin: 'api', pendingReason: null, items: [] });

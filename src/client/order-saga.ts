@@ -1,0 +1,36 @@
+import { connect, NO_JSON } from './connection.js';
+import type { ClientOptions, Connection, RawRequest } from './connection.js';
+import { Orders } from './orders.js';
+import { Refunds } from './refunds.js';
+import type { ApiResponse, CallOptions } from './types.js';
+
+export class OrderSaga {
+  readonly orders: Orders;
+  readonly refunds: Refunds;
+  readonly #api: Connection;
+
+  constructor(options: ClientOptions) {
+    this.#api = connect(options);
+    this.orders = new Orders(this.#api);
+    this.refunds = new Refunds(this.#api);
+  }
+
+  /** Calls a route that has no method here, and returns its JSON. It retries only a `GET`, unless `maxRetries` is set. */
+  async request<T = ApiResponse['json']>(
+    path: string,
+    { method = 'GET', body, ...options }: Pick<RawRequest, 'method' | 'body'> & CallOptions = {},
+  ): Promise<T> {
+    const read = ({ status, json }: ApiResponse): T | undefined =>
+      status === 204 || (status < 300 && json !== NO_JSON)
+        ? (json as T)
+        : undefined;
+    if (method.toUpperCase() === 'GET') return this.#api.call({ path, read }, options);
+    const maxRetries = options.maxRetries ?? 0;
+    return this.#api.call({ path, method, body, read }, { ...options, maxRetries });
+  }
+
+  /** Sends one request, and returns the response whatever its status. It fails as `fetch` does. */
+  rawRequest(path: string, request: RawRequest = {}): Promise<ApiResponse> {
+    return this.#api.send(path, request);
+  }
+}

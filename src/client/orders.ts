@@ -1,0 +1,93 @@
+import type { Connection } from './connection.js';
+import { completeOrder } from './documents.js';
+import { followOrder, hasEnded } from './follow-order.js';
+import type { WatchOptions } from './follow-order.js';
+import { orderPath } from './paths.js';
+import type { Order } from './schemas.js';
+import type * as Api from './types.js';
+import { waitFor } from './wait-for.js';
+import { keyed, placeResultOf, refundBody, refundResultOf } from './writes.js';
+
+export class Orders {
+  readonly #api: Connection;
+
+  constructor(api: Connection) {
+    this.#api = api;
+  }
+
+  /** Places an order once per key. A decline, a sold-out item and a service's outage are `cancelled` results. */
+  async place(body: Api.PlaceParams, options: Api.WriteOptions): Promise<Api.PlaceResult> {
+    return this.#api.call(
+      { ...keyed(options), path: '/orders', body, read: placeResultOf },
+      options,
+    );
+  }
+
+  /** Refunds a confirmed order once per key. A rejection by the provider is a `failed` result. */
+  async refund(
+    orderId: string,
+    params: Api.RefundParams,
+    options: Api.WriteOptions,
+  ): Promise<Api.RefundResult> {
+    const request = { path: `${orderPath(orderId)}/refunds`, body: refundBody(params) };
+    return this.#api.call({ ...keyed(options), ...request, read: refundResultOf }, options);
+  }
+
+  async get(orderId: string, options: Api.CallOptions = {}): Promise<Order> {
+    const read = ({ status, json }: Api.ApiResponse): Order | undefined =>
+      status === 200 && json['orderId'] === orderId ? completeOrder(json as Order) : undefined;
+    return this.#api.call({ path: orderPath(orderId), read }, options);
+  }
+
+  /** Asks to cancel an open order. It is safe to repeat, so it needs no key. */
+  async cancel(
+    orderId: string,
+    { who, ...options }: Api.CallOptions & { readonly who?: string | undefined } = {},
+  ): Promise<Api.CancelResult> {
+    const read = ({ status, json }: Api.ApiResponse): Api.CancelResult | undefined =>
+      status === 202 && 'orderId' in json ? (json as unknown as Api.CancelResult) : undefined;
+    const body = who === undefined ? undefined : { who };
+    const path = `${orderPath(orderId)}/cancel`;
+    return this.#api.call({ method: 'POST', path, body, read }, options);
+  }
+
+  /** One page of orders, newest first. */
+  async page(params: Api.ListParams = {}, options: Api.CallOptions = {}): Promise<Api.OrderPage> {
+    const query = new URLSearchParams();
+    for (const [name, value] of Object.entries(params)) {
+      if (value !== undefined) query.set(name, String(value));
+    }
+    const read = ({ status, json }: Api.ApiResponse): Api.OrderPage | undefined => {
+      if (status !== 200 || !Array.isArray(json['orders'])) return undefined;
+      const page = json as unknown as Api.OrderPage;
+      return { ...page, orders: page.orders.map(completeOrder) };
+    };
+    return this.#api.call({ path: `/orders?${query.toString()}`, read }, options);
+  }
+
+  /** All matching orders, newest first. It reads pages of `limit` orders on demand, each with its own deadline. */
+  async *list(params: Api.ListParams = {}, options: Api.CallOptions = {}): AsyncGenerator<Order> {
+    let { cursor } = params;
+    do {
+      const page = await this.page({ ...params, limit: params.limit ?? 100, cursor }, options);
+      yield* page.orders;
+      cursor = page.nextCursor ?? undefined;
+    } while (cursor !== undefined);
+  }
+
+  /** Waits until the order is `confirmed` or `cancelled`. */
+  async wait(orderId: string, options: Api.CallOptions = {}): Promise<Order> {
+    return waitFor(this.#api, orderId, options, async (limits) => {
+      const order = await this.get(orderId, limits);
+      return hasEnded(order) ? order : followOrder(this.#api, orderId, limits);
+    });
+  }
+
+  /** Reports each change of the order until it ends, and reconnects if necessary. By default it has no deadline. */
+  async watch(orderId: string, options: WatchOptions): Promise<Order> {
+    const { timeoutMs = Infinity } = options;
+    return waitFor(this.#api, orderId, { ...options, timeoutMs }, (limits) =>
+      followOrder(this.#api, orderId, { ...options, ...limits }),
+    );
+  }
+}

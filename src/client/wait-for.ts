@@ -1,0 +1,21 @@
+import type { Connection } from './connection.js';
+import { OrderSagaError } from './errors.js';
+import { withTimeout } from './timing.js';
+import type { CallOptions } from './types.js';
+
+/** Gives several requests one deadline. @param work returns undefined if its signal is aborted. */
+export async function waitFor<T>(
+  api: Connection,
+  orderId: string,
+  options: CallOptions,
+  work: (limits: CallOptions) => Promise<T | undefined>,
+): Promise<T> {
+  return withTimeout(api.timeoutOf(options), options.signal, async (signal) => {
+    const result = await work({ signal, timeoutMs: Infinity, maxRetries: options.maxRetries });
+    if (result !== undefined) return result;
+    const why = options.signal?.aborted ? 'was aborted' : 'timed out';
+    const message = `The wait ${why}. The outcome is unknown: read the order ${orderId} later.`;
+    const details = { orderId, outcomeUnknown: true, cause: signal.reason as unknown };
+    throw new OrderSagaError('outcome-unknown', message, details);
+  });
+}
