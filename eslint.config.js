@@ -68,7 +68,7 @@ const restrictedTo = (zones) => ({
   'import-x/no-restricted-paths': ['error', { basePath: import.meta.dirname, zones }],
 });
 
-const EXAMPLE_PROJECTS = ['examples/subscription', 'examples/trip'];
+const EXAMPLE_PROJECTS = ['examples/storefront', 'examples/subscription', 'examples/trip'];
 
 const ZONES = [
   ...Object.entries(LAYERS).map(([folder, allowed]) => zoneOf(folder, allowed)),
@@ -129,6 +129,11 @@ export default tseslint.config(
         URL: 'readonly',
       },
     },
+  },
+  {
+    // Plain JavaScript for Node and the browser. Its test runs it.
+    files: ['examples/storefront/**'],
+    rules: { 'no-undef': 'off', 'no-console': 'off' },
   },
   {
     files: ['src/launcher/**', 'bench/**', 'src/cli/migrate.ts'],

@@ -79,6 +79,7 @@ const SUITES = {
       'console/console',
       'console/support-work',
       'console/behind-proxy',
+      'e2e/storefront/',
       'e2e/interrupted/long-outage',
       'e2e/interrupted/lost-responses',
       'e2e/interrupted/races',

@@ -1,0 +1,121 @@
+/** The shop's server. It owns the prices and Order Saga's token, which the browser never sees. */
+import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { OrderSaga, verifyWebhook } from '@order-saga/client';
+import { CURRENCY, MAX_QUANTITY, priceCart, PRODUCTS } from './catalog.js';
+
+const { env } = process;
+const port = Number(env.SHOP_PORT || 4000);
+const shopUrl = `http://127.0.0.1:${port}/`;
+const shop = new OrderSaga({
+  url: env.ORDER_SAGA_URL,
+  token: env.ORDER_SAGA_TOKEN,
+  timeoutMs: 20_000,
+});
+
+/** Stripe rejects a ConfirmationToken unless the Payment Element's options agree with the PaymentIntent. */
+const stripe = env.STRIPE_PUBLISHABLE_KEY && {
+  publishableKey: env.STRIPE_PUBLISHABLE_KEY,
+  options: {
+    // What Order Saga allows for an order without a returnUrl.
+    allowedPaymentMethodTypes: ['card', 'link'],
+    ...(env.PAYMENT_CAPTURE === 'manual' && { captureMethod: 'manual' }),
+  },
+};
+
+/** The orders that the warehouse packs. A real shop keeps them in its database. */
+const parcels = new Set();
+
+/** Places the order, or reports the one that this key has already placed. */
+async function checkout({ key, cart, paymentMethod }) {
+  const priced = priceCart(cart);
+  if (!priced || typeof key !== 'string' || !/^[\w-]{32,64}$/.test(key) || !paymentMethod) {
+    return {
+      status: 'rejected',
+      detail: 'A checkout needs a key, a valid cart and a payment method.',
+    };
+  }
+  // Stripe.js shows 3-D Secure on the page. The demo's bank is another page, which needs the way back.
+  const order = {
+    userId: 'guest',
+    ...priced,
+    paymentMethod,
+    ...(!stripe && { returnUrl: shopUrl }),
+  };
+  try {
+    return await shop.orders.place(order, { idempotencyKey: key });
+  } catch (error) {
+    // After any other error an order may exist, so the page must keep its key.
+    if (!['validation-failed', 'card-data-refused'].includes(error.type) || error.outcomeUnknown)
+      throw error;
+    return { status: 'rejected', detail: error.message };
+  }
+}
+
+/** Only whoever has the order's key can cancel it. */
+async function cancel(attempt) {
+  const { status, orderId } = await checkout(attempt);
+  if (status === 'processing') await shop.orders.cancel(orderId);
+  return {};
+}
+
+/** Fulfil orders here and not in `checkout`, because the customer may close the page before the order ends. */
+async function webhook(body, headers) {
+  const { type, data } = await verifyWebhook(body, headers, env.WEBHOOK_SECRET);
+  // An event can arrive twice.
+  if (type === 'order.confirmed' && !parcels.has(data.orderId)) {
+    parcels.add(data.orderId);
+    console.log(`Packing ${data.orderId}: ${data.description}`);
+  }
+  return {};
+}
+
+const ROUTES = {
+  'GET /api/shop': () => ({
+    products: PRODUCTS,
+    currency: CURRENCY,
+    maxQuantity: MAX_QUANTITY,
+    stripe,
+  }),
+  'POST /api/checkout': (body) => checkout(parse(body)),
+  'POST /api/cancel': (body) => cancel(parse(body)),
+  'POST /api/parcel': (body) => ({ isPacking: parcels.has(parse(body).orderId) }),
+  'POST /webhook': webhook,
+};
+const TYPES = { html: 'text/html', css: 'text/css', js: 'text/javascript', svg: 'image/svg+xml' };
+
+const parse = (body) => JSON.parse(body) ?? {};
+
+async function readBody(request) {
+  let body = '';
+  for await (const chunk of request.setEncoding('utf8')) {
+    body += chunk;
+    if (body.length > 100_000) throw new SyntaxError('The body is too long.');
+  }
+  return body;
+}
+
+async function respond(request) {
+  const [path] = request.url.split('?');
+  const route = ROUTES[`${request.method} ${path}`];
+  if (route) {
+    const result = await route(await readBody(request), request.headers);
+    return [200, 'application/json', JSON.stringify(result)];
+  }
+  const [, name, type] =
+    /^\/(\w+\.(html|css|js|svg))$/.exec(path === '/' ? '/index.html' : path) ?? [];
+  const file = name && (await readFile(new URL(`public/${name}`, import.meta.url)).catch(() => ''));
+  return file ? [200, TYPES[type], file] : [404, 'text/plain', 'Not found.'];
+}
+
+createServer(async (request, response) => {
+  const [status, type, body] = await respond(request).catch((error) => {
+    if (error instanceof SyntaxError || error.type === 'signature-invalid')
+      return [400, 'text/plain', error.message];
+    console.error(error.message);
+    return [503, 'text/plain', 'Send the same request again.'];
+  });
+  response
+    .writeHead(status, { 'content-type': `${type}; charset=utf-8`, 'cache-control': 'no-store' })
+    .end(body);
+}).listen(port, '127.0.0.1', () => console.log(`The shop is open at ${shopUrl}`));

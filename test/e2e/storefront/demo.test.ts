@@ -1,0 +1,223 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Browser } from 'playwright-core';
+import { startBrowser } from '../../console/browser.js';
+import { checkPage } from '../../console/page.js';
+import { ROOT } from '../../support/build.js';
+import { createProject } from '../../support/packages.js';
+import { blocksOf, moved, openShell } from '../../support/shell.js';
+import { until } from '../../support/until.js';
+import { startShop, visit } from './shop.js';
+import type { Customer, Shop } from './shop.js';
+
+const MUG = 'Stoneware mug';
+
+describe('the storefront on the demo provider', function () {
+  this.timeout(300_000);
+  let shop: Shop;
+  let browser: Browser;
+
+  const post = (path: string, body: unknown, headers = {}) =>
+    fetch(new URL(path, shop.url), { method: 'POST', body: JSON.stringify(body), headers });
+
+  /** The new orders, each as its outcome and its entries in the payment service's ledger. */
+  async function outcomes(): Promise<string[]> {
+    const lines = (await shop.newOrders()).map(async ({ orderId, status, reason }) => {
+      const url = `http://127.0.0.1:${shop.env['PAYMENT_PORT']!}/ledger?orderId=${orderId}`;
+      const entries = (await (await fetch(url)).json()) as { kind: string; amount: number }[];
+      return [reason ?? status, ...entries.map(({ kind, amount }) => `${kind} ${amount}`)].join(
+        ', ',
+      );
+    });
+    return Promise.all(lines);
+  }
+
+  before(async () => {
+    shop = await startShop();
+    browser = await startBrowser();
+  });
+  after(() => Promise.all([shop.stop(), browser.close()]));
+
+  describe('in Chromium', () => {
+    let customer: Customer;
+    const payWith = async (card: string): Promise<void> => {
+      await customer.page.getByLabel(card).check();
+      await customer.pay();
+    };
+
+    beforeEach(async () => {
+      customer = await visit(browser, shop);
+      await customer.add(MUG);
+    });
+    afterEach(() => customer.leave());
+
+    it('charges once for a double click, and packs the order when its webhook arrives', async () => {
+      const { page, add, button, reads } = customer;
+      await add('House beans');
+      await checkPage(page, 'storefront');
+      // Both requests wait for each other, so that they reach the server together.
+      let requests = 0;
+      await page.route('**/api/checkout', async (route) => {
+        requests += 1;
+        await until(() => requests >= 2);
+        await route.continue();
+      });
+
+      await button('Pay $40.50').dblclick();
+
+      await reads('You paid $40.50', 'Webhook verified');
+      assert.deepEqual(await outcomes(), ['confirmed, charge 4050']);
+      await shop.command.prints(`: 1 × ${MUG}, 1 × House beans`);
+      await checkPage(page, 'storefront-paid');
+    });
+
+    it('finds the order after a reload that loses the response', async () => {
+      const { page, pay, reads } = customer;
+      let isPaid = false;
+      await page.route(
+        '**/api/checkout',
+        async (route) => void (isPaid = (await route.fetch()).ok()),
+        { times: 1 },
+      );
+      await pay();
+      await until(() => isPaid);
+
+      await page.reload();
+
+      await reads('You paid $24.00');
+      assert.deepEqual(await outcomes(), ['confirmed, charge 2400']);
+    });
+
+    it('keeps its key after a proxy’s 502', async () => {
+      await customer.page.route(
+        '**/api/checkout',
+        async (route) =>
+          route.fulfill({ response: await route.fetch(), status: 502, body: 'Bad Gateway' }),
+        { times: 1 },
+      );
+
+      await customer.pay();
+
+      await customer.reads('You paid $24.00');
+      assert.deepEqual(await outcomes(), ['confirmed, charge 2400']);
+    });
+
+    it('takes a second card after a decline, on a phone', async () => {
+      await customer.page.setViewportSize({ width: 360, height: 740 });
+      await payWith('A card that is declined');
+      await customer.reads('Your card was declined');
+      await checkPage(customer.page, 'storefront-phone');
+
+      await payWith('A card that pays');
+
+      await customer.reads('You paid $24.00');
+      assert.deepEqual(await outcomes(), ['payment-declined', 'confirmed, charge 2400']);
+    });
+
+    it('names a sold-out item, returns the money, and sells the rest', async () => {
+      const { add, pay, reads, button } = customer;
+      await add('Clay dripper');
+      await pay();
+      await reads('Out of stock: Clay dripper');
+      assert.ok(await button('Sold out: Clay dripper').isDisabled());
+
+      await pay();
+
+      await reads('You paid $24.00');
+      assert.deepEqual(await outcomes(), [
+        'out-of-stock, charge 5600, refund 5600',
+        'confirmed, charge 2400',
+      ]);
+    });
+
+    it('survives Back and a reload during 3-D Secure, and returns with the order ID', async () => {
+      const { page, button, reads } = customer;
+      await payWith('A card with 3-D Secure');
+      await button('Approve').waitFor();
+      await page.goBack();
+      await page.reload();
+      await reads('Your bank needs your approval');
+      await checkPage(page, 'storefront-pending');
+      await button('Continue to your bank').click();
+
+      const returned = page.waitForRequest(/\/\?orderId=ORD-/);
+      await button('Approve').click();
+
+      await reads('You paid $24.00', new URL((await returned).url()).searchParams.get('orderId')!);
+      assert.deepEqual(await outcomes(), ['confirmed, charge 2400']);
+    });
+
+    it('explains a failed 3-D Secure, and cancels a pending payment', async () => {
+      const { page, button, reads } = customer;
+      await payWith('A card with 3-D Secure');
+      await button('Decline').click();
+      await reads('Your bank did not get your approval');
+
+      await payWith('A card with 3-D Secure');
+      await button('Approve').waitFor();
+      await page.goBack();
+      await button('Cancel the payment').click();
+
+      await reads('Your order was cancelled');
+      assert.deepEqual(await outcomes(), ['payment-declined', 'order-cancelled, void 2400']);
+    });
+  });
+
+  it('takes no price from the browser, and rejects an invalid cart', async () => {
+    const attempt = { key: randomUUID(), paymentMethod: 'pm_ok', amount: 1 };
+    for (const cart of [null, {}, { MUG: -1 }, { MUG: 1.5 }, { MUG: 1, OTHER: 1 }]) {
+      assert.match(await (await post('/api/checkout', { ...attempt, cart })).text(), /"rejected"/);
+    }
+
+    await post('/api/checkout', { ...attempt, cart: { MUG: 2 } });
+
+    assert.deepEqual(await outcomes(), ['confirmed, charge 4800']);
+  });
+
+  it('packs nothing for a webhook with a wrong signature', async () => {
+    const data = { orderId: 'ORD-unsigned' };
+    const headers = {
+      ...{ 'webhook-id': 'evt_1', 'webhook-signature': 'v1,AAAA' },
+      'webhook-timestamp': String(Math.floor(Date.now() / 1000)),
+    };
+
+    const { status } = await post('/webhook', { type: 'order.confirmed', data }, headers);
+
+    assert.deepEqual(
+      [status, await (await post('/api/parcel', data)).json()],
+      [400, { isPacking: false }],
+    );
+  });
+
+  it('has a stack on which the guide leads from an empty folder to a paid order', async () => {
+    const guide = await readFile(join(ROOT, 'docs/storefront.md'), 'utf8');
+    const [start, install = '', twice = '', others = ''] = blocksOf(guide);
+    assert.match(start ?? '', /npm start/);
+    const { folder: cwd, remove } = await createProject();
+    const { paste } = openShell(shop.env, process.env);
+    try {
+      await paste(`rm package.json\n${install.replace('/path/to/order-saga', ROOT)}`, { cwd });
+      await writeFile(join(cwd, 'pay.mjs'), moved(/```js\n(.*?)```/s.exec(guide)![1]!, shop.env));
+
+      assert.match(await paste(twice, { cwd }), /^(confirmed ORD-\w+\n)\1$/);
+      const [, url] = /^cancelled generic_decline\nprocessing (\S+)\n$/.exec(
+        await paste(others, { cwd }),
+      )!;
+      await fetch(url!, { method: 'POST', body: new URLSearchParams({ result: 'approve' }) });
+      assert.match(await paste(others, { cwd }), /\nconfirmed ORD-/);
+    } finally {
+      await remove();
+    }
+  });
+
+  it('stops the shop and its stack on ctrl-c', async () => {
+    await shop.command.stop('SIGINT');
+
+    assert.equal(await shop.command.exitCode, 0);
+    for (const name of ['SHOP_PORT', 'PORT']) {
+      await assert.rejects(fetch(`http://127.0.0.1:${shop.env[name]!}/`));
+    }
+  });
+});

@@ -1,0 +1,72 @@
+/** Runs the storefront as `npm run storefront` does, and shops in it. */
+import assert from 'node:assert/strict';
+import type { Browser, Page } from 'playwright-core';
+import { OrderSaga } from '../../../src/client/index.js';
+import type { Order } from '../../../src/client/index.js';
+import { freePort } from '../../../src/platform/http/free-port.js';
+import { sees } from '../../console/page.js';
+import { built, ROOT } from '../../support/build.js';
+import { removeFolders, stackEnvironment } from '../../support/launched-stack.js';
+import { startProcess } from '../../support/process.js';
+import { stopStack } from '../../support/stack.js';
+
+export type Shop = Awaited<ReturnType<typeof startShop>>;
+export type Customer = Awaited<ReturnType<typeof visit>>;
+
+export async function startShop(settings: Readonly<Record<string, string>> = {}) {
+  await Promise.all([stopStack(), built()]);
+  const base = await stackEnvironment();
+  const env: Record<string, string> = { ...base, SHOP_PORT: String(await freePort()), ...settings };
+  const command = startProcess(process.execPath, ['--import=tsx', 'scripts/storefront.ts'], {
+    cwd: ROOT,
+    env,
+  });
+  const stop = async (): Promise<void> => {
+    await command.stop('SIGINT');
+    await removeFolders(base);
+  };
+  await command.prints('The shop is open', 240_000).catch(async (error: unknown) => {
+    await stop();
+    throw error;
+  });
+  const api = new OrderSaga({ url: `http://127.0.0.1:${env['PORT']!}`, token: 'demo-token' });
+  const seen = new Set<string>();
+
+  /** The orders since the last call, oldest first. */
+  async function newOrders(): Promise<Order[]> {
+    const orders: Order[] = [];
+    for await (const order of api.orders.list({})) {
+      if (!seen.has(order.orderId)) orders.unshift(order);
+      seen.add(order.orderId);
+    }
+    return orders;
+  }
+  return { url: `http://127.0.0.1:${env['SHOP_PORT']!}/`, env, command, newOrders, stop };
+}
+
+/** Opens the shop in a new session. @param prepare runs before the page loads. */
+export async function visit(
+  browser: Browser,
+  shop: Shop,
+  prepare?: (page: Page) => Promise<unknown>,
+) {
+  const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
+  context.setDefaultTimeout(60_000);
+  const page = await context.newPage();
+  const errors: Error[] = [];
+  page.on('pageerror', (error) => errors.push(error));
+  await prepare?.(page);
+  await page.goto(shop.url);
+  const button = (name: string | RegExp) => page.getByRole('button', { name });
+  return {
+    page,
+    button,
+    add: (name: string) => button(`Add to bag: ${name}`).click(),
+    pay: () => button(/^Pay \$/).click(),
+    reads: (...texts: string[]) => sees(page.getByRole('status'), ...texts),
+    async leave(): Promise<void> {
+      await context.close();
+      assert.deepEqual(errors, []);
+    },
+  };
+}
