@@ -41,7 +41,9 @@ describe('guarantee: an operator cannot lose or double a refund', () => {
         assert.equal(await ended(stack, orderId), 'cancelled');
         assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
         assert.deepEqual(await held(stack, orderId), NOTHING);
-        assert.equal((await resend(stack, order, 'wait=60')).status, 422);
+        const { status, json } = await resend(stack, order, 'wait=60');
+        const skus = target === 'workflow' ? ['SOLD-OUT'] : undefined;
+        assert.deepEqual([status, json['skus']], [422, skus]);
       });
     }
   }

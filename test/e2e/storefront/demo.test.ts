@@ -9,7 +9,7 @@ import { ROOT } from '../../support/build.js';
 import { createProject } from '../../support/packages.js';
 import { blocksOf, moved, openShell } from '../../support/shell.js';
 import { until } from '../../support/until.js';
-import { startShop, visit } from './shop.js';
+import { OFFLINE, startShop, visit } from './shop.js';
 import type { Customer, Shop } from './shop.js';
 
 const MUG = 'Stoneware mug';
@@ -161,63 +161,68 @@ describe('the storefront on the demo provider', function () {
       await button('Cancel the payment').click();
 
       await reads('Your order was cancelled');
-      assert.deepEqual(await outcomes(), ['payment-declined', 'order-cancelled, void 2400']);
+      assert.deepEqual(await outcomes(), ['payment-declined', 'order-cancelled, void 0']);
     });
   });
 
-  it('takes no price from the browser, and rejects an invalid cart', async () => {
-    const attempt = { key: randomUUID(), paymentMethod: 'pm_ok', amount: 1 };
-    for (const cart of [null, {}, { MUG: -1 }, { MUG: 1.5 }, { MUG: 1, OTHER: 1 }]) {
-      assert.match(await (await post('/api/checkout', { ...attempt, cart })).text(), /"rejected"/);
-    }
+  describe('without a browser', () => {
+    it('takes no price from the browser, and rejects an invalid cart', async () => {
+      const attempt = { key: randomUUID(), paymentMethod: 'pm_ok', amount: 1 };
+      for (const cart of [null, {}, { MUG: -1 }, { MUG: 1.5 }, { MUG: 1, OTHER: 1 }]) {
+        assert.match(
+          await (await post('/api/checkout', { ...attempt, cart })).text(),
+          /"rejected"/,
+        );
+      }
 
-    await post('/api/checkout', { ...attempt, cart: { MUG: 2 } });
+      await post('/api/checkout', { ...attempt, cart: { MUG: 2 } });
 
-    assert.deepEqual(await outcomes(), ['confirmed, charge 4800']);
-  });
+      assert.deepEqual(await outcomes(), ['confirmed, charge 4800']);
+    });
 
-  it('packs nothing for a webhook with a wrong signature', async () => {
-    const data = { orderId: 'ORD-unsigned' };
-    const headers = {
-      ...{ 'webhook-id': 'evt_1', 'webhook-signature': 'v1,AAAA' },
-      'webhook-timestamp': String(Math.floor(Date.now() / 1000)),
-    };
+    it('packs nothing for a webhook with a wrong signature', async () => {
+      const data = { orderId: 'ORD-unsigned' };
+      const headers = {
+        ...{ 'webhook-id': 'evt_1', 'webhook-signature': 'v1,AAAA' },
+        'webhook-timestamp': String(Math.floor(Date.now() / 1000)),
+      };
 
-    const { status } = await post('/webhook', { type: 'order.confirmed', data }, headers);
+      const { status } = await post('/webhook', { type: 'order.confirmed', data }, headers);
 
-    assert.deepEqual(
-      [status, await (await post('/api/parcel', data)).json()],
-      [400, { isPacking: false }],
-    );
-  });
+      assert.deepEqual(
+        [status, await (await post('/api/parcel', data)).json()],
+        [400, { isPacking: false }],
+      );
+    });
 
-  it('has a stack on which the guide leads from an empty folder to a paid order', async () => {
-    const guide = await readFile(join(ROOT, 'docs/storefront.md'), 'utf8');
-    const [start, install = '', twice = '', others = ''] = blocksOf(guide);
-    assert.match(start ?? '', /npm start/);
-    const { folder: cwd, remove } = await createProject();
-    const { paste } = openShell(shop.env, process.env);
-    try {
-      await paste(`rm package.json\n${install.replace('/path/to/order-saga', ROOT)}`, { cwd });
-      await writeFile(join(cwd, 'pay.mjs'), moved(/```js\n(.*?)```/s.exec(guide)![1]!, shop.env));
+    it('has a stack on which the guide leads from an empty folder to a paid order', async () => {
+      const guide = await readFile(join(ROOT, 'docs/storefront.md'), 'utf8');
+      const [start, install = '', twice = '', others = ''] = blocksOf(guide);
+      assert.match(start ?? '', /npm start/);
+      const { folder: cwd, remove } = await createProject();
+      const { paste } = openShell(shop.env, { ...process.env, ...OFFLINE });
+      try {
+        await paste(`rm package.json\n${install.replace('/path/to/order-saga', ROOT)}`, { cwd });
+        await writeFile(join(cwd, 'pay.mjs'), moved(/```js\n(.*?)```/s.exec(guide)![1]!, shop.env));
 
-      assert.match(await paste(twice, { cwd }), /^(confirmed ORD-\w+\n)\1$/);
-      const [, url] = /^cancelled generic_decline\nprocessing (\S+)\n$/.exec(
-        await paste(others, { cwd }),
-      )!;
-      await fetch(url!, { method: 'POST', body: new URLSearchParams({ result: 'approve' }) });
-      assert.match(await paste(others, { cwd }), /\nconfirmed ORD-/);
-    } finally {
-      await remove();
-    }
-  });
+        assert.match(await paste(twice, { cwd }), /^(confirmed ORD-\w+\n)\1$/);
+        const [, url] = /^cancelled generic_decline\nprocessing (\S+)\n$/.exec(
+          await paste(others, { cwd }),
+        )!;
+        await fetch(url!, { method: 'POST', body: new URLSearchParams({ result: 'approve' }) });
+        assert.match(await paste(others, { cwd }), /\nconfirmed ORD-/);
+      } finally {
+        await remove();
+      }
+    });
 
-  it('stops the shop and its stack on ctrl-c', async () => {
-    await shop.command.stop('SIGINT');
+    it('stops the shop and its stack on ctrl-c', async () => {
+      await shop.command.stop('SIGINT');
 
-    assert.equal(await shop.command.exitCode, 0);
-    for (const name of ['SHOP_PORT', 'PORT']) {
-      await assert.rejects(fetch(`http://127.0.0.1:${shop.env[name]!}/`));
-    }
+      assert.equal(await shop.command.exitCode, 0);
+      for (const name of ['SHOP_PORT', 'PORT']) {
+        await assert.rejects(fetch(`http://127.0.0.1:${shop.env[name]!}/`));
+      }
+    });
   });
 });

@@ -13,10 +13,18 @@ import { stopStack } from '../../support/stack.js';
 export type Shop = Awaited<ReturnType<typeof startShop>>;
 export type Customer = Awaited<ReturnType<typeof visit>>;
 
+/** The client has no dependencies, so npm needs no registry. */
+export const OFFLINE = { npm_config_offline: 'true', npm_config_update_notifier: 'false' };
+
 export async function startShop(settings: Readonly<Record<string, string>> = {}) {
   await Promise.all([stopStack(), built()]);
   const base = await stackEnvironment();
-  const env: Record<string, string> = { ...base, SHOP_PORT: String(await freePort()), ...settings };
+  const env: Record<string, string> = {
+    ...base,
+    ...OFFLINE,
+    SHOP_PORT: String(await freePort()),
+    ...settings,
+  };
   const command = startProcess(process.execPath, ['--import=tsx', 'scripts/storefront.ts'], {
     cwd: ROOT,
     env,
@@ -51,7 +59,7 @@ export async function visit(
   prepare?: (page: Page) => Promise<unknown>,
 ) {
   const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
-  context.setDefaultTimeout(60_000);
+  context.setDefaultTimeout(45_000);
   const page = await context.newPage();
   const errors: Error[] = [];
   page.on('pageerror', (error) => errors.push(error));
