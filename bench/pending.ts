@@ -1,130 +1,107 @@
 /**
- * `npm run bench:pending`: whether a worker's memory grows with the number of orders that wait for a payment. Their
- * polls compete with the new orders, so each thousand takes longer than the last. 10,000 take 30 minutes on 2 cores.
+ * `npm run bench:pending`: what pending payments cost. One stack grows through three counts. Placing 20,000 orders takes
+ * about 20 minutes on 2 cores, and everything else about 10.
  */
-import { Agent } from 'node:http';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
-import pg from 'pg';
+import { releasedBuild, RELEASES } from '../test/e2e/upgrade/released-build.js';
 import { atLeast } from '../test/support/number-option.js';
-import { aPendingOrder, post } from './load.js';
-import { median } from './median.js';
 import { wholeNumbers } from './options.js';
-import { say, signal } from './session.js';
-import { startOurs } from './systems/ours.js';
-import type { Ours } from './systems/ours.js';
-import { withSystem } from './systems/system.js';
-import { usageOf } from './usage.js';
-import type { Usage } from './usage.js';
+import { withShop } from './pending-shop.js';
+import type { Shop } from './pending-shop.js';
+import { say } from './session.js';
+import { builtCheckout } from './systems/ours.js';
+import { ROOT } from './systems/system.js';
 
-/** The worker has its own process, and no payment expires during the run. */
-const SETTINGS = { SPLIT_ROLES: 'on', PAYMENT_ACTION_TIMEOUT_SECONDS: '604800' };
-const IN_FLIGHT = 16;
-const RETRY_MS = 1_000;
-const PROGRESS_MS = 10_000;
-/** The run fails if no further payment becomes pending for this long. */
-const STALL_MS = 600_000;
+const ABANDONED_SECONDS = 1_800;
 
-const { counts, seconds } = new Command('npm run bench:pending --')
-  .description("Measures the worker's memory while more and more payments are pending.")
-  .option('--counts <list>', 'numbers of pending payments', wholeNumbers(1), [1_000, 10_000])
-  .option('--seconds <number>', 'how long memory is sampled at each count', atLeast(1), 30)
-  .parse()
-  .opts<{ readonly counts: readonly number[]; readonly seconds: number }>();
+/** A payment that expires after this long takes the same actions as one that waits longer, apart from its polls. */
+const SHORT_WAIT_SECONDS = 15;
+const ABANDONED_ORDERS = 40;
 
-await withSystem(
-  (context) => startOurs(context, SETTINGS),
-  { say, signal },
-  async (system) => {
-    const database = new pg.Client({ connectionString: system.ordersUrl });
-    await database.connect();
-    try {
-      let placed = 0;
-      let firstMb: number | undefined;
-      for (const count of counts.toSorted((a, b) => a - b)) {
-        say(`placing ${count - placed} orders …`);
-        await place(system, count - placed);
-        placed = count;
-        await untilPending(system, database, count);
-        const { memoryMb, peakMb, cores } = await sampleWorker(system);
-        firstMb ??= memoryMb;
-        say(
-          `${await countPending(database)} pending: worker ${memoryMb.toFixed(0)} MB ` +
-            `(× ${(memoryMb / firstMb).toFixed(2)}), peak ${peakMb.toFixed(0)} MB, ${cores.toFixed(2)} cores`,
-        );
-      }
-    } finally {
-      await database.end();
-    }
-  },
-);
+const program = new Command('npm run bench:pending --')
+  .description('Measures CPU, actions, latency, memory and recovery with many pending payments.')
+  .option(
+    '--counts <list>',
+    'pending payments for CPU, for a lost notification, and for latency and repair',
+    wholeNumbers(10),
+    [1_000, 2_000, 20_000],
+  )
+  .option('--seconds <number>', 'how long CPU is measured; latency takes half', atLeast(2), 60)
+  .option('--baseline <folder>', 'a built checkout; default: release dd6131c', builtCheckout)
+  .parse();
+const { counts, seconds, baseline } = program.opts<{
+  readonly counts: readonly number[];
+  readonly seconds: number;
+  readonly baseline?: string;
+}>();
+if (counts.length !== 3) program.error('--counts needs three numbers, such as 100,150,200.');
+const [few, more, most] = counts.toSorted((a, b) => a - b) as [number, number, number];
 
-/** Does not wait for the payments: each order would queue behind the polls of all earlier ones. */
-async function place(system: Ours, count: number): Promise<void> {
-  const agent = new Agent({ keepAlive: true });
-  let left = count;
-  const client = async (): Promise<void> => {
-    while (left > 0) {
-      signal.throwIfAborted();
-      left -= 1;
-      if (left > 0 && left % 1_000 === 0) say(`  ${left} left to place`);
-      const orderRequest = aPendingOrder();
-      const deadline = Date.now() + STALL_MS;
-      let response = await post(system, agent, orderRequest);
-      while (response.status === 503 && Date.now() < deadline) {
-        await sleep(RETRY_MS, undefined, { signal });
-        response = await post(system, agent, orderRequest);
-      }
-      if (response.status !== orderRequest.status)
-        throw new Error(`returned ${response.status}: ${response.body}`);
-    }
-  };
-  try {
-    await Promise.all(Array.from({ length: IN_FLIGHT }, client));
-  } finally {
-    left = 0;
-    agent.destroy();
-  }
-}
+const release = RELEASES.find(({ commit }) => commit === 'dd6131c');
+const folder = baseline ?? (release && (await releasedBuild(release)));
+if (folder === undefined) throw new Error('dd6131c is not among the releases. Pass --baseline.');
+const old = await withShop(folder, {}, (shop) => measureWaiting(shop, 'baseline'));
 
-async function untilPending(system: Ours, database: pg.Client, count: number): Promise<void> {
-  let last = { pending: -1, atMs: Date.now() };
-  for (;;) {
-    const pending = await countPending(database);
-    if (pending >= count) return;
-    if (pending > last.pending) last = { pending, atMs: Date.now() };
-    if (Date.now() - last.atMs > STALL_MS)
-      throw new Error(`Only ${pending} of ${count} became pending.`);
-    say(
-      `  ${pending} of ${count} are pending; worker ${(await workerUsage(system)).memoryMb.toFixed(0)} MB`,
-    );
-    await sleep(PROGRESS_MS, undefined, { signal });
-  }
-}
+const ours = await withShop(ROOT, {}, async (shop) => {
+  await shop.warmUp(seconds / 2);
+  const idleMs = await shop.p50Ms(seconds / 2);
+  say(`idle: p50 ${idleMs.toFixed(1)} ms`);
 
-async function countPending(database: pg.Client): Promise<number> {
-  const { rows } = await database.query<{ count: number }>(
-    `select count(*)::int as count from orders
-     where status = 'processing' and steps @? '$[*] ? (exists(@.waitingSince) && !exists(@.endedAt))'`,
+  const waiting = await measureWaiting(shop, 'this checkout');
+  report(
+    `CPU for ${few} pending ÷ baseline: ${ratio(waiting.cores, old.cores)} while they wait, ` +
+      `${ratio(waiting.lifetimeCpuMs, old.lifetimeCpuMs)} for 30 minutes with placing and early polls (calculated)`,
+    0.1,
   );
-  return rows[0]?.count ?? 0;
+
+  await shop.growTo(more);
+  report(`a lost notification among ${more} is noticed in ${await shop.loseNotifications()} s`, 60);
+
+  await shop.growTo(most);
+  const { cores, memoryMb } = await shop.watch(seconds / 2);
+  const busyMs = await shop.p50Ms(seconds / 2);
+  report(`p50 beside ${most}: ${busyMs.toFixed(1)} ms, ${ratio(busyMs, idleMs)} of idle`, 1.2);
+  report(
+    `worker memory with ${most}: ${memoryMb.toFixed(0)} MB, ${ratio(memoryMb, waiting.memoryMb)} of that with ${few}`,
+  );
+  report(`CPU for ${most} pending: ${cores.toFixed(3)} cores`);
+  report(`a terminated order among ${most} is repaired in ${await shop.terminate()} s`, 120);
+  return { ...waiting, busyMs };
+});
+
+const shortWait = { PAYMENT_ACTION_TIMEOUT_SECONDS: String(SHORT_WAIT_SECONDS) };
+await withShop(ROOT, shortWait, async (shop) => {
+  // The machine's speed drifts while the orders are placed, so a second idle figure follows the first.
+  await shop.warmUp(seconds / 2);
+  const idleMs = await shop.p50Ms(seconds / 2);
+  report(
+    `p50 beside ${most} ÷ a new idle stack's ${idleMs.toFixed(1)} ms: ${ratio(ours.busyMs, idleMs)}`,
+    1.2,
+  );
+
+  const own = await shop.actionsOfAbandoned(ABANDONED_ORDERS);
+  const polls = (ours.actionsPerSecond / few) * (ABANDONED_SECONDS - SHORT_WAIT_SECONDS);
+  report(
+    `actions for an abandoned payment: ${(own + polls).toFixed(1)}, ` +
+      `of which ${polls.toFixed(1)} are calculated from the rate while ${few} waited`,
+    20,
+  );
+});
+
+async function measureWaiting(shop: Shop, name: string) {
+  const placingCpuMs = await shop.growTo(few);
+  const usage = await shop.watch(seconds);
+  say(
+    `${name}, ${few} pending: ${usage.cores.toFixed(3)} cores, worker ${usage.memoryMb.toFixed(0)} MB; ` +
+      `placing took ${(placingCpuMs / few).toFixed(0)} ms of CPU per order`,
+  );
+  return { ...usage, lifetimeCpuMs: placingCpuMs + usage.cores * ABANDONED_SECONDS * 1_000 };
 }
 
-/** The median of one sample per second, because the garbage collector makes single ones differ. */
-async function sampleWorker(system: Ours) {
-  const before = await workerUsage(system);
-  const begun = performance.now();
-  const samples: number[] = [];
-  while (samples.length < seconds) {
-    await sleep(1_000, undefined, { signal });
-    samples.push((await workerUsage(system)).memoryMb);
-  }
-  const cores = ((await workerUsage(system)).cpuMs - before.cpuMs) / (performance.now() - begun);
-  return { memoryMb: median(samples), peakMb: Math.max(...samples), cores };
+function ratio(one: number, other: number): string {
+  return (one / other).toFixed(3);
 }
 
-async function workerUsage({ parts }: Ours): Promise<Usage> {
-  const usage = await usageOf(parts?.worker ?? []);
-  if (usage.memoryMb === 0) throw new Error('The worker has ended.');
-  return usage;
+function report(figure: string, target?: number): void {
+  say(`RESULT ${figure}${target === undefined ? '' : ` (target: at most ${target})`}`);
 }

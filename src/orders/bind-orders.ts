@@ -23,6 +23,7 @@ import {
   ordersEnded,
   requestLabel,
 } from './metrics.js';
+import { paymentCheck } from './payment-check.js';
 import { pendingResponse, responseOf } from './responses.js';
 
 export type Orders = BoundSaga<Order>;
@@ -48,6 +49,7 @@ export function bindOrders(
     pending: ({ id, workflowId }) => pendingResponse(id, workflowId),
     describe,
     isUpgraded: levelCheck(pool, LEVELS.storedActions),
+    sweep: paymentCheck(config),
     legacy: version1Workflows(pool, logger),
     aroundRecord: (write) => inSpan('claim the key', {}, write),
     onRequest: (kind, orderId) => {

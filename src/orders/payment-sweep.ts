@@ -65,10 +65,10 @@ async function followFeed({ payment, store }: PaymentSweep, signal: AbortSignal)
   }
 }
 
-/** @returns false if the payment could not be read. */
+/** @returns false if the payment could not be read, or its order not be woken. */
 async function read({ store, updates }: PaymentSweep, due: DueRead): Promise<boolean> {
   const order = (await store.read(due.orderId))?.order;
-  if (order !== undefined && !(await updates.refresh(order, true, { needsView: true })))
+  if (order !== undefined && !(await updates.refresh(order, true, { isStrict: true })))
     return false;
   if (order !== undefined || due.ageSeconds > UNKNOWN_ORDER_SECONDS) await store.finish(due);
   return true;

@@ -54,22 +54,22 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
      * Handles a notification. It says only that something may have changed.
      *
      * @param isAfterCharge whether it may be about a refund or a dispute. If not, only a compensated payment is read.
-     * @param needsView whether a response without a view is a failure. A replica of an older release sends none.
+     * @param isStrict whether a lost wake is a failure, and a response without a view, as an older replica sends it.
      * @returns false if the sender should repeat it.
      */
     async refresh(
       order: OrderRow,
       isAfterCharge: boolean,
-      { needsView = false } = {},
+      { isStrict = false } = {},
     ): Promise<boolean> {
-      if (order.decision === null) await wake(orders, order);
+      const isWoken = order.decision !== null || (await wake(orders, order)) || !isStrict;
       const needsRead = isAfterCharge && (hasChanges || order.decision !== null);
-      if (order.decision !== 'undo' && !needsRead) return true;
+      if (order.decision !== 'undo' && !needsRead) return isWoken;
       try {
         const { current, failed } = await read(order);
-        if (needsView && failed) throw new Error('The charge lacks the fields of "changes".');
+        if (isStrict && failed) throw new Error('The charge lacks the fields of "changes".');
         await wakeCompensation(current);
-        return await refreshRefunds(order, failed);
+        return (await refreshRefunds(order, failed)) && isWoken;
       } catch (err) {
         logger.warn({ err, orderId: order.id }, 'could not read a payment after a notification');
         return false;
@@ -129,12 +129,17 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
     await orders.releaseOtherRuns(order, ['payment'], '');
   }
 
+  /** @returns false if the signal did not arrive. */
   async function wake(
     saga: Orders | Refunds,
     { tenant, id }: Pick<SagaRef, 'tenant' | 'id'>,
-  ): Promise<void> {
-    await saga.wake(tenant, id).catch((err: unknown) => {
-      logger.warn({ err, [saga.definition.idField]: id }, 'could not wake a workflow; it polls');
-    });
+  ): Promise<boolean> {
+    try {
+      await saga.wake(tenant, id);
+      return true;
+    } catch (err) {
+      logger.warn({ err, [saga.definition.idField]: id }, 'could not wake a workflow now');
+      return false;
+    }
   }
 }

@@ -455,6 +455,38 @@ describe('the payment mirror of an order of ¥1,000', () => {
       assert.equal((await read(id)).amountRefunded, 200);
     });
 
+    it('comes back to an order that it could not wake', async () => {
+      const id = await order({ status: 'processing', decision: null });
+      let wakes = 0;
+      const wake = () =>
+        (wakes += 1) === 1 ? Promise.reject(new Error('down')) : Promise.resolve();
+      const server = await startServer((request, response) => {
+        const isFeed = request.url!.startsWith('/changes');
+        response.setHeader('content-type', 'application/json');
+        response.end(
+          JSON.stringify(isFeed ? { changes: [], cursor: '0', hasMore: false } : viewOf({})),
+        );
+      });
+      const payment = { url: server.url };
+      const updates = createPaymentUpdates({
+        ...{ payment, mirror, refundStore: createRefundStore(database.pool), hasChanges: true },
+        ...{ logger: LOGGER, orders: { wake, definition: { idField: 'orderId' } } },
+      } as unknown as PaymentUpdateDependencies);
+      const given = { payment, store: mirror.store, updates } as unknown as PaymentSweep;
+      await mirror.store.requestRead(id);
+
+      try {
+        for (let round = 0; round < 3; round += 1) {
+          await sweepOnce(given, new AbortController().signal);
+          await makeDue();
+        }
+      } finally {
+        server.close();
+      }
+
+      assert.equal(wakes, 2);
+    });
+
     it('reads a view again once a refund that was open has ended', async () => {
       const id = await order();
       await refund(id, refundIn('running', 'processing'));

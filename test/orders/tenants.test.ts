@@ -125,6 +125,9 @@ const INTRUSIONS: {
     afterCommitListener: () => Promise.resolve(),
     needingAttention: () => Promise.resolve(),
     takeUntouched: () => Promise.resolve(),
+    takeWaiting: () => Promise.resolve(),
+    suspectWaiting: () => Promise.resolve(),
+    waitingAmong: () => Promise.resolve(),
     withoutRow: () => Promise.resolve(),
     comparedUntil: () => Promise.resolve(),
     setComparedUntil: () => Promise.resolve(),
@@ -203,6 +206,9 @@ const OF_ALL_TENANTS = [
   'withRefunds',
   'needingAttention',
   'takeUntouched',
+  'takeWaiting',
+  'suspectWaiting',
+  'waitingAmong',
   'finished',
   'deleteFinished',
   'resultOf',
@@ -329,6 +335,9 @@ describe('every statement on idempotency records and orders', () => {
     await stores.orders.readOfAnyTenant('');
     await stores.periods.byIdsOfAnyTenant([]);
     await stores.sagas.takeUntouched(1, 1);
+    await stores.sagas.takeWaiting(1, 1);
+    await stores.sagas.suspectWaiting(1, 1, 1);
+    await stores.sagas.waitingAmong(['ORD-1']);
     await stores.sagas.needingAttention(1);
     await stores.sagas.deleteFinished(['ORD-1']);
     await stores.sagas.withoutRow(['order-1']);

@@ -180,6 +180,35 @@ describe('the demo payment service’s changes', () => {
     assert.deepEqual((await changesSince(cursor)).keys, [order.key]);
   });
 
+  it('lists a pending payment however it settles, and no payment that never was pending', async () => {
+    for (const path of ['/charges', '/authorizations']) {
+      const pay = async (paymentMethod: string) => {
+        const orderId = `ORD-${randomUUID()}`;
+        const body = { orderId, amount: 1000, currency: 'USD', paymentMethod };
+        await payment.post(path, `${orderId}:pay`, body);
+        return { orderId, chargeKey: `${orderId}:pay` };
+      };
+      const { cursor } = await changesSince();
+      const { orderId, chargeKey } = await pay('pm_ok');
+      await payment.post(`/charges/${chargeKey}/capture`, `${orderId}:cap`, { orderId });
+      await pay('pm_declined');
+      const pending = () => pay('pm_requires_action');
+      const [approved, declined, expired] = [await pending(), await pending(), await pending()];
+      assert.deepEqual((await changesSince(cursor)).keys, []);
+
+      const settle = (id: string, status: string) =>
+        payment.send('POST', `/demo/orders/${id}/payment-result`, { status });
+      await settle(approved.orderId, 'succeeded');
+      await settle(declined.orderId, 'failed');
+      await payment.post('/refunds', `${expired.orderId}:comp`, expired);
+
+      assert.deepEqual(
+        (await changesSince(cursor)).keys,
+        [approved, declined, expired].map((one) => one.chargeKey),
+      );
+    }
+  });
+
   it('says why a rehearsal does not apply', async () => {
     const [paid, declined] = [await anOrder(), await anOrder('pm_declined')];
     const cases: readonly (readonly [ServiceResponse, number, RegExp])[] = [

@@ -9,6 +9,7 @@ import {
 } from '../support/order-runs.js';
 import type { OrderHandle, OrderRuns } from '../support/order-runs.js';
 import { anInput, anOrder } from '../support/orders.js';
+import { replay } from '../support/replay.js';
 import { countOf, effectsHeld, operationsOf } from '../support/world.js';
 import type { Call } from '../support/world.js';
 
@@ -60,6 +61,34 @@ describe('an order', () => {
       assert.deepEqual((await progressOf(handle)).steps[0]?.details, {
         paymentId: 'pi_1',
         outcome: 'voided',
+      });
+    });
+
+    describe('that a sweeper checks', () => {
+      const swept = () => ({
+        ...anInput(anOrder(), { waitDeadlineSeconds: 1_800 }),
+        isSwept: true,
+      });
+
+      it('polls once early and once at its deadline', async () => {
+        const scenario = { ...DONE, instead: pendingFor(Infinity) };
+
+        const { ends, seen, handle } = await runs.run(scenario, swept());
+
+        assert.deepEqual([ends, countOf(seen, 'charge')], ['payment-expired', 3]);
+        assert.ok((await waitedSeconds(handle)) >= 1_800);
+        await replay('untraced', await handle.fetchHistory());
+      });
+
+      it('polls again soon if the service was down during a poll', async () => {
+        const instead = (call: Call) =>
+          pendingFor(1)(call) ??
+          (call.operation === 'charge' && call.nth < 30 ? 'down' : undefined);
+
+        const { ends, handle } = await runs.run({ ...DONE, instead }, swept());
+
+        assert.equal(ends, 'confirmed');
+        assert.ok((await waitedSeconds(handle)) < 1_800);
       });
     });
 

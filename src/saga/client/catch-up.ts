@@ -12,7 +12,7 @@ import { workflowErrorOf } from './stuck-workflow.js';
 /** Makes the function with which the reconciler brings a running saga and its row together. */
 export function createCatchUp<Input>(
   definition: SagaDefinition,
-  { client, store }: SagaOptions<Input>,
+  { client, store, sweep }: SagaOptions<Input>,
   { recall }: Recall,
   { sendActions, releaseIfWaiting }: Signals,
 ): (saga: SagaRow, workflowId: string, run: RunningRun) => Promise<void> {
@@ -39,8 +39,13 @@ export function createCatchUp<Input>(
     // Only a repair or a reset run can be behind what another run has settled.
     const isLaterRun = workflowId !== saga.workflowId || run.runId !== run.firstRunId;
     const settled = steps.filter((step) => isSettled(step, field)).map(({ name }) => name);
-    if (isLaterRun && isIdle(run) && settled.length > 0) {
-      if (await releaseIfWaiting({ ...saga, workflowId }, settled)) return;
+    // After a reset or a restore of Temporal, a run can also be back in a wait that has ended.
+    const hasWaited =
+      sweep !== undefined &&
+      !steps.some((step) => isWaiting(step) || needsOperator(step)) &&
+      steps.some(({ waitingSince }) => waitingSince);
+    if (isIdle(run) && ((isLaterRun && settled.length > 0) || hasWaited)) {
+      if (await releaseIfWaiting({ ...saga, workflowId }, settled, steps.some(isWaiting))) return;
     }
 
     if (steps.every(({ interventions }) => interventions === undefined)) return;

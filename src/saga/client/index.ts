@@ -32,6 +32,7 @@ export { reconcileOnce } from './maintenance.js';
 export type { MaintenanceOptions } from './maintenance.js';
 export { REQUEST_KINDS } from './options.js';
 export type { HttpResponse, LegacyWorkflows, RequestKind, SagaOptions } from './options.js';
+export type { WaitingSaga, WaitSweep } from './options.js';
 export { ResponseFailed } from './outcomes.js';
 export { defaultError, responseOfError } from './problems.js';
 export type { HttpError, StartProblem } from './problems.js';

@@ -43,12 +43,14 @@ interface Listed extends LostSaga {
 
 /**
  * @param restore gets them oldest first. An interrupted round leaves the newest, which the next round sees.
+ * @param recoverClosed gets the ids of closed workflows' sagas. If it returns false, the next round lists them again.
  * @returns the open workflows that it has seen.
  */
 export async function restoreLostRows(
   { definition, options }: Pick<SagaRuntime, 'definition' | 'options'>,
   checkIn: (() => void) | undefined,
   restore: (lost: LostSaga[]) => Promise<void>,
+  recoverClosed: (ids: readonly string[]) => Promise<boolean>,
 ): Promise<SagaRef[]> {
   const { client, store, taskQueue } = options;
   const queue = `${client.options.namespace}/${taskQueue}/${definition.workflow}`;
@@ -61,6 +63,7 @@ export async function restoreLostRows(
   const lost: Listed[] = [];
   const open: SagaRef[] = [];
   let newestMs = 0;
+  let failedPages = 0;
   for (const [status, time] of LISTS) {
     const query = `${ours} and ExecutionStatus ${status} and ${time}`;
     await compare(`${query} >= '${since}'`, Infinity);
@@ -68,7 +71,8 @@ export async function restoreLostRows(
   }
   if (newestMs === 0) return open;
   // More lost rows may be listed late, or may fail now. A time in the future would hide new workflows.
-  const until = new Date(Math.min(newestMs, Date.now()) - (lost.length > 0 ? LONG_MS : 0));
+  const backMs = lost.length + failedPages > 0 ? LONG_MS : 0;
+  const until = new Date(Math.min(newestMs, Date.now()) - backMs);
   const withOwn = new Set(lost.filter((one) => !isRepair(one)).map(({ id }) => id));
   const once = lost.filter((one) => !isRepair(one) || !withOwn.has(one.id));
   await restore(once.sort((a, b) => a.atMs - b.atMs));
@@ -82,6 +86,8 @@ export async function restoreLostRows(
       const missing = await missingAmong(page);
       lost.push(...missing);
       open.push(...identified(page.filter(({ isOpen }) => isOpen)));
+      const closed = identified(page.filter(({ isOpen }) => !isOpen)).map(({ id }) => id);
+      if (closed.length > 0 && !(await recoverClosed(closed))) failedPages += 1;
       newestMs = Math.max(newestMs, ...page.map(({ atMs }) => atMs));
       inARow = missing.length === 0 ? inARow + page.length : 0;
       if (inARow >= enough) return;

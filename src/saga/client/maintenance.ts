@@ -1,4 +1,5 @@
 import pLimit from 'p-limit';
+import { waitDeadlineMs } from '../common/index.js';
 import type { SagaRef, SagaStatus } from '../common/index.js';
 import { Overloaded } from '../postgres/index.js';
 import type { OpenSaga } from '../postgres/index.js';
@@ -47,23 +48,32 @@ export async function reconcileOnce(
   const { untouchedSeconds = 20, onRecovered, isStoreDown, log = console, checkIn } = options;
   const counts: Record<string, number> = {};
   for (const saga of sagas.flatMap<Bound>(withAfterCommit)) {
-    const rows = await saga.options.store.takeUntouched(
-      untouchedSeconds,
-      MAX_SAGAS,
-      (id, error) => {
-        log.error('cannot decode the row of a saga', { [saga.definition.idField]: id, error });
-        count('failed');
+    const { store } = saga.options;
+    const onUnreadable = (id: string, error: unknown): void => {
+      log.error('cannot decode the row of a saga', { [saga.definition.idField]: id, error });
+      count('failed');
+    };
+    await recoverAll(saga, await store.takeUntouched(untouchedSeconds, MAX_SAGAS, onUnreadable));
+    if (!('restoreRows' in saga)) continue;
+    // Thousands of sagas may wait, so only those are described that give a reason.
+    const seconds = shortestWaitSeconds(saga);
+    const suspects = await store.suspectWaiting(untouchedSeconds, seconds, MAX_SAGAS, onUnreadable);
+    await recoverAll(saga, suspects);
+    const open = await restoreLostRows(
+      saga,
+      checkIn,
+      async (lost) => {
+        while (lost.length > 0) {
+          checkIn?.();
+          const batch = lost.splice(0, IN_FLIGHT);
+          await Promise.all(batch.map(async (one) => count(await restoreOne(saga, one))));
+        }
+      },
+      async (closed) => {
+        const others = closed.filter((id) => !suspects.some((row) => row.id === id));
+        return recoverAll(saga, await store.waitingAmong(others, onUnreadable));
       },
     );
-    await pLimit(IN_FLIGHT).map(rows, async (row) => count(await recoverOne(saga, row)));
-    if (!('restoreRows' in saga)) continue;
-    const open = await restoreLostRows(saga, checkIn, async (lost) => {
-      while (lost.length > 0) {
-        checkIn?.();
-        const batch = lost.splice(0, IN_FLIGHT);
-        await Promise.all(batch.map(async (one) => count(await restoreOne(saga, one))));
-      }
-    });
     await releaseEnded(saga, open);
   }
   return counts;
@@ -71,6 +81,16 @@ export async function reconcileOnce(
   function count(what: string): void {
     counts[what] = (counts[what] ?? 0) + 1;
     if (what !== 'running' && what !== 'ended') onRecovered?.(what);
+  }
+
+  /** @returns false if one has failed. */
+  async function recoverAll(saga: Bound, rows: readonly OpenSaga[]): Promise<boolean> {
+    const states = await pLimit(IN_FLIGHT).map(rows, async (row) => {
+      const state = await recoverOne(saga, row);
+      count(state);
+      return state;
+    });
+    return !states.includes('failed');
   }
 
   async function recoverOne(saga: Bound, row: OpenSaga): Promise<string> {
@@ -92,10 +112,9 @@ export async function reconcileOnce(
   /** A reset can take the workflow of an ended saga back to where it waits for an operator, who can no longer act. */
   async function releaseEnded(saga: SagaRuntime, open: readonly SagaRef[]): Promise<void> {
     if (open.length === 0) return;
-    // A committed saga has had no stuck call, and its workflow may have more to do.
-    const statuses: SagaStatus[] = saga.definition.isForwardOnly
-      ? ['confirmed', 'cancelled']
-      : ['cancelled'];
+    // A committed saga has had no stuck call, and its workflow may have more to do. But it may have had a swept wait.
+    const mayWait = saga.definition.isForwardOnly === true || saga.options.sweep !== undefined;
+    const statuses: SagaStatus[] = mayWait ? ['confirmed', 'cancelled'] : ['cancelled'];
     const ended = await saga.options.store.withStatus(open, statuses);
     await pLimit(IN_FLIGHT).map(
       open.filter(({ id }) => ended.has(id)),
@@ -127,4 +146,12 @@ export async function reconcileOnce(
       return 'failed';
     }
   }
+}
+
+/** 0 if no step has `wait`, as a row may still wait under an earlier definition. */
+function shortestWaitSeconds({ definition, options }: SagaRuntime): number {
+  const deadlines = Object.values(definition.steps).flatMap(({ wait }) =>
+    wait ? waitDeadlineMs(wait, options.limits) / 1_000 : [],
+  );
+  return deadlines.length === 0 ? 0 : Math.min(...deadlines);
 }

@@ -10,7 +10,7 @@ import {
 } from '../common/index.js';
 import type { Intervention, OperatorCommand, SagaDefinition, SagaStatus } from '../common/index.js';
 import type { OpenSaga, SagaRow } from '../postgres/index.js';
-import { callEngine } from './engine.js';
+import { callEngine, lookUp } from './engine.js';
 import { isEngineUnavailable } from './errors.js';
 import type { SagaOptions } from './options.js';
 import type { Recall } from './recall.js';
@@ -51,14 +51,17 @@ export function createOperatorActions<Input>(
     /**
      * Makes a waiting step repeat its call now. Call it from a webhook. It does nothing unless the saga waits.
      *
-     * @throws EngineUnavailable if the signal did not arrive. The step's next poll makes up for it.
+     * @throws EngineUnavailable if the signal did not arrive. The next poll or sweep makes up for it.
      */
     async wake(tenant: string, id: string): Promise<void> {
       const row = await waitingRow(tenant, id);
       if (row === undefined) return;
-      const handle = client.workflow.getHandle(row.compensatedBy ?? row.workflowId);
-      await callEngine(client, () => handle.signal(WAKE_SIGNAL)).catch((error: unknown) => {
+      const workflowId = row.compensatedBy ?? row.workflowId;
+      const handle = client.workflow.getHandle(workflowId);
+      await callEngine(client, () => handle.signal(WAKE_SIGNAL)).catch(async (error: unknown) => {
         if (!(error instanceof WorkflowNotFoundError)) throw error;
+        // The reconciler finds a closed workflow in visibility, but not one that Temporal has lost.
+        if ((await lookUp(client, workflowId)).kind === 'unknown') await recover(row);
       });
     },
 

@@ -62,6 +62,22 @@ export interface StartOptions<Input> extends Omit<StartHooks, 'isForeign'> {
   pending(saga: WithInput<Input>): Pick<StoredResponse, 'headers'> & { readonly body: object };
 }
 
+/** A saga whose step has returned `pending()`. */
+export interface WaitingSaga<Input> extends Pick<SagaRef, 'tenant' | 'id'> {
+  readonly input: Input;
+  readonly step: string;
+}
+
+/** Replaces a waiting workflow's polls with a check that runs outside Temporal. */
+export interface WaitSweep<Input> {
+  /** Whether the step's activity would still return `pending()`. If not, or if this throws, the saga is woken. */
+  isPending(saga: WaitingSaga<Input>): Promise<boolean>;
+  /** The time between two checks of one saga. Default 45. The first checks come sooner. */
+  readonly everySeconds?: number;
+  /** Checks per second, for all workers together. Default 50. */
+  readonly maxPerSecond?: number;
+}
+
 export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input> {
   /**
    * The final response. It must be pure: whoever ends the saga, also a repair, stores the same bytes.
@@ -86,6 +102,8 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
    * replays the response or Temporal has its workflow. Default: rows are kept.
    */
   readonly retentionSeconds?: number;
+  /** Makes waiting cheap. Give it to the API and to the workers. It applies to new workflows. */
+  readonly sweep?: WaitSweep<Input> | undefined;
   readonly legacy?: LegacyWorkflows<Input>;
 }
 
@@ -95,6 +113,7 @@ const SAGA_OPTIONS = fieldsOf<SagaOptions<never> & { pool: never }>({
   ...{
     isUpgraded: 1,
     retentionSeconds: 1,
+    sweep: 1,
     legacy: 1,
     eagerClient: 1,
     onRequest: 1,
@@ -126,7 +145,21 @@ export function sagaOptionsOf<Input>(
       'retentionSeconds cannot be used with deriveId: a reused key would take over the steps of a deleted saga.',
     );
   }
+  if (given.sweep !== undefined) requireSweep(definition.workflow, given.sweep);
   return { response: defaultResponse, ...startOptionsOf<Input>(definition, given) };
+}
+
+function requireSweep(workflow: string, sweep: WaitSweep<never>): void {
+  const numbers = ['everySeconds', 'maxPerSecond'] as const;
+  warnOfUnknown(`\`sweep\` of ${workflow}`, sweep, ['isPending', ...numbers]);
+  if (typeof sweep.isPending !== 'function') {
+    throw new TypeError('sweep.isPending must be a function.');
+  }
+  for (const name of numbers) {
+    const value = sweep[name] ?? 1;
+    if (Number.isFinite(value) && value > 0) continue;
+    throw new TypeError(`sweep.${name} must be a positive number, not ${value}.`);
+  }
 }
 
 /** Options as a caller gives them: a client, a task queue, a pool or a store, and any of the others. */

@@ -10,7 +10,7 @@ import type { Outcomes } from './outcomes.js';
 import type { Recall } from './recall.js';
 import type { Signals } from './signals.js';
 import { isStuck, MAX_PATIENT_TASK_ATTEMPTS } from './stuck-workflow.js';
-import { workflowOptions } from './workflow-options.js';
+import { canSweep, workflowOptions } from './workflow-options.js';
 
 export type Recovered =
   | 'ended'
@@ -95,7 +95,8 @@ export function createRecovery<Input>(
     const isRepaired = (await lookUp(client, repairWorkflowId(saga.id))).kind !== 'unknown';
     if (saga.decision === 'undo' || isRepaired) return repair(saga, saga.record);
     const isCancelled = saga.cancelRequestedAt !== null;
-    const workflow = workflowOptions(definition, options, saga, saga.record, { isCancelled });
+    const flags = { isCancelled, isSwept: await canSweep(options) };
+    const workflow = workflowOptions(definition, options, saga, saga.record, flags);
     const run = await startWorkflow(client, saga.workflowId, workflow);
     // The process that started the workflow first may not have seen a cancel.
     return run.kind === 'started' ? 'started' : follow(saga, run);
@@ -116,6 +117,7 @@ export function createRecovery<Input>(
     await histories.recallResolves(saga);
     const { workflowType, memo, ...start } = workflowOptions(definition, options, saga, record, {
       isRepair: true,
+      isSwept: await canSweep(options),
     });
     await callEngine(client, () =>
       client.workflow.start(workflowType, {

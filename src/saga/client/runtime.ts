@@ -11,7 +11,7 @@ import type { OnCommit } from './outcomes.js';
 import { createRecall } from './recall.js';
 import { createRecovery } from './recovery.js';
 import { createSignals } from './signals.js';
-import { workflowOptions } from './workflow-options.js';
+import { canSweep, workflowOptions } from './workflow-options.js';
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- invariant in Input, so a list of different sagas needs any
 export type SagaRuntime<Input = any> = ReturnType<typeof createRuntime<Input>>;
@@ -81,7 +81,8 @@ export function createRuntime<Input>(
         // Temporal has forgotten the workflow, but its repair goes on.
         if (!isNew && (await lookUp(client, repairWorkflowId(id))).kind !== 'unknown')
           return undefined;
-        const flags = { isFirstStart, isCancelled: Boolean(row?.cancelRequestedAt) };
+        const isCancelled = Boolean(row?.cancelRequestedAt);
+        const flags = { isFirstStart, isCancelled, isSwept: await canSweep(options) };
         return workflowOptions(definition, options, row ?? requested(id), request, flags);
       },
       saveResult: (run) => outcomes.saveResult(request.workflowId, run),

@@ -3,6 +3,7 @@ import { WorkflowNotFoundError } from '@temporalio/client';
 import {
   findStep,
   interventionOf,
+  isWaiting,
   NO_ACTION,
   OPERATOR_SIGNALS,
   persistentFieldOf,
@@ -17,7 +18,7 @@ export type Signals = ReturnType<typeof createSignals>;
 
 export function createSignals<Input>(
   definition: SagaDefinition<Input>,
-  { client, store }: SagaOptions<Input>,
+  { client, store, sweep }: SagaOptions<Input>,
 ) {
   return {
     /** Sends the actions that no run has been told of. @param repeatsResolves for a run that has missed one. */
@@ -45,6 +46,7 @@ export function createSignals<Input>(
 
     /**
      * Makes a workflow read the row if it waits for an operator at a call that needs none, as it can after a reset.
+     * It also wakes a swept workflow from a wait that the row no longer shows, which the sweeper cannot see.
      *
      * @param settled the names of those calls. Default: all, for a saga that has ended.
      * @returns whether it was waiting.
@@ -52,6 +54,7 @@ export function createSignals<Input>(
     releaseIfWaiting: async (
       { id, workflowId }: SagaRef,
       settled?: readonly string[],
+      rowWaits = false,
     ): Promise<boolean> => {
       const run = await lookUp(client, workflowId);
       if (run.kind !== 'running' || run.memo.resourceId !== id || !isIdle(run)) return false;
@@ -64,7 +67,9 @@ export function createSignals<Input>(
         .map(({ name }) => name)
         .filter((name) => settled?.includes(name) ?? true);
       await release([workflowId], waiting);
-      return waiting.length > 0;
+      const isForgotten = sweep !== undefined && !rowWaits && steps.some(isWaiting);
+      if (isForgotten) await callEngine(client, () => handle.signal(WAKE_SIGNAL));
+      return waiting.length > 0 || isForgotten;
     },
   };
 

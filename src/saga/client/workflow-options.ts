@@ -7,13 +7,19 @@ import type { SagaOptions } from './options.js';
 /** Local steps run inside one workflow task. If it times out on a busy worker, its calls are all made again. */
 const LOCAL_TASK_TIMEOUT = '15s';
 
+/** Whether a new workflow can rely on the sweeper. The reconciler of dd6131c marks rows so that they never come due. */
+export const canSweep = async <Input>({
+  sweep,
+  isUpgraded,
+}: SagaOptions<Input>): Promise<boolean> => sweep !== undefined && ((await isUpgraded?.()) ?? true);
+
 /** How to start a saga's workflow, or its repair. */
 export function workflowOptions<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
   { tenant, id, workflowId, input, plan }: SagaInstance<Input>,
   { scope, keyDigest, requestHash }: RecordRef,
-  { isRepair = false, isFirstStart = false, isCancelled = false },
+  { isRepair = false, isFirstStart = false, isCancelled = false, isSwept = false },
 ): WorkflowStart {
   const { taskQueue, limits, legacy, stepExecution } = options;
   const isLocal =
@@ -24,6 +30,7 @@ export function workflowOptions<Input>(
     ...{ tenant, id, workflowId, input, plan: plan ?? [] },
     ...{ record, limits, isFirstStart, isCancelled },
     ...(isLocal && { stepExecution }),
+    ...(isSwept && { isSwept }),
   };
   const names = definition.searchAttributes;
   const attributes = {

@@ -47,7 +47,7 @@ export const waitDeadlineMs = (wait: StepWait | undefined, limits: Limits): numb
   (wait?.deadlineSeconds ?? limits.waitDeadlineSeconds ?? 1_800) * 1_000;
 
 /** An event that comes before the wait is stored wakes nobody, so the first poll is early. */
-const FIRST_POLL_MS = 5_000;
+export const FIRST_POLL_MS = 5_000;
 
 /** Doubles up to the step's interval. It is at least a twentieth of the wait so far, which keeps the history short. */
 export function pollDelayMs(wait: StepWait | undefined, waitedMs: number): number {

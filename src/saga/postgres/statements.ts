@@ -1,5 +1,6 @@
 import { columnsOf, supportOf } from './table.js';
 import type { SagaTable } from './table.js';
+import { IS_WAITING, waitStatements } from './waits.js';
 
 const STATE = 'o.status, o.decision, o.reason, o.steps, o.step_notes as "stepNotes"';
 
@@ -20,13 +21,14 @@ export function statementsFor(table: SagaTable<unknown>) {
     from jsonb_populate_record(null::${name}, $${first + 3}) as given`;
 
   /**
-   * Open sagas that have not changed recently, in index order. It skips those with a recent check since their last change.
+   * Open sagas that have not changed recently, in index order. It skips those that wait for an event, and those with a
+   * recent check since their last change.
    * A timestamp in the future counts as old: the clock was ahead when it was written.
    */
   const untouched = (needsAttention: boolean, checkedSeconds: string, limit: string): string => `
     select tenant, ${id} from ${name}
     where ${only} and status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is ${needsAttention}
-      and updated_at not between now() - make_interval(secs => $1::integer) and now()
+      and not ${IS_WAITING} and updated_at not between now() - make_interval(secs => $1::integer) and now()
       and (checked_at is null or checked_at < updated_at
         or checked_at not between now() - make_interval(secs => ${checkedSeconds}::integer) and now())
     order by coalesce(checked_at, updated_at)
@@ -164,6 +166,8 @@ export function statementsFor(table: SagaTable<unknown>) {
         returning t.*
       )
       select ${withRecord} from o ${joinRecord}`,
+
+    waits: waitStatements(table, (source) => `select ${withRecord} from ${source} o ${joinRecord}`),
 
     sharesKey: `
       select from ${name} where tenant = $1 and workflow_id = $3 and ${id} <> $2 limit 1`,

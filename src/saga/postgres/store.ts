@@ -36,6 +36,9 @@ export interface NotedSaga extends Pick<SagaRef, 'tenant' | 'id'> {
 /** Thousands of sagas may wait for an operator for days, so the reconciler checks them less often. */
 const ATTENTION_INTERVAL_SECONDS = 60;
 
+/** Reports a saga that is left out, because its input cannot be decoded. */
+type OnUnreadable = (id: string, error: unknown) => void;
+
 export type SagaStore<Input = unknown> = ReturnType<typeof sagaStore<Input>>;
 
 /**
@@ -138,18 +141,25 @@ export function sagaStore<Input>(
 
     /**
      * Takes the open sagas that were checked longest ago, and marks them. Concurrent callers get different ones.
-     *
-     * @param onUnreadable reports a saga that is left out, because its input cannot be decoded.
+     * It leaves out those that wait for an outside event.
      */
-    async takeUntouched(
+    takeUntouched: (forSeconds: number, limit: number, onUnreadable?: OnUnreadable) =>
+      readAll(sql.takeUntouched, [forSeconds, ATTENTION_INTERVAL_SECONDS, limit], onUnreadable),
+
+    /** Takes the waiting sagas whose check is due, and marks them. Concurrent callers get different ones. */
+    takeWaiting: (everySeconds: number, limit: number) =>
+      readAll(sql.waits.takeDue, [everySeconds, limit]),
+
+    /** The waiting sagas that are cancelled or past their deadline, and a few of the others. */
+    suspectWaiting: (
       forSeconds: number,
+      deadlineSeconds: number,
       limit: number,
-      onUnreadable?: (id: string, error: unknown) => void,
-    ): Promise<readonly OpenSaga<Input>[]> {
-      const values = [forSeconds, ATTENTION_INTERVAL_SECONDS, limit];
-      const { rows } = await pool.query<JoinedRow>(sql.takeUntouched, values);
-      return rows.flatMap((row) => decoded(row, onUnreadable) ?? []);
-    },
+      onUnreadable?: OnUnreadable,
+    ) => readAll(sql.waits.suspect, [forSeconds, deadlineSeconds, limit], onUnreadable),
+
+    waitingAmong: (ids: readonly string[], onUnreadable?: OnUnreadable) =>
+      readAll(sql.waits.among, [ids], onUnreadable),
 
     /** Whether another saga was requested under the same idempotency key, as after the key's expiry. */
     async sharesKey({ tenant, id, workflowId }: SagaRef): Promise<boolean> {
@@ -217,6 +227,15 @@ export function sagaStore<Input>(
     return rows.map((row) => decoded(row) ?? toOpenSaga(withoutInput, row));
   }
 
+  async function readAll(
+    text: string,
+    values: unknown[],
+    onUnreadable?: OnUnreadable,
+  ): Promise<readonly OpenSaga<Input>[]> {
+    const { rows } = await pool.query<JoinedRow>(text, values);
+    return rows.flatMap((row) => decoded(row, onUnreadable) ?? []);
+  }
+
   async function idsAmong(
     sagas: readonly Ref[],
     text: string,
@@ -227,7 +246,7 @@ export function sagaStore<Input>(
     return new Set(rows.map(({ id }) => id));
   }
 
-  function decoded(row: JoinedRow, onError?: (id: string, error: unknown) => void) {
+  function decoded(row: JoinedRow, onError?: OnUnreadable) {
     try {
       return toOpenSaga(table, row);
     } catch (error) {

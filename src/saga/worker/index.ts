@@ -4,6 +4,7 @@ import { reconcileOnce, withAfterCommit, withinTimeLimit } from '../client/index
 import type { BoundSaga, MaintenanceOptions, SagaRuntime } from '../client/index.js';
 import { leaseCall, recallRow } from './leased-call.js';
 import { keepLeasedRounds } from './leased-rounds.js';
+import type { LeasedRounds } from './leased-rounds.js';
 import { createMaintenance } from './maintenance-activities.js';
 import { createNoteWriter } from './note-writer.js';
 import { keepSchedules } from './schedules.js';
@@ -17,6 +18,7 @@ import {
 import { stepInterceptor } from './step-interceptor.js';
 import type { AttemptListener, AttemptReport } from './step-interceptor.js';
 import { createStoreActivities } from './store-activities.js';
+import { SWEEP_ROUND_SECONDS, sweepWaits } from './sweep.js';
 
 export type { AttemptReport };
 export { pending } from '../common/index.js';
@@ -107,6 +109,7 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
           keepSchedules(client, taskQueue, schedules, isRunning, stopped.signal),
           keepReconciling(options, stopped.signal),
         ]);
+      const sweeping = keepSweeping(options, stopped.signal);
       const types = sagas.flatMap(({ definition }) => [definition.workflow, definition.repair]);
       const scheduled = Object.keys(schedules ? schedules.everySeconds : {});
       const running = next(worker);
@@ -123,7 +126,11 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
         throw error;
       } finally {
         stopped.abort();
-        await Promise.all([keeping, ...[...notes.values()].map(({ close }) => close())]);
+        await Promise.all([
+          keeping,
+          ...sweeping,
+          ...[...notes.values()].map(({ close }) => close()),
+        ]);
       }
     },
   };
@@ -131,20 +138,46 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
 
 function keepReconciling(options: SagaPluginOptions, signal: AbortSignal): Promise<void> {
   const { sagas, reconcileSeconds = 20, log = console } = options;
-  const { client, store, taskQueue } = sagas[0].options;
   const checkIn = (): void => signal.throwIfAborted();
+  return keepRounds(sagas[0], signal, {
+    name: 'reconcile',
+    everySeconds: reconcileSeconds,
+    round: () => reconcileOnce(sagas, { ...options, checkIn }),
+    onError: (error) => log.warn('a round of the reconciler failed', { error }),
+  });
+}
+
+/** It also runs with `schedules: false`, because the workflows rely on it. */
+function keepSweeping(options: SagaPluginOptions, signal: AbortSignal): Promise<void>[] {
+  const { sagas, log = console } = options;
+  const checkIn = (): void => signal.throwIfAborted();
+  return sagas
+    .filter((saga) => saga.options.sweep !== undefined)
+    .map((saga) =>
+      keepRounds(saga, signal, {
+        name: `sweep/${saga.definition.workflow}`,
+        everySeconds: SWEEP_ROUND_SECONDS,
+        round: () => sweepWaits(saga, { log, checkIn }),
+        onError: (error) => log.warn('a round of the sweeper failed', { error }),
+      }),
+    );
+}
+
+function keepRounds(
+  { options: { client, store, taskQueue } }: BoundSaga,
+  signal: AbortSignal,
+  rounds: Omit<LeasedRounds, 'leases' | 'checkReady'>,
+): Promise<void> {
   return keepLeasedRounds(
     {
+      ...rounds,
       leases: store.leases,
-      name: `reconcile/${client.options.namespace}/${taskQueue}`,
-      everySeconds: reconcileSeconds,
+      name: `${rounds.name}/${client.options.namespace}/${taskQueue}`,
       checkReady: () =>
         withinTimeLimit(client.connection, PING_TIMEOUT_MS, () =>
           client.workflowService.getSystemInfo({}),
         ),
-      round: (roundSignal) =>
-        client.withAbortSignal(roundSignal, () => reconcileOnce(sagas, { ...options, checkIn })),
-      onError: (error) => log.warn('a round of the reconciler failed', { error }),
+      round: (own) => client.withAbortSignal(own, () => rounds.round(own)),
     },
     signal,
   );

@@ -9,6 +9,7 @@ import {
   sleep,
 } from '@temporalio/workflow';
 import {
+  FIRST_POLL_MS,
   isPending,
   pollDelayMs,
   SAGA_FAILURES,
@@ -32,7 +33,7 @@ type Call = (isRepeat: boolean) => Promise<StepResult>;
  */
 export function openWaits(
   definition: SagaDefinition,
-  { limits, stepExecution }: SagaStart,
+  { limits, stepExecution, isSwept }: SagaStart,
   progress: Progress,
   calls: SagaCalls,
 ): (name: string, call: Call, hasDeadline?: boolean) => Promise<StepResult> {
@@ -66,8 +67,12 @@ export function openWaits(
         () => (deadline.hasPassed = true),
         () => undefined,
       );
+    let isDown = false;
     for (;;) {
-      const delayMs = pollDelayMs(wait, Date.now() - begunMs);
+      const waitedMs = Date.now() - begunMs;
+      // Released workers expect a timer here, so a swept wait sets one that the deadline overtakes.
+      const isQuiet = isSwept && timer && !isDown && waitedMs >= FIRST_POLL_MS;
+      const delayMs = isQuiet ? waitDeadlineMs(wait, limits) : pollDelayMs(wait, waitedMs);
       await condition(() => isWoken || deadline.hasPassed, delayMs, {
         summary: `Until the next poll: ${name}`,
       });
@@ -76,6 +81,8 @@ export function openWaits(
       isWoken = false;
       const result = await call(true).catch(ignoreOutage);
       if (result !== undefined && !isPending(result.result)) return result;
+      // The wake that led to this call may not come again.
+      isDown = result === undefined;
       if (!isLast) continue;
       const type = SAGA_FAILURES.waitExpired;
       throw ApplicationFailure.retryable(

@@ -160,7 +160,7 @@ export interface Payments {
   read(chargeKey: string): Promise<ChargeDetails | undefined>;
   /** @returns the newest entries of one order or of all orders, oldest first. */
   entries(orderId: string | undefined): Promise<readonly LedgerEntry[]>;
-  /** The charges whose refunds or dispute have changed since `cursor`, or that were paid late. */
+  /** The charges whose refunds or dispute have changed since `cursor`, that are no longer pending, or that were paid late. */
   changes?(cursor: string | undefined): Promise<ChangePage>;
   /** The charge that a payment, refund or dispute of the provider belongs to. */
   findOwner?(objectId: string): Promise<ChargeRef | undefined>;

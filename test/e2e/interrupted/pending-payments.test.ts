@@ -5,9 +5,11 @@ import type { OrderDocument } from '../../../src/orders/documents.js';
 import { settlePayment } from '../../support/approval.js';
 import { heal } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
+import { eventsOf } from '../../support/order-runs.js';
 import { replay } from '../../support/replay.js';
 import { shortTimeoutStack } from '../../support/stack.js';
 import type { RunningStack, WireResponse } from '../../support/stack.js';
+import { until } from '../../support/until.js';
 
 const ORDER = { userId: 'u1', amount: 1_000, paymentMethod: 'pm_requires_action' };
 const NOTHING = { money: 0, reservations: 0 };
@@ -81,6 +83,27 @@ describe('guarantee: a payment that needs the customer', () => {
       ['payment-declined', 'string', null],
     );
     assert.deepEqual(await held(stack, idOf(pending)), NOTHING);
+  });
+
+  it('is confirmed without a poll if its notification is lost', async () => {
+    const pending = await stack.post(ORDER);
+    const timers = async () =>
+      (await eventsOf(workflowOf(pending))).filter((event) => event.timerStartedEventAttributes);
+    // The deadline, the early poll, and the timer that the deadline overtakes.
+    await until(async () => (await timers()).length === 3);
+
+    const url = new URL((pending.json['nextAction'] as { url: string }).url);
+    const response = await fetch(new URL(`/demo/orders/${idOf(pending)}/payment-result`, url), {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ status: 'succeeded', notify: false }),
+    });
+    assert.equal(response.status, 200);
+
+    await workflowOf(pending).result();
+    const events = await eventsOf(workflowOf(pending));
+    assert.equal(events.filter((event) => event.timerFiredEventAttributes).length, 1);
+    assert.deepEqual(await held(stack, idOf(pending)), ALL);
   });
 
   it('expires with 402, and a late approval takes nothing', async () => {

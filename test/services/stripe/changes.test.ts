@@ -205,6 +205,43 @@ describe('the capability "changes" in Stripe mode', () => {
       }
     });
 
+    const PENDING = { paymentMethod: 'pm_card_authenticationRequired' };
+    for (const [call, state, settle] of [
+      ['charge', 'charged', () => stripe.account.settle(paymentId(), true)],
+      ['authorize', 'authorized', () => stripe.account.settle(paymentId(), true)],
+      ['charge', 'declined', () => stripe.account.settle(paymentId(), false)],
+      ['authorize', 'declined', () => stripe.account.cancel(paymentId(), 'automatic')],
+    ] as const) {
+      it(`lists a pending ${call} that ends ${state} at Stripe`, async () => {
+        await service[call](order, PENDING);
+        assert.deepEqual(await changed(), []);
+
+        settle();
+
+        assert.deepEqual([await changed(), (await service.read(order))['state']], [[order], state]);
+      });
+    }
+
+    it('lists an approval that a read has seen before the poll of events', async () => {
+      await service.charge(order, PENDING);
+      stripe.account.settle(paymentId(), true);
+      await service.read(order);
+
+      assert.deepEqual(await changed(), [order]);
+    });
+
+    it('polls twice a minute while a payment is pending, however quiet the shop is', async () => {
+      await service.charge(order, PENDING);
+      stripe.account.settle(paymentId(), true);
+      await database.pool.query(`
+        update provider_payments set created_at = created_at - interval '1 hour';
+        update provider_status set polled_at = now() - interval '31 s', last_position = 0`);
+
+      const { body } = await service.send(`/changes?cursor=${cursor}`);
+
+      assert.deepEqual(body['changes'], [{ chargeKey: `${order}:pay`, orderId: order }]);
+    });
+
     it('catches up after Stripe failed, or the key could not read events', async () => {
       await service.charge(order);
       refundOutside(200);

@@ -4,7 +4,8 @@ import type { Charge, ChargeDetails, ChargeRef, Payments } from '../payments.js'
 import { PAYMENT_PROBLEMS } from '../problems.js';
 import type { Context } from './context.js';
 import { readMoney, syncDispute } from './money.js';
-import { findPayment, isCreated, openPayment, savePayment, StaleRow } from './payment-rows.js';
+import { findPayment, isCreated, markPending, openPayment } from './payment-rows.js';
+import { savePayment, StaleRow } from './payment-rows.js';
 import type { CreatedRow, PaymentRow } from './payment-rows.js';
 import { isOldFault, unknownOutcome } from './provider-errors.js';
 import { KeySpent, Rejected } from './provider.js';
@@ -37,6 +38,7 @@ export async function charge(
   }
   const { row, isNew } = seen;
   const isFirst = row.state !== before.state;
+  if (row.state === 'open') await markPending(context.pool, row);
   return { charge: await report(context, row, isNew), isPending: row.state === 'open', isFirst };
 }
 
@@ -98,7 +100,9 @@ export async function read(
       ? await transitions.retrieve(context, found)
       : undefined;
   const row = seen?.row ?? found;
-  const state = STATES[row.state];
+  // The row stays open until the charge's next call cancels the payment. This state makes the order send that call.
+  const hasFailed = seen?.payment.status === 'declined' && !row.isCompensated;
+  const state = hasFailed ? 'declined' : STATES[row.state];
   const isPaid = isCreated(row) && (state === 'charged' || state === 'refunded');
   if (isPaid) await Promise.all([syncRefunds(context, row), syncDispute(context, row)]);
   const { money, refunds: all } = await readMoney(context.pool, row);

@@ -85,11 +85,11 @@ export function createFeed(
   };
 }
 
-/** A payment in its first minute is no reason to list all paid ones. If it stays open, the overlap covers it. */
+/** A new payment that is not pending is no reason to list all paid ones. If it stays open, the overlap covers it. */
 const START_POLL = `
   select events_since as checkpoint, handled_events as handled,
     coalesce(events_since, (select min(created_at) from provider_payments) - interval '${OVERLAP_SECONDS} s') as since,
     now() - interval '${OVERLAP_SECONDS} s' as "nextSince",
     exists (select from provider_payments where state in ('open', 'authorized') and payment_id is not null
-      and (is_compensated or created_at < now() - interval '1 min')) as "hasUnsettled"
+      and (is_compensated or (was_pending and state = 'open') or created_at < now() - interval '1 min')) as "hasUnsettled"
   from provider_status`;

@@ -103,6 +103,13 @@ export async function markCompensated(
   return rows[0];
 }
 
+/** Makes the feed list the payment once it has settled. */
+export async function markPending(pool: pg.Pool, { chargeKey }: ChargeRef): Promise<void> {
+  const sql =
+    'update provider_payments set was_pending = true where charge_key = $1 and not was_pending';
+  await pool.query(sql, [chargeKey]);
+}
+
 /** Compare-and-set. @throws StaleRow unless the row is as it was read. */
 export async function savePayment<Row extends PaymentRow>(
   pool: pg.Pool,

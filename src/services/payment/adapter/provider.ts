@@ -60,11 +60,11 @@ export interface ProviderRefund {
   readonly createdAt?: Date | undefined;
 }
 
-/** Says that a payment's refunds or dispute have changed, or that it was paid. */
+/** Says that a payment's refunds or dispute have changed, or that it has settled. */
 export interface ProviderEvent {
   readonly id: string;
   readonly paymentId: string;
-  /** Whether it only says that the payment was paid. */
+  /** Whether it only says that the payment was paid, authorized, declined or canceled. */
   readonly isPayment: boolean;
 }
 

@@ -12,14 +12,20 @@ const SCHEDULES = {
   events: { column: 'polled_at', share: 0.1, minSeconds: 5, maxSeconds: 15 * 60 },
 } as const;
 
+/** The longest pause between polls of events while an order waits for its payment. No order waits for over a week. */
+const PENDING_SECONDS = `(
+  select 30 from provider_payments where state = 'open' and was_pending and not is_compensated
+    and created_at > now() - interval '7 days' limit 1)`;
+
 type List = keyof typeof SCHEDULES;
 
 /** @returns whether the list is due. Only one caller gets true, and the next pause starts. */
 export async function takeTurn(pool: pg.Pool, list: List): Promise<boolean> {
   const { column, share, minSeconds, maxSeconds } = SCHEDULES[list];
+  const longest = list === 'events' ? `least($3::int, ${PENDING_SECONDS})` : '$3::int';
   const { rowCount } = await pool.query(
     `update provider_status set ${column} = now()
-     where ${column} <= now() - least($3::int * interval '1 s', greatest($2::int * interval '1 s', $1::float8 *
+     where ${column} <= now() - least(${longest} * interval '1 s', greatest($2::int * interval '1 s', $1::float8 *
        (now() - greatest((select max(created_at) from provider_payments), to_timestamp(last_position / 1e6)))))`,
     [share, minSeconds, maxSeconds],
   );

@@ -15,14 +15,7 @@ import { PAYMENT_PROBLEMS } from '../problems.js';
 import { chargeKeyOfOrder } from './reads.js';
 import type { StoredCharge } from './reads.js';
 import { remainderOf, whyNotRefundable } from './refunds.js';
-import {
-  endRefund,
-  noteChange,
-  settlePending,
-  storeDispute,
-  storeRefund,
-  withCharge,
-} from './tables.js';
+import { endRefund, settlePending, storeDispute, storeRefund, withCharge } from './tables.js';
 
 const Code = Type.Optional(Type.String({ pattern: '^\\w{1,64}$' }));
 const Result = Type.Enum(['succeeded', 'failed']);
@@ -112,7 +105,6 @@ export function addRehearsalRoutes(
     if (charge.state !== 'pending')
       throw notFound(`The payment is ${charge.state}, and not pending.`);
     await settlePending(tx, charge, body.status === 'succeeded');
-    await noteChange(tx, charge.chargeKey);
   });
 }
 

@@ -96,11 +96,6 @@ export async function settlePending(
   else await settle(tx, charge, isApproved ? 'charge' : 'refusal');
 }
 
-/** Adds a charge to the feed of changes. Triggers do that for refunds and disputes. */
-export async function noteChange(tx: pg.ClientBase, chargeKey: string): Promise<void> {
-  await tx.query('select note_charge_change($1)', [chargeKey]);
-}
-
 /** Stores a refund, unless an earlier call has used its key. @returns whether it did. */
 export async function storeRefund(
   tx: pg.ClientBase,

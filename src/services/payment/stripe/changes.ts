@@ -1,4 +1,4 @@
-/** The reads that follow a payment after it is paid. Each needs a permission that a restricted key may lack. */
+/** The reads that follow a payment after its charge. Each needs a permission that a restricted key may lack. */
 import type Stripe from 'stripe';
 import type { Provider } from '../adapter/provider.js';
 import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
@@ -12,7 +12,13 @@ const EVENT_TYPES = [
   'charge.dispute.updated',
   'charge.dispute.closed',
 ];
-const PAID = 'payment_intent.succeeded';
+/** The ways in which a pending payment settles. */
+const PAYMENT_TYPES = [
+  'payment_intent.succeeded',
+  'payment_intent.amount_capturable_updated',
+  'payment_intent.payment_failed',
+  'payment_intent.canceled',
+];
 
 export type ChangeReads = Required<Pick<Provider, 'dispute' | 'events' | 'paymentOf'>>;
 
@@ -34,13 +40,14 @@ export function changeReads(stripe: Stripe, fail: (error: unknown) => never): Ch
     },
 
     async events({ since, withPayments }, cursor) {
-      const types = withPayments ? [...EVENT_TYPES, PAID] : EVENT_TYPES;
+      const types = withPayments ? [...EVENT_TYPES, ...PAYMENT_TYPES] : EVENT_TYPES;
       const params = { ...pageAfter(cursor), types, created: { gte: toSeconds(since) } };
       const page = await ifOffered(stripe.events.list(params), fail);
       if (page === undefined) return undefined;
       const events = itemsOf(page).flatMap(({ id, type, data }) => {
         const paymentId = paymentIdOf(data.object);
-        return paymentId === undefined ? [] : [{ id, paymentId, isPayment: type === PAID }];
+        const isPayment = PAYMENT_TYPES.includes(type);
+        return paymentId === undefined ? [] : [{ id, paymentId, isPayment }];
       });
       return { events, next: nextOf(page) };
     },

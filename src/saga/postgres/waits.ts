@@ -1,0 +1,48 @@
+/** The SQL on sagas that wait for an outside event. A row's `updated_at` is when its wait began. */
+import type { SagaTable } from './table.js';
+
+/** A stuck step may wait too, but without a deadline. Its workflow keeps polling. */
+export const IS_WAITING = `(status = 'processing' and decision is null
+  and coalesce(steps @? '$[*] ? (@.state == "running" && exists(@.waitingSince) && !exists(@.endedAt))', false))`;
+
+/** A workflow that Temporal has lost is on no list. This many per round find it early if few sagas wait. */
+const SAMPLE = 5;
+
+/** @param selectFrom reads whole sagas from a table or a CTE. */
+export function waitStatements(
+  { name, id, only = 'true' }: SagaTable<unknown>,
+  selectFrom: (source: string) => string,
+) {
+  // Spelled like the index of open sagas.
+  const waiting = `${only} and status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is false
+    and ${IS_WAITING}`;
+  const lastCheck = 'greatest(checked_at, updated_at)';
+  const waited = `(${lastCheck} - updated_at)`;
+  return {
+    /**
+     * The pause doubles up to the interval. It is at least a sixtieth of the wait so far, so that a check that always
+     * wakes cannot fill a history. A timestamp in the future counts as old.
+     */
+    takeDue: `
+      with due as (
+        select ${id} from ${name} where ${waiting} and now() not between ${lastCheck}
+          and ${lastCheck} + greatest(least(make_interval(secs => $1), greatest('5 seconds', ${waited})), ${waited} / 60)
+        order by coalesce(checked_at, updated_at) limit $2 for update skip locked
+      ), taken as (update ${name} t set checked_at = now() from due where t.${id} = due.${id} returning t.*)
+      ${selectFrom('taken')}`,
+
+    /** It marks none, because `checked_at` of a waiting saga belongs to the sweeper. */
+    suspect: `
+      with idle as (
+        select ${id} as id, cancel_requested_at is not null or updated_at < now() - make_interval(secs => $2) as is_late
+        from ${name} where ${waiting} and updated_at not between now() - make_interval(secs => $1) and now()
+      )
+      ${selectFrom(name)} where o.${id} = any(array(
+        (select id from idle where is_late order by random() limit $3)
+        union all (select id from idle where not is_late order by random() limit ${SAMPLE})))`,
+
+    among: selectFrom(
+      `(select * from ${name} where ${id} = any($1) and ${only} and ${IS_WAITING})`,
+    ),
+  };
+}

@@ -1,0 +1,42 @@
+/** Checks waiting sagas outside their workflows, and wakes those that can go on. */
+import pLimit from 'p-limit';
+import { within } from '../../util/within.js';
+import type { MaintenanceOptions, SagaRuntime } from '../client/index.js';
+import { isWaiting } from '../common/index.js';
+import type { OpenSaga } from '../postgres/index.js';
+
+export const SWEEP_ROUND_SECONDS = 2;
+
+const IN_FLIGHT = 10;
+
+/**
+ * Checks the waiting sagas that are due, as many as the rate allows in one round. A saga stays due for as long as its
+ * row shows the wait, so a round that is interrupted loses nothing.
+ */
+export async function sweepWaits<Input>(
+  { definition, options, wake }: SagaRuntime<Input>,
+  { log = console, checkIn }: MaintenanceOptions = {},
+): Promise<void> {
+  if (options.sweep === undefined) return;
+  const { sweep, store, limits } = options;
+  const { everySeconds = 45, maxPerSecond = 50 } = sweep;
+  const errors: unknown[] = [];
+  const rows = await store.takeWaiting(everySeconds, Math.ceil(maxPerSecond * SWEEP_ROUND_SECONDS));
+  await pLimit(IN_FLIGHT).map(rows, async (row) => {
+    checkIn?.();
+    // If the check cannot tell, the step's own call can.
+    if ((await check(row).catch(note)) !== true) await wake(row.tenant, row.id).catch(note);
+  });
+  if (errors.length === 0) return;
+  const fields = { saga: definition.workflow, failures: errors.length, error: errors[0] };
+  log.warn('could not check or wake some waiting sagas', fields);
+
+  function note(error: unknown): undefined {
+    errors.push(error);
+  }
+
+  async function check({ tenant, id, input, steps }: OpenSaga<Input>): Promise<boolean> {
+    const step = steps?.find(isWaiting)?.name ?? '';
+    return within(limits.stepTimeoutMs, sweep.isPending({ tenant, id, input, step }));
+  }
+}
