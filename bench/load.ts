@@ -1,6 +1,7 @@
 import { Agent, request } from 'node:http';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fetchOk } from './services.js';
 
 /** One request of a scenario, and its expected status. */
 export interface OrderRequest {
@@ -9,6 +10,8 @@ export interface OrderRequest {
   readonly status: number;
   /** How long Order Saga may wait for the outcome before it returns 202. Default: 60. */
   readonly waitSeconds?: number;
+  /** Whether it needs 3-D Secure, which its customer approves at once. */
+  readonly isApproved?: true;
 }
 
 export interface Target {
@@ -29,7 +32,7 @@ export interface LoadResult {
   readonly responses: readonly OrderResponse[];
   /** The request of each response. */
   readonly orderRequests: readonly OrderRequest[];
-  /** How many requests got a 202 before their final response. */
+  /** How many requests got a 202 before their final response, other than for 3-D Secure. */
   readonly accepted: number;
 }
 
@@ -61,6 +64,11 @@ export const aFailingOrder = (): OrderRequest => ({
   key: randomUUID(),
   body: SOLD_OUT,
   status: 422,
+});
+export const anApprovedOrder = (): OrderRequest => ({
+  ...anOrder(),
+  body: PENDING,
+  isApproved: true,
 });
 export const aPendingOrder = (): OrderRequest => ({
   key: randomUUID(),
@@ -117,6 +125,8 @@ export async function runClients(
       const orderRequest = next();
       const sentAt = performance.now();
       let response = await post(target, agent, orderRequest);
+      if (orderRequest.isApproved)
+        response = await approve(response, () => post(target, agent, orderRequest), signal);
       if (response.status === 202) {
         // The order is still running: it counts when it ends, with its whole time.
         const { replayed } = response;
@@ -157,6 +167,29 @@ export async function runClients(
     signal.removeEventListener('abort', end);
     end();
   }
+}
+
+/** A repeated request does not wait while a payment is pending. */
+const PENDING_POLL_MS = 250;
+
+/** Acts as the customer on the demo's approval page. @returns the order's final response. */
+async function approve(
+  first: OrderResponse,
+  repeat: () => Promise<OrderResponse>,
+  signal: AbortSignal,
+): Promise<OrderResponse> {
+  let response = first;
+  let isApproved = false;
+  while (response.status === 202) {
+    const { nextAction } = JSON.parse(response.body) as { nextAction?: { url: string } | null };
+    if (nextAction && !isApproved) {
+      const body = new URLSearchParams({ result: 'approve' });
+      await fetchOk(nextAction.url, { method: 'POST', body });
+      isApproved = true;
+    } else await sleep(PENDING_POLL_MS, undefined, { signal });
+    response = await repeat();
+  }
+  return response;
 }
 
 /**

@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { availableParallelism, cpus, release, totalmem, type } from 'node:os';
 import { join } from 'node:path';
@@ -30,6 +31,16 @@ export async function describeMachine() {
 }
 
 export type Machine = Awaited<ReturnType<typeof describeMachine>>;
+
+/** @returns a sentence if this Node's major version is not that of the Dockerfile, and otherwise none. */
+export function nodeWarning(version = process.versions.node): string[] {
+  const image = /^FROM node:(\d+)/m.exec(readFileSync(join(ROOT, 'Dockerfile'), 'utf8'))?.[1];
+  if (image === undefined) throw new Error('The Dockerfile names no Node version.');
+  if (version.startsWith(`${image}.`)) return [];
+  return [
+    `Warning: the image runs Node ${image}, so figures from Node ${version} may not hold for it.`,
+  ];
+}
 
 async function versionOf(folder: string): Promise<string> {
   try {

@@ -45,7 +45,7 @@ export async function measureSystem(contender: Contender, run: SystemRun): Promi
         for (const phase of [...left]) {
           const options = { seconds: run.seconds, finished, signal: limited(run, run.seconds) };
           const { measure, load } = await measurePhase(system, phase, options);
-          if (phase.scenario === 'order') ledgers.expect(load);
+          if (phase.scenario !== 'replay') ledgers.expect(load);
           await ledgers.check();
           await run.onMeasure(phase, measure);
           left.shift();

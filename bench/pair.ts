@@ -6,11 +6,13 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { atLeast } from '../test/support/number-option.js';
 import { drive, percentile, WARM_UP } from './load.js';
+import { nodeWarning } from './machine.js';
 import { wholeNumbers } from './options.js';
 import { measurePhase, nameOf, SCENARIOS, settle } from './phase.js';
 import type { Measure, Phase } from './phase.js';
 import { median } from './median.js';
 import { say, signal } from './session.js';
+import { SHOP_DELAY_MS } from './shop.js';
 import { builtCheckout, startOurs } from './systems/ours.js';
 import { ROOT, withSystem } from './systems/system.js';
 
@@ -22,7 +24,7 @@ interface Options {
   readonly seconds: number;
   readonly warmUp: number;
   readonly scenario: Phase['scenario'];
-  readonly delay: readonly number[];
+  readonly delay?: readonly number[];
   readonly inFlight: readonly number[];
   readonly here?: Settings;
   readonly there?: Settings;
@@ -49,7 +51,11 @@ const program = new Command('npm run bench:pair --')
   .option('--seconds <number>', 'steady state per turn', atLeast(1), 2)
   .option('--warm-up <seconds>', 'longest warm-up of each side', atLeast(1), 10)
   .addOption(new Option('--scenario <name>', 'what to send').choices(SCENARIOS).default('order'))
-  .option('--delay <list>', 'payment delays in ms, such as 0,1500', wholeNumbers(0), [0])
+  .option(
+    '--delay <list>',
+    `payment delays in ms, such as 0,1500 (default: 0, or ${SHOP_DELAY_MS} for shop)`,
+    wholeNumbers(0),
+  )
   .option('--in-flight <list>', 'requests in flight', wholeNumbers(1), [1, 8])
   .option('--here <NAME=value>', 'a variable for this checkout; repeatable', addSetting)
   .option('--there <NAME=value>', 'a variable for the other one; repeatable', addSetting)
@@ -57,9 +63,12 @@ const program = new Command('npm run bench:pair --')
 const options = program.opts<Options>();
 const [folder] = program.processedArgs as [string];
 
+const delays = options.delay ?? [options.scenario === 'shop' ? SHOP_DELAY_MS : 0];
+
+nodeWarning().forEach(say);
 await withCheckout(ROOT, options.here, (here) =>
   withCheckout(folder, options.there, async (there) => {
-    for (const delayMs of options.delay) {
+    for (const delayMs of delays) {
       for (const inFlight of options.inFlight) {
         await compare(here, there, { scenario: options.scenario, delayMs, inFlight });
       }

@@ -5,12 +5,14 @@ import type { Actions } from './actions.js';
 import { anOrder, formatSpeed, runClients } from './load.js';
 import type { LoadResult, OrderRequest, Speed } from './load.js';
 import { callsSince, setDelay } from './services.js';
+import { openShop } from './shop.js';
+import type { Shop } from './shop.js';
 import { SteadyWindow } from './steady-window.js';
 import { PARTS } from './systems/system.js';
 import type { Part, System } from './systems/system.js';
 import { usageOf, writtenBytes } from './usage.js';
 
-export const SCENARIOS = ['order', 'replay'] as const;
+export const SCENARIOS = ['order', 'replay', 'shop'] as const;
 
 export interface Phase {
   readonly scenario: (typeof SCENARIOS)[number];
@@ -52,27 +54,47 @@ const SETTLE_STEP_MS = 400;
 const MIN_SETTLE_MS = 1_200;
 const MAX_SETTLE_MS = 15_000;
 
-/** @throws Error if a response is wrong. */
+interface Measured {
+  readonly measure: Measure;
+  readonly load: LoadResult;
+}
+
+/** @throws Error if a response is wrong or a webhook is missing. */
 export async function measurePhase(
+  system: System,
+  phase: Phase,
+  options: PhaseOptions,
+): Promise<Measured> {
+  const shop = phase.scenario === 'shop' ? await openShop(system) : undefined;
+  try {
+    return await measureLoad(system, phase, options, shop);
+  } finally {
+    await shop?.close();
+  }
+}
+
+async function measureLoad(
   system: System,
   { scenario, delayMs, inFlight }: Phase,
   { seconds, finished, signal }: PhaseOptions,
-): Promise<{ readonly measure: Measure; readonly load: LoadResult }> {
+  shop: Shop | undefined,
+): Promise<Measured> {
   const { services, temporalMetricsUrl: metricsUrl } = system;
   await setDelay(services, delayMs);
   const actionsBefore = metricsUrl === undefined ? {} : await readActions(metricsUrl);
   const before = await snapshot(system);
   const window = new SteadyWindow(inFlight, seconds);
-  const next = scenario === 'order' ? anOrder : inTurn(finished.orderRequests);
+  const next = scenario === 'replay' ? inTurn(finished.orderRequests) : (shop?.next ?? anOrder);
   const load = await runClients(
     system,
     { inFlight, next, signal },
     {
       staggerMs: delayMs,
-      shouldContinue: () => !window.isClosed,
+      shouldContinue: () => !window.isClosed || shop?.hasExactShare() === false,
       onResponse: (client, milliseconds) => window.record(client, milliseconds, performance.now()),
     },
   );
+  await shop?.untilDelivered(load, signal);
   await settle(system);
   const after = await snapshot(system);
   if (scenario === 'replay') checkReplays(load, finished);
@@ -110,7 +132,7 @@ export async function measurePhase(
 }
 
 export const nameOf = ({ scenario, delayMs, inFlight }: Phase): string =>
-  `${scenario === 'replay' ? 'replays' : `${delayMs} ms`}, ${inFlight} in flight`;
+  `${{ order: `${delayMs} ms`, replay: 'replays', shop: `shop, ${delayMs} ms` }[scenario]}, ${inFlight} in flight`;
 
 export function summaryOf(measure: Measure): string {
   const { calls, actions, cpuMs, writtenKb, memoryMb, accepted } = measure;

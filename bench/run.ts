@@ -5,16 +5,15 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Command } from 'commander';
 import { atLeast } from '../test/support/number-option.js';
-import { describeMachine } from './machine.js';
+import { describeMachine, nodeWarning } from './machine.js';
 import { measureSystem } from './measure-system.js';
 import { nameOf, summaryOf } from './phase.js';
 import { writeReport } from './report/page.js';
 import { figure, isPhase, readResults, RESULTS, writeResults } from './results.js';
 import type { Failure, Results, Row } from './results.js';
 import { say, signal } from './session.js';
-import { contenders, QUICK, SYSTEM_NAMES } from './systems/catalog.js';
+import { CONTENDERS, QUICK, SYSTEM_NAMES } from './systems/catalog.js';
 import type { Contender, SystemName } from './systems/catalog.js';
-import { builtCheckout } from './systems/ours.js';
 import { ROOT } from './systems/system.js';
 
 interface Options {
@@ -23,7 +22,6 @@ interface Options {
   readonly rounds: number;
   readonly seconds: number;
   readonly warmUp: number;
-  readonly baseline?: string;
   readonly only?: string;
   readonly out?: string;
 }
@@ -37,11 +35,6 @@ const options = new Command('npm run bench --')
   .option('--rounds <number>', 'how often each system is measured', atLeast(1), 1)
   .option('--seconds <number>', 'shortest steady state of a phase', atLeast(1), 5)
   .option('--warm-up <seconds>', 'longest warm-up of a system', atLeast(1), 10)
-  .option(
-    '--baseline <folder>',
-    'also measure another checkout, installed and built',
-    builtCheckout,
-  )
   .option('--only <names>', `some of ${SYSTEM_NAMES.join()}`)
   .option('--out <file>', 'instead of bench/results/latest.json; required with --only')
   .parse()
@@ -64,6 +57,7 @@ try {
 
 async function run(): Promise<void> {
   const systems = chooseSystems();
+  nodeWarning().forEach(say);
   if (statfsSync(tmpdir()).type === TMPFS) {
     throw new Error(`${tmpdir()} is in memory. Set TMPDIR to a folder on a disk.`);
   }
@@ -75,6 +69,7 @@ async function run(): Promise<void> {
     systems,
     isSaved ? (some) => writeResults(path, some) : () => Promise.resolve(),
   );
+  nodeWarning().forEach(say);
   if (isSaved) say(`written: ${path}`);
   if (options.quick) await compareWithStored(results.rows);
   else if (path === RESULTS) await writeReport(results);
@@ -86,26 +81,21 @@ async function run(): Promise<void> {
 }
 
 function chooseSystems(): readonly (readonly [SystemName, Contender])[] {
-  const all = contenders(options.baseline);
-  const available = SYSTEM_NAMES.filter((name) => all[name] !== undefined);
-  const only = options.only?.split(',') ?? (options.quick ? ['ours'] : available);
-  if (!only.every((name) => available.some((known) => known === name))) {
-    throw new Error(`--only takes ${SYSTEM_NAMES.join(', ')}. The baseline needs --baseline.`);
+  const only: readonly string[] =
+    options.only?.split(',') ?? (options.quick ? ['ours'] : SYSTEM_NAMES);
+  if (!only.every((name) => SYSTEM_NAMES.some((known) => known === name))) {
+    throw new Error(`--only takes ${SYSTEM_NAMES.join(', ')}.`);
   }
-  if (
-    !options.quick &&
-    options.out === undefined &&
-    available.some((name) => !only.includes(name))
-  ) {
+  const names = SYSTEM_NAMES.filter((name) => only.includes(name));
+  if (!options.quick && options.out === undefined && names.length < SYSTEM_NAMES.length) {
     throw new Error('The stored results have all systems. Name another file by --out.');
   }
-  return SYSTEM_NAMES.flatMap((name) => {
-    const contender = all[name];
-    if (contender === undefined || !only.includes(name)) return [];
+  return names.map((name) => {
+    const contender = CONTENDERS[name];
     const phases = contender.phases.filter(
       (phase) => !options.quick || QUICK.some((one) => isPhase(one, phase)),
     );
-    return [[name, { ...contender, phases }] as const];
+    return [name, { ...contender, phases }];
   });
 }
 

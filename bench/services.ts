@@ -33,8 +33,12 @@ export async function callsSince(services: Services, since: Date): Promise<numbe
   return (logs as Call[][]).flat().filter(({ at }) => at >= from).length;
 }
 
-async function fetchJson(url: string, init?: RequestInit): Promise<unknown> {
+const fetchJson = async (url: string, init?: RequestInit): Promise<unknown> =>
+  JSON.parse(await fetchOk(url, init));
+
+/** @returns the body. @throws Error unless the status is 2xx. */
+export async function fetchOk(url: string, init?: RequestInit): Promise<string> {
   const response = await fetch(url, init);
   if (!response.ok) throw new Error(`${url} returned ${response.status}: ${await response.text()}`);
-  return response.json();
+  return response.text();
 }

@@ -1,10 +1,9 @@
 import type { Phase } from '../phase.js';
 import { figure, perRound } from '../results.js';
 import type { Row } from '../results.js';
-import { DELAYS_MS, FEW, MANY, orders, REPLAYS } from '../systems/catalog.js';
+import { DELAYS_MS, FEW, MANY, orders } from '../systems/catalog.js';
 import type { SystemName } from '../systems/catalog.js';
 import { number, table } from './markdown.js';
-import { peakMemoryMb } from './tables.js';
 
 interface Mode {
   readonly ours: SystemName;
@@ -31,18 +30,10 @@ const overBetterPeer =
     return p50(ours) / Math.min(p50('dbos'), p50('restate'));
   };
 
-const overBaseline =
-  (phase: Phase): Ratio =>
-  (round, { ours }) =>
-    rate(round, ours, phase) / rate(round, 'baseline', phase);
-
 const overBare =
   (phase: Phase): Ratio =>
   (round, { ours, bare }) =>
     rate(round, ours, phase) / rate(round, bare, phase);
-
-const memoryOverBaseline: Ratio = (round, { ours }) =>
-  peakMemoryMb(round, ours) / peakMemoryMb(round, 'baseline');
 
 export function ratiosTable(rows: readonly Row[]): string {
   const loaded = DELAYS_MS.map((delayMs) => orders(delayMs, MANY));
@@ -55,7 +46,6 @@ export function ratiosTable(rows: readonly Row[]): string {
         .join(', '),
     ),
   ];
-  const replays = number(rate(rows, 'baseline', REPLAYS));
   return [
     `Three ratios in a cell are for ${new Intl.ListFormat('en-GB').format(DELAYS_MS.map(number))} ms:`,
     table(
@@ -65,10 +55,7 @@ export function ratiosTable(rows: readonly Row[]): string {
           `p50 ÷ the better of DBOS and Restate, ${FEW} in flight`,
           DELAYS_MS.map(overBetterPeer),
         ),
-        line('Orders/s ÷ baseline', loaded.map(overBaseline)),
         line('Orders/s ÷ bare workflow', loaded.map(overBare)),
-        line(`Replays/s ÷ baseline (${replays}/s)`, [overBaseline(REPLAYS)]),
-        line('Memory ÷ baseline', [memoryOverBaseline]),
       ],
     ),
   ].join('\n\n');

@@ -1,16 +1,19 @@
+import { nodeWarning } from '../machine.js';
 import { nameOf } from '../phase.js';
 import type { Phase } from '../phase.js';
 import { figure, perRound } from '../results.js';
 import type { Failure, Results, Row } from '../results.js';
-import { DELAYS_MS, FEW, MANY, orders } from '../systems/catalog.js';
+import { DELAYS_MS, FEW, MANY, orders, REPLAYS, shop } from '../systems/catalog.js';
 import type { SystemName } from '../systems/catalog.js';
 import { number, paragraph, table } from './markdown.js';
 
 /** The rows of the tables, and their names. */
-const SHOWN: readonly (readonly [SystemName, string])[] = [
+const OURS: readonly (readonly [SystemName, string])[] = [
   ['ours', '**regular**'],
   ['ours-local', '**local**'],
-  ['baseline', 'baseline'],
+];
+const SHOWN: typeof OURS = [
+  ...OURS,
   ['bare', 'bare regular'],
   ['bare-local', 'bare local'],
   ['samples', 'samples'],
@@ -19,6 +22,7 @@ const SHOWN: readonly (readonly [SystemName, string])[] = [
 ];
 
 const COSTS = orders(1_500, MANY);
+const COST_NAMES = ['calls', 'actions', 'cpuMs', 'writtenKb'] as const;
 const MAX_MESSAGE_LENGTH = 160;
 
 export function resultsSection({ meta, failures, rows }: Results): string {
@@ -28,6 +32,7 @@ export function resultsSection({ meta, failures, rows }: Results): string {
     paragraph(
       `Commit ${meta.commit} was measured on ${machine.cores} cores (${machine.cpu}), with Node ${versions.node},`,
       `Temporal SDK ${versions.temporalSdk}, DBOS ${versions.dbos} and Restate ${versions.restateServer}.`,
+      ...nodeWarning(versions.node),
       ...(meta.rounds > 1 ? [`Figures are medians of ${meta.rounds} rounds.`] : []),
       ...(meta.isComplete ? [] : ['**The run did not finish.**']),
       ...(accepted > 0
@@ -38,15 +43,20 @@ export function resultsSection({ meta, failures, rows }: Results): string {
     'Latency is p50/p99 in ms, by payment delay and orders in flight:',
     latencyTable(rows),
     paragraph(
-      `Throughput is in orders/s with ${MANY} in flight.`,
+      `Throughput is in orders/s with ${MANY} in flight, and in replays/s with ${REPLAYS.inFlight}.`,
       `Downstream calls, Temporal actions, CPU and disk writes are per order at ${number(COSTS.delayMs)} ms. Memory is the peak:`,
     ),
     costTable(rows),
+    paragraph(
+      `The shop has a webhook endpoint, 3-D Secure on a tenth of its orders and a ${shop(FEW).delayMs} ms payment.`,
+      `Latency is with ${FEW} in flight, and the rest with ${MANY}:`,
+    ),
+    shopTable(rows),
   ].join('\n\n');
 }
 
 /** The most that a system held after any phase of orders. */
-export function peakMemoryMb(rows: readonly Row[], system: SystemName): number {
+function peakMemoryMb(rows: readonly Row[], system: SystemName): number {
   const own = rows.filter((row) => row.system === system && row.scenario === 'order');
   return perRound(own, (round) => Math.max(...round.map(({ memoryMb }) => memoryMb)));
 }
@@ -56,19 +66,33 @@ function failureItem({ system, round, phases, message }: Failure): string {
   return `- **Failed:** ${system}, round ${round} (${phases.map(nameOf).join('; ')}): \`${reason}\``;
 }
 
+function latency(rows: readonly Row[], system: SystemName, phase: Phase): string {
+  const [p50, p99] = (['p50Ms', 'p99Ms'] as const).map((name) =>
+    number(Math.round(figure(rows, system, phase, (row) => row[name]))),
+  );
+  return p50 === '–' ? p50 : `${p50}/${p99}`;
+}
+
+function shopTable(rows: readonly Row[]): string {
+  return table(
+    ['Shop', 'p50/p99 ms', 'Orders/s', 'Calls', 'Actions', 'CPU ms', 'Disk kB'],
+    OURS.map(([system, name]) => [
+      name,
+      latency(rows, system, shop(FEW)),
+      ...(['perSecond', ...COST_NAMES] as const).map((cost) =>
+        number(figure(rows, system, shop(MANY), (row) => row[cost])),
+      ),
+    ]),
+  );
+}
+
 function latencyTable(rows: readonly Row[]): string {
   const phases = [FEW, MANY].flatMap((inFlight) =>
     DELAYS_MS.map((delayMs) => orders(delayMs, inFlight)),
   );
-  const cell = (system: SystemName, phase: Phase): string => {
-    const [p50, p99] = (['p50Ms', 'p99Ms'] as const).map((name) =>
-      number(Math.round(figure(rows, system, phase, (row) => row[name]))),
-    );
-    return p50 === '–' ? p50 : `${p50}/${p99}`;
-  };
   return table(
     ['System', ...phases.map(({ delayMs, inFlight }) => `${number(delayMs)} ms, ${inFlight}`)],
-    SHOWN.map(([system, name]) => [name, ...phases.map((phase) => cell(system, phase))]),
+    SHOWN.map(([system, name]) => [name, ...phases.map((phase) => latency(rows, system, phase))]),
   );
 }
 
@@ -77,15 +101,15 @@ function costTable(rows: readonly Row[]): string {
     ...DELAYS_MS.map((delayMs) =>
       figure(rows, system, orders(delayMs, MANY), (row) => row.perSecond),
     ),
-    ...(['calls', 'actions', 'cpuMs', 'writtenKb'] as const).map((name) =>
-      figure(rows, system, COSTS, (row) => row[name]),
-    ),
+    figure(rows, system, REPLAYS, (row) => row.perSecond),
+    ...COST_NAMES.map((name) => figure(rows, system, COSTS, (row) => row[name])),
     peakMemoryMb(rows, system),
   ];
   return table(
     [
       'System',
       ...DELAYS_MS.map((delayMs) => `${number(delayMs)} ms`),
+      'Replays',
       'Calls',
       'Actions',
       'CPU ms',

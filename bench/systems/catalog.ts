@@ -1,5 +1,6 @@
 /** The systems of `npm run bench`, and the phases that each of them runs. */
 import type { Phase } from '../phase.js';
+import { SHOP_DELAY_MS } from '../shop.js';
 import { startOurs, startOursOnPostgres } from './ours.js';
 import { startBare, startDbos, startRestate, startSamples } from './peers.js';
 import type { StartSystem } from './system.js';
@@ -8,7 +9,6 @@ import type { StartSystem } from './system.js';
 export const SYSTEM_NAMES = [
   'bare',
   'ours',
-  'baseline',
   'ours-local',
   'bare-local',
   'dbos',
@@ -26,6 +26,12 @@ export const MANY = 100;
 export const orders = (delayMs: number, inFlight: number): Phase => ({
   scenario: 'order',
   delayMs,
+  inFlight,
+});
+
+export const shop = (inFlight: number): Phase => ({
+  scenario: 'shop',
+  delayMs: SHOP_DELAY_MS,
   inFlight,
 });
 
@@ -55,34 +61,29 @@ const LOCAL = { STEP_EXECUTION: 'local' };
 /** As docker-compose.yml deploys them. */
 const SPLIT = { SPLIT_ROLES: 'on' };
 
-/** @param baseline the folder of a built checkout. */
-export function contenders(
-  baseline: string | undefined,
-): Readonly<Record<SystemName, Contender | undefined>> {
-  const contender = (start: StartSystem, phases = ORDERS): Contender => ({
-    start,
-    phases,
-    keepsContract: true,
-  });
-  const bare = (start: StartSystem): Contender => ({ ...contender(start), keepsContract: false });
-  const sizing = (mode: typeof REGULAR): Contender => ({
-    ...contender((context) => startOursOnPostgres(context, { ...SPLIT, ...mode }), [SIZING]),
-    warmUps: 3,
-  });
-  const withReplays = [...ORDERS, REPLAYS];
-  return {
-    ours: contender((context) => startOurs(context, REGULAR), withReplays),
-    'ours-local': contender((context) => startOurs(context, LOCAL), withReplays),
-    baseline:
-      baseline === undefined
-        ? undefined
-        : contender((context) => startOurs(context, {}, baseline), withReplays),
-    bare: bare((context) => startBare(context, 'regular')),
-    'bare-local': bare((context) => startBare(context, 'local')),
-    samples: contender(startSamples),
-    dbos: contender(startDbos),
-    restate: contender(startRestate),
-    'ours-postgres': sizing(REGULAR),
-    'ours-postgres-local': sizing(LOCAL),
-  };
-}
+const WITH_REPLAYS = [...ORDERS, REPLAYS];
+/** The peers would need their own code for webhooks and 3-D Secure. */
+const WITH_SHOP = [...WITH_REPLAYS, shop(MANY), shop(FEW)];
+
+const contender = (start: StartSystem, phases = ORDERS): Contender => ({
+  start,
+  phases,
+  keepsContract: true,
+});
+const bare = (start: StartSystem): Contender => ({ ...contender(start), keepsContract: false });
+const sizing = (mode: typeof REGULAR): Contender => ({
+  ...contender((context) => startOursOnPostgres(context, { ...SPLIT, ...mode }), [SIZING]),
+  warmUps: 3,
+});
+
+export const CONTENDERS: Readonly<Record<SystemName, Contender>> = {
+  ours: contender((context) => startOurs(context, REGULAR), WITH_SHOP),
+  'ours-local': contender((context) => startOurs(context, LOCAL), WITH_SHOP),
+  bare: bare((context) => startBare(context, 'regular')),
+  'bare-local': bare((context) => startBare(context, 'local')),
+  samples: contender(startSamples),
+  dbos: contender(startDbos, WITH_REPLAYS),
+  restate: contender(startRestate, WITH_REPLAYS),
+  'ours-postgres': sizing(REGULAR),
+  'ours-postgres-local': sizing(LOCAL),
+};

@@ -5,7 +5,7 @@ import { fillPage, PAGE } from '../../../bench/report/page.js';
 import { ratiosTable } from '../../../bench/report/ratios.js';
 import { sizingSection } from '../../../bench/report/sizing.js';
 import type { Results, Row } from '../../../bench/results.js';
-import { orders, SIZING } from '../../../bench/systems/catalog.js';
+import { orders, REPLAYS, shop, SIZING } from '../../../bench/systems/catalog.js';
 import type { SystemName } from '../../../bench/systems/catalog.js';
 
 const row = (system: SystemName, phase: Phase, figures: Partial<Row>): Row => ({
@@ -67,17 +67,25 @@ describe("the benchmark's report:", () => {
 
   it('shows a failure beside the other results, and replaces only the generated parts', () => {
     const results: Results = {
-      meta: { machine: {}, versions: {}, isComplete: false } as Results['meta'],
+      meta: { machine: {}, versions: { node: '18.1.0' }, isComplete: false } as Results['meta'],
       failures: [
         { system: 'dbos', round: 1, phases: [orders(0, 4)], message: 'it ended\nits log' },
       ],
-      rows: [row('restate', orders(0, 4), { p50Ms: 12.3, p99Ms: 1_234 })],
+      rows: [
+        row('restate', orders(0, 4), { p50Ms: 12.3, p99Ms: 1_234 }),
+        row('restate', REPLAYS, { perSecond: 2_500 }),
+        row('ours', shop(4), { p50Ms: 500, p99Ms: 900 }),
+        row('ours', shop(100), { perSecond: 20, actions: 5.5, cpuMs: 90 }),
+      ],
     };
     const page = fillPage(readFileSync(PAGE, 'utf8'), results);
 
     assert.match(page, /Failed:\*\* dbos, round 1 \(0 ms, 4 in flight\): `it ended`/);
     assert.match(page.replaceAll('\n', ' '), /The run did not finish/);
     assert.match(page, /\| Restate \| 12\/1,234 \| – \|/);
+    assert.match(page, /\| Restate \| – \| – \| – \| 2,500 \|/);
+    assert.match(page, /regular\*\* \| 500\/900 \| 20 \| 2 \| 5.5 \| 90 \| – \|/);
+    assert.match(page.replaceAll('\n', ' '), /image runs Node \d+, so figures from Node 18.1.0/);
     assert.match(page, /^## Comparison$/m);
     assert.equal(fillPage(page, results), page);
   });
