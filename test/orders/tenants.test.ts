@@ -421,6 +421,7 @@ describe('statements on idempotency records and orders', () => {
       'saga/postgres/records.ts',
       'saga/postgres/statements.ts',
       'saga/postgres/store.ts',
+      'saga/postgres/waits.ts',
     ]);
   });
 });

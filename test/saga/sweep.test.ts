@@ -230,7 +230,7 @@ describe('sagas that wait', () => {
         await client.workflow.result(`repair-${terminated.id}`);
 
         const workflowId = randomUUID();
-        const rename = 'update saga_instances set workflow_id = $1 where id = $2';
+        const rename = 'update saga_instances set workflow_id = $1, undone_by = $1 where id = $2';
         await database.pool.query(rename, [workflowId, lost.id]);
         granted.add(lost.id);
         await visas.wake('me', lost.id);
