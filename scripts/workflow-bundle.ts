@@ -10,6 +10,8 @@ import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
  */
 const dist = fileURLToPath(new URL('../dist', import.meta.url));
 
+const workflowsPath = join(dist, 'workflows/index.js');
+
 const BUNDLES = [
   { name: 'workflow-bundle.js', interceptors: [] },
   { name: 'traced-workflow-bundle.js', interceptors: [join(dist, 'workflows/traced.js')] },
@@ -40,11 +42,10 @@ for (const { name, interceptors } of BUNDLES) {
   );
   if (bundledAt > Math.max(...changedAt)) continue;
   const { code } = await bundleWorkflowCode({
-    workflowsPath: join(dist, 'workflows/index.js'),
+    workflowsPath,
     workflowInterceptorModules: interceptors,
-    // Loads the SDK once instead of per workflow. The app's modules are not preloaded, because orders must not share
-    // their state.
-    preloadModules: ['@temporalio/workflow'],
+    // Loads these once instead of per workflow, so no module may keep an order's state. ESLint checks that.
+    preloadModules: ['@temporalio/workflow', workflowsPath],
     logger: new DefaultLogger('WARN'),
   });
   // Write atomically, because a partial bundle would look up to date.

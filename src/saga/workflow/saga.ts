@@ -90,19 +90,23 @@ export function runSaga(definition: SagaDefinition, start: SagaStart, progress: 
     return isEach ? plannedAs(name).map(runs.resultOf) : runs.resultOf(name);
   }
 
-  async function run(batch: readonly Call[]): Promise<void> {
+  function run(batch: readonly Call[]): Promise<void> {
     const name = batch.at(-1)?.name ?? '';
     lastStep = plan.indexOf(name);
     phase = { is: 'in a step', step: name };
-    const failure = await runs.run(batch).catch((error: unknown) => {
-      phase = { is: 'running' };
-      throw error;
-    });
-    phase = { is: 'running' };
-    if (failure === undefined) return;
-    const { reason, reached } = failure;
-    phase = { is: 'failed', step: partsOf(definition, failure.name).step, reason, reached };
-    throw failure.error;
+    return runs.run(batch).then(
+      (failure) => {
+        phase = { is: 'running' };
+        if (failure === undefined) return;
+        const { reason, reached } = failure;
+        phase = { is: 'failed', step: partsOf(definition, failure.name).step, reason, reached };
+        throw failure.error;
+      },
+      (error: unknown) => {
+        phase = { is: 'running' };
+        throw error;
+      },
+    );
   }
 
   function reject(reason: string): never {

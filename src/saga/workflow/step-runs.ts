@@ -81,7 +81,9 @@ export function openStepRuns(
       throw new CancelledFailure('The saga was cancelled');
     }
     const reached = Math.max(...batch.map(({ name }) => plan.indexOf(name))) + 1;
-    const ended = await Promise.all(batch.map((call) => runOne(call, isParallel, reached)));
+    const running = batch.map((call) => runOne(call, isParallel, reached));
+    // The SDK records a stack trace for every promise, so a single call goes without those of `Promise.all`.
+    const ended = isParallel ? await Promise.all(running) : [await running[0]];
     const failures = ended.filter((failure) => failure !== undefined);
     const bug = failures.find(({ error }) => !(error instanceof TemporalFailure));
     const first = bug ?? failures.find((failure) => !canGoOn(failure));

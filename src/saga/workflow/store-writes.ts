@@ -64,14 +64,12 @@ export function storeWrites(context: RunContext, start: SagaStart, progress: Pro
 /** Tries a write once as a local activity. If that fails, a regular activity shows the retries in the Web UI. */
 function write<T>(summary: string, act: (store: StoreActivities) => Promise<T>): Promise<T> {
   const local = { summary, startToCloseTimeout: 2_000, retry: { maximumAttempts: 1 } };
-  return CancellationScope.nonCancellable(async () => {
-    try {
-      return await act(proxyLocalActivities<StoreActivities>(local));
-    } catch (error) {
+  return CancellationScope.nonCancellable(() =>
+    act(proxyLocalActivities<StoreActivities>(local)).catch((error: unknown) => {
       if (!(error instanceof TemporalFailure)) throw error;
       return act(durableStore(summary));
-    }
-  });
+    }),
+  );
 }
 
 const durableStore = (summary: string): StoreActivities =>
