@@ -1,6 +1,7 @@
 import js from '@eslint/js';
 import { createNodeResolver, importX } from 'eslint-plugin-import-x';
 import tseslint from 'typescript-eslint';
+import { noModuleState } from './scripts/no-module-state.js';
 import ENTRY_POINTS from './src/saga/entry-points.json' with { type: 'json' };
 
 /** The saga definitions, which are plain data outside the workflow sandbox too. */
@@ -158,6 +159,11 @@ export default tseslint.config(
     '^node:|/activities/|/keep-doing',
     'Workflow code runs in a sandbox.',
   ),
+  {
+    files: ['src/{workflows,domain,util}/**', 'src/saga/{workflow,common,model}/**'],
+    plugins: { local: { rules: { 'no-module-state': noModuleState } } },
+    rules: { 'local/no-module-state': 'error' },
+  },
   typesOnly(
     ['src/console/**', 'src/client/**'],
     '^node:|/(api|orders|platform|webhooks)/|/saga/(?!model/)|/keep-doing',
