@@ -75,6 +75,7 @@ const SUITES = {
       'cli/handbook',
       'e2e/cluster/container-scripts',
       'e2e/crowd',
+      'client/behind-proxy',
       'e2e/managed-servers',
       'console/console',
       'console/support-work',

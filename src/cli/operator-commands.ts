@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
 import type { StepName } from '../workflows/order-saga.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
-import type { OperatorAction } from './api.js';
+import type { OperatorAction } from './shop.js';
 import { addAuditCommand } from './audit/command.js';
 import { withJson } from './command.js';
 import type { Run } from './command.js';

@@ -1,17 +1,10 @@
 import type { StepName } from '../workflows/order-saga.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
-import { slugOf } from '../client/http.js';
-import type { ApiResponse } from '../client/http.js';
-import {
-  apiFor,
-  callApi,
-  requireOperator,
-  orderPath,
-  failureOf,
-  listedOrders,
-  withinRateLimit,
-} from './api.js';
-import type { Api, OperatorAction } from './api.js';
+import { slugOf } from '../client/errors.js';
+import type { ApiResponse } from '../client/index.js';
+import { orderPath } from '../client/paths.js';
+import { apiFor, ask, asRejection, listedOrders, requireOperator } from './shop.js';
+import type { Api, AskOptions, OperatorAction } from './shop.js';
 import type { Context } from './command.js';
 import { EXIT, usageError } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
@@ -52,11 +45,10 @@ export async function settle(
 ): Promise<ExitCode> {
   const { terminal } = context;
   const api = await apiFor(context, 'operator');
-  const response = await sendAction(api, action, orderId, step, details);
-  if (response.status >= 400) throw failureOf(api, response);
-  if (terminal.json) terminal.out(JSON.stringify(response.json));
+  const accepted = await sendAction(api, action, orderId, step, details);
+  if (terminal.json) terminal.out(JSON.stringify(accepted));
   else {
-    const { status, warning } = response.json;
+    const { status, warning } = accepted;
     const advice =
       typeof warning === 'string'
         ? plain(warning)
@@ -86,28 +78,24 @@ async function retryAll(
   const api = await apiFor(context, 'operator');
   await requireOperator(api);
   const retried: string[] = [];
-  const failed: { readonly orderId: string; readonly error: ApiResponse['json'] }[] = [];
+  const failed: { readonly orderId: string; readonly error: unknown }[] = [];
   let exitCode: ExitCode = EXIT.done;
   try {
-    const filter = {
-      status: 'needs_attention',
-      ...(options.user !== undefined && { userId: options.user }),
-    };
-    for await (const { orderId, steps } of listedOrders(api, terminal, filter)) {
+    const filter = { status: 'needs_attention', userId: options.user } as const;
+    for await (const { orderId, steps } of listedOrders(api, filter)) {
       if (steps.find(({ name }) => name === step)?.compensationState !== 'stuck') continue;
-      const response = await withinRateLimit(api, terminal, () =>
-        sendAction(api, 'retry', orderId, step, options),
-      );
-      // The compensation has succeeded since it was listed, or another operator acted first.
-      if (slugOf(response.json) === 'undo-not-stuck') continue;
-      if (response.status < 400) {
+      const failure = await sendAction(api, 'retry', orderId, step, options, {
+        outlastsRateLimit: true,
+      }).then(() => undefined, asRejection);
+      if (failure === undefined) {
         retried.push(orderId);
         if (!terminal.json) terminal.out(`${orderId}: the ${step} compensation is retried.`);
         continue;
       }
-      const failure = failureOf(api, response);
+      // The compensation has succeeded since it was listed, or another operator acted first.
+      if (slugOf(failure.problem ?? {}) === 'undo-not-stuck') continue;
       exitCode = failure.exitCode;
-      failed.push({ orderId, error: response.json });
+      failed.push({ orderId, error: failure.problem });
       terminal.note(`${orderId}: ${failure.message}`);
     }
   } finally {
@@ -123,8 +111,15 @@ const sendAction = (
   orderId: string,
   step: StepName,
   { who, why }: OperatorAction,
-): Promise<ApiResponse> =>
-  callApi(api, `${orderPath(orderId)}/undo/${action}`, {
-    method: 'POST',
-    body: { step, why, ...(who !== undefined && { who }) },
-  });
+  how?: AskOptions,
+): Promise<ApiResponse['json']> =>
+  ask(
+    api,
+    (shop, options) =>
+      shop.request(`${orderPath(orderId)}/undo/${action}`, {
+        ...options,
+        method: 'POST',
+        body: { step, why, who },
+      }),
+    how,
+  );

@@ -4,7 +4,7 @@ import type { RefundDocument, StepDocument } from '../orders/documents.js';
 import { orderSaga } from '../workflows/order-saga.js';
 import { compensationAdvice, moneyAdvice, overdueAdvice } from '../client/advice.js';
 import { actorOf, isOverdue, money, stateOf, STATUS_WORDS } from '../client/order.js';
-import type { OrderDocument } from '../client/order.js';
+import type { OrderDocument } from '../orders/documents.js';
 import { isFinal, isWaiting } from '../saga/model/index.js';
 import type { SagaStatus } from '../saga/model/index.js';
 import { refundLines } from './refund-text.js';
@@ -21,7 +21,10 @@ const COLOURS: Readonly<Record<SagaStatus, Style>> = {
 
 export const paintedStatus = (
   { paint }: Terminal,
-  { status, attention = [] }: Pick<OrderDocument, 'status' | 'attention'>,
+  {
+    status,
+    attention = [],
+  }: Pick<OrderDocument, 'status'> & Partial<Pick<OrderDocument, 'attention'>>,
 ): string => paint(attention.length > 0 ? 'red' : COLOURS[status], STATUS_WORDS[status]);
 
 /** An order as `status` shows it. */
@@ -47,11 +50,11 @@ export function orderLines(
 }
 
 function factsOf(order: OrderDocument): readonly (readonly string[])[] {
-  const { amountRefunded = 0, currency, failure, metadata = {}, cancelRequest, dispute } = order;
+  const { amountRefunded, currency, failure, metadata, cancelRequest, dispute } = order;
   const canceller = cancelRequest?.who ?? cancelRequest?.operator;
   const by = canceller === undefined ? '' : ` by ${actorOf({ ...cancelRequest, who: canceller })}`;
   const facts: readonly (readonly [string, string | null | undefined])[] = [
-    ['attention', order.attention?.join(', ')],
+    ['attention', order.attention.join(', ')],
     ['amount', money(order.amount, currency)],
     ['refunded', amountRefunded > 0 ? money(amountRefunded, currency) : null],
     [
@@ -168,8 +171,8 @@ export function listLines(
       order.createdAt,
       order.reason ?? '-',
       plain(order.reference ?? '-'),
-      ...(withTenant ? [order.tenant ?? '-'] : []),
-      plain(order.attention?.join() || '-'),
+      ...(withTenant ? [order.tenant || '-'] : []),
+      plain(order.attention.join() || '-'),
     ]),
   ]);
 }

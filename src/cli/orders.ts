@@ -1,11 +1,10 @@
 import { hasResolve } from '../client/advice.js';
-import { CallError } from '../client/http.js';
+import { OrderSagaError } from '../client/index.js';
+import type { CallOptions, ListParams, Order, OrderSaga } from '../client/index.js';
 import { changes, timeOf } from '../client/order.js';
-import type { OrderDocument } from '../client/order.js';
-import { watchOrder } from '../client/watch-order.js';
 import { isFinal } from '../saga/model/index.js';
-import { apiFor, callerOf, requireSuccess, requireOperator, orderPath } from './api.js';
-import type { AsOperator, OrderPage } from './api.js';
+import { apiFor, ask, callerOf, requireOperator } from './shop.js';
+import type { AsOperator } from './shop.js';
 import type { Context } from './command.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
@@ -28,7 +27,7 @@ export async function status(
 ): Promise<ExitCode> {
   const { terminal } = context;
   const api = await apiFor(context, callerOf(options));
-  const order = (await requireSuccess(api, orderPath(orderId))) as unknown as OrderDocument;
+  const order = await ask(api, (shop, limits) => shop.orders.get(orderId, limits));
   if (terminal.json) terminal.out(JSON.stringify(order));
   else {
     const refunds = order.status === 'confirmed' ? await refundsOf(api, orderId) : [];
@@ -50,17 +49,17 @@ export async function watch(
   orderId: string,
   options: AsOperator,
 ): Promise<ExitCode> {
-  const { terminal, interrupted } = context;
+  const { terminal } = context;
   const api = await apiFor(context, callerOf(options));
   // Read once first, so that an unknown order or an API that is down fails at once instead of being retried.
-  let last = (await requireSuccess(api, orderPath(orderId))) as unknown as OrderDocument;
+  let last = await ask(api, (shop, limits) => shop.orders.get(orderId, limits));
   show(undefined, last);
-  if (!isFinal(last.status)) await follow();
+  if (!isFinal(last.status)) await ask(api, follow);
   if (!isFinal(last.status))
     throw new CommandFailure(EXIT.interrupted, 'Ended by ctrl-c; the order keeps running.');
   return last.status === 'confirmed' ? EXIT.done : EXIT.failed;
 
-  function show(before: OrderDocument | undefined, after: OrderDocument): void {
+  function show(before: Order | undefined, after: Order): void {
     if (terminal.json) {
       if (before?.updatedAt !== after.updatedAt || changes(before, after).length > 0) {
         terminal.out(JSON.stringify(after));
@@ -81,24 +80,24 @@ export async function watch(
     }
   }
 
-  async function follow(): Promise<void> {
+  async function follow(shop: OrderSaga, limits: CallOptions): Promise<void> {
     terminal.note('Watching until the order has ended. Ctrl-c does not cancel it.');
-    await watchOrder(
-      { orderId, token: api.token, base: api.base },
-      {
-        onDocument: (document) => {
-          show(last, document);
-          last = document;
+    try {
+      await shop.orders.watch(orderId, {
+        ...limits,
+        onChange: (order) => {
+          show(last, order);
+          last = order;
         },
-        onLink: (link) => {
-          if (link === 'lost') terminal.note('The connection is lost; trying again …');
+        onConnection: (state) => {
+          if (state === 'lost') terminal.note('The connection is lost; trying again …');
         },
-      },
-      interrupted,
-    ).catch((error: unknown) => {
-      if (!(error instanceof CallError)) throw error;
-      throw new CommandFailure(EXIT.rejected, error.message);
-    });
+      });
+    } catch (error) {
+      if (!(error instanceof OrderSagaError)) throw error;
+      if (!error.outcomeUnknown)
+        throw new CommandFailure(EXIT.rejected, 'There is no such order for this token.');
+    }
   }
 }
 
@@ -115,15 +114,14 @@ export async function cancel(
   const { terminal } = context;
   const { who, operator } = options;
   const api = await apiFor(context, callerOf(options));
-  const response = await requireSuccess(api, `${orderPath(orderId)}/cancel`, {
-    method: 'POST',
-    ...(who !== undefined && { body: { who } }),
-  });
+  const response = await ask(api, (shop, limits) =>
+    shop.orders.cancel(orderId, { ...limits, who }),
+  );
   if (terminal.json) {
     terminal.out(JSON.stringify(response));
     return EXIT.done;
   }
-  const hasEnded = response['status'] === 'cancelled';
+  const hasEnded = response.status === 'cancelled';
   terminal.out(
     hasEnded
       ? `${orderId} is cancelled.`
@@ -135,7 +133,7 @@ export async function cancel(
 }
 
 export interface ListOptions extends AsOperator {
-  readonly status?: string;
+  readonly status?: Order['status'] | 'all';
   readonly attention?: boolean;
   readonly user?: string;
   /** An order id, a reference, a user id or an idempotency key. */
@@ -171,18 +169,14 @@ export async function list(
   const { status } = options;
   const isQueue =
     operator && [status, ...Object.values(filters)].every((value) => value === undefined);
-  const query = new URLSearchParams();
-  const wanted = {
+  const params: ListParams = {
     ...filters,
     status: status === 'all' ? undefined : status,
-    attention: isQueue || options.attention ? 'true' : undefined,
-    limit: options.limit?.toString(),
+    attention: isQueue || options.attention ? true : undefined,
+    limit: options.limit,
     cursor: options.cursor,
   };
-  for (const [name, value] of Object.entries(wanted)) {
-    if (value !== undefined) query.set(name, value);
-  }
-  const page = (await requireSuccess(api, `/orders?${query.toString()}`)) as unknown as OrderPage;
+  const page = await ask(api, (shop, limits) => shop.orders.page(params, limits));
   if (terminal.json) {
     terminal.out(JSON.stringify(page));
     return EXIT.done;

@@ -1,14 +1,6 @@
-import {
-  apiFor,
-  callApi,
-  callerOf,
-  failureOf,
-  listedOrders,
-  orderPath,
-  requireOperator,
-  withinRateLimit,
-} from './api.js';
-import type { AsOperator } from './api.js';
+import { orderPath } from '../client/paths.js';
+import { apiFor, ask, asRejection, callerOf, listedOrders, requireOperator } from './shop.js';
+import type { AsOperator } from './shop.js';
 import type { Context } from './command.js';
 import { EXIT, usageError } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
@@ -29,30 +21,31 @@ export async function redact(context: Context, options: RedactOptions): Promise<
   if (operator) await requireOperator(api);
   else {
     // ORDER_SAGA_TOKEN may hold an operator's token, which would reach this user ID in every tenant.
-    const caller = await withinRateLimit(api, terminal, () => callApi(api, '/caller'));
-    if (caller.status >= 400) throw failureOf(api, caller, 'route');
-    if (caller.json['kind'] === 'operator') throw needsTenant();
+    const { kind } = await ask(api, (shop, limits) => shop.request('/caller', limits), {
+      subject: 'route',
+      outlastsRateLimit: true,
+    });
+    if (kind === 'operator') throw needsTenant();
   }
   const redacted: string[] = [];
   const failed: { readonly orderId: string; readonly error: unknown }[] = [];
   let exitCode: ExitCode = EXIT.done;
   try {
-    for await (const { orderId } of listedOrders(api, terminal, {
-      userId,
-      ...(tenant !== undefined && { tenant }),
-    })) {
-      const response = await withinRateLimit(api, terminal, () =>
-        callApi(api, `${orderPath(orderId)}/redact`, { method: 'POST' }),
-      );
-      if (response.status < 400) {
+    for await (const { orderId } of listedOrders(api, { userId, tenant })) {
+      const path = `${orderPath(orderId)}/redact`;
+      const failure = await ask(
+        api,
+        (shop, limits) => shop.request(path, { ...limits, method: 'POST' }),
+        { outlastsRateLimit: true },
+      ).then(() => undefined, asRejection);
+      if (failure === undefined) {
         redacted.push(orderId);
         if (!terminal.json) terminal.out(`${orderId} is redacted.`);
         continue;
       }
-      const failure = failureOf(api, response);
-      if (response.status === 403) throw failure;
+      if (failure.status === 403) throw failure;
       exitCode = failure.exitCode;
-      failed.push({ orderId, error: response.json });
+      failed.push({ orderId, error: failure.problem });
       terminal.note(`${orderId}: ${failure.message}`);
     }
   } finally {

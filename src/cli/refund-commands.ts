@@ -2,7 +2,7 @@ import { Option } from 'commander';
 import type { Command } from 'commander';
 import { refundSaga } from '../workflows/refund-saga.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
-import type { AsOperator } from './api.js';
+import type { AsOperator } from './shop.js';
 import { collectItems, minorUnits } from './arguments.js';
 import { operatorOption, withJson, withKey } from './command.js';
 import type { Run } from './command.js';

@@ -34,9 +34,8 @@ export function refundLines(
 }
 
 function detailsOf(refund: RefundDocument): string[] {
-  const { origin, reason, pendingReason, warning, failureCode, who, operator, steps } = refund;
-  // An API of an earlier release sends none.
-  const items = (refund as Partial<RefundDocument>).items ?? [];
+  const { origin, reason, pendingReason, warning, failureCode, who, operator } = refund;
+  const { items, steps } = refund;
   const actor = who ?? operator;
   return [
     origin === 'provider' && `made at the provider: ${refund.providerRefundId ?? ''}`,

@@ -1,25 +1,17 @@
 import { unitsInWords } from '../domain/items.js';
 import type { OrderItem } from '../domain/order.js';
 import type { RefundDocument } from '../orders/documents.js';
-import { REFUND_FAILED } from '../orders/refund-responses.js';
 import { AFTER_RESOLVE } from '../client/advice.js';
-import { slugOf } from '../client/http.js';
+import type { RefundResult } from '../client/index.js';
 import { money } from '../client/order.js';
-import {
-  apiFor,
-  callApi,
-  callerOf,
-  requireSuccess,
-  requireOperator,
-  orderPath,
-  failureOf,
-} from './api.js';
-import type { Api, AsOperator, OperatorAction } from './api.js';
+import { refundPath } from '../client/paths.js';
+import { apiFor, ask, asRejection, callerOf, requireOperator } from './shop.js';
+import type { Api, AsOperator, OperatorAction } from './shop.js';
 import type { Context } from './command.js';
 import { CommandFailure, EXIT, usageError } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
-import { keyedJson, postOnce } from './keyed-request.js';
-import type { KeyedOptions, KeyedResponse } from './keyed-request.js';
+import { keyedJson, withKey } from './keyed-options.js';
+import type { KeyedOptions } from './keyed-options.js';
 import { paintedRefundStatus, refundLines, retryRefundHints } from './refund-text.js';
 import { plain } from './terminal.js';
 import type { Terminal } from './terminal.js';
@@ -36,9 +28,6 @@ export interface RefundOptions extends KeyedOptions, AsOperator {
 /** The most that `GET /refunds/needing-attention` returns. */
 const MAX_STUCK_REFUNDS = 100;
 
-const refundPath = (orderId: string, refundId: string): string =>
-  `${orderPath(orderId)}/refunds/${encodeURIComponent(refundId)}`;
-
 /** `refund`: refunds a confirmed order, or reports the refund that the key has already made. */
 export async function refund(
   context: Context,
@@ -52,20 +41,16 @@ export async function refund(
   if (items !== undefined && amount === undefined)
     throw usageError('--item needs --amount: the money to refund for these units, or 0 for none.');
   const api = await apiFor(context, callerOf(options));
-  const request = {
-    path: `${orderPath(orderId)}/refunds`,
-    body: { amount, reason, restock, items, who },
-  };
-  const response = await postOnce(api, terminal, request, options);
-  const isRejected = slugOf(response.json) === REFUND_FAILED.slug;
-  if (response.status >= 400 && !isRejected) throw failureOf(api, response);
+  const params = { amount: amount ?? 'all', reason, restock, items, who } as const;
+  const { key, result } = await withKey(api, options, (shop, keyed) =>
+    shop.orders.refund(orderId, params, keyed),
+  );
 
   // A stored response never changes, but a refund can fail after it has succeeded.
-  const current = await readRefund(api, orderId, String(response.json['refundId']));
-  const reported = isRejected ? 'failed' : response.status === 201 ? 'succeeded' : 'pending';
-  const status = current?.status ?? reported;
-  if (terminal.json) terminal.out(JSON.stringify({ ...keyedJson(response), refund: current }));
-  else show(terminal, response, status, current);
+  const current = await readRefund(api, orderId, result.refundId);
+  const { status } = current ?? result;
+  if (terminal.json) terminal.out(JSON.stringify({ ...keyedJson(key, result), refund: current }));
+  else show(terminal, key, result, current);
   if (status === 'failed') return EXIT.failed;
   return status === 'pending' && wait > 0 ? EXIT.unfinished : EXIT.done;
 }
@@ -77,7 +62,7 @@ async function readRefund(
   refundId: string,
 ): Promise<RefundDocument | null> {
   try {
-    return (await requireSuccess(api, refundPath(orderId, refundId))) as RefundDocument;
+    return await ask(api, (shop, options) => shop.refunds.get(orderId, refundId, options));
   } catch (error) {
     if (error instanceof CommandFailure) return null;
     throw error;
@@ -86,23 +71,22 @@ async function readRefund(
 
 function show(
   terminal: Terminal,
-  { key, json, isReplayed }: KeyedResponse,
-  status: RefundDocument['status'],
+  key: string,
+  result: RefundResult,
   current: RefundDocument | null,
 ): void {
   const { out, note, paint } = terminal;
-  const { amount, currency } = current ?? json;
+  const { status, amount, currency } = current ?? result;
   const label = paintedRefundStatus(terminal, current ?? { status, needsAttention: false });
   const code = current?.failureCode ? `, ${plain(current.failureCode)}` : '';
-  out(`${paint('bold', String(json['refundId']))}  ${label}${code}`);
-  out(`  order     ${String(json['orderId'])}`);
+  out(`${paint('bold', result.refundId)}  ${label}${code}`);
+  out(`  order     ${result.orderId}`);
   if (typeof amount === 'number') out(`  amount    ${money(amount, String(currency))}`);
-  // An API of an earlier release sends none.
-  const { items = [] }: Partial<RefundDocument> = current ?? {};
+  const items = current?.items ?? [];
   if (status !== 'failed' && items.length > 0) out(`  restock   ${plain(unitsInWords(items))}`);
   if (current?.pendingReason) out(`  pending   ${plain(current.pendingReason)}`);
   out(`  key       ${key}`);
-  if (isReplayed) out('  replayed  the key was used before, so no second refund was made');
+  if (result.replayed) out('  replayed  the key was used before, so no second refund was made');
   if (status === 'failed') note('The money was not returned. To try again, use a new key.');
   if (status === 'pending') note(`For its outcome, run the same command with --key ${key}`);
   if (current !== null) for (const hint of retryRefundHints(current)) note(hint);
@@ -110,10 +94,12 @@ function show(
 
 /** An order's refunds, oldest first. An API of an earlier release has none. */
 export async function refundsOf(api: Api, orderId: string): Promise<readonly RefundDocument[]> {
-  const response = await callApi(api, `${orderPath(orderId)}/refunds`);
-  if (response.status === 404) return [];
-  if (response.status >= 400) throw failureOf(api, response);
-  return response.json['refunds'] as readonly RefundDocument[];
+  try {
+    return await ask(api, (shop, options) => shop.refunds.list(orderId, options));
+  } catch (error) {
+    if (asRejection(error).status === 404) return [];
+    throw error;
+  }
 }
 
 /** `list-refunds`: the refunds of one order. */
@@ -123,17 +109,15 @@ export async function listRefunds(
   options: AsOperator,
 ): Promise<ExitCode> {
   const api = await apiFor(context, callerOf(options));
-  const { refunds } = await requireSuccess(api, `${orderPath(orderId)}/refunds`);
-  return showList(context.terminal, refunds as RefundDocument[], false);
+  const refunds = await ask(api, (shop, options) => shop.refunds.list(orderId, options));
+  return showList(context.terminal, refunds, false);
 }
 
 /** `ops list-refunds`: the refunds of all tenants that need an operator. */
 export async function listStuckRefunds(context: Context): Promise<ExitCode> {
   const api = await apiFor(context, 'operator');
   await requireOperator(api);
-  const refunds = (await requireSuccess(api, '/refunds/needing-attention'))[
-    'refunds'
-  ] as RefundDocument[];
+  const refunds = await ask(api, (shop, options) => shop.refunds.needingAttention(options));
   if (refunds.length >= MAX_STUCK_REFUNDS) {
     context.terminal.note(`These are the oldest ${refunds.length}. There may be more.`);
   }
@@ -170,14 +154,18 @@ export async function settleRefund(
 ): Promise<ExitCode> {
   const { terminal } = context;
   const api = await apiFor(context, 'operator');
-  const path = `${refundPath(orderId, refundId)}/${action}`;
-  const response = await callApi(api, path, { method: 'POST', body: { who, why, step } });
-  if (response.status >= 400) throw failureOf(api, response, 'order or refund');
+  const request = { method: 'POST', body: { who, why, step } };
+  const accepted = await ask(
+    api,
+    (shop, options) =>
+      shop.request(`${refundPath(orderId, refundId)}/${action}`, { ...options, ...request }),
+    { subject: 'order or refund' },
+  );
   if (terminal.json) {
-    terminal.out(JSON.stringify(response.json));
+    terminal.out(JSON.stringify(accepted));
     return EXIT.done;
   }
-  const { warning } = response.json;
+  const { warning } = accepted;
   const advice = typeof warning === 'string' ? plain(warning) : AFTER_RESOLVE;
   terminal.out(
     action === 'retry'

@@ -3,7 +3,8 @@ import { invalid, OrderSagaError, problemOf, problemText, slugOf } from './error
 import { backoffMs, pause, retryAfterMs, withTimeout } from './timing.js';
 import type { ApiResponse, CallOptions } from './types.js';
 
-const DEFAULT_TIMEOUT_MS = 60_000;
+/** Longer than the minute of the API's rate limit. */
+const DEFAULT_TIMEOUT_MS = 90_000;
 
 /** Added to the requested wait. The API limits its own waits, and returns 503 within ten seconds. */
 const RESPONSE_TIMEOUT_MS = 15_000;
@@ -27,7 +28,9 @@ export interface RawRequest {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface Call<T> extends Pick<RawRequest, 'method' | 'body'> {
+export interface Call<T> extends Pick<RawRequest, 'body'> {
+  /** Absent for a read. */
+  readonly method?: string;
   readonly path: string;
   readonly idempotencyKey?: string;
   readonly waitSeconds?: number;
@@ -47,7 +50,8 @@ export function connect(client: ClientOptions): Connection {
   const base = String(client.url).replace(/\/+$/, '');
   if (!/^https?:\/\/[^\s/?#@]+(\/[^?#]*)?$/i.test(base))
     throw invalid('url must be an http or https address, without credentials or a query.');
-  if (typeof token !== 'string') throw invalid('token must be a string.');
+  if (typeof token !== 'string' || /[^ -~]/.test(token.trim()))
+    throw invalid('token must be a string of visible ASCII characters.');
 
   const open: Connection['open'] = (path, { method = 'GET', body, headers, signal }) =>
     fetchOnce(`${base}${path}`, {
@@ -112,20 +116,21 @@ export function connect(client: ClientOptions): Connection {
       if (!isLast) await pause(delayMs, signal);
       if (!isLast && !signal?.aborted) continue;
       if (signal?.aborted) cause = signal.reason;
-      const last = lastResponse ? problemText(lastResponse) : 'No response came.';
-      const why = signal?.aborted ? 'The call was aborted.' : `Gave up at attempt ${retries + 1}.`;
+      const last = lastResponse ? problemText(lastResponse) : 'The API cannot be reached.';
+      const attempts = retries > 0 ? ` Gave up after ${retries + 1} attempts.` : '';
+      const why = signal?.aborted ? 'The call was aborted.' : `${last}${attempts}`;
       const more = { ...details, cause, outcomeUnknown: true };
-      throw new OrderSagaError('outcome-unknown', `${why} ${last}${unknown(request)}`, more);
+      throw new OrderSagaError('outcome-unknown', `${why}${unknown(request)}`, more);
     }
   }
 
   return { open, send, call, timeoutOf };
 }
 
-const unknown = ({ idempotencyKey }: Call<unknown>): string =>
-  idempotencyKey === undefined
-    ? ' The outcome is unknown.'
-    : ` The outcome is unknown: repeat the request with the same body and the idempotency key "${idempotencyKey}".`;
+function unknown({ method, idempotencyKey }: Call<unknown>): string {
+  if (idempotencyKey === undefined) return method === undefined ? '' : ' The outcome is unknown.';
+  return ` The outcome is unknown: repeat the request with the same body and the idempotency key "${idempotencyKey}".`;
+}
 
 /** Whether the API has rejected the request, so that a repeat would not help. */
 export function isRejection(response: ApiResponse): boolean {
@@ -143,7 +148,11 @@ export async function readResponse(response: Response): Promise<ApiResponse> {
   const text = await response.text();
   try {
     const json: unknown = JSON.parse(text);
-    return { status, headers, json: json && typeof json === 'object' ? (json as typeof NO_JSON) : NO_JSON };
+    return {
+      status,
+      headers,
+      json: json && typeof json === 'object' ? (json as typeof NO_JSON) : NO_JSON,
+    };
   } catch {
     return { status, headers, json: NO_JSON };
   }

@@ -1,26 +1,9 @@
 import { isHold } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
-import type { OrderDocument as CurrentDocument, StepDocument } from '../orders/documents.js';
+import type { OrderDocument, StepDocument } from '../orders/documents.js';
 import { isFinal, isWaiting } from '../saga/model/index.js';
 import type { Intervention, SagaStatus, StepRecord } from '../saga/model/index.js';
 import { labelsOf } from '../workflows/order-saga.js';
-
-/** The fields that an API of the first release does not send. */
-type LaterField =
-  | 'attention'
-  | 'tenant'
-  | 'reference'
-  | 'metadata'
-  | 'amountRefunded'
-  | 'dispute'
-  | 'paymentId'
-  | 'nextAction'
-  | 'failure'
-  | 'cancelRequest';
-
-/** An order as `GET /orders/{orderId}` shows it. */
-export type OrderDocument = Omit<CurrentDocument, LaterField> &
-  Partial<Pick<CurrentDocument, LaterField>>;
 
 export const STATUS_WORDS: Readonly<Record<SagaStatus, string>> = {
   processing: 'processing',
@@ -53,7 +36,7 @@ export function verbsOf(steps: readonly StepDocument[], name: string): ReturnTyp
 }
 
 export const isOverdue = (order: OrderDocument | undefined): boolean =>
-  order?.attention?.includes('overdue') === true;
+  order?.attention.includes('overdue') === true;
 
 export interface Change {
   readonly text: string;

@@ -13,7 +13,7 @@ export interface ApiResponse {
 
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
-  /** The deadline of the call, with all its retries. Default 60,000. May be `Infinity`. */
+  /** The deadline of the call, with all its retries. Default 90,000. May be `Infinity`. */
   readonly timeoutMs?: number | undefined;
   /** Default: as many as fit before the deadline. */
   readonly maxRetries?: number | undefined;

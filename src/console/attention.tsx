@@ -1,12 +1,10 @@
 /** The orders and refunds that need an operator. */
 import { attentionLabel } from '../client/advice.js';
 import { formatMoney } from '../domain/money.js';
-import { need } from './api.js';
-import type { RefundDocument } from './documents.js';
+import { shopOf } from './shop.js';
 import { Failure, Time } from './labels.js';
 import { keptMoney } from './money-notices.js';
 import { OrderLink } from './order-list.js';
-import type { ListedOrders } from './order-list.js';
 import { LINKS } from './route.js';
 import { stuckCompensations, stuckRefundSteps } from './stuck.js';
 import type { Stuck } from './stuck.js';
@@ -16,7 +14,6 @@ import type { Polled } from './use-polled.js';
 const REFRESH_MS = 5_000;
 /** The most that the API returns of each kind. */
 const LIMIT = 100;
-const ORDERS = `/orders?attention=true&limit=${LIMIT}`;
 
 interface Case {
   readonly orderId: string;
@@ -36,9 +33,10 @@ export interface Attention {
 
 export function useAttention(token: string): Polled<Attention> {
   const load = async (signal: AbortSignal): Promise<Attention> => {
-    const [{ orders, nextCursor }, { refunds }] = await Promise.all([
-      need<ListedOrders>(ORDERS, { token, signal }),
-      need<{ refunds: readonly RefundDocument[] }>('/refunds/needing-attention', { token, signal }),
+    const shop = shopOf(token);
+    const [{ orders, nextCursor }, refunds] = await Promise.all([
+      shop.orders.page({ attention: true, limit: LIMIT }, { signal }),
+      shop.refunds.needingAttention({ signal }),
     ]);
     const byOrder = new Map<string, Case>(
       orders.map((order) => [

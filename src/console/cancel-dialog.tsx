@@ -1,5 +1,5 @@
 import { formatMoney } from '../domain/money.js';
-import { need } from './api.js';
+import { shopOf } from './shop.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
 import type { OrderDocument } from './documents.js';
@@ -10,8 +10,7 @@ export function CancelDialog({
   onClose,
 }: DialogProps & { readonly order: OrderDocument }) {
   const send = async (field: Field): Promise<string> => {
-    const body = { who: field('who') };
-    await need(`/orders/${order.orderId}/cancel`, { method: 'POST', token, body });
+    await shopOf(token).orders.cancel(order.orderId, { who: field('who') });
     return 'The cancel was requested.';
   };
   return (

@@ -2,7 +2,7 @@
 import { render } from 'preact';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { API_BASE, need } from './api.js';
+import { API_BASE, shopOf } from './shop.js';
 import { AttentionCount, AttentionPage, useAttention } from './attention.js';
 import { Failure } from './labels.js';
 import { OrderList } from './order-list.js';
@@ -93,10 +93,12 @@ function Pages({ tokens }: { readonly tokens: Tokens }) {
 function usePlayground(): boolean | undefined {
   const [isOn, setOn] = useState<boolean>();
   useEffect(() => {
-    need<{ readonly playground: boolean }>('/desk/settings', { token: '' }).then(
-      ({ playground }) => setOn(playground),
-      () => setOn(false),
-    );
+    shopOf('')
+      .request<{ readonly playground: boolean }>('/desk/settings')
+      .then(
+        ({ playground }) => setOn(playground),
+        () => setOn(false),
+      );
   }, []);
   return isOn;
 }

@@ -1,7 +1,7 @@
 /** What support staff need to see of a webhook that the shop has not accepted. */
 import { useState } from 'preact/hooks';
 import { reasonOf } from '../util/reason-of.js';
-import { need } from './api.js';
+import { shopOf } from './shop.js';
 import type { DeliveryDocument } from './documents.js';
 import { Facts, Time } from './labels.js';
 import { SendButton } from './send-button.js';
@@ -23,13 +23,15 @@ export function FailedDelivery({ delivery, tokens, onResent }: FailedDeliveryPro
   const [result, setResult] = useState('');
 
   const loadPayload = (): void => {
-    need<{ readonly payload: string }>(path, { token })
+    shopOf(token)
+      .request<{ readonly payload: string }>(path)
       .then((loaded) => setPayload(JSON.stringify(JSON.parse(loaded.payload), null, 2)))
       .catch((error: unknown) => setPayload(reasonOf(error)));
   };
   const resend = (): void => {
     setSending(true);
-    void need(`${path}/resend`, { method: 'POST', token })
+    void shopOf(token)
+      .request(`${path}/resend`, { method: 'POST' })
       .then(() => 'It is being sent again.', reasonOf)
       .then((text) => {
         setResult(text);

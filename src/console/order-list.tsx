@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { formatMoney } from '../domain/money.js';
 import type { SagaStatus } from '../saga/model/index.js';
-import { need } from './api.js';
+import { shopOf } from './shop.js';
 import type { OrderDocument } from './documents.js';
 import { Failure, Status, Time } from './labels.js';
 import { LINKS, queryString } from './route.js';
@@ -19,11 +19,6 @@ const STATUSES: Readonly<Record<SagaStatus, string>> = {
   compensating: 'Cancelling',
   needs_attention: 'Stuck while cancelling',
 };
-
-export interface ListedOrders {
-  readonly orders: readonly OrderDocument[];
-  readonly nextCursor: string | null;
-}
 
 interface OrderListProps {
   readonly tokens: Tokens;
@@ -46,17 +41,18 @@ export function OrderList({ tokens, query }: OrderListProps) {
   };
   const { q, from, to, ...others } = filters;
   const cursor = value('cursor');
-  const path = `/orders${queryString({
+  const search = queryString({
     ...others,
     // An order ID may be copied as `OrderLink` shortens it.
     search: q.replace(/^ORD-(?:…|\.{3})/i, ''),
     createdFrom: localTime(from, '00:00:00.000'),
     createdTo: localTime(to, '23:59:59.999'),
     cursor,
-  })}`;
+  });
   const { data, failure, reload } = usePolled(
-    `${token} ${path}`,
-    (signal) => need<ListedOrders>(path, { token, signal }),
+    `${token} ${search}`,
+    (signal) =>
+      shopOf(token).orders.page(Object.fromEntries(new URLSearchParams(search)), { signal }),
     () => REFRESH_MS,
   );
 

@@ -1,4 +1,4 @@
-import { need } from './api.js';
+import { shopOf } from './shop.js';
 import { ConfirmDialog } from './confirm-dialog.js';
 import type { DialogProps } from './confirm-dialog.js';
 
@@ -8,7 +8,7 @@ export function RedactDialog({
   onClose,
 }: DialogProps & { readonly orderId: string }) {
   const send = async (): Promise<string> => {
-    await need(`/orders/${orderId}/redact`, { method: 'POST', token });
+    await shopOf(token).request(`/orders/${orderId}/redact`, { method: 'POST' });
     return 'The personal data of this order was erased.';
   };
   return (

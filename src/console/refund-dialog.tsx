@@ -2,9 +2,10 @@ import { useState } from 'preact/hooks';
 import { areSameUnits } from '../domain/items.js';
 import { ORDER_LIMITS } from '../domain/limits.js';
 import { formatMoney } from '../domain/money.js';
-import { newKey, problemText, slugOf } from '../client/http.js';
+import { problemText } from '../client/errors.js';
+import { OrderSagaError } from '../client/index.js';
 import { toMajorUnits, toMinorUnits } from './amount.js';
-import { call } from './api.js';
+import { newKey, shopOf } from './shop.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
 import type { OrderDocument } from './documents.js';
@@ -76,35 +77,28 @@ export function RefundDialog({ order, refundable: current, token, onClose }: Ref
   async function send(field: Field): Promise<string> {
     const request = unsettled ?? requestOf(field);
     keep(request);
-    const response = await call(`/orders/${orderId}/refunds`, {
-      method: 'POST',
-      token,
-      body: request.body,
-      headers: { 'idempotency-key': key, prefer: `wait=${WAIT_SECONDS}` },
-    }).catch(() => undefined);
-    if (response === undefined) return stayUnknown('The API cannot be reached.');
-
-    const { status, json } = response;
-    const problem = slugOf(json);
-    if ((status < 300 && 'refundId' in json) || problem === 'request-in-progress') {
-      keep(null);
-      const result = json['status'] === 'succeeded' ? 'succeeded' : 'was requested';
-      return `The ${subject === 'return' ? subject : `refund of ${money(request.body.amount)}`} ${result}.`;
-    }
-    // A response without a problem type comes from a proxy.
-    if (problem === '' || status >= 500 || (isUnknown && NOT_ADMITTED.includes(status))) {
-      return stayUnknown(problemText(response));
-    }
+    const options = { idempotencyKey: key, waitSeconds: WAIT_SECONDS };
+    const result = await shopOf(token).orders.refund(orderId, request.body, options).catch(explain);
     keep(null);
-    setUnknown(false);
-    // The key now replays this failure, so another attempt needs another dialog.
-    setFailed(problem === 'refund-failed');
-    throw new Error(problemText(response));
+    if (result?.status === 'failed') {
+      setUnknown(false);
+      // The key now replays this failure, so another attempt needs another dialog.
+      setFailed(true);
+      throw new Error(problemText(result.lastResponse));
+    }
+    const outcome = result?.status === 'succeeded' ? 'succeeded' : 'was requested';
+    return `The ${subject === 'return' ? subject : `refund of ${money(request.body.amount)}`} ${outcome}.`;
   }
 
-  function stayUnknown(reason: string): never {
-    setUnknown(true);
-    throw new Error(reason);
+  /** Returns only if the refund is known to be running. */
+  function explain(error: unknown): undefined {
+    if (!(error instanceof OrderSagaError)) throw error;
+    const { problem, lastResponse, status = 0, outcomeUnknown } = error;
+    if (problem?.type === '/problems/request-in-progress') return undefined;
+    const staysUnknown = problem && NOT_ADMITTED.includes(status) ? isUnknown : outcomeUnknown;
+    if (!staysUnknown) keep(null);
+    setUnknown(staysUnknown);
+    throw new Error(lastResponse ? problemText(lastResponse) : 'The API cannot be reached.');
   }
 
   function discard(): void {

@@ -5,7 +5,7 @@ import { formatMoney } from '../domain/money.js';
 import { adviceFor, compensationAdvice, AFTER_RESOLVE, overdueAdvice } from '../client/advice.js';
 import { isFinal } from '../saga/model/index.js';
 import type { Intervention } from '../saga/model/index.js';
-import { need } from './api.js';
+import { shopOf } from './shop.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
 import type { OrderDocument, RefundDocument } from './documents.js';
@@ -149,7 +149,10 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
   const send = async (field: Field): Promise<string> => {
     const body = { step: stuck.step, why: field('why'), who: field('who') };
     const path = `${stuck.path}/${action}`;
-    const { warning } = await need<Pick<Stuck, 'warning'>>(path, { method: 'POST', token, body });
+    const { warning } = await shopOf(token).request<Pick<Stuck, 'warning'>>(path, {
+      method: 'POST',
+      body,
+    });
     // The API has read the payment again, so it may know more than this page did.
     return `The ${action} was requested.${warning === undefined ? '' : ` ${warning}`}`;
   };

@@ -1,6 +1,6 @@
 import type { TargetedEvent } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { call } from './api.js';
+import { shopOf } from './shop.js';
 import { useSessionState } from './session-state.js';
 
 /** An empty string stands for no token. */
@@ -71,7 +71,9 @@ async function check(entered: Entered): Promise<Tokens> {
 /** @returns undefined for a rejected token. An outage says nothing about a token, so it is kept then. */
 async function callerOf(token: string, kind: Caller['kind']): Promise<Caller | undefined> {
   if (!/^[!-~]+$/.test(token)) return undefined;
-  const response = await call('/caller', { token }).catch(() => undefined);
+  const response = await shopOf(token)
+    .rawRequest('/caller')
+    .catch(() => undefined);
   if (response?.status === 401) return undefined;
   return response?.json['kind'] ? (response.json as unknown as Caller) : unchecked(kind);
 }

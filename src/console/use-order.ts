@@ -1,6 +1,6 @@
-import { watchOrder } from '../client/watch-order.js';
+import { orderPath } from '../client/paths.js';
 import { isFinal } from '../saga/model/index.js';
-import { API_BASE, need } from './api.js';
+import { shopOf } from './shop.js';
 import type { DeliveryDocument, OrderDocument, RefundDocument } from './documents.js';
 import { usePolled } from './use-polled.js';
 import type { Polled } from './use-polled.js';
@@ -21,14 +21,16 @@ const isBusy = ({ refunds, deliveries }: OrderDetails): boolean =>
 
 /** Keeps an order current. Its event stream ends when the order does, so refunds and deliveries are polled. */
 export function useOrder(orderId: string, token: string): Polled<OrderDetails> {
-  const path = `/orders/${orderId}`;
+  const shop = shopOf(token);
   const polled = usePolled<OrderDetails>(
     `${token} ${orderId}`,
     async (signal) => {
-      const [order, { refunds }, { deliveries }] = await Promise.all([
-        need<OrderDocument>(path, { token, signal }),
-        need<Pick<OrderDetails, 'refunds'>>(`${path}/refunds`, { token, signal }),
-        need<Pick<OrderDetails, 'deliveries'>>(`${path}/deliveries`, { token, signal }),
+      const [order, refunds, { deliveries }] = await Promise.all([
+        shop.orders.get(orderId, { signal }),
+        shop.refunds.list(orderId, { signal }),
+        shop.request<Pick<OrderDetails, 'deliveries'>>(`${orderPath(orderId)}/deliveries`, {
+          signal,
+        }),
       ]);
       return { order, refunds, deliveries };
     },
@@ -39,9 +41,10 @@ export function useOrder(orderId: string, token: string): Polled<OrderDetails> {
   useWhileVisible(
     (signal) => {
       if (!isOpen) return;
-      const watcher = { onDocument: polled.reload, onLink: () => undefined };
       // If the API rejects the stream, the next load says why.
-      watchOrder({ base: API_BASE, orderId, token }, watcher, signal).catch(polled.reload);
+      shop.orders.watch(orderId, { onChange: polled.reload, signal }).catch(() => {
+        if (!signal.aborted) polled.reload();
+      });
     },
     [orderId, token, isOpen],
   );

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { slugOf } from '../../client/http.js';
+import { slugOf } from '../../client/errors.js';
 import { until } from './stack.js';
 import type { DemoSession } from './session.js';
 

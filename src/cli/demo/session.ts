@@ -1,8 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ServiceCall } from '../../platform/downstream/client.js';
-import { call } from '../../client/http.js';
-import type { ApiResponse } from '../../client/http.js';
-import type { OrderDocument } from '../../client/order.js';
+import { OrderSaga } from '../../client/index.js';
+import type { ApiResponse, Order } from '../../client/index.js';
 import { isFinal } from '../../saga/model/index.js';
 import { countsInWords, countsOf } from '../explain/counts.js';
 import type { Counts } from '../explain/counts.js';
@@ -10,6 +9,7 @@ import type { RecordedCall } from '../explain/evidence.js';
 import { investigate } from '../explain/explain.js';
 import { ledgerLines } from '../explain/show.js';
 import { credentialOf } from '../deployment.js';
+import type { Caller } from '../deployment.js';
 import { callForJson } from '../service-json.js';
 import type { Terminal } from '../terminal.js';
 import { until } from './stack.js';
@@ -26,7 +26,7 @@ export interface DemoSession {
   readonly expect: (what: string, found: unknown, expected: unknown) => void;
   /** Prints an order's ledger entries, and compares them with the expected counts and with its other records. */
   readonly checkLedgers: (orderId: string, expected: Partial<Counts>) => Promise<void>;
-  readonly untilEnded: (orderId: string) => Promise<OrderDocument>;
+  readonly untilEnded: (orderId: string) => Promise<Order>;
   readonly untilStatus: (orderId: string, status: string) => Promise<void>;
   readonly faults: (service: 'payment' | 'inventory', faults: readonly object[]) => Promise<void>;
   /** Releases the calls that a service holds. @returns how many there were. */
@@ -52,9 +52,9 @@ const ZERO_COUNTS: Counts = {
 
 export function createSession(stack: DemoStack, { out, paint }: Terminal) {
   const { deployment } = stack;
-  const { api: base } = deployment;
-  const tenant = credentialOf(deployment, 'tenant').token;
-  const operator = credentialOf(deployment, 'operator').token;
+  const shopOf = (caller: Caller): OrderSaga =>
+    new OrderSaga({ url: deployment.api, token: credentialOf(deployment, caller).token });
+  const [tenant, operator] = [shopOf('tenant'), shopOf('operator')];
   const wrong: string[] = [];
   const counted = new Map<string, Counts>();
   let titles = 0;
@@ -69,8 +69,7 @@ export function createSession(stack: DemoStack, { out, paint }: Terminal) {
     wrong.push(line);
     say(paint('red', `✗ ${line}`));
   };
-  const read = async (orderId: string): Promise<OrderDocument> =>
-    (await call(`/orders/${orderId}`, { base, token: tenant })).json as unknown as OrderDocument;
+  const read = (orderId: string): Promise<Order> => tenant.orders.get(orderId);
 
   const session: DemoSession = {
     stack,
@@ -82,20 +81,13 @@ export function createSession(stack: DemoStack, { out, paint }: Terminal) {
       out(paint('bold', `${titles}. ${text}`));
     },
     post: (body, key, prefer = 'wait=30') =>
-      call('/orders', {
-        base,
-        token: tenant,
+      tenant.rawRequest('/orders', {
         method: 'POST',
         body,
         headers: { 'idempotency-key': key, prefer },
       }),
     send: (path, body) =>
-      call(path, {
-        base,
-        token: path.includes('/undo/') ? operator : tenant,
-        method: 'POST',
-        ...(body !== undefined && { body }),
-      }),
+      (path.includes('/undo/') ? operator : tenant).rawRequest(path, { method: 'POST', body }),
     checkLedgers: async (orderId, expected) => {
       const { evidence, contradictions } = await investigate(deployment, orderId, {});
       for (const name of ['payment', 'inventory'] as const) {

@@ -1,4 +1,4 @@
-import { need } from '../api.js';
+import { shopOf } from '../shop.js';
 
 /** A fault to inject into the bundled services. */
 export interface Fault {
@@ -70,14 +70,14 @@ const isSame = (one: Fault, other: Fault): boolean =>
   one.operation === other.operation && one.fault === other.fault && one.orderId === other.orderId;
 
 const readFaults = (token: string): Promise<readonly Fault[]> =>
-  need<readonly Fault[]>('/desk/faults', { token });
+  shopOf(token).request<readonly Fault[]>('/desk/faults');
 
 async function changeFaults(
   token: string,
   change: (faults: readonly Fault[]) => readonly Fault[],
 ): Promise<void> {
   const left = (await readFaults(token)).filter(({ times }) => times !== 0);
-  await need('/desk/faults', { method: 'PUT', token, body: change(left) });
+  await shopOf(token).request('/desk/faults', { method: 'PUT', body: change(left) });
 }
 
 export const setFault = (token: string, fault: Fault): Promise<void> =>
@@ -97,5 +97,5 @@ export async function clearFaults(token: string, orderId: string): Promise<void>
   await changeFaults(token, (faults) =>
     faults.filter((one) => one.orderId !== undefined && one.orderId !== orderId),
   );
-  await need('/desk/faults/release', { method: 'POST', token });
+  await shopOf(token).request('/desk/faults/release', { method: 'POST' });
 }

@@ -1,7 +1,7 @@
 import type { TargetedEvent } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { ORDER_LIMITS } from '../../domain/limits.js';
-import { newKey } from '../../client/http.js';
+import { newKey } from '../shop.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { toMajorUnits, toMinorUnits } from '../amount.js';
 import { useSessionState } from '../session-state.js';

@@ -1,5 +1,5 @@
-import { CallError, newKey, problemText, slugOf } from '../../client/http.js';
-import { call } from '../api.js';
+import { problemText, slugOf } from '../../client/errors.js';
+import { newKey, shopOf } from '../shop.js';
 import { keepFor } from './experiments.js';
 import type { Experiment } from './experiments.js';
 
@@ -86,14 +86,14 @@ export const placingOf = (
   order: Readonly<Record<string, unknown>>,
 ): Placing => ({ tenant, key: newKey(), body: { ...order, ...experiment.body }, experiment });
 
+/** Sends exactly one request, because the playground shows each response. */
 export async function post(
   { tenant, key, body }: Placing,
   headers: Readonly<Record<string, string>> = {},
 ): Promise<Result> {
   try {
-    const response = await call('/orders', {
+    const response = await shopOf(tenant).rawRequest('/orders', {
       method: 'POST',
-      token: tenant,
       body,
       headers: { 'idempotency-key': key, ...headers },
     });
@@ -115,12 +115,11 @@ export async function post(
       isDefinite:
         !isUnknown && (status < 500 || json['final'] === true) && slug !== 'request-in-progress',
     };
-  } catch (error) {
-    if (!(error instanceof CallError)) throw error;
+  } catch {
     return {
       count: 1,
       status: 0,
-      text: error.message,
+      text: 'The API can’t be reached. Nothing is lost: send it again.',
       isReplayed: false,
       orderId: undefined,
       isProblem: true,

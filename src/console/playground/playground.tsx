@@ -1,8 +1,7 @@
 /** Places test orders, makes the bundled services fail, and shows the results. */
 import { useState } from 'preact/hooks';
 import { reasonOf } from '../../util/reason-of.js';
-import { need } from '../api.js';
-import type { OrderDocument } from '../documents.js';
+import { shopOf } from '../shop.js';
 import { Failure, Time } from '../labels.js';
 import { OrderPage } from '../order-page.js';
 import { Card } from '../order-sections.js';
@@ -58,7 +57,7 @@ export function Playground({ orderId, tokens }: PlaygroundProps) {
 function NextAction({ orderId, tokens: { tenant: token } }: OrderProps) {
   const { data } = usePolled(
     `${token} ${orderId}`,
-    (signal) => need<OrderDocument>(`/orders/${orderId}`, { token, signal }),
+    (signal) => shopOf(token).orders.get(orderId, { signal }),
     (order) => (order?.status === 'processing' ? REFRESH_MS : 30 * REFRESH_MS),
   );
   const action = data?.nextAction;
@@ -80,10 +79,10 @@ function Services({ orderId, tokens }: OrderProps) {
   const { data = {}, failure } = usePolled(
     `${token} ${orderId}`,
     (signal) =>
-      need<Record<string, readonly LedgerEntry[]>>(`/desk/ledgers?orderId=${orderId}`, {
-        token,
-        signal,
-      }),
+      shopOf(token).request<Record<string, readonly LedgerEntry[]>>(
+        `/desk/ledgers?orderId=${orderId}`,
+        { signal },
+      ),
     () => REFRESH_MS,
   );
   const clear = (): void => {

@@ -1,0 +1,85 @@
+import assert from 'node:assert/strict';
+import { dropped, IDS, json, page, problem, silent, useStubApi } from './stub-api.js';
+import type { Reply } from './stub-api.js';
+
+const ITEMS = [{ sku: 'A', quantity: 1 }];
+const order = (status: string): object => ({ ...IDS, status, items: ITEMS });
+
+const stream =
+  (id: number, status: string): Reply =>
+  (response) => {
+    response.writeHead(200, { 'content-type': 'text/event-stream' });
+    response.end(`id: ${id}\ndata: ${JSON.stringify(order(status))}\n\n`);
+  };
+
+describe('the client’s reads', () => {
+  const stub = useStubApi();
+
+  it('fill in the fields that an older API omits', async () => {
+    const { shop } = await stub(
+      json(200, order('confirmed')),
+      json(200, { refunds: [{ refundId: 'REF-1' }] }),
+    );
+
+    const { attention, dispute, returnable } = await shop.orders.get('ORD-1');
+
+    assert.deepEqual([attention, dispute, returnable], [[], null, ITEMS]);
+    assert.deepEqual(await shop.refunds.list('ORD-1'), [
+      { refundId: 'REF-1', origin: 'api', pendingReason: null, items: [] },
+    ]);
+  });
+
+  it('list all pages, and do not take a proxy’s page for the end', async () => {
+    const { shop, received } = await stub(
+      json(200, { orders: [{ orderId: 'a' }], nextCursor: 'c' }),
+      page(200),
+      json(200, { orders: [{ orderId: 'b' }], nextCursor: null }),
+    );
+
+    const ids: string[] = [];
+    for await (const { orderId } of shop.orders.list({ userId: 'a&b' })) ids.push(orderId);
+
+    assert.deepEqual(ids, ['a', 'b']);
+    assert.equal(received[2]?.url, '/orders?userId=a%26b&limit=100&cursor=c');
+  });
+
+  it('wait for an order across lost streams', async () => {
+    const { shop, received } = await stub(
+      json(200, order('processing')),
+      stream(1, 'compensating'),
+      page(403),
+      stream(2, 'cancelled'),
+    );
+
+    assert.equal((await shop.orders.wait('ORD-1')).status, 'cancelled');
+    assert.equal(received[3]?.headers['last-event-id'], '1');
+  });
+
+  it('end a wait at its deadline, or when the API rejects it', async () => {
+    const open = await stub(json(200, order('processing')), silent);
+    const gone = await stub(json(200, order('processing')), problem(404, 'not-found'));
+
+    await assert.rejects(open.shop.orders.wait('ORD-1', { timeoutMs: 200 }), {
+      type: 'outcome-unknown',
+    });
+    await assert.rejects(gone.shop.orders.wait('ORD-1'), { type: 'not-found' });
+  });
+
+  it('wait for a refund', async () => {
+    const refund = (status: string): Reply => json(200, { refundId: 'REF-1', status });
+    const { shop } = await stub(refund('pending'), refund('failed'));
+
+    assert.equal((await shop.refunds.wait('ORD-1', 'REF-1')).status, 'failed');
+  });
+
+  it('repeat a cancel, but no other write without a key', async () => {
+    const accepted = json(202, { ...IDS, status: 'processing' });
+    const { shop, received } = await stub(dropped, accepted, dropped);
+
+    assert.equal((await shop.orders.cancel('ORD-1')).status, 'processing');
+    await assert.rejects(shop.request('/webhook-endpoints', { method: 'POST', body: {} }), {
+      type: 'outcome-unknown',
+    });
+    assert.equal(received.length, 3);
+  });
+});

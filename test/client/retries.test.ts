@@ -1,0 +1,190 @@
+import assert from 'node:assert/strict';
+import { ALL_PROBLEMS } from '../../src/api/problems.js';
+import { OrderSaga } from '../../src/client/index.js';
+import type { RefundParams, WriteOptions } from '../../src/client/index.js';
+import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
+import { until } from '../support/until.js';
+import { dropped, IDS, json, page, problem, silent, useStubApi } from './stub-api.js';
+import type { Reply } from './stub-api.js';
+
+const BODY = { userId: 'u1', amount: 1_000 };
+const KEY = { idempotencyKey: 'k-1' };
+const CONFIRMED = json(201, { ...IDS, status: 'confirmed' });
+const REFUND = { refundId: 'REF-1', orderId: 'ORD-1', amount: 300, currency: 'USD' };
+const UNKNOWN = { type: 'outcome-unknown', outcomeUnknown: true, ...KEY, message: /unknown.*k-1/ };
+
+const NOT_RESULTS: Readonly<Record<string, Reply>> = {
+  'a dropped connection': dropped,
+  'a proxy’s 502': page(502),
+  'a proxy’s 403': page(403),
+  'a sign-in page': page(200),
+  'a proxy’s JSON': json(200, { status: 'confirmed' }),
+  'a proxy’s problem': json(409, { type: 'about:blank', status: 409 }),
+  'an empty 201': json(201, {}),
+  'a truncated 201': (response) => void response.writeHead(201).end('{"orderId":"ORD-1","sta'),
+  'a body that is cut off': (response) =>
+    void response.writeHead(402, { 'content-length': 99 }).write('{', () => response.destroy()),
+  'a 502 that is not final': problem(502, 'payment-unavailable', IDS),
+  'request-timeout': problem(408, 'request-timeout'),
+  'request-in-progress': problem(409, 'request-in-progress', IDS),
+  'rate-limited': problem(429, 'rate-limited'),
+  'internal-error': problem(500, 'internal-error'),
+  'engine-unavailable': problem(503, 'engine-unavailable', IDS),
+  'a new problem with Retry-After': problem(409, 'busy', {}, { 'retry-after': '0' }),
+};
+
+describe('the client’s writes', () => {
+  const stub = useStubApi();
+
+  it('repeat the same key and body after anything that is not a result', async () => {
+    await Promise.all(
+      Object.entries(NOT_RESULTS).map(async ([name, reply]) => {
+        const { shop, received } = await stub(reply, CONFIRMED);
+        const body = { ...BODY };
+        const placing = shop.orders.place(body, KEY);
+        body.amount = 1;
+
+        assert.deepEqual(await placing, { ...IDS, status: 'confirmed', replayed: false }, name);
+        const sent = received.map(({ headers, body }) => [headers['idempotency-key'], body]);
+        assert.deepEqual(sent, Array(2).fill(['k-1', JSON.stringify(BODY)]), name);
+      }),
+    );
+  });
+
+  it('return each final outcome as a cancelled order, without a retry', async () => {
+    for (const { slug, status, final } of Object.values(OUTCOME_PROBLEMS)) {
+      const details = { ...IDS, declineCode: 'lost_card', skus: ['A'] };
+      const reply = problem(status, slug, { ...details, final }, { 'retry-after': '0' });
+      const { shop, received } = await stub(reply);
+
+      const expected = { ...details, status: 'cancelled', reason: slug, replayed: false };
+      assert.deepEqual(await shop.orders.place(BODY, KEY), expected);
+      assert.equal(received.length, 1);
+    }
+  });
+
+  it('return an open order with its next action', async () => {
+    const open = { ...IDS, status: 'processing', nextAction: { type: 'redirect', url: '/3ds' } };
+    const { shop, received } = await stub(json(202, open, { 'retry-after': '1' }));
+
+    const result = await shop.orders.place(BODY, { ...KEY, timeoutMs: 5_000 });
+
+    assert.deepEqual(result, { ...open, replayed: false });
+    assert.match(String(received[0]?.headers['prefer']), /^wait=[34]$/, 'before the deadline');
+  });
+
+  it('throw each rejection with its slug, without a retry', async () => {
+    const outcomes = Object.values(OUTCOME_PROBLEMS).map(({ slug }) => slug);
+    for (const { slug, status } of ALL_PROBLEMS.values()) {
+      if (status >= 500 || slug in NOT_RESULTS || outcomes.includes(slug)) continue;
+      const { shop, received } = await stub(problem(status, slug));
+
+      const expected = { name: 'OrderSagaError', type: slug, status, outcomeUnknown: false };
+      await assert.rejects(shop.orders.place(BODY, KEY), expected);
+      assert.equal(received.length, 1, slug);
+    }
+  });
+
+  it('know the outcome of a rejected retry only if the API has looked at the key', async () => {
+    const unauthorized = await stub(dropped, problem(401, 'unauthorized'));
+    const reused = await stub(dropped, problem(409, 'idempotency-key-reused'));
+
+    await Promise.all([
+      assert.rejects(unauthorized.shop.orders.place(BODY, KEY), {
+        ...UNKNOWN,
+        type: 'unauthorized',
+      }),
+      assert.rejects(reused.shop.orders.place(BODY, KEY), {
+        type: 'idempotency-key-reused',
+        outcomeUnknown: false,
+      }),
+    ]);
+  });
+
+  it('wait for Retry-After', async () => {
+    const limited = problem(429, 'rate-limited', {}, { 'retry-after': '1' });
+    const { shop, received } = await stub(limited, CONFIRMED);
+
+    await shop.orders.place(BODY, KEY);
+
+    assert.ok(received[1]!.atMs - received[0]!.atMs > 990);
+  });
+
+  it('give up at once if Retry-After is past the deadline, and name the order', async () => {
+    for (const after of ['3600', new Date(Date.now() + 3_600_000).toUTCString()]) {
+      const reply = problem(503, 'engine-unavailable', IDS, { 'retry-after': after });
+      const { shop, received } = await stub(reply);
+
+      await assert.rejects(shop.orders.place(BODY, KEY), { ...UNKNOWN, orderId: 'ORD-1' });
+      assert.equal(received.length, 1);
+    }
+  });
+
+  it('give up at the deadline, or after maxRetries', async () => {
+    const [hanging, failing] = [await stub(silent), await stub(page(502))];
+
+    await assert.rejects(hanging.shop.orders.place(BODY, { ...KEY, timeoutMs: 50 }), UNKNOWN);
+    await assert.rejects(failing.shop.orders.place(BODY, { ...KEY, maxRetries: 1 }), UNKNOWN);
+    assert.equal(failing.received.length, 2);
+  });
+
+  it('give up on an abort, during a request or between two', async () => {
+    for (const reply of [silent, problem(429, 'rate-limited', {}, { 'retry-after': '30' })]) {
+      const { shop, received } = await stub(reply);
+      const controller = new AbortController();
+      const options = { ...KEY, signal: controller.signal };
+      const refunding = shop.orders.refund('ORD-1', { amount: 1 }, options);
+      await until(() => Promise.resolve(received.length === 1));
+
+      controller.abort('enough');
+
+      await assert.rejects(refunding, { ...UNKNOWN, cause: 'enough' });
+      await assert.rejects(shop.orders.place(BODY, options), UNKNOWN);
+      assert.equal(received.length, 1);
+    }
+  });
+
+  it('return each state of a refund, and send no amount for all', async () => {
+    const { shop, received } = await stub(
+      json(201, { ...REFUND, status: 'succeeded' }, { 'idempotent-replayed': 'true' }),
+      json(202, { ...REFUND, status: 'pending' }),
+      problem(422, 'refund-failed', { refundId: 'REF-1', orderId: 'ORD-1' }),
+    );
+    const refund = (params: RefundParams) => shop.orders.refund('ORD-1', params, KEY);
+
+    assert.deepEqual(await refund({ amount: 300 }), {
+      ...REFUND,
+      status: 'succeeded',
+      replayed: true,
+    });
+    assert.equal((await refund({ amount: 'all' })).status, 'pending');
+    assert.equal((await refund({ amount: 0, restock: true })).status, 'failed');
+    assert.deepEqual(
+      received.map(({ body }) => body),
+      ['{"amount":300}', '{}', '{"amount":0,"restock":true}'],
+    );
+  });
+
+  it('reject a bad amount, key, address or token before sending', async () => {
+    const { shop, url, received } = await stub(CONFIRMED);
+    const amounts = [NaN, undefined, null, -1, 2.5, Infinity, 2 ** 53, '300', 'ALL', 3n];
+    for (const params of [...amounts.map((amount) => ({ amount })), undefined, null]) {
+      await assert.rejects(shop.orders.refund('ORD-1', params as RefundParams, KEY), {
+        type: 'validation-failed',
+        message: /^amount /,
+      });
+    }
+    const keys = ['', null, undefined, 42, ' k', 'k\n', '鍵'];
+    for (const options of [...keys.map((idempotencyKey) => ({ idempotencyKey })), undefined]) {
+      const expected = { type: /^idempotency-key-(missing|invalid)$/, outcomeUnknown: false };
+      await assert.rejects(shop.orders.place(BODY, options as WriteOptions), expected);
+      await assert.rejects(
+        shop.orders.refund('O', { amount: 1 }, options as WriteOptions),
+        expected,
+      );
+    }
+    assert.throws(() => new OrderSaga({ url: 'localhost:3000', token: 't' }), /: url /);
+    assert.throws(() => new OrderSaga({ url, token: 'a\nb' }), /: token /);
+    assert.deepEqual(received, []);
+  });
+});
