@@ -18,6 +18,7 @@ export interface Submission extends KeyedOptions {
   readonly paymentMethod?: string;
   readonly paymentCustomer?: string;
   readonly returnUrl?: string;
+  readonly description?: string;
   readonly reference?: string;
   readonly metadata?: Readonly<Record<string, string>>;
 }
@@ -47,6 +48,7 @@ function bodyOf(submission: Submission): PlaceParams {
     paymentMethod,
     paymentCustomer,
     returnUrl,
+    description: submission.description,
     reference,
     metadata,
   };
