@@ -2,9 +2,9 @@
 export const CURRENCY = 'USD';
 export const MAX_QUANTITY = 9;
 export const PRODUCTS = [
-  { sku: 'MUG', name: 'Stoneware mug', note: 'Speckled glaze, 350 ml', price: 2400 },
-  { sku: 'BEANS', name: 'House beans', note: 'Cocoa and plum, 250 g', price: 1650 },
-  { sku: 'KETTLE', name: 'Gooseneck kettle', note: 'Enamelled steel, 0.9 l', price: 6800 },
+  { sku: 'MUG', name: 'Stoneware mug', note: 'Speckled glaze, 350\u00a0ml', price: 2400 },
+  { sku: 'BEANS', name: 'House beans', note: 'Cocoa and plum, 250\u00a0g', price: 1650 },
+  { sku: 'KETTLE', name: 'Gooseneck kettle', note: 'Enamelled steel, 0.9\u00a0l', price: 6800 },
   { sku: 'DRIPPER', name: 'Clay dripper', note: 'From a small batch', price: 3200 },
 ];
 

@@ -156,6 +156,10 @@ const newAttempt = () =>
     .then((paymentMethod) => beginAttempt(cart, paymentMethod))
     .finally(() => (collecting = undefined)));
 
+// The first click of a double click may have ended already, and a sold-out item has then changed the bag.
+$('#pay').onclick = (event) => {
+  if (event.detail > 1 && !savedAttempt()) event.preventDefault();
+};
 $('#approve').onclick = () => payments.act(nextAction);
 $('#cancel').onclick = () => send('/api/cancel', savedAttempt());
 

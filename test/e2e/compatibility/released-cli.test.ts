@@ -96,9 +96,13 @@ for (const release of LIBRARY_RELEASES) {
         assert.equal((await refund('wait=60')).status, 201);
         for (const id of [orderId, refunded])
           assert.deepEqual(await stack.payment.kinds(id), kinds);
-        await Promise.all([
+        const [, explained] = await Promise.all([
           expect(3, 'ops', action, orderId, 'payment', ...WHY),
-          expect(0, 'explain', orderId),
+          expect(5, 'explain', orderId),
+        ]);
+        // It compares bytes, and does not know the `skus` of level 3. See docs/deployment.md.
+        assert.deepEqual(explained.match(/CONTRADICTION.*/g), [
+          'CONTRADICTION: the stored response, 422, is not that of the order’s outcome, 422.',
         ]);
       });
     }
