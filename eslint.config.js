@@ -134,7 +134,11 @@ export default tseslint.config(
   {
     // Plain JavaScript for Node and the browser. Its test runs it.
     files: ['examples/storefront/**'],
-    rules: { 'no-undef': 'off', 'no-console': 'off' },
+    rules: {
+      'no-undef': 'off',
+      'no-console': 'off',
+      '@typescript-eslint/no-dynamic-delete': 'off',
+    },
   },
   {
     files: ['src/launcher/**', 'bench/**', 'src/cli/migrate.ts'],

@@ -55,23 +55,22 @@ async function startStack(): Promise<boolean> {
 async function registerWebhook(): Promise<string> {
   const client = new OrderSaga(api);
   const url = `http://127.0.0.1:${env.SHOP_PORT}/webhook`;
-  const { endpoints } = (await client.request('/webhook-endpoints')) as {
-    endpoints: { id: string; url: string }[];
-  };
+  const { endpoints } = await client.request<{ endpoints: { id: string; url: string }[] }>(
+    '/webhook-endpoints',
+  );
   for (const { id } of endpoints.filter((one) => one.url === url)) {
     await client.request(`/webhook-endpoints/${id}`, { method: 'DELETE' });
   }
   const body = { url, events: ['order.confirmed'] };
-  const { secret } = (await client.request('/webhook-endpoints', { method: 'POST', body })) as {
-    secret: string;
-  };
+  const { secret } = await client.request<{ secret: string }>('/webhook-endpoints', {
+    method: 'POST',
+    body,
+  });
   return secret;
 }
 
-const tarball = run(ROOT, 'npm', 'run', '--silent', 'pack:client', '--', SHOP)
-  .trim()
-  .split('\n')
-  .at(-1)!;
+const packed = run(ROOT, 'npm', 'run', '--silent', 'pack:client', '--', SHOP);
+const tarball = packed.trim().split('\n').at(-1) ?? '';
 run(SHOP, 'npm', 'install', '--no-save', '--no-audit', '--no-fund', tarball);
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'exit']) process.on(signal, stop);
