@@ -98,12 +98,12 @@ for (const release of LIBRARY_RELEASES) {
           assert.deepEqual(await stack.payment.kinds(id), kinds);
         const [, explained] = await Promise.all([
           expect(3, 'ops', action, orderId, 'payment', ...WHY),
-          expect(5, 'explain', orderId),
+          expect(action === 'retry' ? 5 : 0, 'explain', orderId),
         ]);
         // It compares bytes, and does not know the `skus` of level 3. See docs/deployment.md.
-        assert.deepEqual(explained.match(/CONTRADICTION.*/g), [
-          'CONTRADICTION: the stored response, 422, is not that of the order’s outcome, 422.',
-        ]);
+        const found =
+          'CONTRADICTION: the stored response, 422, is not that of the order’s outcome, 422.';
+        assert.deepEqual(explained.match(/CONTRADICTION.*/g), action === 'retry' ? [found] : null);
       });
     }
 
