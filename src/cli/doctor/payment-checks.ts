@@ -103,6 +103,6 @@ async function webhooks(api: string): Promise<Result> {
     return warn(`could not be checked: ${summaryOf(response)}`, 'See "API".');
   return warn(
     'off, because the API has no STRIPE_WEBHOOK_SECRET',
-    'Set it. Without webhooks, a pending payment is polled once a minute, and outside refunds, failed refunds and disputes take up to 15 minutes to show.',
+    'Set it. Without webhooks, an approved payment takes up to a minute to show, and outside refunds, failed refunds and disputes up to 15 minutes.',
   );
 }

@@ -14,9 +14,10 @@ const IN_FLIGHT = 10;
  * row shows the wait, so a round that is interrupted loses nothing.
  */
 export async function sweepWaits<Input>(
-  { definition, options, wake }: SagaRuntime<Input>,
+  saga: SagaRuntime<Input>,
   { log = console, checkIn }: MaintenanceOptions = {},
 ): Promise<void> {
+  const { definition, options } = saga;
   if (options.sweep === undefined) return;
   const { sweep, store, limits } = options;
   const { everySeconds = 45, maxPerSecond = 50 } = sweep;
@@ -25,7 +26,7 @@ export async function sweepWaits<Input>(
   await pLimit(IN_FLIGHT).map(rows, async (row) => {
     checkIn?.();
     // If the check cannot tell, the step's own call can.
-    if ((await check(row).catch(note)) !== true) await wake(row.tenant, row.id).catch(note);
+    if ((await check(row).catch(note)) !== true) await saga.wake(row.tenant, row.id).catch(note);
   });
   if (errors.length === 0) return;
   const fields = { saga: definition.workflow, failures: errors.length, error: errors[0] };
