@@ -13,9 +13,9 @@ describe("the benchmark's shop", () => {
       fetch(endpoint, { method: 'POST', body: JSON.stringify({ type, data: { orderId } }) });
     const api = await startServer((request, response) => {
       const reply = (status: number, body = {}) =>
-        void response.writeHead(status).end(JSON.stringify(body));
+        response.writeHead(status).end(JSON.stringify(body));
       if (request.url?.startsWith('/approve/')) approved.add(request.url.slice(9));
-      if (request.headers['content-type'] !== 'application/json') return reply(200);
+      if (request.headers['content-type'] !== 'application/json') return void reply(200);
       void json(request).then(async (body) => {
         const { url, paymentMethod } = body as Record<string, string | undefined>;
         if (url !== undefined) return ((endpoint = url), reply(201, { id: 'we_1' }));
@@ -23,7 +23,7 @@ describe("the benchmark's shop", () => {
         if (paymentMethod !== undefined && !approved.has(orderId))
           return reply(202, { nextAction: { url: `${api.url}/approve/${orderId}` } });
         await notify('order.confirmed', orderId);
-        reply(201, { orderId });
+        return reply(201, { orderId });
       });
     });
     const target = { url: api.url, token: 't' };
