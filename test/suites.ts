@@ -85,6 +85,7 @@ const SUITES = {
       'e2e/interrupted/races',
       'e2e/traces',
       'saga/test-kit-features',
+      'e2e/upgrade/client',
       'e2e/upgrade/library',
       'e2e/upgrade/rolling',
       'e2e/packages/app-from-git',

@@ -46,7 +46,7 @@ export interface Connection {
 }
 
 export function connect(client: ClientOptions): Connection {
-  const { token, fetch: fetchOnce = (url, init) => fetch(url, init) } = client;
+  const { token, fetch: fetchOnce = (url: string, init: RequestInit) => fetch(url, init) } = client;
   const base = String(client.url).replace(/\/+$/, '');
   if (!/^https?:\/\/[^\s/?#@]+(\/[^?#]*)?$/i.test(base))
     throw invalid('url must be an http or https address, without credentials or a query.');

@@ -11,7 +11,14 @@ export const completeOrder = (order: Order): Order =>
     attention: order.status === 'needs_attention' ? ['compensation-stuck'] : [],
     // Such an API does not report returns. It rejects a second restock itself.
     returnable: order.status === 'confirmed' ? order.items : [],
-    ...{ tenant: '', reference: null, metadata: {}, amountRefunded: 0, dispute: null },
+    ...{
+      tenant: '',
+      reference: null,
+      description: null,
+      metadata: {},
+      amountRefunded: 0,
+      dispute: null,
+    },
     ...{ paymentId: null, nextAction: null, failure: null, cancelRequest: null },
   });
 

@@ -21,9 +21,7 @@ export class OrderSaga {
     { method = 'GET', body, ...options }: Pick<RawRequest, 'method' | 'body'> & CallOptions = {},
   ): Promise<T> {
     const read = ({ status, json }: ApiResponse): T | undefined =>
-      status === 204 || (status < 300 && json !== NO_JSON)
-        ? (json as T)
-        : undefined;
+      status === 204 || (status < 300 && json !== NO_JSON) ? (json as T) : undefined;
     if (method.toUpperCase() === 'GET') return this.#api.call({ path, read }, options);
     const maxRetries = options.maxRetries ?? 0;
     return this.#api.call({ path, method, body, read }, { ...options, maxRetries });

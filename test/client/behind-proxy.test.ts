@@ -126,7 +126,10 @@ describe('guarantee: the client, behind a proxy that loses responses and sends i
   async function forward(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const fault = faultOf(request);
     if (fault !== undefined) faultsSeen.add(fault);
-    if (fault === '502 before') return page(502)(response);
+    if (fault === '502 before') {
+      page(502)(response);
+      return;
+    }
     const upstream = await fetch(
       `http://127.0.0.1:${stack.env['PORT'] ?? ''}${request.url ?? ''}`,
       {
@@ -136,11 +139,13 @@ describe('guarantee: the client, behind a proxy that loses responses and sends i
       },
     );
     const body = await upstream.text();
-    if (fault === 'drop') return void response.destroy();
-    if (fault === '502 after') return page(502)(response);
-    if (fault === 'sign-in page') return page(200)(response);
-    const headers = [...upstream.headers].filter(([name]) => name !== 'content-length');
-    response.writeHead(upstream.status, Object.fromEntries(headers));
-    response.end(fault === 'truncate' ? body.slice(0, body.length / 2) : body);
+    if (fault === 'drop') response.destroy();
+    else if (fault === '502 after') page(502)(response);
+    else if (fault === 'sign-in page') page(200)(response);
+    else {
+      const headers = [...upstream.headers].filter(([name]) => name !== 'content-length');
+      response.writeHead(upstream.status, Object.fromEntries(headers));
+      response.end(fault === 'truncate' ? body.slice(0, body.length / 2) : body);
+    }
   }
 });
