@@ -11,7 +11,10 @@ export async function waitFor<T>(
   work: (limits: CallOptions) => Promise<T | undefined>,
 ): Promise<T> {
   return withTimeout(api.timeoutOf(options), options.signal, async (signal) => {
-    const result = await work({ signal, timeoutMs: Infinity, maxRetries: options.maxRetries });
+    const limits = { signal, timeoutMs: Infinity, maxRetries: options.maxRetries };
+    const result = await work(limits).catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+    });
     if (result !== undefined) return result;
     const why = options.signal?.aborted ? 'was aborted' : 'timed out';
     const message = `The wait ${why}. The outcome is unknown: read the order ${orderId} later.`;
