@@ -4,22 +4,28 @@ import { join } from 'node:path';
 import { clientTypes } from './client-types.js';
 import { compile, pack, ROOT } from './pack.js';
 
-const ENTRY = { types: './dist/index.d.ts', default: './dist/index.js' };
+const entry = (format: string) => ({
+  types: `./dist/${format}/index.d.ts`,
+  default: `./dist/${format}/index.js`,
+});
 
 const MANIFEST = {
   name: '@order-saga/client',
   description: 'A client for the Order Saga API that retries safely, wherever fetch runs',
   files: ['dist'],
-  main: ENTRY.default,
-  types: ENTRY.types,
-  exports: { '.': ENTRY, './package.json': './package.json' },
+  main: entry('commonjs').default,
+  types: entry('commonjs').types,
+  exports: {
+    '.': { import: entry('module'), require: entry('commonjs') },
+    './package.json': './package.json',
+  },
 };
 
 /** Only what `index.ts` imports is compiled. An import of Node or of the app does not compile. */
 const PROJECT = {
   extends: join(ROOT, 'tsconfig.json'),
   compilerOptions: {
-    ...{ noEmit: false, declaration: true, rootDir: 'src' },
+    ...{ noEmit: false, declaration: true, rootDir: 'src', verbatimModuleSyntax: false },
     ...{ target: 'ES2022', lib: ['ES2022', 'WebWorker'], types: [] },
   },
   include: ['src/index.ts'],
@@ -32,8 +38,14 @@ pack(
     cpSync(join(ROOT, 'src/client'), join(staging, 'src'), { recursive: true });
     writeFileSync(join(staging, 'src/schemas.ts'), clientTypes());
     writeFileSync(join(staging, 'tsconfig.json'), JSON.stringify(PROJECT));
-    compile(join(staging, 'tsconfig.json'), join(staging, 'dist'));
-    rmSync(join(staging, 'dist/schemas.js'));
+    for (const type of ['module', 'commonjs']) {
+      // The nearest package.json sets the format, for the compiler and later for Node.
+      const [outDir, manifest] = [join(staging, 'dist', type), { type, sideEffects: false }];
+      writeFileSync(join(staging, 'src/package.json'), JSON.stringify(manifest));
+      compile(join(staging, 'tsconfig.json'), outDir);
+      cpSync(join(staging, 'src/package.json'), join(outDir, 'package.json'));
+      rmSync(join(outDir, 'schemas.js'));
+    }
     cpSync(join(ROOT, 'docs/client.md'), join(staging, 'README.md'));
   },
 );

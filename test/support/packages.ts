@@ -77,10 +77,10 @@ export async function commitCheckout(repository: string): Promise<string> {
 }
 
 /** Runs publint and arethetypeswrong. @throws Error with the report of one that finds a problem. */
-export async function lintTarball(tarball: string): Promise<void> {
+export async function lintTarball(tarball: string, profile = 'esm-only'): Promise<void> {
   const tool = (name: string): string => join(ROOT, 'node_modules/.bin', name);
   await Promise.all([
     runIn(ROOT, tool('publint'), 'run', '--strict', tarball),
-    runIn(ROOT, tool('attw'), tarball, '--no-definitely-typed', '--profile', 'esm-only'),
+    runIn(ROOT, tool('attw'), tarball, '--no-definitely-typed', '--profile', profile),
   ]);
 }

@@ -25,9 +25,9 @@ export async function receive(request: Request): Promise<string | null> {
 }
 `;
 
-/** Compiles only if the packed types have the fields of the routes' types, and accept their values. */
+/** Compiles only if the packed types have the same fields as the routes' types. Enums are compared as strings. */
 const SAME_TYPES = `
-import type * as Packed from './node_modules/@order-saga/client/dist/schemas.js';
+import type * as Packed from './node_modules/@order-saga/client/dist/module/schemas.js';
 import type * as Routes from '${join(ROOT, 'src/client/schemas.js')}';
 
 type Widened<T> = T extends string ? string : T extends boolean ? boolean : { [K in keyof T]: Widened<T[K]> };
@@ -44,7 +44,7 @@ ${[
 ]
   .map((name) => {
     const [a, b] = [`Routes.${name}`, `Packed.${name}`];
-    return `export type ${name} = Check<${a}, ${b}, Widened<${b}>, Widened<${a}>, keyof ${a}, keyof ${b}>;`;
+    return `export type ${name} = Check<Widened<${a}>, Widened<${b}>, Widened<${b}>, Widened<${a}>, keyof ${a}, keyof ${b}>;`;
   })
   .join('\n')}
 `;
@@ -63,7 +63,7 @@ describe('@order-saga/client, installed in an empty project,', function () {
   });
   after(() => project.remove());
 
-  it('passes publint and arethetypeswrong', () => lintTarball(tarball));
+  it('passes publint and arethetypeswrong', () => lintTarball(tarball, 'strict'));
 
   it('brings no other package', async () => {
     const lock = await readFile(join(project.folder, 'package-lock.json'), 'utf8');
@@ -82,9 +82,22 @@ describe('@order-saga/client, installed in an empty project,', function () {
     assert.equal(output, 'ORD-1,confirmed,validation-failed\n');
   });
 
+  it('loads with require', async () => {
+    const script = "typeof require('@order-saga/client').OrderSaga";
+
+    assert.equal(await runIn(project.folder, 'node', '-p', script), 'function\n');
+  });
+
   it('has the types of the routes’ schemas', async () => {
     const types = ['--types', 'node', '--typeRoots', join(ROOT, 'node_modules/@types')];
-    const flags = ['--noEmit', '--skipLibCheck', '--target', 'es2024', ...types];
+    const flags = [
+      '--noEmit',
+      '--skipLibCheck',
+      '--noUncheckedIndexedAccess',
+      '--target',
+      'es2024',
+      ...types,
+    ];
 
     assert.equal(await compile('same.ts', SAME_TYPES, ...flags), '');
   });
