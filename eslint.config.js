@@ -1,6 +1,7 @@
 import js from '@eslint/js';
 import { createNodeResolver, importX } from 'eslint-plugin-import-x';
 import tseslint from 'typescript-eslint';
+import { noModuleState } from './scripts/no-module-state.js';
 import ENTRY_POINTS from './src/saga/entry-points.json' with { type: 'json' };
 
 /** The saga definitions, which are plain data outside the workflow sandbox too. */
@@ -68,7 +69,7 @@ const restrictedTo = (zones) => ({
   'import-x/no-restricted-paths': ['error', { basePath: import.meta.dirname, zones }],
 });
 
-const EXAMPLE_PROJECTS = ['examples/subscription', 'examples/trip'];
+const EXAMPLE_PROJECTS = ['examples/storefront', 'examples/subscription', 'examples/trip'];
 
 const ZONES = [
   ...Object.entries(LAYERS).map(([folder, allowed]) => zoneOf(folder, allowed)),
@@ -131,6 +132,15 @@ export default tseslint.config(
     },
   },
   {
+    // Plain JavaScript for Node and the browser. Its test runs it.
+    files: ['examples/storefront/**'],
+    rules: {
+      'no-undef': 'off',
+      'no-console': 'off',
+      '@typescript-eslint/no-dynamic-delete': 'off',
+    },
+  },
+  {
     files: ['src/launcher/**', 'bench/**', 'src/cli/migrate.ts'],
     rules: { 'no-console': 'off' },
   },
@@ -158,6 +168,11 @@ export default tseslint.config(
     '^node:|/activities/|/keep-doing',
     'Workflow code runs in a sandbox.',
   ),
+  {
+    files: ['src/{workflows,domain,util}/**', 'src/saga/{workflow,common,model}/**'],
+    plugins: { local: { rules: { 'no-module-state': noModuleState } } },
+    rules: { 'local/no-module-state': 'error' },
+  },
   typesOnly(
     ['src/console/**', 'src/client/**'],
     '^node:|/(api|orders|platform|webhooks)/|/saga/(?!model/)|/keep-doing',
