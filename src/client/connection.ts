@@ -118,7 +118,8 @@ export function connect(client: ClientOptions): Connection {
       if (signal?.aborted) cause = signal.reason;
       const last = lastResponse ? problemText(lastResponse) : 'The API cannot be reached.';
       const attempts = retries > 0 ? ` Gave up after ${retries + 1} attempts.` : '';
-      const why = signal?.aborted ? 'The call was aborted.' : `${last}${attempts}`;
+      const detour = lastResponse?.redirected ? ' The request was redirected: check the url.' : '';
+      const why = signal?.aborted ? 'The call was aborted.' : `${last}${detour}${attempts}`;
       const more = { ...details, cause, outcomeUnknown: true };
       throw new OrderSagaError('outcome-unknown', `${why}${unknown(request)}`, more);
     }
@@ -134,7 +135,9 @@ function unknown({ method, idempotencyKey }: Call<unknown>): string {
 
 /** Whether the API has rejected the request, so that a repeat would not help. */
 export function isRejection(response: ApiResponse): boolean {
-  const { status, headers, json } = response;
+  const { status, headers, json, redirected } = response;
+  // A redirect can drop the token or turn a write into a GET, so the API may have rejected another request.
+  if (redirected && ![409, 422].includes(status)) return false;
   if (problemOf(response) === undefined || status >= 500 || [408, 429].includes(status))
     return false;
   const slug = slugOf(json);
@@ -144,16 +147,13 @@ export function isRejection(response: ApiResponse): boolean {
 
 /** @throws if the connection ends before the body does. */
 export async function readResponse(response: Response): Promise<ApiResponse> {
-  const { status, headers } = response;
+  const { status, headers, redirected } = response;
   const text = await response.text();
+  const head = { status, headers, redirected };
   try {
     const json: unknown = JSON.parse(text);
-    return {
-      status,
-      headers,
-      json: json && typeof json === 'object' ? (json as typeof NO_JSON) : NO_JSON,
-    };
+    return { ...head, json: json && typeof json === 'object' ? (json as typeof NO_JSON) : NO_JSON };
   } catch {
-    return { status, headers, json: NO_JSON };
+    return { ...head, json: NO_JSON };
   }
 }

@@ -34,8 +34,11 @@ export class Orders {
   }
 
   async get(orderId: string, options: Api.CallOptions = {}): Promise<Order> {
+    // The API ignores the case of the ID.
     const read = ({ status, json }: Api.ApiResponse): Order | undefined =>
-      status === 200 && json['orderId'] === orderId ? completeOrder(json as Order) : undefined;
+      status === 200 && String(json['orderId']).toLowerCase() === orderId.toLowerCase()
+        ? completeOrder(json as Order)
+        : undefined;
     return this.#api.call({ path: orderPath(orderId), read }, options);
   }
 

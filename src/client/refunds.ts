@@ -1,5 +1,6 @@
 import type { Connection } from './connection.js';
 import { completeRefund } from './documents.js';
+import { Orders } from './orders.js';
 import { orderPath, refundPath } from './paths.js';
 import type { Refund } from './schemas.js';
 import { backoffMs, pause } from './timing.js';
@@ -15,18 +16,19 @@ export class Refunds {
 
   async get(orderId: string, refundId: string, options: CallOptions = {}): Promise<Refund> {
     const read = ({ status, json }: ApiResponse): Refund | undefined =>
-      status === 200 && json['refundId'] === refundId ? completeRefund(json as Refund) : undefined;
-    return this.#api.call({ path: refundPath(orderId, refundId), read }, options);
+      status === 200 && json['refundId'] === refundId ? (json as Refund) : undefined;
+    const refund = await this.#api.call({ path: refundPath(orderId, refundId), read }, options);
+    return this.#complete(refund, options);
   }
 
   /** An order's refunds, oldest first. */
   async list(orderId: string, options: CallOptions = {}): Promise<readonly Refund[]> {
-    return this.#api.call({ path: `${orderPath(orderId)}/refunds`, read: refundsIn }, options);
+    return this.#list(`${orderPath(orderId)}/refunds`, options);
   }
 
   /** The oldest 100 refunds that need an operator. */
   async needingAttention(options: CallOptions = {}): Promise<readonly Refund[]> {
-    return this.#api.call({ path: '/refunds/needing-attention', read: refundsIn }, options);
+    return this.#list('/refunds/needing-attention', options);
   }
 
   /** Waits until the refund has `succeeded` or `failed`. */
@@ -40,7 +42,18 @@ export class Refunds {
       return undefined;
     });
   }
-}
 
-const refundsIn = ({ status, json: { refunds } }: ApiResponse): Refund[] | undefined =>
-  status === 200 && Array.isArray(refunds) ? refunds.map(completeRefund) : undefined;
+  async #list(path: string, options: CallOptions): Promise<readonly Refund[]> {
+    const read = ({ status, json: { refunds } }: ApiResponse): Refund[] | undefined =>
+      status === 200 && Array.isArray(refunds) ? refunds : undefined;
+    const refunds = await this.#api.call({ path, read }, options);
+    return Promise.all(refunds.map((refund) => this.#complete(refund, options)));
+  }
+
+  /** An API that omits `items` restocks the whole order. */
+  async #complete(refund: Refund, options: CallOptions): Promise<Refund> {
+    if (!refund.restock || Object.hasOwn(refund, 'items')) return completeRefund(refund);
+    const { items } = await new Orders(this.#api).get(refund.orderId, options);
+    return completeRefund({ ...refund, items });
+  }
+}

@@ -7,6 +7,8 @@ type Params<T> = { [Key in keyof T]: object extends Pick<T, Key> ? T[Key] | unde
 export interface ApiResponse {
   readonly status: number;
   readonly headers: Headers;
+  /** Whether `fetch` has followed a redirect. The API sends none. */
+  readonly redirected: boolean;
   /** Empty unless the body is a JSON object or array. */
   readonly json: Readonly<Record<string, unknown>>;
 }

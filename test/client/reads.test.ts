@@ -29,6 +29,24 @@ describe('the client’s reads', () => {
     ]);
   });
 
+  it('take the items of an older API’s restock from its order', async () => {
+    const restock = { ...IDS, refundId: 'REF-1', restock: true };
+    const { shop, received } = await stub(
+      json(200, { refunds: [restock, { ...restock, items: [] }] }),
+      json(200, order('confirmed')),
+    );
+
+    const [older, newer] = await shop.refunds.list('ORD-1');
+
+    assert.deepEqual([older?.items, newer?.items, received.length], [ITEMS, [], 2]);
+  });
+
+  it('find an order by its ID in another case', async () => {
+    const { shop } = await stub(json(200, order('confirmed')));
+
+    assert.equal((await shop.orders.get('ord-1', { maxRetries: 0 })).orderId, 'ORD-1');
+  });
+
   it('list all pages, and do not take a proxy’s page for the end', async () => {
     const { shop, received } = await stub(
       json(200, { orders: [{ orderId: 'a' }], nextCursor: 'c' }),

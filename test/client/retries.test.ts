@@ -101,6 +101,19 @@ describe('the client’s writes', () => {
     ]);
   });
 
+  it('do not take the response to a proxy’s redirect for a rejection', async () => {
+    const moved = json(302, {}, { location: '/sign-in' });
+    const { shop, received } = await stub(moved, problem(404, 'not-found'), CONFIRMED);
+    const always = await stub(moved, problem(401, 'unauthorized'));
+
+    assert.equal((await shop.orders.place(BODY, KEY)).status, 'confirmed');
+    assert.equal(received[2]?.headers['idempotency-key'], 'k-1');
+    await assert.rejects(always.shop.orders.place(BODY, { ...KEY, maxRetries: 0 }), {
+      ...UNKNOWN,
+      message: /redirected.*k-1/,
+    });
+  });
+
   it('wait for Retry-After', async () => {
     const limited = problem(429, 'rate-limited', {}, { 'retry-after': '1' });
     const { shop, received } = await stub(limited, CONFIRMED);

@@ -29,12 +29,13 @@ for (const release of LIBRARY_RELEASES) {
       const { orderId, status } = await place('pm_ok');
       const { refundId } = await shop.orders.refund(
         orderId,
-        { amount: 'all' },
+        { amount: 'all', restock: true },
         { idempotencyKey: 'r' },
       );
       const refund = await shop.refunds.wait(orderId, refundId);
 
       assert.deepEqual([status, refund.status, refund.amount], ['confirmed', 'succeeded', 1_000]);
+      assert.deepEqual(refund.items, [{ sku: 'DEFAULT', quantity: 1 }]);
       assert.deepEqual(missing(refund, RefundSchema), []);
       assert.deepEqual(missing(await shop.orders.get(orderId), OrderSchema), []);
     });
