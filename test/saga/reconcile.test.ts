@@ -206,8 +206,6 @@ function database(
   let compared = 0;
   const openOrders = {
     takeUntouched: () => Promise.resolve([]),
-    suspectWaiting: () => Promise.resolve([]),
-    waitingAmong: () => Promise.resolve([]),
     comparedUntil: () => Promise.resolve(comparedUntil),
     setComparedUntil: (_taskQueue: string, until: Date) => {
       comparedUntil = until;

@@ -211,14 +211,33 @@ describe('sagas that wait', () => {
         "update saga_instances set cancel_requested_at = now() where id ~ '^can'",
       );
 
-      const ids = await described(bind(undefined, { taskQueue: randomUUID() }));
+      const ids = await described(bind({ isPending }, { taskQueue: randomUUID() }));
 
       const countOf = (prefix: string) => ids.filter((id) => id.startsWith(prefix)).length;
       assert.deepEqual(['quiet', 'late', 'cancelled'].map(countOf), [5, 10, 10]);
     });
 
-    it('finds a terminated one in visibility, and a wake starts a lost one again', async () => {
+    it('describes each one in turn without a sweep, because nothing else would notice a lost workflow', async () => {
+      await addRows('polling', 100, '1 min');
       const visas = bind(undefined, { taskQueue: randomUUID() });
+
+      assert.equal((await described(visas)).length, 100);
+      assert.deepEqual(await described(visas), []);
+    });
+
+    it('describes a cancelled one on a table whose trigger moves updated_at at each check', async () => {
+      await addRows('cancelled', 1, '0 s', '0 s');
+      await database.pool.query(
+        "update saga_instances set cancel_requested_at = now(), created_at = now() - interval '1 min'",
+      );
+
+      const ids = await described(bind({ isPending }, { taskQueue: randomUUID() }));
+
+      assert.deepEqual(ids, ['cancelled1']);
+    });
+
+    it('finds a terminated one in visibility, and a wake starts a lost one again', async () => {
+      const visas = bind({ isPending }, { taskQueue: randomUUID() });
       await withWorker(visas, async () => {
         const [terminated, lost] = [await start(visas), await start(visas)];
 

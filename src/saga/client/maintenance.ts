@@ -53,11 +53,15 @@ export async function reconcileOnce(
       log.error('cannot decode the row of a saga', { [saga.definition.idField]: id, error });
       count('failed');
     };
-    await recoverAll(saga, await store.takeUntouched(untouchedSeconds, MAX_SAGAS, onUnreadable));
+    const isSwept = 'restoreRows' in saga && saga.options.sweep !== undefined;
+    const rows = await store.takeUntouched(untouchedSeconds, MAX_SAGAS, onUnreadable, isSwept);
+    await recoverAll(saga, rows);
     if (!('restoreRows' in saga)) continue;
-    // Thousands of sagas may wait, so only those are described that give a reason.
+    // Thousands of sagas may wait. If the sweeper would notice a lost workflow, only those are described that give a reason.
     const seconds = shortestWaitSeconds(saga);
-    const suspects = await store.suspectWaiting(untouchedSeconds, seconds, MAX_SAGAS, onUnreadable);
+    const suspects = isSwept
+      ? await store.suspectWaiting(untouchedSeconds, seconds, MAX_SAGAS, onUnreadable)
+      : [];
     await recoverAll(saga, suspects);
     const open = await restoreLostRows(
       saga,
@@ -71,7 +75,7 @@ export async function reconcileOnce(
       },
       async (closed) => {
         const others = closed.filter((id) => !suspects.some((row) => row.id === id));
-        return recoverAll(saga, await store.waitingAmong(others, onUnreadable));
+        return !isSwept || recoverAll(saga, await store.waitingAmong(others, onUnreadable));
       },
     );
     await releaseEnded(saga, open);

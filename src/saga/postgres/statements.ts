@@ -21,14 +21,14 @@ export function statementsFor(table: SagaTable<unknown>) {
     from jsonb_populate_record(null::${name}, $${first + 3}) as given`;
 
   /**
-   * Open sagas that have not changed recently, in index order. It skips those that wait for an event, and those with a
+   * Open sagas that have not changed recently, in index order. It skips those in a swept wait, and those with a
    * recent check since their last change.
    * A timestamp in the future counts as old: the clock was ahead when it was written.
    */
   const untouched = (needsAttention: boolean, checkedSeconds: string, limit: string): string => `
     select tenant, ${id} from ${name}
     where ${only} and status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is ${needsAttention}
-      and not ${IS_WAITING} and updated_at not between now() - make_interval(secs => $1::integer) and now()
+      and not ($4 and ${IS_WAITING}) and updated_at not between now() - make_interval(secs => $1::integer) and now()
       and (checked_at is null or checked_at < updated_at
         or checked_at not between now() - make_interval(secs => ${checkedSeconds}::integer) and now())
     order by coalesce(checked_at, updated_at)

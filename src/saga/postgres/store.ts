@@ -141,10 +141,20 @@ export function sagaStore<Input>(
 
     /**
      * Takes the open sagas that were checked longest ago, and marks them. Concurrent callers get different ones.
-     * It leaves out those that wait for an outside event.
+     *
+     * @param isSwept leaves out those that wait for an outside event.
      */
-    takeUntouched: (forSeconds: number, limit: number, onUnreadable?: OnUnreadable) =>
-      readAll(sql.takeUntouched, [forSeconds, ATTENTION_INTERVAL_SECONDS, limit], onUnreadable),
+    takeUntouched: (
+      forSeconds: number,
+      limit: number,
+      onUnreadable?: OnUnreadable,
+      isSwept = false,
+    ) =>
+      readAll(
+        sql.takeUntouched,
+        [forSeconds, ATTENTION_INTERVAL_SECONDS, limit, isSwept],
+        onUnreadable,
+      ),
 
     /** Takes the waiting sagas whose check is due, and marks them. Concurrent callers get different ones. */
     takeWaiting: (everySeconds: number, limit: number) =>

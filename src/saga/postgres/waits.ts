@@ -31,11 +31,14 @@ export function waitStatements(
       ), taken as (update ${name} t set checked_at = now() from due where t.${id} = due.${id} returning t.*)
       ${selectFrom('taken')}`,
 
-    /** It marks none, because `checked_at` of a waiting saga belongs to the sweeper. */
+    /**
+     * It marks none, because `checked_at` of a waiting saga belongs to the sweeper. On a user's table, a trigger may move
+     * `updated_at` with each of those marks.
+     */
     suspect: `
       with idle as (
         select ${id} as id, cancel_requested_at is not null or updated_at < now() - make_interval(secs => $2) as is_late
-        from ${name} where ${waiting} and updated_at not between now() - make_interval(secs => $1) and now()
+        from ${name} where ${waiting} and least(created_at, updated_at) not between now() - make_interval(secs => $1) and now()
       )
       ${selectFrom(name)} where o.${id} = any(array(
         (select id from idle where is_late order by random() limit $3)
