@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, statfsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { atLeast } from '../test/support/number-option.js';
 import { describeMachine, nodeWarning } from './machine.js';
 import { measureSystem } from './measure-system.js';
@@ -37,6 +37,8 @@ const options = new Command('npm run bench --')
   .option('--warm-up <seconds>', 'longest warm-up of a system', atLeast(1), 10)
   .option('--only <names>', `some of ${SYSTEM_NAMES.join()}`)
   .option('--out <file>', 'instead of bench/results/latest.json; required with --only')
+  .addOption(new Option('--baseline <folder>').hideHelp())
+  .on('option:baseline', () => say('--baseline is ignored. bench:pair compares checkouts.'))
   .parse()
   .opts<Options>();
 

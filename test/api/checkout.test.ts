@@ -21,7 +21,7 @@ describe('the fields of a checkout', () => {
   it('wait for the upgrade', async () => {
     await sql('update settings set workflow_version = 2');
     const described = await api.post({ body: { ...A_BODY, description: 'Two books' } });
-    const declined = await api.post({ key: 'early', body: DECLINED });
+    const declined = await api.post({ key: 'declined-before-the-upgrade', body: DECLINED });
     const soldOut = await api.post({ body: SOLD_OUT });
     await sql('update settings set workflow_version = 3');
 
@@ -30,8 +30,11 @@ describe('the fields of a checkout', () => {
     assert.deepEqual([declined.status, soldOut.status], [402, 422]);
     assert.doesNotMatch(declined.body + soldOut.body, /declineCode|skus/);
     await api.client.workflow.result(String(declined.json['sagaId']));
-    await sql(`delete from claims where idempotency_key = 'early'`);
-    assert.equal((await api.post({ key: 'early', body: DECLINED })).body, declined.body);
+    await sql(`delete from claims where idempotency_key = 'declined-before-the-upgrade'`);
+    assert.equal(
+      (await api.post({ key: 'declined-before-the-upgrade', body: DECLINED })).body,
+      declined.body,
+    );
   });
 
   it('include a description of 1,000 characters, which is part of the fingerprint', async () => {
