@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { STEP_EXECUTIONS } from '../../src/saga/common/protocol.js';
 import { A_BODY, startApi } from './stack.js';
 import type { ApiResponse, ApiStack } from './stack.js';
 
@@ -48,25 +49,37 @@ describe('the fields of a checkout', () => {
     const long = await api.post({ body: { ...body, description: `${body.description}!` } });
     assert.match(String(long.json['detail']), /^body\/description must NOT have more than 1000/);
   });
-
-  for (const [name, body, value] of [
-    ['declineCode', DECLINED, 'insufficient_funds'],
-    ['skus', SOLD_OUT, ['GONE']],
-  ] as const) {
-    it(`put ${name} into the final response, also if Postgres has lost it or the order`, async () => {
-      const post = { key: randomUUID(), body: { ...body, description: 'Two books' } };
-      const first = await api.post(post);
-      assert.deepEqual(first.json[name], value);
-      await api.client.workflow.result(String(first.json['sagaId']));
-      const forget = (table: string, id: string) =>
-        sql(`delete from ${table} where ${id} = $1`, first.json['orderId']);
-
-      await forget('claims', 'resource_id');
-      assert.equal((await api.post(post)).body, first.body);
-      await forget('claims', 'resource_id');
-      await forget('orders', 'order_id');
-      assert.equal((await api.post(post)).body, first.body);
-      assert.equal((await read(first))['description'], 'Two books');
-    });
-  }
 });
+
+for (const stepExecution of STEP_EXECUTIONS) {
+  describe(`orders with ${stepExecution} steps`, () => {
+    let api: ApiStack;
+
+    before(async () => {
+      api = await startApi({ config: { stepExecution } });
+      await api.startWorker();
+    });
+    after(() => api.stop());
+
+    for (const [name, body, value] of [
+      ['declineCode', DECLINED, 'insufficient_funds'],
+      ['skus', SOLD_OUT, ['GONE']],
+    ] as const) {
+      it(`put ${name} into the final response, also if Postgres has lost it or the order`, async () => {
+        const post = { key: randomUUID(), body: { ...body, description: 'Two books' } };
+        const first = await api.post(post);
+        assert.deepEqual(first.json[name], value);
+        await api.client.workflow.result(String(first.json['sagaId']));
+        const forget = (table: string, id: string) =>
+          api.database.pool.query(`delete from ${table} where ${id} = $1`, [first.json['orderId']]);
+
+        await forget('claims', 'resource_id');
+        assert.equal((await api.post(post)).body, first.body);
+        await forget('claims', 'resource_id');
+        await forget('orders', 'order_id');
+        assert.equal((await api.post(post)).body, first.body);
+        assert.equal((await api.get(first.headers['location']!)).json['description'], 'Two books');
+      });
+    }
+  });
+}

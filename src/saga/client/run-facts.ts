@@ -168,11 +168,22 @@ export async function readRunFacts(
 
   /** The result of a local activity. */
   async function onMarker(event: HistoryEvent): Promise<void> {
-    const { data, result } = event.markerRecordedEventAttributes?.details ?? {};
-    const text = Buffer.from(data?.payloads?.[0]?.data ?? []).toString();
+    const { details: marker, failure } = event.markerRecordedEventAttributes ?? {};
+    const text = Buffer.from(marker?.['data']?.payloads?.[0]?.data ?? []).toString();
     const [, id] = /"activity_id":"([^"]*)"/.exec(text) ?? [];
-    if (!ABORTS.some((type) => text.includes(`"activity_type":"${type}"`))) return;
-    onAborted(await decodePayload(client, run.workflowId, result?.payloads?.[0], id, true));
+    const isOf = (activity?: string): boolean =>
+      text.includes(`"activity_type":"${activity ?? ''}"`);
+    const decodeLocal = (payload?: Payload): Promise<unknown> =>
+      decodePayload(client, run.workflowId, payload, id, true);
+    if (ABORTS.some(isOf)) onAborted(await decodeLocal(marker?.['result']?.payloads?.[0]));
+
+    // A response may have a rejection's details. The marker has no key, so only the activity identifies the step.
+    const [record, other] = planned.filter(({ name }) => isOf(findStep(definition, name)?.run));
+    const step = record && !other ? findStep(definition, record.name) : undefined;
+    const thrown = failure?.applicationFailureInfo ?? failure?.cause?.applicationFailureInfo;
+    if (!record || step?.rejections?.[thrown?.type ?? ''] === undefined) return;
+    const details = detailsOf(await decodeLocal(thrown?.details?.payloads?.[1]), step.details);
+    if (details) update(record.name, { details });
   }
 
   /** A repair learns here of the actions from before its start. Version 1 nests the decision. */
