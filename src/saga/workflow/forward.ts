@@ -49,7 +49,7 @@ export function afterCommitWorkflow<Input>(
 async function runForward(definition: SagaDefinition, start: SagaStart): Promise<SagaOutcome> {
   const progress = trackProgress(definition, start);
   const calls = sagaCalls(definition, start, progress);
-  const untilDecided = openWaits(definition, start, progress, calls);
+  const waits = openWaits(definition, start, progress, calls);
   const complete = openPersistentCalls(definition, start, progress, calls, run);
   let reason = definition.cancelReason;
 
@@ -65,12 +65,10 @@ async function runForward(definition: SagaDefinition, start: SagaStart): Promise
   return outcome;
 
   async function run(name: string, isStuck: boolean): Promise<StepResult> {
+    const call = (isRepeat: boolean): Promise<StepResult> =>
+      calls.runPersistent(name, isStuck, isRepeat);
     try {
-      return await untilDecided(
-        name,
-        (isRepeat) => calls.runPersistent(name, isStuck, isRepeat),
-        !isStuck,
-      );
+      return await waits.untilDecided(name, await waits.begin(call), call, !isStuck);
     } catch (error) {
       const rejection = rejectionOf(stepOf(definition, name), error);
       if (rejection === undefined) throw error;

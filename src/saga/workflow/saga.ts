@@ -20,7 +20,7 @@ import type { Phase } from './misuse.js';
 import { openPersistentCalls } from './persistent-calls.js';
 import type { Progress } from './progress.js';
 import { openStepRuns } from './step-runs.js';
-import type { Call } from './step-runs.js';
+import type { Call, StepFailure } from './step-runs.js';
 
 /** The result travels in payloads together with the input, and Temporal allows 2 MB for each. */
 const MAX_RESULT_BYTES = 262_144;
@@ -36,15 +36,25 @@ export function runSaga(definition: SagaDefinition, start: SagaStart, progress: 
   let lastStep = -1;
   return { step, all, reject, commit, abort, compensate, finish };
 
-  async function step(name: string, input: unknown): Promise<unknown> {
-    if (phase.is !== 'running') throw misuse(workflow, `step("${name}")`, phase);
-    for (const call of callsOf(name, input)) await run([call]);
-    return outputOf(name);
+  function step(name: string, input: unknown): Promise<unknown> {
+    return run(
+      `step("${name}")`,
+      () => callsOf(name, input).map((call) => [call]),
+      () => outputOf(name),
+    );
   }
 
-  async function all(inputs: Record<string, unknown>): Promise<Record<string, unknown>> {
+  function all(inputs: Record<string, unknown>): Promise<Record<string, unknown>> {
     const names = Object.keys(inputs);
-    if (phase.is !== 'running') throw misuse(workflow, `all({ ${names.join(', ')} })`, phase);
+    return run(
+      `all({ ${names.join(', ')} })`,
+      () => batchesOf(inputs),
+      () => Object.fromEntries(names.map((name) => [name, outputOf(name)])),
+    );
+  }
+
+  function batchesOf(inputs: Record<string, unknown>): Call[][] {
+    const names = Object.keys(inputs);
     const waiting = names.find((name) => stepOf(definition, name).wait);
     if (waiting !== undefined) {
       throw new TypeError(`The step "${waiting}" has \`wait\`, so it cannot run in saga.all.`);
@@ -54,9 +64,7 @@ export function runSaga(definition: SagaDefinition, start: SagaStart, progress: 
       .sort((a, b) => plan.indexOf(a.name) - plan.indexOf(b.name));
     // A saga that has begun these steps one after another, under earlier code, goes on that way.
     const first = partsOf(definition, batch[0]?.name ?? '').step;
-    if (batch.length > 1 && patched(`parallel:${first}`)) await run(batch);
-    else for (const call of batch) await run([call]);
-    return Object.fromEntries(names.map((name) => [name, outputOf(name)]));
+    return batch.length > 1 && patched(`parallel:${first}`) ? [batch] : batch.map((call) => [call]);
   }
 
   /** None if the plan lacks the step, and one per item if it has `each`. */
@@ -90,23 +98,26 @@ export function runSaga(definition: SagaDefinition, start: SagaStart, progress: 
     return isEach ? plannedAs(name).map(runs.resultOf) : runs.resultOf(name);
   }
 
-  function run(batch: readonly Call[]): Promise<void> {
-    const name = batch.at(-1)?.name ?? '';
-    lastStep = plan.indexOf(name);
-    phase = { is: 'in a step', step: name };
-    return runs.run(batch).then(
-      (failure) => {
+  /** Runs batches in turn. The SDK records a stack trace for every promise, so a step that succeeds awaits only once. */
+  async function run<T>(method: string, batches: () => Call[][], output: () => T): Promise<T> {
+    if (phase.is !== 'running') throw misuse(workflow, method, phase);
+    for (const batch of batches()) {
+      const name = batch.at(-1)?.name ?? '';
+      lastStep = plan.indexOf(name);
+      phase = { is: 'in a step', step: name };
+      let failure: StepFailure | undefined;
+      try {
+        const failures = await runs.call(batch);
+        if (failures.length > 0) failure = await runs.finalAmong(failures);
+      } finally {
         phase = { is: 'running' };
-        if (failure === undefined) return;
-        const { reason, reached } = failure;
-        phase = { is: 'failed', step: partsOf(definition, failure.name).step, reason, reached };
-        throw failure.error;
-      },
-      (error: unknown) => {
-        phase = { is: 'running' };
-        throw error;
-      },
-    );
+      }
+      if (failure === undefined) continue;
+      const { reason, reached } = failure;
+      phase = { is: 'failed', step: partsOf(definition, failure.name).step, reason, reached };
+      throw failure.error;
+    }
+    return output();
   }
 
   function reject(reason: string): never {

@@ -8,12 +8,13 @@ import {
 } from '@temporalio/workflow';
 import {
   expiredReason,
+  isPending,
   partsOf,
   SAGA_FAILURES,
   stepOf,
   unavailableReason,
 } from '../common/index.js';
-import type { SagaDefinition, SagaStart } from '../common/index.js';
+import type { SagaDefinition, SagaStart, StepResult } from '../common/index.js';
 import type { SagaCalls } from './calls.js';
 import { applicationFailureOf, rejectionOf } from './failures.js';
 import type { Progress } from './progress.js';
@@ -44,7 +45,7 @@ export function openStepRuns(
 ) {
   const { plan } = start;
   const isLocal = start.stepExecution === 'local';
-  const untilDecided = openWaits(definition, start, progress, calls);
+  const waits = openWaits(definition, start, progress, calls);
   const cancellation: Failure = { reason: definition.cancelReason, reached: plan.length };
   const isCancelled = (): boolean =>
     start.isCancelled || CancellationScope.current().consideredCancelled;
@@ -55,7 +56,8 @@ export function openStepRuns(
   return {
     cancellation,
     isCancelled,
-    run,
+    call,
+    finalAmong,
     resultOf: (name: string): unknown => results.get(name),
     affectedBy: ({ reached }: Failure): string[] =>
       plan.slice(0, reached).filter((name) => !withoutEffect.has(name) || compensatesAnother(name)),
@@ -71,20 +73,47 @@ export function openStepRuns(
       );
   }
 
-  /** Makes calls at the same time, and waits for all. @returns the first failure that ends the saga. */
-  async function run(batch: readonly Call[]): Promise<StepFailure | undefined> {
-    const isParallel = batch.length > 1;
-    // Parallel calls are regular activities, which see a cancel. After this write, a run and its replay agree about it.
-    if (isParallel && isLocal) await calls.recordProgress('Parallel steps');
-    // A local step's activity checks for a cancel itself, so that the result is recorded.
-    if (isLocal && !isParallel ? start.isCancelled : isCancelled()) {
-      throw new CancelledFailure('The saga was cancelled');
-    }
+  /** Makes calls at the same time, and waits for all. @returns those that failed. */
+  function call(batch: readonly Call[]): Promise<StepFailure[]> {
     const reached = Math.max(...batch.map(({ name }) => plan.indexOf(name))) + 1;
-    const running = batch.map((call) => runOne(call, isParallel, reached));
-    // The SDK records a stack trace for every promise, so a single call goes without those of `Promise.all`.
-    const ended = isParallel ? await Promise.all(running) : [await running[0]];
-    const failures = ended.filter((failure) => failure !== undefined);
+    const [first] = batch;
+    if (first === undefined || batch.length > 1) return callInParallel(batch, reached);
+    // A local step's activity checks for a cancel itself, so that the result is recorded.
+    throwIf(isLocal ? start.isCancelled : isCancelled());
+    return callOne(first, false, reached);
+  }
+
+  async function callInParallel(batch: readonly Call[], reached: number): Promise<StepFailure[]> {
+    // Parallel calls are regular activities, which see a cancel. After this write, a run and its replay agree about it.
+    if (isLocal) await calls.recordProgress('Parallel steps');
+    throwIf(isCancelled());
+    return (await Promise.all(batch.map((one) => callOne(one, true, reached)))).flat();
+  }
+
+  async function callOne(
+    { name, input }: Call,
+    isParallel: boolean,
+    reached: number,
+  ): Promise<StepFailure[]> {
+    const attempt = (isRepeat: boolean): Promise<StepResult> =>
+      calls.runStep(name, input, { isRepeat, isParallel });
+    progress.update(name, { state: 'running' });
+    try {
+      const first = await waits.begin(attempt);
+      const { result, attempts } = isPending(first.result)
+        ? await waits.untilDecided(name, first, attempt)
+        : first;
+      progress.update(name, { state: 'done', attempts }, { reported: result });
+      if (progress.of(name).waitingSince) await calls.recordProgress(`Done waiting: ${name}`);
+      results.set(name, result);
+      return [];
+    } catch (error) {
+      return [{ name, error, ...recordFailure(name, error, reached) }];
+    }
+  }
+
+  /** Gives up the optional steps among them. @returns the first failure that ends the saga. */
+  async function finalAmong(failures: readonly StepFailure[]): Promise<StepFailure | undefined> {
     const bug = failures.find(({ error }) => !(error instanceof TemporalFailure));
     const first = bug ?? failures.find((failure) => !canGoOn(failure));
     if (first !== undefined) {
@@ -94,25 +123,6 @@ export function openStepRuns(
       if (!(await giveUp(failure.name))) return { ...failure, reached: plan.length };
     }
     return undefined;
-  }
-
-  async function runOne(
-    { name, input }: Call,
-    isParallel: boolean,
-    reached: number,
-  ): Promise<StepFailure | undefined> {
-    progress.update(name, { state: 'running' });
-    try {
-      const { result, attempts } = await untilDecided(name, (isRepeat) =>
-        calls.runStep(name, input, { isRepeat, isParallel }),
-      );
-      progress.update(name, { state: 'done', attempts }, { reported: result });
-      if (progress.of(name).waitingSince) await calls.recordProgress(`Done waiting: ${name}`);
-      results.set(name, result);
-      return undefined;
-    } catch (error) {
-      return { name, error, ...recordFailure(name, error, reached) };
-    }
   }
 
   function recordFailure(name: string, error: unknown, reached: number): Failure {
@@ -162,4 +172,8 @@ export function openStepRuns(
       return false;
     }
   }
+}
+
+function throwIf(isCancelled: boolean): void {
+  if (isCancelled) throw new CancelledFailure('The saga was cancelled');
 }

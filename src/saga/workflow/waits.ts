@@ -25,25 +25,46 @@ import type { Progress } from './progress.js';
 /** @param isRepeat whether the step has been called before in this run. */
 type Call = (isRepeat: boolean) => Promise<StepResult>;
 
-/**
- * Accepts the wake signal, and returns the function that calls a step until its result is no longer pending.
- * A signal only leads to another call, so early, late, repeated and lost signals are harmless.
- *
- * That function throws `WaitExpired` after the deadline. Its detail says whether the last call reported "pending".
- */
+interface Waits {
+  /** Makes a step's first call. */
+  readonly begin: (call: Call) => Promise<StepResult>;
+  /**
+   * Calls the step until its result is no longer pending.
+   *
+   * @throws `WaitExpired` after the deadline. Its detail says whether the last call reported "pending".
+   */
+  readonly untilDecided: (
+    name: string,
+    first: StepResult,
+    call: Call,
+    hasDeadline?: boolean,
+  ) => Promise<StepResult>;
+}
+
+/** Accepts the wake signal. It only leads to another call, so early, late, repeated and lost signals are harmless. */
 export function openWaits(
   definition: SagaDefinition,
   { limits, stepExecution, isSwept }: SagaStart,
   progress: Progress,
   calls: SagaCalls,
-): (name: string, call: Call, hasDeadline?: boolean) => Promise<StepResult> {
+): Waits {
   let isWoken = false;
   setHandler(defineSignal(WAKE_SIGNAL), () => void (isWoken = true));
 
-  return async (name, call, hasDeadline = true) => {
+  return { begin, untilDecided };
+
+  function begin(call: Call): Promise<StepResult> {
     // Next to a local activity, a replay may see a signal at another point. A stale one only costs a call.
     if (stepExecution !== 'local') isWoken = false;
-    const first = await call(false);
+    return call(false);
+  }
+
+  async function untilDecided(
+    name: string,
+    first: StepResult,
+    call: Call,
+    hasDeadline = true,
+  ): Promise<StepResult> {
     if (!isPending(first.result)) return first;
     const waitingSince = progress.of(name).waitingSince ?? new Date().toISOString();
     progress.update(name, { waitingSince }, { reported: first.result });
@@ -54,7 +75,7 @@ export function openWaits(
     } finally {
       timer.cancel();
     }
-  };
+  }
 
   async function poll(name: string, call: Call, timer?: CancellationScope): Promise<StepResult> {
     const { wait } = stepOf(definition, name);
