@@ -1,18 +1,22 @@
 /**
  * `npm run bench:pending`: what pending payments cost. One stack grows through three counts. Placing 20,000 orders takes
- * about 20 minutes on 2 cores, and everything else about 10.
+ * about 35 minutes on 2 cores, and everything else about 15.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
 import { releasedBuild, RELEASES } from '../test/e2e/upgrade/released-build.js';
 import { atLeast } from '../test/support/number-option.js';
 import { wholeNumbers } from './options.js';
 import { withShop } from './pending-shop.js';
 import type { Shop } from './pending-shop.js';
-import { say } from './session.js';
+import { say, signal } from './session.js';
 import { builtCheckout } from './systems/ours.js';
 import { ROOT } from './systems/system.js';
 
 const ABANDONED_SECONDS = 1_800;
+
+/** The baseline's early polls end after 40 seconds, and the reconciler lists the last minute's new workflows. */
+const SETTLE_MS = 80_000;
 
 /** A payment that expires after this long takes the same actions as one that waits longer, apart from its polls. */
 const SHORT_WAIT_SECONDS = 15;
@@ -58,6 +62,7 @@ const ours = await withShop(ROOT, {}, async (shop) => {
   report(`a lost notification among ${more} is noticed in ${await shop.loseNotifications()} s`, 60);
 
   await shop.growTo(most);
+  await sleep(SETTLE_MS, undefined, { signal });
   const { cores, memoryMb } = await shop.watch(seconds / 2);
   const busyMs = await shop.p50Ms(seconds / 2);
   report(`p50 beside ${most}: ${busyMs.toFixed(1)} ms, ${ratio(busyMs, idleMs)} of idle`, 1.2);
@@ -90,6 +95,7 @@ await withShop(ROOT, shortWait, async (shop) => {
 
 async function measureWaiting(shop: Shop, name: string) {
   const placingCpuMs = await shop.growTo(few);
+  await sleep(SETTLE_MS, undefined, { signal });
   const usage = await shop.watch(seconds);
   say(
     `${name}, ${few} pending: ${usage.cores.toFixed(3)} cores, worker ${usage.memoryMb.toFixed(0)} MB; ` +

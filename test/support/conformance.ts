@@ -16,6 +16,9 @@ interface Exchange {
 /** @throws AssertionError if the document does not describe this response. */
 export type Conformance = (exchange: Exchange) => void;
 
+/** A final problem has these only if the service gave them. */
+const SERVICE_FIELDS = ['declineCode', 'skus'];
+
 /** Checks responses against the OpenAPI document: status, media type, headers, and no undocumented field. */
 export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
   const ajv = new Ajv2020({ strict: false, validateSchema: false, allErrors: true });
@@ -25,6 +28,8 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
     const escaped = pointer.map((part) => part.replaceAll('~', '~0').replaceAll('/', '~1'));
     return ajv.getSchema(`document#/${escaped.map(encodeURIComponent).join('/')}`);
   };
+
+  const isRelease = document.paths?.['/caller'] === undefined;
 
   return ({ method, path, status, header, body }) => {
     const label = `${method} ${path} returned ${status} ${body.slice(0, 300)}`;
@@ -72,6 +77,10 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
         );
     assert.ok(validate, `${label}: ${type} without a schema`);
     const values = isStream ? eventsOf(body) : [JSON.parse(body) as unknown];
+    // A released API replays the stored response of a newer worker as it is.
+    if (isRelease && type === 'application/problem+json') {
+      for (const field of SERVICE_FIELDS) Reflect.deleteProperty(values[0] as object, field);
+    }
     for (const value of values) {
       assert.ok(validate(value), `${label}: ${ajv.errorsText(validate.errors)}`);
     }
@@ -89,8 +98,7 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
       Object.keys(problem).sort(),
       Object.keys(example.value as object)
         .filter((field) => !(isUnnamed && field === 'orderId'))
-        // A service need not give these.
-        .filter((field) => field in problem || !['declineCode', 'skus'].includes(field))
+        .filter((field) => field in problem || !SERVICE_FIELDS.includes(field))
         .map((field) => (namesRefund && field === 'orderId' ? 'refundId' : field))
         .sort(),
       label,
