@@ -9,7 +9,7 @@ import { metricsUrlIn } from '../actions.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
 import type { SystemContext, System } from './system.js';
 
-/** These flags keep the launcher's own memory small. */
+/** These flags keep the launcher's own memory small. A separate API and worker would inherit them, and run slower. */
 const LAUNCHER_NODE = ['--max-semi-space-size=2', '--optimize-for-size'];
 
 /** Order Saga, with the addresses of its orders database and its Temporal server. */
@@ -72,9 +72,10 @@ async function launch(
   const ports = await freeStackPorts();
   const dataDir = join(context.folder, 'data');
   const url = (port: string): string => `http://127.0.0.1:${ports[port] ?? ''}`;
+  const nodeOptions = settings['SPLIT_ROLES'] === 'on' ? [] : LAUNCHER_NODE;
   const launcher = await startProcess(context, {
     name: 'launcher',
-    args: [...LAUNCHER_NODE, join(checkout, 'dist/embedded/start.js')],
+    args: [...nodeOptions, join(checkout, 'dist/embedded/start.js')],
     env: {
       ...plainEnvironment(context.folder),
       TEMPORAL_CLI_PATH: (await temporalCli(context.say)).path,
