@@ -11,6 +11,7 @@ const SCRIPTS = [
   'test:extended',
   'test:faults',
   'test:tutorial',
+  'test:deploy',
   'test:stripe',
   'test:schema',
   'test:named',

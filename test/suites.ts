@@ -95,6 +95,7 @@ const SUITES = {
 
   faults: [['faults/']],
   tutorial: [['e2e/tutorial/']],
+  deploy: [['deploy/']],
 } satisfies Record<string, readonly (readonly string[])[]>;
 
 const SUFFIX = '.test.ts';

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
+import packageJson from '../../package.json' with { type: 'json' };
 import { parseConfig } from '../../src/platform/config.js';
 import { SETTINGS } from '../../src/platform/settings/index.js';
 import { ALL_SERVERS } from '../../src/platform/settings/setting.js';
@@ -156,6 +157,15 @@ describe('the Dockerfile and docker-compose.yml', () => {
     assert.ok(!text.includes(':/docker-entrypoint-initdb.d'));
     assert.deepEqual(waitFor('postgres'), ['databases']);
     assert.deepEqual(waitFor('databases'), ['temporal-schema', 'migrate']);
+  });
+
+  it('tag the image with the version in package.json', () => {
+    const images = Object.values(compose.services).map(({ image = '' }) => image);
+
+    assert.deepEqual(
+      [...new Set(images.filter((image) => image.startsWith('order-saga:')))],
+      [`order-saga:${packageJson.version}`],
+    );
   });
 
   it('build the image at each start, because an existing one may be older than the sources', () => {
