@@ -1,3 +1,4 @@
+import { fileFormOf, isSecret } from '../src/platform/secret-files.js';
 import { SECTIONS } from '../src/platform/settings/index.js';
 import type { Setting } from '../src/platform/settings/setting.js';
 
@@ -17,6 +18,7 @@ export function envExampleText(): string {
 }
 
 function linesOf({ name, default: value, description }: Setting): string[] {
-  const comments = [description].flat().map((line) => `# ${line}`);
+  const fileForm = isSecret(name) ? [`Or ${fileFormOf(name)}, a file that holds the value.`] : [];
+  const comments = [description, fileForm].flat().map((line) => `# ${line}`);
   return [...comments, value === undefined ? `# ${name}=` : `${name}=${value}`];
 }

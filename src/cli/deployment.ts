@@ -1,6 +1,8 @@
 import { parseConfig } from '../platform/config.js';
 import type { Config, Credential, Environment, Names } from '../platform/config.js';
+import { fileFormOf, isSecret } from '../platform/secret-files.js';
 import { childEnvironment } from '../launcher/environment.js';
+import { readVariables } from '../platform/variables.js';
 import { findStack } from '../launcher/stack-file.js';
 import { usageError } from './exit-codes.js';
 import { USES } from './used-settings.js';
@@ -19,7 +21,11 @@ export interface Deployment {
 /** If one of these is set, commands ignore the stack on DATA_DIR. */
 const SERVERS = ['DATABASE_URL', 'TEMPORAL_ADDRESS'];
 
-export const isSet = (env: Environment, name: string): boolean => (env[name] ?? '').trim() !== '';
+/** A secret file that cannot be read counts as set, so that the command fails instead of using other servers. */
+export const isSet = (env: Environment, name: string): boolean =>
+  [name, ...(isSecret(name) ? [fileFormOf(name)] : [])].some(
+    (one) => (env[one] ?? '').trim() !== '',
+  );
 
 /**
  * The local stack, or else the servers that the environment names.
@@ -72,18 +78,20 @@ export type Caller = 'tenant' | 'operator';
 /**
  * The configured token, or else the local stack's first one.
  *
- * @throws CommandFailure if there is none.
+ * @throws CommandFailure if there is none, ConfigError if its file cannot be read.
  */
-export function credentialOf({ config, stackFolder }: Deployment, caller: Caller): Credential {
+export function credentialOf({ config, env, stackFolder }: Deployment, caller: Caller): Credential {
   const isTenant = caller === 'tenant';
+  const variable = isTenant ? 'ORDER_SAGA_TOKEN' : 'ORDER_SAGA_OPERATOR_TOKEN';
   const token = isTenant ? config.orderSagaToken : config.orderSagaOperatorToken;
   const keys = isTenant ? config.apiKeys : config.operatorKeys;
   if (token !== undefined) {
     return { token, name: keys.find((key) => key.token === token)?.name ?? '' };
   }
+  // Reports a token file that cannot be read, so that no other token is sent in its place.
+  readVariables(env, ({ text }) => text(variable));
   const [first] = stackFolder === undefined ? [] : keys;
   if (first !== undefined) return first;
-  const variable = isTenant ? 'ORDER_SAGA_TOKEN' : 'ORDER_SAGA_OPERATOR_TOKEN';
   throw usageError(
     `No token of ${isTenant ? 'a tenant' : 'an operator'} is known.`,
     `Set ${variable}. An operator of the API makes one with "npx order-saga clients add NAME${isTenant ? '' : ' --operator'}".`,

@@ -2,8 +2,15 @@
 import { readFileSync } from 'node:fs';
 import tls from 'node:tls';
 import type { Command } from 'commander';
-import { ConfigError, parseConfig, processEnvironment, setIfUnset } from '../platform/config.js';
+import {
+  ConfigError,
+  loadSecretFiles,
+  parseConfig,
+  processEnvironment,
+  setIfUnset,
+} from '../platform/config.js';
 import { decodeText } from '../platform/http/text.js';
+import { fileFormOf, isSecret } from '../platform/secret-files.js';
 import { SETTINGS } from '../platform/settings/index.js';
 import { reasonOf } from '../util/reason-of.js';
 
@@ -45,6 +52,7 @@ export function addEnvFileOption(program: Command): void {
           program.error(`error: --env-file ${file} cannot be read: ${reasonOf(error)}`);
         }
       }
+      loadSecretFiles();
     });
 }
 
@@ -86,7 +94,10 @@ const unquote = (quoted: string): string =>
 
 /** The file may be shared, and another program's syntax must not stop this one. */
 const isOurs = (name: string): boolean =>
-  OF_LIBRARIES.test(name) || SETTINGS.some((setting) => setting.name === name);
+  OF_LIBRARIES.test(name) ||
+  SETTINGS.some(
+    (one) => one.name === name || (isSecret(one.name) && fileFormOf(one.name) === name),
+  );
 
 /** Such as `export PORT` or `Logging:Level=debug`, but not `set PORT=3000`, whose value would be lost. */
 function isForAnotherProgram(line: string): boolean {

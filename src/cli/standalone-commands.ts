@@ -94,7 +94,7 @@ Exit codes: 0 every count is right, 1 one is wrong or the stack did not start, 2
       'after',
       `
 Checks that your Stripe sandbox behaves as the payment service assumes. It reads STRIPE_SECRET_KEY, which must be a test
-key, and needs no database. It makes about 30 test payments for orders named CHECK-…, and cancels or refunds them.
+key, and needs no database. It makes test payments for orders named CHECK-…, disputes two, and cancels or refunds the others.
 A line marked "look" asks you to compare an amount with Stripe's Dashboard.
 
 Example:

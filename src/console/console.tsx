@@ -4,6 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { API_BASE, shopOf } from './shop.js';
 import { AttentionCount, AttentionPage, useAttention } from './attention.js';
+import { DemoBadge } from './demo-badge.js';
 import { Failure } from './labels.js';
 import { OrderList } from './order-list.js';
 import { OrderPage } from './order-page.js';
@@ -23,6 +24,7 @@ function Console() {
         <a class="brand" href={LINKS.orders()}>
           Order Saga <span class="quiet">Support console</span>
         </a>
+        {isSignedIn && <DemoBadge token={tokenOf(tokens)} />}
         {isSignedIn && <span class="caller quiet">{callerText(tokens.caller)}</span>}
         <a href={`${API_BASE}/docs`}>API reference</a>
         {isSignedIn && (

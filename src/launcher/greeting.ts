@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { Config } from '../platform/config.js';
+import { paymentWarning } from '../platform/payment-config.js';
 import type { StackSettings } from './environment.js';
 import { passwordFile } from './postgres-place.js';
 import { PROCESSES } from './stack-file.js';
@@ -55,6 +56,8 @@ function stripeRows(
   api: string,
 ): readonly (readonly [string, string])[] {
   const { provider, isLive, stripe } = config.payments;
+  const warning = paymentWarning(config.payments);
+  if (warning !== undefined) return [['Warning', warning]];
   if (provider !== 'stripe') return [];
   const mode = isLive ? 'LIVE mode: orders move real money' : 'test mode';
   return [

@@ -2,7 +2,8 @@ import type { Limits } from '../saga/model/index.js';
 import { readService } from './downstream/service.js';
 import type { Service } from './downstream/service.js';
 import { readConfig } from './read-config.js';
-import { usedByProcess } from './settings/index.js';
+import { fileFormOf, readSecretFile } from './secret-files.js';
+import { SETTINGS, usedByProcess } from './settings/index.js';
 import { ConfigError, readVariables } from './variables.js';
 import type { Credential, Environment, Names } from './variables.js';
 
@@ -19,12 +20,26 @@ export function parseConfig(env: Environment, used?: Names): Config {
 
 /** Parses `process.env`. If a variable that the process uses is invalid, prints the problems to standard error and exits with 1. */
 export function configOfProcess(processName: string): Config {
+  loadSecretFiles();
   try {
     return parseConfig(process.env, usedByProcess(processName));
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     process.stderr.write(`${error.message}\n`);
     process.exit(1);
+  }
+}
+
+/**
+ * Replaces each `_FILE` variable of this process by its secret, for the libraries and child processes that read the
+ * environment. One that fails stays, and `parseConfig` reports it if the secret is used.
+ */
+export function loadSecretFiles(): void {
+  for (const { name } of SETTINGS) {
+    const found = readSecretFile(process.env, name);
+    if (found === undefined || 'problem' in found) continue;
+    process.env[name] = found.value;
+    Reflect.deleteProperty(process.env, fileFormOf(name));
   }
 }
 

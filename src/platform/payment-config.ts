@@ -10,6 +10,12 @@ export const DEMO_TOKENS: ReadonlySet<string> = new Set(['demo-token', 'ops-toke
 
 export type PaymentConfig = Readonly<ReturnType<typeof readPaymentConfig>>;
 
+/** For a configuration that looks as if it took money, but does not. */
+export function paymentWarning({ provider, stripe }: PaymentConfig): string | undefined {
+  if (provider === 'stripe' || stripe.secretKey === undefined) return undefined;
+  return 'STRIPE_SECRET_KEY is set without PAYMENT_PROVIDER=stripe, so the bundled payment service is the demo: no money moves';
+}
+
 export const isLiveKey = (key = ''): boolean => /^[sr]k_live_/.test(key.trim());
 
 /** @param credentials of tenants and operators, by variable. A live key rules out the demo tokens. */

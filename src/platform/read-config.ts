@@ -54,6 +54,7 @@ export function readConfig(variables: Variables) {
   }
   // Checked here too, so that a wrong value stops every process and the launcher.
   for (const name of TEMPORAL_SWITCHES) variables.flag(name);
+  variables.text(TEMPORAL.apiKey.name);
   const isCloud = CLOUD_ADDRESS.test(values.temporalAddress ?? '');
   const activityLimit =
     values.maxActivitiesPerSecond ?? (isCloud ? CLOUD_ACTIVITIES_PER_SECOND : 0);
@@ -80,5 +81,8 @@ export function readConfig(variables: Variables) {
 /** The general endpoint is checked only if it is used: it may be meant for another program. */
 function isTracingOn(variables: Variables): boolean {
   const collector = TRACES.tracesEndpoint.read(variables) ?? TRACES.endpoint.read(variables);
-  return TRACES.isDisabled.read(variables) !== true && collector !== undefined;
+  const isOn = TRACES.isDisabled.read(variables) !== true && collector !== undefined;
+  // Reports a file that cannot be read.
+  if (isOn) variables.text(TRACES.headers.name);
+  return isOn;
 }

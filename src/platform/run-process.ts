@@ -3,6 +3,7 @@ import { reasonOf } from '../util/reason-of.js';
 import { configOfProcess } from './config.js';
 import type { Config } from './config.js';
 import { createLogger } from './logger.js';
+import { paymentWarning } from './payment-config.js';
 import { startTracing } from './tracing/start.js';
 
 /**
@@ -17,6 +18,8 @@ export async function runProcess(
   const logger = createLogger(name, config.logLevel);
   // Node would print warnings, such as pg's about sslmode, as plain text.
   process.removeAllListeners('warning').on('warning', (err) => logger.warn({ err }, err.name));
+  const warning = paymentWarning(config.payments);
+  if (warning !== undefined && name !== 'inventory') logger.warn(warning);
   try {
     // Tracing must start before anything that it instruments is created.
     await startTracing(name, config, logger);

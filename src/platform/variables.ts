@@ -1,5 +1,6 @@
 /** Reads environment variables by type, and collects what is wrong with them. */
 import { isIP } from 'node:net';
+import { readSecretFile } from './secret-files.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -35,7 +36,7 @@ export function switchOf(value = ''): boolean | undefined {
 
 /** Each reader returns a fallback for a wrong value, so that one run reports all of them. */
 export interface Variables {
-  /** Trimmed. An empty variable counts as unset, here and in all other readers. */
+  /** Trimmed. Here and in all other readers, an empty variable counts as unset, and a secret has a `_FILE` form. */
   readonly text: (name: string) => string | undefined;
   readonly integer: <F>(name: string, fallback: F, min: number, max: number) => number | F;
   /** An on/off switch, in any usual spelling. */
@@ -64,11 +65,17 @@ export function readVariables<T>(
   read: (variables: Variables) => T,
   used?: Names,
 ): T {
-  const problems: string[] = [];
+  const problems = new Set<string>();
   const reject = (problem: string): void => {
-    if (used?.test(problem.replace(/\W.*/s, '')) !== false) problems.push(problem);
+    if (used?.test(problem.replace(/\W.*/s, '')) !== false) problems.add(problem);
   };
-  const text: Variables['text'] = (name) => env[name]?.trim() || undefined;
+  const text: Variables['text'] = (name) => {
+    const found = readSecretFile(env, name);
+    if (found === undefined) return env[name]?.trim() || undefined;
+    if ('value' in found) return found.value;
+    reject(found.problem);
+    return undefined;
+  };
   const list = (name: string): string[] =>
     (text(name) ?? '').split(',').flatMap((value) => value.trim() || []);
   const rejectValue = (name: string, expected: string, value: string): void =>
@@ -130,7 +137,7 @@ export function readVariables<T>(
       return values;
     },
   });
-  if (problems.length > 0) throw new ConfigError(problems);
+  if (problems.size > 0) throw new ConfigError([...problems]);
   return result;
 }
 

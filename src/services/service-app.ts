@@ -11,7 +11,10 @@ import { addProblemRoutes } from '../platform/http/problem-routes.js';
 import { Problem } from '../platform/http/problem.js';
 import type { ProblemType } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
+import { addStartupRoute } from '../platform/http/startup-route.js';
 import { addMetricsRoute } from '../platform/metrics/route.js';
+import type { DatabaseName } from '../platform/postgres/migrate.js';
+import { checkDatabase, createStartupCheck } from '../platform/postgres/startup.js';
 import { createCallLog } from './call-log.js';
 import { createFaults, FaultList } from './faults.js';
 import type { Faults } from './faults.js';
@@ -37,8 +40,7 @@ export interface ServiceDeps {
 
 /** What differs between the services, apart from their routes. */
 export interface ServiceTraits {
-  /** A statement that fails if the database is down, not migrated or read-only. */
-  readonly probe: string;
+  readonly database: DatabaseName;
   readonly problems: Readonly<Record<string, ProblemType>>;
   /** Routes for a customer's browser. They need no bearer token, so their URLs must be unguessable. */
   readonly browserRoutes?: readonly string[];
@@ -49,7 +51,7 @@ export interface ServiceTraits {
  */
 export function createServiceApp(
   deps: ServiceDeps,
-  { probe, problems, browserRoutes = [] }: ServiceTraits,
+  { database, problems, browserRoutes = [] }: ServiceTraits,
   addRoutes: (app: HttpApp, handleKeyedCall: HandleKeyedCall) => void,
 ): HttpApp {
   const callLog = createCallLog();
@@ -57,7 +59,7 @@ export function createServiceApp(
   const addAllRoutes = (app: HttpApp): void => {
     rejectBrowsers(app, deps.faults && deps.token === undefined, browserRoutes);
     if (deps.token !== undefined) requireToken(app, deps.token, browserRoutes);
-    addProbes(app, deps.pool, probe);
+    addProbes(app, deps, database);
     addMetricsRoute(app, { token: deps.metricsToken });
     const types = [PROTOCOL_PROBLEMS, SERVICE_PROBLEMS, problems].flatMap(
       Object.values<ProblemType>,
@@ -112,11 +114,12 @@ function requireToken(app: HttpApp, token: string, browserRoutes: readonly strin
   });
 }
 
-function addProbes(app: HttpApp, pool: pg.Pool, probe: string): void {
+function addProbes(app: HttpApp, { pool, logger }: ServiceDeps, database: DatabaseName): void {
   app.get('/healthz', () => ({ status: 'ok' }));
+  addStartupRoute(app, createStartupCheck(pool, database, logger));
   app.get('/readyz', async () => {
     try {
-      await pool.query(probe);
+      await checkDatabase(pool, database);
     } catch (error) {
       throw unavailable('store-unavailable', error);
     }

@@ -15,6 +15,8 @@ import type { Config } from '../platform/config.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
 import { sdkMetrics } from '../platform/metrics/temporal.js';
 import { createPool, isDatabaseUnavailable } from '../platform/postgres/pool.js';
+import { createStartupCheck } from '../platform/postgres/startup.js';
+import type { StartupCheck } from '../platform/postgres/startup.js';
 import { connectionName } from '../platform/postgres/upgrade-level.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
 import { watchRetention } from '../platform/temporal/retention.js';
@@ -73,9 +75,12 @@ const FINALIZE_TIMEOUT_MS = 2_000;
 
 const CONNECT_RETRY_MS = 2_000;
 
+const STARTUP_RETRY_MS = 500;
+
 export interface OrderWorker {
-  /** Runs until `stop`. It waits for Temporal if that is down. */
+  /** Runs until `stop`. It first waits for its migrated database, and for Temporal. */
   readonly run: () => Promise<void>;
+  readonly checkStartup: StartupCheck;
   /** For eager workflow start. Undefined unless the worker runs. */
   readonly eagerClient: () => Client | undefined;
   /** The SDK's metrics. Empty until the worker runs. */
@@ -99,6 +104,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     applicationName: connectionName('worker'),
     onIdleError: (err) => logger.warn({ err }, 'lost an idle connection to Postgres'),
   });
+  const checkStartup = createStartupCheck(pool, 'orders', logger);
   const graceMs = config.stepTimeoutMs + GRACE_MARGIN_MS;
   const { taskQueue, maxActivitiesPerSecond } = config;
   const activities = createActivities(
@@ -117,13 +123,17 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
 
   return {
     graceMs,
+    checkStartup,
     eagerClient: () => (stopping.signal.aborted ? undefined : eagerClient?.()),
     metrics: () => metrics?.() ?? Promise.resolve(''),
     isRunning: () => worker?.getState() === 'RUNNING',
     run: async () => {
       metrics = await sdkMetrics((telemetryOptions) => installRuntime(logger, telemetryOptions));
+      // A worker that cannot write its database would charge the card, and leave the order open.
+      while ((await checkStartup()) !== undefined) await sleep(STARTUP_RETRY_MS);
       const connection = await connect();
       worker = await createWorker(connection);
+      if (stopping.signal.aborted) return;
       // Eager start ignores worker versioning (server 1.32), so it could hand an order to a build that is not current.
       if (config.workerVersion === undefined) eagerClient = eagerClientOn(connection, client);
       running = worker.run().finally(() => connection.close());

@@ -124,7 +124,7 @@ describe('behind a proxy that strips a prefix', () => {
     ] as const) {
       assert.equal(urlCleaner(prefix, new Set(['orders', 'desk']))(sent), routed);
     }
-    for (const probe of ['/metrics', '/healthz', '/readyz']) {
+    for (const probe of ['/metrics', '/healthz', '/startupz', '/readyz']) {
       assert.equal((await configured.app.inject(`/shop${probe}`)).statusCode, 404, probe);
     }
   });

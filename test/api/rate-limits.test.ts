@@ -129,7 +129,7 @@ describe('rate limits', () => {
   });
 
   it('do not apply to probes', async () => {
-    for (const probe of ['/healthz', '/readyz', '/metrics']) {
+    for (const probe of ['/healthz', '/startupz', '/readyz', '/metrics']) {
       const responses = await repeat(PER_MINUTE + 1, () => get(probe, ''));
 
       assert.ok(!responses.includes(429), probe);

@@ -249,7 +249,8 @@ describe('explain and doctor', () => {
     const json = await run('doctor', '--json');
 
     assert.equal(text.exitCode, 0, text.out);
-    assert.match(text.out, /\n20 ok, 0 to look at, 0 failed\n$/);
+    assert.match(text.out, /^ok +payment provider +demo: no money moves$/m);
+    assert.match(text.out, /\n21 ok, 0 to look at, 0 failed\n$/);
     const { isSound, checks } = jsonOf(json) as {
       isSound: boolean;
       checks: { name: string; state: string }[];
@@ -259,6 +260,17 @@ describe('explain and doctor', () => {
       checks.filter(({ state }) => state !== 'ok'),
       [],
     );
+  });
+
+  it('warns of a Stripe key beside the demo ledger, and fails if Stripe is the provider', async () => {
+    const { env } = await stackOf(stack.env['DATA_DIR'] ?? '');
+
+    const keyed = await command({ ...env, STRIPE_SECRET_KEY: 'sk_test_1' }, ['doctor']);
+    const chosen = await command({ ...env, PAYMENT_PROVIDER: 'stripe' }, ['doctor']);
+
+    assert.match(keyed.out, /^warn +payment provider +demo: no money moves, although STRIPE_/m);
+    assert.match(chosen.out, /^fail +payment provider .*\(demo: no money moves\)$/m);
+    assert.deepEqual([keyed.exitCode, chosen.exitCode], [0, 5]);
   });
 
   it('does not report a worker as dead if the local clock is ahead', async () => {

@@ -18,6 +18,11 @@ describe('order-saga, as a process,', () => {
     await writeFile(join(cwd, 'bad.env'), 'PORT=http\n');
     await writeFile(join(cwd, 'hash.env'), 'PORT=3000\n  \nMETRICS_TOKEN=tok#123\n');
     await writeFile(join(cwd, 'windows.env'), '\ufeffDATA_DIR=from-windows\r\n');
+    await writeFile(join(cwd, 'lost-url.env'), 'DATABASE_URL_FILE=none\n');
+    await writeFile(
+      join(cwd, 'lost-token.env'),
+      'ORDER_SAGA_URL=http://127.0.0.1:1\nORDER_SAGA_TOKEN_FILE=none\n',
+    );
     await writeFile(join(cwd, 'unused.env'), 'PAYMENT_CAPTURE=manual\nLOG_LEVEL=loud\n');
   });
   after(() => rm(cwd, { recursive: true }));
@@ -46,6 +51,8 @@ describe('order-saga, as a process,', () => {
     ['migrate --env-file unused.env', 1, /One of DATABASE_URL, .* must be set/],
     ['start worker --env-file unused.env', 1, /PAYMENT_CAPTURE=manual needs/],
     ['start inventory --env-file unused.env', 1, /usable:\n +LOG_LEVEL must[^\n]*\n$/],
+    ['clients list --env-file lost-url.env', 1, /DATABASE_URL_FILE names does not exist/],
+    ['list --env-file lost-token.env', 2, /ORDER_SAGA_TOKEN_FILE names does not exist/],
     ['refund ORD-1 --amount 10.50', 2, /Amounts are in minor units/],
     ['submit -u ada --amount 10,50', 2, /Amounts are in minor units/],
     ['start everything', 2, /Allowed choices are app, api, worker, payment, inventory/],

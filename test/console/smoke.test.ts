@@ -16,6 +16,7 @@ describe('the support console in a browser', () => {
       page.on('pageerror', (error) => errors.push(error));
       await page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/`);
 
+      await page.getByText('demo: no money moves').waitFor();
       await page.getByRole('searchbox').fill('smoke-1');
       await page.keyboard.press('Enter');
       await page.getByRole('link', { name: String(json['orderId']).slice(-8) }).click();

@@ -23,8 +23,8 @@ describe('the table of settings', () => {
     const read = new Set<string>();
     const env: Record<string, string> = { OUTBOUND_PROXY: 'on', HTTP_PROXY: 'proxy:3128' };
     const get = (_env: unknown, name: string): string | undefined => {
-      // The proxy variables are also read in lower case.
-      read.add(name.toUpperCase());
+      // The proxy variables are also read in lower case, and secrets from files.
+      read.add(name.toUpperCase().replace(/_FILE$/, ''));
       return env[name];
     };
 

@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { isDemo } from '../../platform/downstream/charges.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
+import { NoQuery } from '../schemas/common.js';
 import type { RouteContext } from './context.js';
 
 /** Where `npm run build` puts the page. The relative path works from both `src` and `dist`. */
@@ -29,6 +31,16 @@ export function addConsoleRoutes(app: HttpApp, { config, addressOf }: RouteConte
     '/desk/settings',
     { config: { access: 'public', noStore: true }, schema: { hide: true } },
     () => ({ playground: config.faults }),
+  );
+
+  // Only the payment service knows: the API's own PAYMENT_PROVIDER may differ from it.
+  app.get(
+    '/desk/payments',
+    {
+      config: { access: 'anyone', spansTenants: false },
+      schema: { querystring: NoQuery, hide: true },
+    },
+    async () => ({ demo: await isDemo(config.payment).catch(() => null) }),
   );
 
   for (const [url, { file, type }] of Object.entries(FILES)) {

@@ -5,7 +5,12 @@ import { oneOf } from '../../orders/schema-parts.js';
 import { unavailable } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { sendProblem } from '../../platform/http/problem.js';
-import { isReadOnly } from '../../platform/postgres/pool.js';
+import { addStartupRoute } from '../../platform/http/startup-route.js';
+import {
+  checkDatabase,
+  createStartupCheck,
+  UnusableDatabase,
+} from '../../platform/postgres/startup.js';
 import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../platform/temporal/pollers.js';
 import { missingSearchAttributes } from '../../platform/temporal/search-attributes.js';
 import { withinTimeLimit } from '../../saga/client/index.js';
@@ -25,6 +30,11 @@ const Health = component(
   Type.Object({ status: oneOf(['alive'], 'The process is running.') }),
 );
 
+const Startup = component(
+  'Startup',
+  Type.Object({ status: oneOf(['started'], 'The process has reached its migrated database.') }),
+);
+
 const Readiness = component(
   'Readiness',
   Type.Object({
@@ -33,7 +43,7 @@ const Readiness = component(
   }),
 );
 
-/** `GET /healthz` shows that the process runs. `GET /readyz` checks everything that an order needs. */
+/** `/healthz` shows that the process runs, `/startupz` that it has started, and `/readyz` checks all that an order needs. */
 export function addHealthRoutes(app: HttpApp, context: RouteContext): void {
   const isRecent = createRecency(POLLER_AGE_MS);
   app.get(
@@ -49,6 +59,17 @@ export function addHealthRoutes(app: HttpApp, context: RouteContext): void {
     },
     () => ({ status: 'alive' as const }),
   );
+
+  addStartupRoute(app, createStartupCheck(context.pool, 'orders', context.logger), {
+    config: { access: 'public', limitBy: 'none', noStore: true },
+    schema: {
+      operationId: 'readStartup',
+      tags: ['server'],
+      summary: 'Check that the process has reached its migrated database',
+      response: { 200: jsonResponse('It has, so this response no longer changes.', Startup) },
+      problems: ['not-ready'],
+    },
+  });
 
   const checkAll = (): Promise<readonly CheckResult[]> =>
     Promise.all([
@@ -92,22 +113,13 @@ async function check(name: string, run: () => Promise<string>): Promise<CheckRes
     return { name, ok: true, detail: await within(CHECK_TIMEOUT_MS, run(), timedOut) };
   } catch (error) {
     // A driver's message may name hosts and users, and this route needs no token.
-    return {
-      name,
-      ok: false,
-      detail: error instanceof CheckFailed ? error.message : 'not reachable',
-    };
+    const isSafe = error instanceof CheckFailed || error instanceof UnusableDatabase;
+    return { name, ok: false, detail: isSafe ? error.message : 'not reachable' };
   }
 }
 
 async function checkPostgres({ pool }: RouteContext): Promise<string> {
-  try {
-    // These tables come from the first migration and a later one, so the query fails on a database that is not
-    // migrated. "for update" makes it fail on a read-only database too, and the pool then drops the connection.
-    await pool.query('select from claims, settings limit 0 for update');
-  } catch (error) {
-    throw isReadOnly(error) ? new CheckFailed('takes no writes') : error;
-  }
+  await checkDatabase(pool, 'orders');
   return 'reachable and migrated';
 }
 

@@ -1,3 +1,4 @@
+import { isDemo } from '../../platform/downstream/charges.js';
 import { callService } from '../../platform/downstream/client.js';
 import { summaryOf } from '../../platform/downstream/meaning.js';
 import type { Body } from '../../platform/downstream/response.js';
@@ -15,11 +16,14 @@ export async function paymentChecks({ config, api }: Deployment): Promise<readon
   const { payment, payments } = config;
   const reading = readProvider(payment);
   // The check "payment" reports a service that is down.
+  const isDemoLedger = isDemo(payment).catch(() => false);
   const reported = (await reading.catch(() => undefined))?.['provider'];
   const settings = {
     name: 'payment settings',
     ...settingsResult(payments, reported !== undefined),
   };
+  if (await isDemoLedger)
+    return [settings, { name: 'payment provider', ...demoResult(payment, payments) }];
   if (reported === undefined && payments.provider !== 'stripe') return [settings];
   const isStripe = reported === undefined || reported === 'stripe';
   const checks = await Promise.all([
@@ -77,13 +81,21 @@ async function readProvider(payment: Service): Promise<Body | undefined> {
   return typeof response.body?.['provider'] === 'string' ? response.body : undefined;
 }
 
+const USE_STRIPE =
+  'Start the payment service with PAYMENT_PROVIDER=stripe, or correct PAYMENT_URL.';
+
+function demoResult({ url }: Service, { provider, stripe }: PaymentConfig): Result {
+  const demo = 'demo: no money moves';
+  if (provider === 'stripe') return fail(`${notStripe(url)} (${demo})`, USE_STRIPE);
+  if (stripe.secretKey === undefined) return ok(demo);
+  return warn(`${demo}, although STRIPE_SECRET_KEY is set`, USE_STRIPE);
+}
+
+const notStripe = (url: string): string =>
+  `PAYMENT_PROVIDER is stripe, but ${url} does not charge through Stripe`;
+
 function providerResult({ url }: Service, report: Body | undefined): Result {
-  if (report === undefined) {
-    return fail(
-      `PAYMENT_PROVIDER is stripe, but ${url} does not charge through Stripe`,
-      'Start the payment service with PAYMENT_PROVIDER=stripe, or correct PAYMENT_URL.',
-    );
-  }
+  if (report === undefined) return fail(notStripe(url), USE_STRIPE);
   const { provider, livemode, problem } = report;
   const name = `${plain(String(provider))}, ${livemode === true ? 'live' : 'test'} mode`;
   if (report['ok'] === true) return ok(`${name}: the key is accepted`);

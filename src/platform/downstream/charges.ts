@@ -113,6 +113,10 @@ export async function readChanges(
 export const orderIdOfObject = async (payment: Service, id: string): Promise<unknown> =>
   (await get(payment, `/provider/objects/${encodeURIComponent(id)}`))?.['orderId'];
 
+/** Whether it is the bundled service on its demo ledger, which moves no money. @throws Error */
+export const isDemo = async (payment: Service): Promise<boolean> =>
+  (await get(payment, '/demo'))?.['demo'] === true;
+
 async function get(payment: Service, path: string): Promise<Body | undefined> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const response = await callService(payment, { method: 'GET', path }, signal);

@@ -16,7 +16,12 @@ const UNSENT_MS = 2_000;
 const UNREAD_MS = 10_000;
 
 /** Probes come at a fixed rate. They must work under overload too, or an orchestrator would kill the process. */
-export const PROBES: ReadonlySet<string> = new Set(['/healthz', '/readyz', '/metrics']);
+export const PROBES: ReadonlySet<string> = new Set([
+  '/healthz',
+  '/startupz',
+  '/readyz',
+  '/metrics',
+]);
 
 /**
  * Limits the open connections. One above the limit serves only probes, and closes after its first response.

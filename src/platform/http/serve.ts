@@ -1,4 +1,5 @@
 import type { FastifyBaseLogger } from 'fastify';
+import { exitAfterOutput } from '../standard-output.js';
 import { stopTracing } from '../tracing/start.js';
 import type { HttpApp } from './app.js';
 
@@ -66,16 +67,16 @@ function closeOnSignal(
     closing = true;
     setTimeout(() => {
       logger.fatal(`still busy after ${delayMs} ms: giving up`);
-      process.exit(1);
+      exitAfterOutput(1);
     }, delayMs).unref();
     close().then(
       () => {
         logger.info('stopped');
-        process.exit(exitCode);
+        exitAfterOutput(exitCode);
       },
       (err: unknown) => {
         logger.fatal({ err }, 'could not stop cleanly');
-        process.exit(1);
+        exitAfterOutput(1);
       },
     );
   };

@@ -1,10 +1,18 @@
-import { collectDefaultMetrics, Registry } from 'prom-client';
+import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import { VERSION } from '../version.js';
 
 /**
  * The metrics of this process. Each label has a few values that are known in advance. A label never holds an order,
  * key, user, tenant or client's text.
  */
 export const registry = new Registry();
+
+new Gauge({
+  name: 'order_saga_build_info',
+  help: 'Always 1. Its label is the version that this process runs.',
+  labelNames: ['version'],
+  registers: [registry],
+}).set({ version: VERSION }, 1);
 
 /** From a call on the same machine to the longest wait of a request. */
 export const DURATION_BUCKETS_SECONDS = [

@@ -9,8 +9,10 @@ import { raiseLevel } from './upgrade-level.js';
 export const DATABASES = ['orders', 'payment', 'inventory'] as const;
 export type DatabaseName = (typeof DATABASES)[number];
 
+type Queryable = pg.Pool | pg.ClientBase;
+
 /** A table that each schema has had since its first version. */
-const FIRST_TABLES = { orders: 'claims', payment: 'charges', inventory: 'reservations' };
+export const FIRST_TABLES = { orders: 'claims', payment: 'charges', inventory: 'reservations' };
 
 /**
  * Brings one schema to its newest version. Concurrent and interrupted calls are safe.
@@ -55,17 +57,21 @@ async function addOlderOrdersToSearch(client: pg.ClientBase): Promise<void> {
   }
 }
 
+/** The files do not change while a process runs, and every readiness probe asks. */
+const newestVersions: Partial<Record<DatabaseName, number>> = {};
+
 /** Reads a database's schema version, and the newest version that this release has. */
 export async function schemaVersions(
   database: DatabaseName,
-  client: pg.ClientBase,
+  client: Queryable,
 ): Promise<{ readonly has: number; readonly newest: number }> {
   const migrator = migratorOf(client, await migrationsOf(database, client));
-  return { has: await migrator.getDatabaseVersion(), newest: await migrator.getMaxVersion() };
+  const newest = (newestVersions[database] ??= await migrator.getMaxVersion());
+  return { has: await migrator.getDatabaseVersion(), newest };
 }
 
 /** Several schemas may share a database. The first one has `schema_versions`, and each later one a table of its own. */
-async function migrationsOf(database: DatabaseName, client: pg.ClientBase): Promise<Migrations> {
+async function migrationsOf(database: DatabaseName, client: Queryable): Promise<Migrations> {
   const own = `schema_versions_${database}`;
   const { rows } = await client.query<{ is_later: boolean }>(
     `select to_regclass($1) is not null

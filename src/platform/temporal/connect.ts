@@ -6,7 +6,7 @@ import type { ClientConnectConfig } from '@temporalio/envconfig';
 import { callsToEnd } from '../../saga/client/index.js';
 import type { Environment } from '../config.js';
 import { ORDERS } from '../settings/orders.js';
-import { TEMPORAL_SWITCHES } from '../settings/servers.js';
+import { TEMPORAL, TEMPORAL_SWITCHES } from '../settings/servers.js';
 import { currentTracing } from '../tracing/tracing.js';
 import { readVariables } from '../variables.js';
 import { dataConverterOf } from './encryption.js';
@@ -34,9 +34,13 @@ export interface TemporalConfig extends ClientConnectConfig {
  * @throws ConfigError for a switch that is neither on nor off, or an invalid encryption key.
  */
 export function temporalConfig(env: Environment): TemporalConfig {
+  // The SDK finds the default profile file through these folders.
+  const isRead = (name: string): boolean =>
+    /^(?:TEMPORAL_|(?:HOME|XDG_CONFIG_HOME|APPDATA)$)/.test(name);
+  const names = [TEMPORAL.apiKey.name, ...Object.keys(env).filter(isRead)];
   const overrideEnvVars = readVariables(env, ({ text, flag }) =>
     Object.fromEntries(
-      Object.keys(env).flatMap((name) => {
+      names.flatMap((name) => {
         const value = TEMPORAL_SWITCHES.includes(name) ? flag(name)?.toString() : text(name);
         return value === undefined ? [] : [[name, value]];
       }),

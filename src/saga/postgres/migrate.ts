@@ -77,7 +77,10 @@ export async function applyMigrations(
 }
 
 /** Reads versions and applies migrations through `db`. */
-export function migratorOf(db: pg.ClientBase, { folder, table, edit }: Migrations): Postgrator {
+export function migratorOf(
+  db: pg.Pool | pg.ClientBase,
+  { folder, table, edit }: Migrations,
+): Postgrator {
   return new Postgrator({
     // The folder's path may contain characters that a glob pattern reads as wildcards.
     migrationPattern: `${fileURLToPath(folder).replaceAll(/[\\[\]{}()*?!+@]/g, '\\$&')}/*.sql`,

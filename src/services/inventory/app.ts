@@ -29,7 +29,7 @@ const ReleaseBody = Type.Object({ orderId: OrderId, reservationKey: Key }, close
  */
 export function buildInventoryApp(deps: ServiceDeps): HttpApp {
   const ledger = createInventoryLedger(deps.pool);
-  const traits = { probe: 'select from stock limit 0 for update', problems: INVENTORY_PROBLEMS };
+  const traits = { database: 'inventory', problems: INVENTORY_PROBLEMS } as const;
   return createServiceApp(deps, traits, (app, handleKeyedCall) => {
     app.post('/reservations', { schema: { body: ReservationBody } }, (request, reply) => {
       const { body } = request;

@@ -9,8 +9,9 @@ import { createPaymentApp } from './routes.js';
 export function buildPaymentApp(deps: ServiceDeps): HttpApp {
   const ledger = createDemoLedger(deps.pool);
   return createPaymentApp(deps, ledger, {
-    probe: 'select from charges, charge_changes limit 0 for update',
     addRoutes(app) {
+      // Lets `doctor` and the console say that no money moves.
+      app.get('/demo', () => ({ demo: true }));
       addApprovalRoutes(app, deps);
       addRehearsalRoutes(app, deps, ledger);
     },

@@ -22,7 +22,7 @@ const ObjectParams = Type.Object({ id: Type.String({ pattern: '^[\\w-]{1,255}$' 
 const Time = Type.String({ format: 'date-time' });
 const TotalsQuery = Type.Object({ from: Time, to: Time, cursor: Type.Optional(Key) }, closed);
 
-export interface PaymentAppExtras extends Omit<ServiceTraits, 'problems'> {
+export interface PaymentAppExtras extends Pick<ServiceTraits, 'browserRoutes'> {
   readonly addRoutes?: (app: HttpApp) => void;
 }
 
@@ -34,7 +34,7 @@ export function createPaymentApp(
 ): HttpApp {
   return createServiceApp(
     deps,
-    { ...traits, problems: PAYMENT_PROBLEMS },
+    { ...traits, database: 'payment', problems: PAYMENT_PROBLEMS },
     (app, handleKeyedCall) => {
       addChargeRoutes(app, handleKeyedCall, payments);
       addRefundRoutes(app, handleKeyedCall, payments);

@@ -165,7 +165,7 @@ describe('conformance of capabilities', () => {
     service = await startService('payment', (deps) => {
       good = createDemoLedger(deps.pool);
       payments = { ...good };
-      return createPaymentApp(deps, payments, { probe: 'select 1' });
+      return createPaymentApp(deps, payments, {});
     });
   });
   afterEach(() => void Object.assign(payments, good));

@@ -78,6 +78,7 @@ describe('Schemathesis on a live stack, with all checks', () => {
       'GET /problems/…',
       'GET /readyz',
       'GET /refunds/…',
+      'GET /startupz',
       'GET /webhook-endpoints',
       'GET /webhook-endpoints/…/deliveries',
       'POST /orders',

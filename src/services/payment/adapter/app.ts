@@ -17,7 +17,6 @@ export function buildAdapterApp(deps: ServiceDeps, provider: Provider): HttpApp 
     deps,
     { ...createAdapter(context, recovery), changes },
     {
-      probe: 'select from provider_payments, provider_changes limit 0 for update',
       addRoutes(app) {
         app.get('/provider', () => checkProvider(context));
         app.addHook('onReady', (done) => {

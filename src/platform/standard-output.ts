@@ -1,0 +1,53 @@
+/**
+ * Standard output for a log: it drops lines rather than block or crash the process. pino's own destination is not used,
+ * because its last flush at the exit blocks on a full pipe, and retries a closed pipe or a full disk forever.
+ */
+import { fstatSync, writeSync } from 'node:fs';
+import type { DestinationStream } from 'pino';
+
+const STDOUT = 1;
+
+/** The buffer for a slow reader of a pipe, in characters. Lines beyond it are dropped. */
+const MAX_WAITING = 1_000_000;
+
+/** How long an exit waits for a slow reader to take the last lines. */
+const FLUSH_TIMEOUT_MS = 1_000;
+
+export function standardOutput(): DestinationStream {
+  const kind = fstatSync(STDOUT);
+  return kind.isFIFO() || kind.isSocket() ? toPipe() : toFile();
+}
+
+/** Node writes to a pipe at once if it has room, and otherwise queues the line. */
+function toPipe(): DestinationStream {
+  const { stdout } = process;
+  stdout.on('error', () => undefined);
+  return {
+    write: (line) => {
+      if (stdout.writableLength < MAX_WAITING) stdout.write(line);
+    },
+  };
+}
+
+/** Also for a terminal. */
+function toFile(): DestinationStream {
+  let isTorn = false;
+  return {
+    write: (line) => {
+      try {
+        const text = Buffer.from(isTorn ? `\n${line}` : line);
+        isTorn = writeSync(STDOUT, text) < text.length;
+      } catch {
+        isTorn = true;
+      }
+    },
+  };
+}
+
+/** Ends the process once the queued lines are written, or after a second. */
+export function exitAfterOutput(exitCode: number): void {
+  const exit = (): never => process.exit(exitCode);
+  if (process.stdout.writableLength === 0) exit();
+  setTimeout(exit, FLUSH_TIMEOUT_MS);
+  process.stdout.write('', exit);
+}
