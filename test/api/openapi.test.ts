@@ -422,6 +422,7 @@ describe('/openapi.json', () => {
       },
       retryRefund: refundProblems('retryRefund'),
       resolveRefund: refundProblems('resolveRefund'),
+      readStartup: { 'not-ready': () => withoutPostgres('readStartup') },
       readReadiness: { 'not-ready': () => withoutPostgres('readReadiness') },
       retryUndo: compensationProblems('retryUndo'),
       resolveUndo: compensationProblems('resolveUndo'),

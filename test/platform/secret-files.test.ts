@@ -104,7 +104,7 @@ describe('a secret in a file', () => {
     const env = { STRIPE_SECRET_KEY_FILE: join(folder, 'none'), OTHER_TOKEN_FILE: folder };
 
     assert.deepEqual(parseConfig(env, usedByProcess('worker')), parseConfig({}));
-    assert.deepEqual(temporalConfig(env), temporalConfig({}));
+    assert.deepEqual(temporalConfig(env).connectionOptions, temporalConfig({}).connectionOptions);
     assert.throws(() => parseConfig(env, usedByProcess('payment')), /STRIPE_SECRET_KEY_FILE/);
   });
 

@@ -143,7 +143,7 @@ export const PAYMENTS = {
   extraCapabilities: setting('PAYMENT_EXTRA_CAPABILITIES', paymentCapabilities, {
     usedBy: API_AND_WORKER,
     description:
-      'Adds to PAYMENT_CAPABILITIES, unless that is none. Put changes here if processes of dd6131c share the variables.',
+      'Adds to PAYMENT_CAPABILITIES, unless that is none. Put changes here if processes of 0.1.0 share the variables.',
   }),
   publicUrl: setting('PAYMENT_PUBLIC_URL', baseUrl, {
     usedBy: ['payment'],

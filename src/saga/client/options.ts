@@ -100,7 +100,7 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
   /** Keyword search attributes besides the definition's, such as the ID of what the saga belongs to. */
   searchAttributes?(input: Input): Readonly<Record<string, string>>;
   /**
-   * Whether every worker has a release that takes leases, which dd6131c does not. A resolve then becomes final without
+   * Whether every worker has a release that takes leases, which 0.1.0 does not. A resolve then becomes final without
    * waiting for a workflow. Default: false.
    */
   readonly isUpgraded?: () => boolean | Promise<boolean>;
