@@ -18,7 +18,7 @@ const TEMPORAL = ['activity', 'client', 'common', 'testing', 'worker', 'workflow
 
 function manifestOf(app: AppManifest): object {
   const versions = { ...app.devDependencies, ...app.dependencies };
-  // The app may pin a version. The library accepts any compatible one.
+  // The app pins each version. The library accepts any compatible one.
   const ranges = (names: readonly string[]): object =>
     Object.fromEntries(names.map((name) => [name, versions[name]?.replace(/^(?=\d)/, '^')]));
   const entry = (folder: string) => ({

@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import packageJson from '../../../package.json' with { type: 'json' };
 import { built, ROOT } from '../../support/build.js';
-import { createProject, lintTarball, packApp } from '../../support/packages.js';
+import { createProject, lintTarball, packApp, runIn } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
 import { itRunsAsInstalled } from './installed-app.js';
+
+type Packages = Readonly<Record<string, { readonly version: string }>>;
+
+const LOCKED = packagesIn(join(ROOT, 'package-lock.json'));
 
 describe('the app, installed from its tarball without install scripts,', function () {
   this.timeout(600_000); // downloads every dependency on a fresh machine
@@ -29,6 +34,42 @@ describe('the app, installed from its tarball without install scripts,', functio
     assert.ok(!existsSync(join(project.folder, 'node_modules/order-saga/dist/deleted.js')));
   });
 
+  it('has the alerts, the dashboard and the deployment files', async () => {
+    const files = (await runIn(ROOT, 'git', 'ls-files', 'deploy', 'grafana')).trim().split('\n');
+
+    assert.ok(files.includes('grafana/alerts.yaml'));
+    assert.deepEqual(
+      files.filter((file) => !existsSync(join(project.folder, 'node_modules/order-saga', file))),
+      [],
+    );
+  });
+
+  it('pins each direct dependency to its tested version', () => {
+    const tested = Object.keys(packageJson.dependencies).map((name) => [
+      name,
+      LOCKED[`node_modules/${name}`]?.version,
+    ]);
+
+    assert.deepEqual(Object.entries(packageJson.dependencies), tested);
+  });
+
+  it('installs only tested versions from its lock file, and left no copy of it in the checkout', async () => {
+    const folder = join(project.folder, 'package');
+    await runIn(project.folder, 'tar', '-xzf', tarball);
+    renameSync(join(folder, 'npm-shrinkwrap.json'), join(folder, 'package-lock.json'));
+
+    await runIn(folder, 'npm', 'ci', '--omit=dev', '--no-audit', '--no-fund');
+
+    const packages = packagesIn(join(folder, 'node_modules/.package-lock.json'));
+    assert.ok('node_modules/fastify' in packages && !('node_modules/typescript' in packages));
+    assert.deepEqual(
+      Object.keys(packages).filter((path) => packages[path]?.version !== LOCKED[path]?.version),
+      [],
+    );
+    assert.equal(await runIn(folder, 'bin/order-saga.js', '--version'), `${packageJson.version}\n`);
+    assert.ok(!existsSync(join(ROOT, 'npm-shrinkwrap.json')));
+  });
+
   itRunsAsInstalled(() => project);
 
   after(() => project.remove());
@@ -40,4 +81,8 @@ function builtFiles(): string[] {
     .filter((file) => /\.(js|css|html|svg)$/.test(file))
     .map((file) => `${file} ${statSync(join(ROOT, 'dist', file)).mtimeMs}`)
     .sort();
+}
+
+function packagesIn(lockFile: string): Packages {
+  return (JSON.parse(readFileSync(lockFile, 'utf8')) as { packages: Packages }).packages;
 }
