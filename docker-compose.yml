@@ -3,6 +3,9 @@
 #
 # For production, set these in the environment or in `.env` beside this file:
 # - API_KEYS and OPERATOR_KEYS. If they are unset, the demo tokens work. Set them empty if all clients are in Postgres.
+#   The API does not start without a tenant, so then store one before the first `up`:
+#     docker compose run --rm migrate
+#     docker compose run --rm migrate npx order-saga clients add shop
 # - PAYMENT_TOKEN and INVENTORY_TOKEN.
 # - POSTGRES_PASSWORD, and ORDERS_, PAYMENT_, INVENTORY_ and TEMPORAL_DB_PASSWORD. They become part of URLs, so use
 #   only letters and digits. A change applies at the next `up`.
@@ -85,6 +88,7 @@ x-order-env: &order-env
   PAYMENT_CAPTURE: ${PAYMENT_CAPTURE:-automatic}
   PAYMENT_ACTION_TIMEOUT_SECONDS: ${PAYMENT_ACTION_TIMEOUT_SECONDS:-1800}
 
+# Each Node process must pass /startupz, so `up --wait` fails if one cannot reach its migrated database.
 x-health: &health
   interval: 10s
   timeout: 5s
@@ -207,7 +211,6 @@ services:
     command: [node, dist/api/server.js]
     environment:
       <<: *order-env
-      # Set them empty if all clients are in Postgres.
       API_KEYS: ${API_KEYS-demo:demo-token}
       OPERATOR_KEYS: ${OPERATOR_KEYS-ops:ops-token}
       RATE_LIMIT_PER_MINUTE: ${RATE_LIMIT_PER_MINUTE:-600}
@@ -235,7 +238,7 @@ services:
       payment: { condition: service_healthy }
     healthcheck:
       <<: *health
-      test: [CMD, node, deploy/app/ready.js, 'http://127.0.0.1:3000/readyz']
+      test: [CMD, node, deploy/app/ready.js, 'http://127.0.0.1:3000/startupz', /readyz]
     # Longer than the API's own shutdown timeout of 15 s.
     stop_grace_period: 20s
 
@@ -244,7 +247,7 @@ services:
     command: [node, dist/worker.js]
     environment:
       <<: *order-env
-      # For Prometheus, inside this network.
+      # For the health check and Prometheus, inside this network.
       WORKER_PORT: 3100
       # Set both for worker versioning.
       TEMPORAL_DEPLOYMENT_NAME: ${TEMPORAL_DEPLOYMENT_NAME:-}
@@ -254,7 +257,9 @@ services:
     depends_on: *order-servers
     healthcheck:
       <<: *health
-      test: [CMD, node, deploy/app/worker-polls.js]
+      test:
+        - CMD-SHELL
+        - node deploy/app/ready.js http://127.0.0.1:3100/startupz && node deploy/app/worker-polls.js
       # This check starts Node and a Temporal client, so it runs less often and gets more time.
       interval: 30s
       timeout: 15s
@@ -279,7 +284,7 @@ services:
       migrate: { condition: service_completed_successfully }
     healthcheck:
       <<: *health
-      test: [CMD, node, deploy/app/ready.js, 'http://127.0.0.1:3001/readyz']
+      test: [CMD, node, deploy/app/ready.js, 'http://127.0.0.1:3001/startupz', /readyz]
     stop_grace_period: 20s
 
   inventory:
@@ -292,7 +297,7 @@ services:
     depends_on: *service-servers
     healthcheck:
       <<: *health
-      test: [CMD, node, deploy/app/ready.js, 'http://127.0.0.1:3002/readyz']
+      test: [CMD, node, deploy/app/ready.js, 'http://127.0.0.1:3002/startupz', /readyz]
     stop_grace_period: 20s
 
   # Stocks the demo SKUs. It does not change a SKU that exists.
