@@ -3,6 +3,8 @@
  * named npm-shrinkwrap.json. The copy must not stay in a checkout, where npm would use it instead of the original.
  */
 import { copyFileSync, rmSync } from 'node:fs';
+import process from 'node:process';
+import { URL } from 'node:url';
 
 const copy = new URL('../npm-shrinkwrap.json', import.meta.url);
 
