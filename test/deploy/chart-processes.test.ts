@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { ALL_SERVERS } from '../../src/platform/settings/setting.js';
 import { built } from '../support/build.js';
+import { startServer } from '../support/local-server.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { sharedTemporal } from '../support/temporal.js';
@@ -40,7 +41,7 @@ describe("the Helm chart's commands, environment and secret files:", () => {
       secrets: secretsFor(Object.keys(secret)),
       env: { TASK_QUEUE: `chart-${randomUUID()}` },
     });
-    node = await nodeWith(secret);
+    node = await nodeWith({});
   });
 
   after(async () => {
@@ -57,12 +58,12 @@ describe("the Helm chart's commands, environment and secret files:", () => {
     }
   });
 
-  it('the job fails with a wrong database password', async () => {
+  it('the job fails with wrong database credentials', async () => {
     const url = new URL(secret['DATABASE_URL'] ?? '');
     url.username = 'nobody';
     url.password = 'wrong';
 
-    const job = await (await nodeWith({ ...secret, DATABASE_URL: url.href })).run('migrate');
+    const job = await (await nodeWith({ DATABASE_URL: url.href })).run('migrate');
 
     assert.notEqual(await job.exitCode, 0);
     assert.match(job.output(), /orders: .*"nobody"/);
@@ -123,6 +124,29 @@ describe("the Helm chart's commands, environment and secret files:", () => {
     }
   });
 
+  it('with Stripe, the payment service calls it with the key of its file', async () => {
+    const keys = new Set<string | undefined>();
+    const stripe = await startServer(({ headers }, response) => {
+      keys.add(headers.authorization);
+      response.writeHead(401).end('{"error":{}}');
+    });
+    try {
+      const withStripe = await render(DEMO, {
+        payment: { provider: 'stripe', env: { STRIPE_API_URL: stripe.url } },
+        secrets: secretsFor(['STRIPE_SECRET_KEY']),
+      });
+      const own = await nodeWith({ STRIPE_SECRET_KEY: 'sk_test_chart\n' }, withStripe);
+      const pod = await own.run('payment');
+      await pod.waitUntil(async () => (await pod.probe('startupProbe')) === 200);
+
+      await fetch(`${pod.url}/provider`, { headers: { authorization: 'Bearer payment-secret' } });
+
+      assert.deepEqual([...keys], ['Bearer sk_test_chart']);
+    } finally {
+      stripe.close();
+    }
+  });
+
   async function emptyDatabase(): Promise<string> {
     const database = await createDatabase('inventory');
     databases.push(database);
@@ -130,8 +154,8 @@ describe("the Helm chart's commands, environment and secret files:", () => {
     return database.url;
   }
 
-  async function nodeWith(shop: Record<string, string>): Promise<Node> {
-    const created = await createNode(objects, { shop });
+  async function nodeWith(changes: Record<string, string>, chart = objects): Promise<Node> {
+    const created = await createNode(chart, { shop: { ...secret, ...changes } });
     nodes.push(created);
     return created;
   }

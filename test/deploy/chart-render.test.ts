@@ -6,6 +6,7 @@ import { parse } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
 import { parseConfig } from '../../src/platform/config.js';
 import { SHUTDOWN_DELAY_MS } from '../../src/platform/http/serve.js';
+import { isSecret } from '../../src/platform/secret-files.js';
 import { SETTINGS } from '../../src/platform/settings/index.js';
 import { PAYMENT_CAPABILITIES } from '../../src/platform/settings/services.js';
 import { ALL_SERVERS } from '../../src/platform/settings/setting.js';
@@ -22,7 +23,14 @@ import {
   selects,
 } from './chart/objects.js';
 import type { KubeObject, Labels, PodTemplate } from './chart/objects.js';
-import { DEMO, EVERYTHING, EXAMPLE, OWN_SERVICES, SECRET_NAMES } from './chart/values.js';
+import {
+  DEMO,
+  EVERYTHING,
+  EXAMPLE,
+  OWN_SERVICES,
+  SERVICE_URLS,
+  secretsFor,
+} from './chart/values.js';
 
 const nameOf = (pod: PodTemplate): string => containerOf(pod).name;
 
@@ -69,14 +77,14 @@ describe('the Helm chart:', () => {
       podsOf(everything)
         .filter((pod) => secretFilesOf(pod).some(({ key }) => key === name))
         .map(nameOf);
-    const secrets = SETTINGS.filter(({ name }) => SECRET_NAMES.includes(name));
+    const secrets = SETTINGS.filter(({ name }) => isSecret(name) && !SERVICE_URLS.includes(name));
     // files/secrets.yaml says why.
     const notForApi = ['INVENTORY_TOKEN', 'STRIPE_SECRET_KEY'];
 
     assert.ok(secrets.length > 10);
     for (const { name, usedBy } of secrets) {
       const expected = [
-        ...usedBy.filter((user) => user !== 'api' || !notForApi.includes(name)),
+        ...usedBy.filter((user) => user !== 'cli' && (user !== 'api' || !notForApi.includes(name))),
         ...(/DATABASE_URL|TEMPORAL/.test(name) ? ['migrate'] : []),
       ];
       assert.deepEqual(mountedIn(name).sort(), expected.sort(), name);
@@ -120,6 +128,23 @@ describe('the Helm chart:', () => {
       secretFilesOf(podOf(objects, 'migrate')).map(({ key }) => key),
       ['DATABASE_URL'],
     );
+  });
+
+  it("takes the URLs of the user's own services from secrets", async () => {
+    const objects = await render(OWN_SERVICES, {
+      payment: { url: '' },
+      inventory: { url: '' },
+      secrets: secretsFor(SERVICE_URLS),
+    });
+
+    for (const name of ['api', 'worker']) {
+      assert.deepEqual(
+        Object.keys(envOf(podOf(objects, name))).filter((one) =>
+          /^(?:PAYMENT|INVENTORY)_/.test(one),
+        ),
+        ['INVENTORY_URL_FILE', 'PAYMENT_URL_FILE'],
+      );
+    }
   });
 
   it("gives each process more time to stop than the process's own timeout", async () => {

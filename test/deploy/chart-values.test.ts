@@ -25,6 +25,14 @@ const MISTAKES: Readonly<Record<string, readonly [Values, RegExp]>> = {
     { payment: { enabled: false, url: 'https://pay.example.com' } },
     /payment\.provider applies only to the bundled service/,
   ],
+  'a secret URL beside the bundled service': [
+    { secrets: secretsFor(['PAYMENT_URL']) },
+    /secrets\.PAYMENT_URL names your own service\. Set payment\.enabled to false/,
+  ],
+  'a proxy in env and in secrets': [
+    { env: { HTTPS_PROXY: 'http://proxy:3128' }, secrets: secretsFor(['HTTPS_PROXY']) },
+    /env\.HTTPS_PROXY is not allowed/,
+  ],
   'no service at all': [{ inventory: { enabled: false } }, /inventory\.url is required/],
   'a URL without a scheme': [
     { inventory: { enabled: false, url: 'stock:8080' } },

@@ -60,6 +60,7 @@ worker:
 
 payment:
   # For your own service, set false and `url`. List what it offers in env.PAYMENT_CAPABILITIES.
+  # A URL with a password goes in secrets.PAYMENT_URL instead.
   enabled: true
   url: ''
   # Required for the bundled service: stripe, or demo, which confirms orders and moves no money.
@@ -74,6 +75,7 @@ payment:
 
 inventory:
   # For your own service, set false and `url`. List what it offers in env.INVENTORY_CAPABILITIES.
+  # A URL with a password goes in secrets.INVENTORY_URL instead.
   enabled: true
   url: ''
   replicas: 2

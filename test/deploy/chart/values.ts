@@ -11,6 +11,9 @@ export const SECRET_NAMES = Object.keys(
   parse(readFileSync(join(CHART, 'files/secrets.yaml'), 'utf8')) as object,
 );
 
+/** These secrets rule out the bundled services. */
+export const SERVICE_URLS = ['PAYMENT_URL', 'INVENTORY_URL'];
+
 /** Takes each variable from the key of that name in the Secret `shop`. */
 export const secretsFor = (names: readonly string[]): object =>
   Object.fromEntries(names.map((name) => [name, { name: 'shop' }]));
@@ -59,8 +62,8 @@ export const EVERYTHING = {
   fullnameOverride: 'a'.repeat(53),
   serviceAccountName: 'default',
   podSecurityContext: { runAsUser: 1_000_680_000, runAsGroup: null, fsGroup: null },
-  secrets: secretsFor(SECRET_NAMES),
-  env: { TRUST_PROXY: '10.0.0.0/8', OUTBOUND_PROXY: 'on', HTTPS_PROXY: 'http://proxy:3128' },
+  secrets: secretsFor(SECRET_NAMES.filter((name) => !SERVICE_URLS.includes(name))),
+  env: { TRUST_PROXY: '10.0.0.0/8', OUTBOUND_PROXY: 'on' },
   api: { ...PLACEMENT, maxUnavailable: '25%', autoscaling: { enabled: true } },
   worker: {
     autoscaling: { enabled: true },

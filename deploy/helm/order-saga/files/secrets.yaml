@@ -1,6 +1,7 @@
 # The keys that the value `secrets` accepts, and the processes that get each file.
 # A secret with `service` is mounted only if that bundled service is enabled.
 # A variable X becomes X_FILE, unless `isPath` says that X itself names a file.
+# `env` may set only a variable with `isPath` or `mayBePlain`.
 
 DATABASE_URL: { to: [api, worker, migrate] }
 PAYMENT_DATABASE_URL: { to: [payment, migrate], service: payment }
@@ -15,6 +16,12 @@ STRIPE_SECRET_KEY: { to: [payment] }
 STRIPE_WEBHOOK_SECRET: { to: [api] }
 METRICS_TOKEN: { to: [api, worker, payment, inventory] }
 PAYLOAD_ENCRYPTION_KEYS: { to: [api, worker] }
+OTEL_EXPORTER_OTLP_HEADERS: { to: [api, worker, payment, inventory], mayBePlain: true }
+# For URLs with a password. The first two replace payment.url and inventory.url.
+PAYMENT_URL: { to: [api, worker] }
+INVENTORY_URL: { to: [api, worker] }
+HTTPS_PROXY: { to: [api, worker, payment], mayBePlain: true }
+HTTP_PROXY: { to: [api, worker, payment], mayBePlain: true }
 TEMPORAL_API_KEY: { to: [api, worker, migrate] }
 TEMPORAL_TLS_CLIENT_CERT_PATH: { to: [api, worker, migrate], isPath: true }
 TEMPORAL_TLS_CLIENT_KEY_PATH: { to: [api, worker, migrate], isPath: true }

@@ -78,6 +78,7 @@
 {{- end }}
 
 {{- range $file, $secret := include "order-saga.secrets" . | fromJson }}
+  {{- $_ := unset $env $file }}
   {{- $_ := set $env $secret.variable (printf "%s/%s" (include "order-saga.secretsFolder" $root) $file) }}
 {{- end }}
 

@@ -18,6 +18,10 @@
 {{- $needed := dict "DATABASE_URL" "for the API and the workers" }}
 {{- range $name := list "payment" "inventory" }}
   {{- $service := get $.Values $name }}
+  {{- $secretUrl := print (upper $name) "_URL" }}
+  {{- if and (hasKey $secrets $secretUrl) (or $service.enabled $service.url) }}
+    {{- $problems = append $problems (printf "secrets.%s names your own service. Set %s.enabled to false, and leave out %s.url." $secretUrl $name $name) }}
+  {{- end }}
   {{- if $service.enabled }}
     {{- range list "DATABASE_URL" "TOKEN" }}
       {{- $_ := set $needed (printf "%s_%s" (upper $name) .) (printf "for the bundled %s service" $name) }}
@@ -25,7 +29,7 @@
     {{- if $service.url }}
       {{- $problems = append $problems (printf "%s.url is set, but the bundled service is enabled. Set %s.enabled to false, or remove the URL." $name $name) }}
     {{- end }}
-  {{- else if not $service.url }}
+  {{- else if not (or $service.url (hasKey $secrets $secretUrl)) }}
     {{- $problems = append $problems (printf "%s.url is required if %s.enabled is false." $name $name) }}
   {{- end }}
 {{- end }}
@@ -80,9 +84,9 @@
   {{- with .portVariable }}{{ $_ := set $reserved . "The chart sets it" }}{{ end }}
 {{- end }}
 {{- range $name, $use := .Files.Get "files/secrets.yaml" | fromYaml }}
-  {{- if or (not $use.isPath) (hasKey $secrets $name) }}
+  {{- if or (not (or $use.isPath $use.mayBePlain)) (hasKey $secrets $name) }}
     {{- range list $name (print $name "_FILE") }}
-      {{- $_ := set $reserved . (printf "Name an existing Secret in secrets.%s" $name) }}
+      {{- $_ := set $reserved . (get $reserved . | default (printf "Name an existing Secret in secrets.%s" $name)) }}
     {{- end }}
   {{- end }}
 {{- end }}
