@@ -11,8 +11,10 @@ export function addStartupRoute(
   declaration: RouteShorthandOptions = {},
 ): void {
   app.get('/startupz', declaration, async (_request, reply) => {
-    const detail = await check();
-    if (detail === undefined) return reply.send({ status: 'started' });
-    return sendProblem(reply, unavailable('not-ready', undefined, { detail }));
+    const cause = await check();
+    if (cause === undefined) return reply.send({ status: 'started' });
+    const checks = [{ name: 'postgres', ok: false, detail: cause }];
+    const fields = { detail: `Postgres: ${cause}.`, checks };
+    return sendProblem(reply, unavailable('not-ready', undefined, fields));
   });
 }

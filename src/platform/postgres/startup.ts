@@ -72,7 +72,6 @@ export function createStartupCheck(
   };
   return async () => {
     checking ??= checkDatabase(pool, database).then(() => undefined, failed);
-    const cause = await within(TIMEOUT_MS, checking).catch(() => NO_RESPONSE);
-    return cause && `Postgres: ${cause}.`;
+    return within(TIMEOUT_MS, checking).catch(() => NO_RESPONSE);
   };
 }
