@@ -23,6 +23,7 @@ const SUITES = {
     [
       'workflows/time-skipping-server',
       'worker/paused-worker',
+      'worker/startup',
       'workflows/missing-key',
       'api/outages',
       'api/overload',

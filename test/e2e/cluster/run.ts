@@ -5,17 +5,11 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { loadCompose } from '../../deploy/compose.js';
 import { runStep } from './deploy-step.js';
-import { goProgram } from './go-program.js';
 import { createNamespace } from './namespace.js';
 import { startServers } from './servers.js';
 import type { Servers } from './servers.js';
-
-/** The loader that `docker compose config` uses. */
-const COMPOSE_LOADER = {
-  package: 'github.com/compose-spec/compose-go/v2/cmd',
-  version: 'v2.16.2',
-} as const;
 
 /** Every guarantee that holds on the dev server must also hold on a cluster. */
 const TESTS = ['test/e2e/{.,cluster,interrupted}/*.test.ts'];
@@ -55,14 +49,8 @@ try {
   say(process.exitCode === 0 ? 'done' : 'failed');
 }
 
-/** Loads docker-compose.yml as compose does: schema, interpolation, dependencies. */
 async function checkCompose(): Promise<void> {
-  const loader = await goProgram(COMPOSE_LOADER, say);
-  const env = { PATH: process.env['PATH'] };
-  const text = await runStep(loader, { args: ['-format', 'json', 'docker-compose.yml'], env });
-  const { services } = JSON.parse(text) as {
-    services: Record<string, { image: string; ports?: { host_ip?: string }[] }>;
-  };
+  const services = await loadCompose();
   for (const [name, { image, ports = [] }] of Object.entries(services)) {
     if (!/:[\w.-]*\d+\.\d+/.test(image)) throw new Error(`${name}: ${image} is not pinned.`);
     if (ports.some(({ host_ip: ip }) => ip !== '127.0.0.1')) {
