@@ -100,6 +100,7 @@ export function openStepRuns(
     progress.update(name, { state: 'running' });
     try {
       const first = await waits.begin(attempt);
+      // `untilDecided` checks this too, but calling it costs two promises, and the SDK formats a stack for each.
       const { result, attempts } = isPending(first.result)
         ? await waits.untilDecided(name, first, attempt)
         : first;
