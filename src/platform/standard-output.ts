@@ -21,9 +21,12 @@ export function standardOutput(): DestinationStream {
 /** Node writes to a pipe at once if it has room, and otherwise queues the line. */
 function toPipe(): DestinationStream {
   const { stdout } = process;
+  const { _handle: pipe } = stdout as { _handle?: { setBlocking(isBlocking: boolean): void } };
   stdout.on('error', () => undefined);
   return {
     write: (line) => {
+      // Processes that share a pipe share its mode, and Node makes it blocking when one exits. It has no public way back.
+      pipe?.setBlocking(false);
       if (stdout.writableLength < MAX_WAITING) stdout.write(line);
     },
   };
