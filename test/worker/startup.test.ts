@@ -118,6 +118,21 @@ describe('a starting process', () => {
     assert.equal(worker.output().match(/rejects the login/g)?.length, 1);
   });
 
+  it('names a role that may not read the schema’s version, and starts once it may', async () => {
+    const { url, pool } = await databaseOf('inventory');
+    const limited = new URL(url);
+    const role = (limited.username = limited.password = `role_${randomUUID().slice(0, 8)}`);
+    await pool.query(`create role ${role} login password '${role}';
+      grant all on all tables in schema public to ${role};
+      revoke all on schema_versions from ${role}`);
+
+    const { startupSays } = await start('inventory', limited.href);
+
+    await startupSays('denies this role access');
+    await pool.query(`grant select on schema_versions to ${role}`);
+    await startupSays('started');
+  });
+
   it('starts on the schema of a later release', async () => {
     const { url, pool } = await databaseOf('inventory');
     await pool.query('insert into schema_versions (version) values (9999)');

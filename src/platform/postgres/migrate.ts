@@ -3,7 +3,7 @@ import { applyMigrations, migratorOf } from '../../saga/postgres/index.js';
 import type { Migrations } from '../../saga/postgres/index.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { DatabaseClient } from './client.js';
-import { CONNECT_TIMEOUT_MS } from './pool.js';
+import { CONNECT_TIMEOUT_MS, isNotMigrated } from './pool.js';
 import { raiseLevel } from './upgrade-level.js';
 
 export const DATABASES = ['orders', 'payment', 'inventory'] as const;
@@ -65,9 +65,17 @@ export async function schemaVersions(
   database: DatabaseName,
   client: Queryable,
 ): Promise<{ readonly has: number; readonly newest: number }> {
-  const migrator = migratorOf(client, await migrationsOf(database, client));
+  const migrations = await migrationsOf(database, client);
+  const migrator = migratorOf(client, migrations);
   const newest = (newestVersions[database] ??= await migrator.getMaxVersion());
-  return { has: await migrator.getDatabaseVersion(), newest };
+  const has = await migrator.getDatabaseVersion();
+  // The migrator takes a table that this role may not read for a missing one. Reading it throws the real cause.
+  if (has === 0) {
+    await client.query(`select from ${migrations.table} limit 0`).catch((error: unknown) => {
+      if (!isNotMigrated(error)) throw error;
+    });
+  }
+  return { has, newest };
 }
 
 /** Several schemas may share a database. The first one has `schema_versions`, and each later one a table of its own. */
