@@ -13,7 +13,7 @@ export type PaymentConfig = Readonly<ReturnType<typeof readPaymentConfig>>;
 /** For a configuration that looks as if it took money, but does not. */
 export function paymentWarning({ provider, stripe }: PaymentConfig): string | undefined {
   if (provider === 'stripe' || stripe.secretKey === undefined) return undefined;
-  return 'STRIPE_SECRET_KEY is set without PAYMENT_PROVIDER=stripe, so the bundled payment service is the demo: no money moves';
+  return 'STRIPE_SECRET_KEY is set without PAYMENT_PROVIDER=stripe, so no money moves through the bundled payment service';
 }
 
 export const isLiveKey = (key = ''): boolean => /^[sr]k_live_/.test(key.trim());
