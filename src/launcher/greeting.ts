@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import type { Config } from '../platform/config.js';
+import { isFromFile } from '../platform/config.js';
 import { paymentWarning } from '../platform/payment-config.js';
 import type { StackSettings } from './environment.js';
 import { passwordFile } from './postgres-place.js';
@@ -45,7 +45,7 @@ export function greeting(settings: StackSettings, addresses: Addresses): readonl
       value === undefined ? [] : [`  ${name.padEnd(18)} ${value}`],
     ),
     '',
-    ...exampleOrder(config, addresses.api),
+    ...exampleOrder(settings, addresses.api),
     '',
     'Ctrl-c drains and stops everything; the data stays.',
   ];
@@ -71,13 +71,11 @@ function stripeRows(
   ];
 }
 
-/** With a live key it shows no token, and no payment method: Stripe's test methods do not work there. */
-function exampleOrder(
-  { apiKeys, payments, orderDefaults }: Config,
-  api: string,
-): readonly string[] {
+/** It shows no token from a file. With a live key it shows no token, and no payment method: Stripe's test methods do not work there. */
+function exampleOrder({ config, env }: StackSettings, api: string): readonly string[] {
+  const { apiKeys, payments, orderDefaults } = config;
   const { isLive, provider } = payments;
-  const token = isLive ? undefined : apiKeys[0]?.token;
+  const token = isLive || isFromFile(env['API_KEYS']) ? undefined : apiKeys[0]?.token;
   const authorization =
     token === undefined
       ? '"Authorization: Bearer $ORDER_SAGA_TOKEN"'

@@ -30,6 +30,11 @@ export function configOfProcess(processName: string): Config {
   }
 }
 
+const secretsFromFiles = new Set<string | undefined>();
+
+/** Whether `loadSecretFiles` has read this value, which must then stay out of the output. */
+export const isFromFile = (value: string | undefined): boolean => secretsFromFiles.has(value);
+
 /**
  * Replaces each `_FILE` variable of this process by its secret, for the libraries and child processes that read the
  * environment. One that fails stays, and `parseConfig` reports it if the secret is used.
@@ -39,6 +44,7 @@ export function loadSecretFiles(): void {
     const found = readSecretFile(process.env, name);
     if (found === undefined || 'problem' in found) continue;
     process.env[name] = found.value;
+    secretsFromFiles.add(found.value);
     Reflect.deleteProperty(process.env, fileFormOf(name));
   }
 }

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { stackSettings } from '../../src/launcher/environment.js';
 import { greeting } from '../../src/launcher/greeting.js';
+import { loadSecretFiles } from '../../src/platform/config.js';
 
 describe('the greeting of npm start', () => {
   const shown = (env: Record<string, string>): string => {
@@ -38,6 +42,23 @@ describe('the greeting of npm start', () => {
     assert.match(text, /Stripe +test mode\n +Stripe webhooks +http:.*\/stripe\/webhook\n/);
     assert.doesNotMatch(text, /hidden/);
     assert.match(shown(STRIPE), /Stripe webhooks +off: STRIPE_WEBHOOK_SECRET is not set/);
+  });
+
+  it('shows no token that came from a file', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'order-saga-greeting-'));
+    writeFileSync(join(folder, 'keys'), 'shop:filed-token\n');
+    const { env } = process;
+    try {
+      process.env = { API_KEYS_FILE: join(folder, 'keys') };
+      loadSecretFiles();
+      const text = shown(process.env as Record<string, string>);
+
+      assert.match(text, /Bearer \$ORDER_SAGA_TOKEN/);
+      assert.doesNotMatch(text, /filed-token/);
+    } finally {
+      process.env = env;
+      rmSync(folder, { recursive: true });
+    }
   });
 
   it('shows no token and no test payment method with a live key', () => {
