@@ -5,7 +5,6 @@ import type { CommandResult } from '../../cli/command.js';
 import { alertRules } from '../../support/alerts.js';
 import { stackOf } from '../../support/launched-stack.js';
 import { parseQuery, seriesOf, selects } from '../../support/promql.js';
-import type { Series } from '../../support/promql.js';
 import { sharedStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
@@ -13,9 +12,14 @@ import { metricsAt } from '../../support/wire.js';
 
 const TASK_QUEUE = 'standby';
 
-describe('a worker whose Postgres is read-only', () => {
+/** The worker's own role, so that the shared stack keeps its writes. */
+const ROLE = 'standby';
+
+describe('a worker whose Postgres becomes read-only', () => {
   let stack: RunningStack;
-  let series: readonly Series[] = [];
+  /** The worker's metrics after a reconciler run that succeeded, and after one that failed. */
+  let earlier = '';
+  let later = '';
   let doctor: CommandResult;
 
   before(async function () {
@@ -23,14 +27,27 @@ describe('a worker whose Postgres is read-only', () => {
     stack = await sharedStack();
     const { env } = await stackOf(stack.env['DATA_DIR'] ?? '');
     const url = new URL(env['DATABASE_URL'] ?? '');
-    url.searchParams.set('options', '-c default_transaction_read_only=on');
+    await stack.ordersPool.query(`create role ${ROLE} superuser login password '${ROLE}'`);
+    url.username = url.password = ROLE;
     const WORKER_PORT = String(await freePort());
     const settings = { DATABASE_URL: url.href, TASK_QUEUE, WORKER_PORT };
     const eager = { ...settings, RECONCILE_INTERVAL_SECONDS: '1' };
     await stack.startWorker(eager, 'worker is running', async () => {
+      const schedule = stack.temporal.schedule.getHandle(`reconcileOrders-${TASK_QUEUE}`);
       await until(async () => {
-        series = seriesOf(await metricsAt(WORKER_PORT));
-        return isCounted('ReconcilerFails');
+        const { recentActions, runningActions } = (await schedule.describe()).info;
+        return recentActions.length > 0 && runningActions.length === 0;
+      });
+      earlier = await metricsAt(WORKER_PORT);
+      await stack.ordersPool.query(`alter role ${ROLE} set default_transaction_read_only = on`);
+      await stack.ordersPool.query(
+        'select pg_terminate_backend(pid) from pg_stat_activity where usename = $1',
+        [ROLE],
+      );
+      await schedule.trigger();
+      await until(async () => {
+        later = await metricsAt(WORKER_PORT);
+        return hasRisen('ReconcilerFails');
       });
       // Visibility lags behind the end of a workflow.
       await until(async () => {
@@ -43,10 +60,11 @@ describe('a worker whose Postgres is read-only', () => {
     for (const type of ['reconcileOrders', 'purgeClaims']) {
       await stack.temporal.schedule.getHandle(`${type}-${TASK_QUEUE}`).delete();
     }
+    await stack.ordersPool.query(`drop role ${ROLE}`);
   });
 
   it('does not look down, because its failed reconciler runs are counted', async () => {
-    assert.ok(await isCounted('NoWorker'));
+    assert.ok(await hasRisen('NoWorker'));
   });
 
   it('is diagnosed by doctor', () => {
@@ -59,10 +77,15 @@ describe('a worker whose Postgres is read-only', () => {
     assert.match(doctor.out, /^ok +worker /m);
   });
 
-  /** Whether every series that a rule uses exists. */
-  async function isCounted(name: string): Promise<boolean> {
+  /** Whether the sum of the series that an alert uses has risen. */
+  async function hasRisen(name: string): Promise<boolean> {
     const { expr } = (await alertRules()).find(({ alert }) => alert === name)!;
     const { selectors } = parseQuery(expr);
-    return selectors.every((selector) => series.some((one) => selects(selector, one)));
+    const sumIn = (metrics: string): number =>
+      metrics
+        .split('\n')
+        .filter((line) => seriesOf(line).some((one) => selectors.some((by) => selects(by, one))))
+        .reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
+    return sumIn(later) > sumIn(earlier);
   }
 });
