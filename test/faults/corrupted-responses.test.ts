@@ -163,9 +163,8 @@ describe('faults: a service’s response is corrupted, or a call is duplicated',
     };
     const hanging = Array.from({ length: 130 }, () => order('respond-async'));
     const orderIds = (await Promise.all(hanging)).map(({ json }) => String(json['orderId']));
-    // Wait until each order's short first attempt has timed out, and retries fill the worker's 100
-    // default activity slots.
-    await until(() => charges >= orderIds.length + 100);
+    // More calls hang than the SDK's default of 100 activity slots would allow.
+    await until(() => charges >= orderIds.length);
 
     payment.intercept = undefined;
     inventory.intercept = corruptFirst(1, '/reservations', (original) => ({
@@ -176,10 +175,10 @@ describe('faults: a service’s response is corrupted, or a call is duplicated',
     for (const release of waiting) release();
 
     assert.equal(status, 201);
-    await until(async () => {
-      const kinds = await Promise.all(orderIds.map((orderId) => rig.inventory.kinds(orderId)));
-      return kinds.every(([kind]) => kind === 'reserve');
-    });
+    // One at a time: polling all of them would take the CPU and the connections that they need.
+    for (const orderId of orderIds) {
+      await until(async () => (await rig.inventory.kinds(orderId))[0] === 'reserve');
+    }
   }).timeout(240_000);
 
   it('moves money and stock once when every call is delivered five times concurrently', async () => {
