@@ -3,7 +3,7 @@ import { applyMigrations, migratorOf } from '../../saga/postgres/index.js';
 import type { Migrations } from '../../saga/postgres/index.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { DatabaseClient } from './client.js';
-import { CONNECT_TIMEOUT_MS, isNotMigrated } from './pool.js';
+import { CONNECT_TIMEOUT_MS, probe } from './pool.js';
 import { raiseLevel } from './upgrade-level.js';
 
 export const DATABASES = ['orders', 'payment', 'inventory'] as const;
@@ -70,11 +70,7 @@ export async function schemaVersions(
   const newest = (newestVersions[database] ??= await migrator.getMaxVersion());
   const has = await migrator.getDatabaseVersion();
   // The migrator takes a table that this role may not read for a missing one. Reading it throws the real cause.
-  if (has === 0) {
-    await client.query(`select from ${migrations.table} limit 0`).catch((error: unknown) => {
-      if (!isNotMigrated(error)) throw error;
-    });
-  }
+  if (has === 0) await probe(client, `select from ${migrations.table} limit 0`);
   return { has, newest };
 }
 

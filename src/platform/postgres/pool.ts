@@ -65,6 +65,13 @@ export const isDatabaseUnavailable = (error: unknown): boolean =>
 export const isNotMigrated = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && (error.code === '42P01' || error.code === '42703');
 
+/** Runs a statement only for the error that it may raise. A missing table or column does not count. */
+export async function probe(client: pg.Pool | pg.ClientBase, statement: string): Promise<void> {
+  await client.query(statement).catch((error: unknown) => {
+    if (!isNotMigrated(error)) throw error;
+  });
+}
+
 /** Whether Postgres rejects writes, because it is a standby or was made read-only. */
 export const isReadOnly = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && error.code === '25006';

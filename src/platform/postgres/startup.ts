@@ -4,7 +4,7 @@ import type pg from 'pg';
 import { within } from '../../util/within.js';
 import { FIRST_TABLES, schemaVersions } from './migrate.js';
 import type { DatabaseName } from './migrate.js';
-import { isNotMigrated, isReadOnly } from './pool.js';
+import { isReadOnly, probe } from './pool.js';
 
 /** An orchestrator's probe times out after a few seconds. */
 const TIMEOUT_MS = 2_000;
@@ -44,11 +44,7 @@ async function writableVersions(
   database: DatabaseName,
 ): ReturnType<typeof schemaVersions> {
   // "for update" fails on a read-only database, and the pool then drops the connection.
-  await pool
-    .query(`select from ${FIRST_TABLES[database]} limit 0 for update`)
-    .catch((error: unknown) => {
-      if (!isNotMigrated(error)) throw error;
-    });
+  await probe(pool, `select from ${FIRST_TABLES[database]} limit 0 for update`);
   return schemaVersions(database, pool);
 }
 
