@@ -15,6 +15,11 @@ const TASK_QUEUE = 'standby';
 /** The worker's own role, so that the shared stack keeps its writes. */
 const ROLE = 'standby';
 
+async function selectorsOf(name: string) {
+  const { expr } = (await alertRules()).find(({ alert }) => alert === name)!;
+  return parseQuery(expr).selectors;
+}
+
 describe('a worker whose Postgres becomes read-only', () => {
   let stack: RunningStack;
   /** The worker's metrics after a reconciler run that succeeded, and after one that failed. */
@@ -67,6 +72,16 @@ describe('a worker whose Postgres becomes read-only', () => {
     assert.ok(await hasRisen('NoWorker'));
   });
 
+  for (const name of ['ReconcilerFails', 'NoWorker']) {
+    it(`exports every series that ${name} uses`, async () => {
+      const series = seriesOf(later);
+      const missing = (await selectorsOf(name)).filter(
+        (by) => !series.some((one) => selects(by, one)),
+      );
+      assert.deepEqual(missing, []);
+    });
+  }
+
   it('is diagnosed by doctor', () => {
     assert.equal(doctor.exitCode, 5, doctor.out);
     assert.match(doctor.out, /^fail +schema of orders +is read-only\n +→ .*standby/m);
@@ -79,8 +94,7 @@ describe('a worker whose Postgres becomes read-only', () => {
 
   /** Whether the sum of the series that an alert uses has risen. */
   async function hasRisen(name: string): Promise<boolean> {
-    const { expr } = (await alertRules()).find(({ alert }) => alert === name)!;
-    const { selectors } = parseQuery(expr);
+    const selectors = await selectorsOf(name);
     const sumIn = (metrics: string): number =>
       metrics
         .split('\n')
