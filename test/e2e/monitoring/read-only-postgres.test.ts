@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { ScheduleNotFoundError } from '@temporalio/client';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { command } from '../../cli/command.js';
 import type { CommandResult } from '../../cli/command.js';
@@ -40,8 +41,12 @@ describe('a worker whose Postgres becomes read-only', () => {
     await stack.startWorker(eager, 'worker is running', async () => {
       const schedule = stack.temporal.schedule.getHandle(`reconcileOrders-${TASK_QUEUE}`);
       await until(async () => {
-        const { recentActions, runningActions } = (await schedule.describe()).info;
-        return recentActions.length > 0 && runningActions.length === 0;
+        // The worker creates its Schedules once it is running.
+        const found = await schedule.describe().catch((error: unknown) => {
+          if (!(error instanceof ScheduleNotFoundError)) throw error;
+        });
+        if (found === undefined) return false;
+        return found.info.recentActions.length > 0 && found.info.runningActions.length === 0;
       });
       earlier = await metricsAt(WORKER_PORT);
       await stack.ordersPool.query(`alter role ${ROLE} set default_transaction_read_only = on`);
