@@ -6,6 +6,7 @@ import type { Dispatcher } from '../../src/webhooks/dispatcher.js';
 import { createEndpoints, EVENT_TYPES } from '../../src/webhooks/endpoints.js';
 import { createQueue, queryOf } from '../../src/webhooks/queue.js';
 import { createSlots } from '../../src/webhooks/slots.js';
+import type { TakeSlot } from '../../src/webhooks/slots.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { until } from '../support/until.js';
@@ -18,6 +19,7 @@ describe('the webhook dispatcher', () => {
   let database: TestDatabase;
   /** The start delay of each workflow that it asked for. */
   let delays: number[];
+  let attemptsInFlight = 0;
   const cleanUps: (() => unknown)[] = [];
 
   before(async () => {
@@ -28,6 +30,8 @@ describe('the webhook dispatcher', () => {
   });
   afterEach(async () => {
     await Promise.all(cleanUps.splice(0).map((cleanUp) => cleanUp()));
+    // An abandoned attempt ends with its receiver, and recording it could deadlock with the truncate.
+    await until(() => attemptsInFlight === 0);
     await database.pool.query('truncate webhook_endpoints, webhook_events cascade');
   });
   after(() => database.drop());
@@ -37,7 +41,7 @@ describe('the webhook dispatcher', () => {
     const stopping = new AbortController();
     const dispatcher: Dispatcher = {
       queue: createQueue(queryOf(database.pool)),
-      takeSlot: createSlots(),
+      takeSlot: counted(createSlots()),
       renderBody: () => Promise.resolve('{}'),
       sendOptions: { allowPrivate: true },
       logger: createLogger('test', 'silent'),
@@ -49,6 +53,17 @@ describe('the webhook dispatcher', () => {
     const stop = () => (stopping.abort(), running);
     cleanUps.push(stop);
     return stop;
+  }
+  function counted(takeSlot: TakeSlot): TakeSlot {
+    return (...slot) => {
+      const freeSlot = takeSlot(...slot);
+      if (freeSlot === undefined) return undefined;
+      attemptsInFlight += 1;
+      return () => {
+        attemptsInFlight -= 1;
+        freeSlot();
+      };
+    };
   }
   async function subscribe(respond?: Respond) {
     const receiver = await startReceiver(respond);
@@ -137,7 +152,7 @@ describe('the webhook dispatcher', () => {
     const hanging = await Promise.all(Array.from({ length: 12 }, () => subscribe(() => undefined)));
     await Promise.all(Array.from({ length: 12 }, order));
 
-    start({ graceMs: 0 });
+    start();
 
     await until(() => hanging.every(({ received }) => received.length >= 10));
     assert.deepEqual(new Set(hanging.map(({ received }) => received.length)), new Set([10]));
