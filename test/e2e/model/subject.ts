@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { RunningStack, ServiceProbe } from '../../support/stack.js';
 import { until } from '../../support/until.js';
+import { retried } from '../../support/wire.js';
 import type { Behavior, Services } from './services.js';
 
 export const KINDS = [
@@ -41,7 +42,10 @@ export interface Debt {
   readonly balance: () => Promise<{ readonly owed: number; readonly returned: number }>;
 }
 
-/** One order or refund under test, and the log of what was done to it. */
+/**
+ * One order or refund under test, and the log of what was done to it. Its requests are repeated on a 503, because
+ * another saga's restore locks the tables, which can use up the API's connections.
+ */
 export interface Subject {
   readonly stack: RunningStack;
   readonly services: Services;
@@ -93,17 +97,17 @@ async function placeOrder(
   start: Start,
 ): Promise<string> {
   const items = [{ sku: kind === 'sold-out order' ? 'SOLD-OUT' : 'DEFAULT', quantity: 1 }];
-  const { json } = await stack.post(
-    { userId: 'u1', amount: CHARGE, items },
-    { headers: { prefer: 'respond-async' } },
+  const options = { key: randomUUID(), headers: { prefer: 'respond-async' } };
+  const { json } = await retried(() =>
+    stack.post({ userId: 'u1', amount: CHARGE, items }, options),
   );
   const orderId = String(json['orderId']);
-  const status = async () => (await stack.get(`/orders/${orderId}`)).json['status'];
+  const status = async () => (await retried(() => stack.get(`/orders/${orderId}`))).json['status'];
   const isCancelled = kind === 'cancelled order';
   await services.set(orderId, { ...start, ...(isCancelled && { reserve: 'loses its response' }) });
   if (isCancelled) {
     await until(async () => (await stack.inventory.kinds(orderId)).includes('reserve'));
-    assert.equal((await stack.send(`/orders/${orderId}/cancel`)).status, 202);
+    assert.equal((await retried(() => stack.send(`/orders/${orderId}/cancel`))).status, 202);
   }
   await until(async () => (await status()) !== 'processing');
   // From here on, a run that wrongly goes forward again can confirm the order.
@@ -112,10 +116,13 @@ async function placeOrder(
 }
 
 async function requestRefund(stack: RunningStack, orderId: string, kind: Kind): Promise<string> {
-  const { status, json, text } = await stack.send(`/orders/${orderId}/refunds`, {
+  const options = {
     body: kind === 'partial refund' ? { amount: PARTIAL_REFUND } : { restock: true },
     headers: { 'idempotency-key': randomUUID(), prefer: 'respond-async' },
-  });
+  };
+  const { status, json, text } = await retried(() =>
+    stack.send(`/orders/${orderId}/refunds`, options),
+  );
   assert.ok(status === 201 || status === 202, text);
   return String(json['refundId']);
 }
@@ -151,7 +158,7 @@ async function readView(
   path: string,
   type: Subject['type'],
 ): Promise<View | undefined> {
-  const { status, json, text } = await stack.get(path, 'ops-token');
+  const { status, json, text } = await retried(() => stack.get(path, 'ops-token'));
   if (status === 404) return undefined;
   assert.equal(status, 200, text);
   const steps = json['steps'] as (StepView & { readonly compensationState: string })[];

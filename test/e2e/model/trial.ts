@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RunningStack } from '../../support/stack.js';
+import { retried } from '../../support/wire.js';
 import { backupWithoutRows, restoreBackup, takeBackup } from './backups.js';
 import type { Backup } from './backups.js';
 import { operatorOf, reasonsOf } from './operator.js';
@@ -137,7 +138,7 @@ async function checkEnd({ subject, operator }: Trial): Promise<void> {
   const [money] = subject.debts;
   const { state } = view.steps.find(({ name }) => name === money.step) ?? {};
   if (subject.type === 'order' && state !== 'done') return;
-  const { json } = await subject.stack.get(`/orders/${subject.orderId}`);
+  const { json } = await retried(() => subject.stack.get(`/orders/${subject.orderId}`));
   const { owed } = await money.balance();
   assert.equal(json['amountRefunded'], owed, `amountRefunded must be ${owed}.`);
 }
