@@ -9,6 +9,7 @@ import type {
   Route,
 } from 'playwright-core';
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
+import { isIdle, lookUp } from '../../src/saga/client/engine.js';
 import { command } from '../cli/command.js';
 import { heal } from '../support/heal.js';
 import { startServer } from '../support/local-server.js';
@@ -277,8 +278,12 @@ describe('support console', function () {
     await page.getByRole('link', { name: /^Needs an operator [1-9]/ }).click();
     await sees(rows(), orderId.slice(-8), 'Refund of $45.00');
     await linkTo(orderId).click();
+    const earlier = await refundCalls(orderId);
     await act('Retry', 'one more try');
     await sees(main(), 'still stuck after the retry');
+    // A resolve during the retry's call would leave the refund's outcome unknown.
+    await until(async () => (await refundCalls(orderId)) > earlier);
+    await until(() => isRefundIdle(orderId));
     await act('Resolve', 'paid by bank transfer');
 
     await moneyIs('Refunded $45.00');
@@ -709,6 +714,17 @@ describe('support console', function () {
     (await stack.get(`/orders/${orderId}`)).json as OrderDocument;
   const refundsOf = async (orderId: string) =>
     (await stack.get(`/orders/${orderId}/refunds`)).json['refunds'] as RefundDocument[];
+  const refundCalls = async (orderId: string): Promise<number> =>
+    (await stack.payment.calls(orderId)).filter(({ operation }) => operation === 'refund').length;
+  async function isRefundIdle(orderId: string): Promise<boolean> {
+    const [refund] = await refundsOf(orderId);
+    const { rows } = await stack.ordersPool.query<{ id: string }>(
+      'select workflow_id as id from claims where resource_id = $1',
+      [refund?.refundId],
+    );
+    const run = await lookUp(stack.temporal, rows[0]!.id);
+    return run.kind === 'running' && isIdle(run);
+  }
   const ordersOf = async (userId: string): Promise<number> =>
     ((await stack.get(`/orders?userId=${userId}`)).json['orders'] as unknown[]).length;
 
