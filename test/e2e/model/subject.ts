@@ -44,7 +44,7 @@ export interface Debt {
 
 /**
  * One order or refund under test, and the log of what was done to it. Its requests are repeated on a 503, because
- * another saga's restore locks the tables, which can use up the API's connections.
+ * a busy API may not get a database connection in time.
  */
 export interface Subject {
   readonly stack: RunningStack;
