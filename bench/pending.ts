@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
-import { releasedBuild, RELEASES } from '../test/e2e/upgrade/released-build.js';
+import { releasedBuild, ALL_RELEASES } from '../test/e2e/upgrade/released-build.js';
 import { atLeast } from '../test/support/number-option.js';
 import { wholeNumbers } from './options.js';
 import { withShop } from './pending-shop.js';
@@ -41,7 +41,7 @@ const { counts, seconds, baseline } = program.opts<{
 if (counts.length !== 3) program.error('--counts needs three numbers, such as 100,150,200.');
 const [few, more, most] = counts.toSorted((a, b) => a - b) as [number, number, number];
 
-const release = RELEASES.find(({ commit }) => commit === 'dd6131c');
+const release = ALL_RELEASES.find(({ commit }) => commit === 'dd6131c');
 const folder = baseline ?? (release && (await releasedBuild(release)));
 if (folder === undefined) throw new Error('dd6131c is not among the releases. Pass --baseline.');
 const old = await withShop(folder, {}, (shop) => measureWaiting(shop, 'baseline'));

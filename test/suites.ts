@@ -50,6 +50,7 @@ const SUITES = {
     [
       'e2e/compatibility/releases',
       'e2e/compatibility/released-cli',
+      'e2e/compatibility/released-client',
       'e2e/',
       'cli/explain',
       'cli/orders',

@@ -1,20 +1,16 @@
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { DeterminismViolationError } from '@temporalio/workflow';
 import { RECORDINGS } from './histories/recordings.js';
+import { historyFiles, loadHistories, loadHistory } from '../support/history-files.js';
+import type { StoredHistory } from '../support/history-files.js';
 import { replay, replayAll } from '../support/replay.js';
 
 const HISTORIES = new URL('./histories/', import.meta.url);
 
-interface StoredHistory {
-  readonly events: Record<string, Record<string, unknown>>[];
-}
+const files = historyFiles(HISTORIES);
 
-/** Paths such as `0.1.0/confirmed.json`, for every version and every ending. */
-const files = readdirSync(HISTORIES, { recursive: true, encoding: 'utf8' })
-  .filter((name) => name.endsWith('.json'))
-  .sort();
+const load = (file: string) => loadHistory(new URL(file, HISTORIES));
 
 describe('replay of stored histories', () => {
   for (const [bundle, suffix] of [
@@ -25,8 +21,7 @@ describe('replay of stored histories', () => {
 
     before(async function () {
       this.timeout(180_000); // builds on a fresh machine
-      const histories = files.map(async (file) => [file, await load(file)] as const);
-      results = await replayAll(bundle, Object.fromEntries(await Promise.all(histories)));
+      results = await replayAll(bundle, await loadHistories(HISTORIES));
     });
 
     for (const file of files) {
@@ -83,10 +78,6 @@ describe('replay of stored histories', () => {
     );
   });
 });
-
-async function load(file: string): Promise<StoredHistory> {
-  return JSON.parse(await readFile(new URL(file, HISTORIES), 'utf8')) as StoredHistory;
-}
 
 /** Simulates a query response that carried event 9, a local result. The workflow then sees it only at event 11. */
 function withLateResult({ events }: StoredHistory): StoredHistory {

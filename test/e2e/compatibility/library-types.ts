@@ -1,9 +1,9 @@
 /** Reads a project's installed packages with the TypeScript compiler, as its editor would. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import ts from 'typescript';
 
-const PACKAGES = ['@order-saga/core', 'order-saga'];
+const PACKAGES = ['@order-saga/core', '@order-saga/client', 'order-saga'];
 
 const OPTIONS: ts.CompilerOptions = {
   module: ts.ModuleKind.NodeNext,
@@ -23,7 +23,9 @@ export interface LibraryTypes {
 
 /** @param folder a project whose own files are all `.ts` files outside `node_modules`. */
 export function libraryTypes(folder: string): LibraryTypes {
-  const entries = PACKAGES.flatMap((name) => entryPointsOf(folder, name));
+  const entries = PACKAGES.filter((name) => existsSync(join(folder, 'node_modules', name))).flatMap(
+    (name) => entryPointsOf(folder, name),
+  );
   const own = ts.sys.readDirectory(folder, ['.ts'], ['**/node_modules']);
   const program = ts.createProgram([...own, ...entries.map(({ file }) => file)], {
     ...OPTIONS,
@@ -46,12 +48,17 @@ export function libraryTypes(folder: string): LibraryTypes {
 function entryPointsOf(folder: string, name: string): { specifier: string; file: string }[] {
   const root = join(folder, 'node_modules', name);
   const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
-    exports: Record<string, string | { types: string }>;
+    exports: Record<string, string | { types: string } | { import: { types: string } }>;
   };
   return Object.entries(manifest.exports).flatMap(([subpath, target]) =>
     typeof target === 'string'
       ? []
-      : [{ specifier: name + subpath.slice(1), file: join(root, target.types) }],
+      : [
+          {
+            specifier: name + subpath.slice(1),
+            file: join(root, ('import' in target ? target.import : target).types),
+          },
+        ],
   );
 }
 

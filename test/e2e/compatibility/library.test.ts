@@ -2,9 +2,14 @@ import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { built, ROOT } from '../../support/build.js';
-import { libraryProject, TRIPS } from '../upgrade/library-project.js';
+import { addPackage, libraryProject, TRIPS } from '../upgrade/library-project.js';
 import type { LibraryProject } from '../upgrade/library-project.js';
-import { BUILD_TIMEOUT_MS, LIBRARY_RELEASES, releasedBuild } from '../upgrade/released-build.js';
+import {
+  BUILD_TIMEOUT_MS,
+  CLIENT_RELEASES,
+  LIBRARY_RELEASES,
+  releasedBuild,
+} from '../upgrade/released-build.js';
 import { lostFacts } from './facts.js';
 import { libraryTypes } from './library-types.js';
 import type { LibraryTypes } from './library-types.js';
@@ -24,10 +29,12 @@ for (const release of LIBRARY_RELEASES) {
         join(root, 'examples/payment-adapter'),
         join(import.meta.dirname, 'documented-api.ts'),
         TRIPS,
+        ...(release.level >= 3 ? [join(root, 'examples/trip')] : []),
       ];
       const projectOn = async (build: string): Promise<string> => {
         const project = await libraryProject(build);
         projects.push(project);
+        if (CLIENT_RELEASES.includes(release)) await addPackage(project.folder, build, 'client');
         for (const program of programs)
           await cp(program, join(project.folder, basename(program)), { recursive: true });
         return project.folder;

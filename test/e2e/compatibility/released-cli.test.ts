@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
+import { NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
 import { SOLD_OUT } from '../../faults/orders.js';
 import { heal } from '../../support/heal.js';
 import { ended } from '../../support/money.js';
@@ -96,14 +97,15 @@ for (const release of LIBRARY_RELEASES) {
         assert.equal((await refund('wait=60')).status, 201);
         for (const id of [orderId, refunded])
           assert.deepEqual(await stack.payment.kinds(id), kinds);
+        // Before level 3 it compares bytes, and does not know `skus`.
+        const isMisread = action === 'retry' && release.level < 3;
         const [, explained] = await Promise.all([
           expect(3, 'ops', action, orderId, 'payment', ...WHY),
-          expect(action === 'retry' ? 5 : 0, 'explain', orderId),
+          expect(isMisread ? 5 : 0, 'explain', orderId),
         ]);
-        // It compares bytes, and does not know the `skus` of level 3. See docs/deployment.md.
         const found =
           'CONTRADICTION: the stored response, 422, is not that of the order’s outcome, 422.';
-        assert.deepEqual(explained.match(/CONTRADICTION.*/g), action === 'retry' ? [found] : null);
+        assert.deepEqual(explained.match(/CONTRADICTION.*/g), isMisread ? [found] : null);
       });
     }
 
@@ -116,7 +118,11 @@ for (const release of LIBRARY_RELEASES) {
 
       assert.match(stock, /25 on hand/);
       assert.match(doctor, /ok +workflow version/);
-      assert.deepEqual(JSON.parse(upgrade), { workflowVersion: 2, isChanged: false });
+      assert.deepEqual(JSON.parse(upgrade), {
+        workflowVersion: 2,
+        ...(release.level >= 3 && { level: NEWEST_LEVEL }),
+        isChanged: false,
+      });
     });
   });
 }

@@ -7,7 +7,7 @@ import { hasEnded, runTrial, stuckSteps } from '../model/trial.js';
 import type { Setting, Trial } from '../model/trial.js';
 import { SEED } from '../../support/seed.js';
 import { startStack, stopStack } from '../../support/stack.js';
-import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from '../upgrade/released-build.js';
+import { BUILD_TIMEOUT_MS, releasedBuild, ALL_RELEASES } from '../upgrade/released-build.js';
 
 const SAGAS = Number(process.env['MODEL_SAGAS'] ?? 40);
 const AT_ONCE = 20;
@@ -29,7 +29,7 @@ describe('guarantee: the services and an operator together return money and stoc
 
   before(async function () {
     this.timeout(BUILD_TIMEOUT_MS);
-    const release = RELEASES.find(({ commit }) => commit === RELEASE);
+    const release = ALL_RELEASES.find(({ commit }) => commit === RELEASE);
     assert.equal(release?.commit, RELEASE, 'MODEL_RELEASE must name a recorded release.');
     const stack = await startStack(SETTINGS, release && (await releasedBuild(release)));
     setting = { stack, services: await controlServices(stack), namesRefundSteps: !release };

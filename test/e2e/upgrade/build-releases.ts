@@ -1,4 +1,4 @@
-/** Builds and caches every release ahead of the tests that need them. `.ci/run` does this during `npm test`. */
+/** Builds and caches the releases ahead of the tests that need them. `.ci/run` does this during `npm test`. */
 import { releasedBuild, RELEASES } from './released-build.js';
 
 for (const release of RELEASES) await releasedBuild(release);

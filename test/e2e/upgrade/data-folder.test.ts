@@ -11,7 +11,9 @@ import { startStack } from '../../support/stack.js';
 import type { RunningStack, WireResponse } from '../../support/stack.js';
 import { bytesOf, isUp } from '../../support/wire.js';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
-import { scenariosOf, SETTINGS } from './scenarios.js';
+import { scenariosOf, settingsOf } from './scenarios.js';
+import { assertFollows, moneyScenariosOf, stageMoney } from './staged-money.js';
+import type { StagedMoney } from './staged-money.js';
 import { assertEndsCorrectly, inputVersionOf, stageOrders } from './staged-orders.js';
 import type { StagedOrders } from './staged-orders.js';
 import { assertRefundSucceeds, refundScenariosOf, stageRefunds } from './staged-refunds.js';
@@ -24,6 +26,7 @@ for (const release of RELEASES) {
     let stack: RunningStack;
     let orders: StagedOrders;
     let refunds: StagedRefunds;
+    let money: StagedMoney;
     let webhooks: StagedWebhooks | undefined;
     let clientRequest: { key: string; token: string };
     let clientResponse: WireResponse;
@@ -31,7 +34,7 @@ for (const release of RELEASES) {
     before(async function () {
       this.timeout(BUILD_TIMEOUT_MS);
       const root = await releasedBuild(release);
-      stack = await startStack({ ...SETTINGS, SPLIT_ROLES: 'off' }, root);
+      stack = await startStack({ ...settingsOf(release), SPLIT_ROLES: 'off' }, root);
       const args = ['dist/clients/main.js', 'add', 'acme'];
       const options = { cwd: root, env: stack.env };
       const added = await execute(process.execPath, args, options);
@@ -41,6 +44,7 @@ for (const release of RELEASES) {
         ? withHoldApi(stack, root, (url) => stageOrders(stack, release, url))
         : stageOrders(stack, release));
       refunds = await stageRefunds(stack, release);
+      money = await stageMoney(stack, release);
       if (release.level >= 2) webhooks = await stageWebhooks(stack);
 
       await stack.upgrade();
@@ -63,6 +67,10 @@ for (const release of RELEASES) {
       });
     }
 
+    for (const scenario of moneyScenariosOf(release)) {
+      it(`follows ${scenario.name}`, () => assertFollows(stack, scenario, money.get(scenario)!));
+    }
+
     for (const scenario of refundScenariosOf(release)) {
       it(`ends and replays a refund that was ${scenario.name}`, () =>
         assertRefundSucceeds(stack, scenario, refunds.get(scenario)!));
@@ -80,10 +88,11 @@ for (const release of RELEASES) {
       const refunded = refundScenariosOf(release).filter(({ body }) => !body.restock);
       // The stored client has one confirmed order, and so have the webhooks.
       const others = webhooks === undefined ? 1 : 2;
+      const followed = moneyScenariosOf(release).reduce((sum, { units }) => sum + units, 0);
 
       const { reserved } = await stack.inventory.json('/stock/DEFAULT');
 
-      assert.equal(reserved, confirmed.length + refunded.length + others);
+      assert.equal(reserved, confirmed.length + refunded.length + others + followed);
     });
 
     it('has switched to the newest level, and starts new orders on workflow version 2', async () => {

@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { ROOT } from '../../support/build.js';
 import { runIn } from '../../support/packages.js';
 
+type PackageName = 'core' | 'client';
+
 export interface LibraryProject {
   readonly folder: string;
   readonly remove: () => Promise<void>;
@@ -18,22 +20,32 @@ export const TRIPS = join(import.meta.dirname, 'trips');
 export async function libraryProject(root: string): Promise<LibraryProject> {
   const parent = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-library-')));
   const folder = join(parent, 'project');
-  const core = join(folder, 'node_modules/@order-saga/core');
-  await mkdir(core, { recursive: true });
+  await addPackage(folder, root, 'core');
   await symlink(join(root, 'node_modules'), join(parent, 'node_modules'));
   await symlink(root, join(folder, 'node_modules/order-saga'));
   await writeFile(join(folder, 'package.json'), '{ "type": "module" }\n');
-  const tarball = await (root === ROOT ? pack(root, parent) : packOnce(root));
-  await runIn(core, 'tar', '-xzf', tarball, '--strip-components=1');
   return { folder, remove: () => rm(parent, { recursive: true, force: true }) };
 }
 
-const pack = async (root: string, destination: string): Promise<string> =>
-  (await runIn(root, 'npm', 'run', '--silent', 'pack:core', '--', destination)).trim();
+/** Packs a package of a build, and unpacks it into a project's `node_modules`. @returns the package's folder. */
+export async function addPackage(
+  project: string,
+  root: string,
+  name: PackageName,
+): Promise<string> {
+  const folder = join(project, 'node_modules/@order-saga', name);
+  await mkdir(folder, { recursive: true });
+  const tarball = await (root === ROOT ? pack(root, name, project) : packOnce(root, name));
+  await runIn(folder, 'tar', '-xzf', tarball, '--strip-components=1');
+  return folder;
+}
+
+const pack = async (root: string, name: PackageName, destination: string): Promise<string> =>
+  (await runIn(root, 'npm', 'run', '--silent', `pack:${name}`, '--', destination)).trim();
 
 /** A release's tarball is cached with its build. */
-async function packOnce(root: string): Promise<string> {
-  const cached = join(root, 'core.tgz');
-  if (!existsSync(cached)) await rename(await pack(root, root), cached);
+async function packOnce(root: string, name: PackageName): Promise<string> {
+  const cached = join(root, `${name}.tgz`);
+  if (!existsSync(cached)) await rename(await pack(root, name, root), cached);
   return cached;
 }

@@ -7,17 +7,26 @@ import { execute } from '../../support/process.js';
 
 export interface Release {
   readonly commit: string;
-  /** The upgrade level of its databases. Level 2 has pending payments, holds, refunds and webhooks. */
+  /** The upgrade level of its databases. `upgrade-level.ts` lists the features of each. */
   readonly level: number;
 }
 
-export const RELEASES: readonly Release[] = [
+/** Oldest first. */
+export const ALL_RELEASES: readonly Release[] = [
   { commit: 'de654b5', level: 1 },
   { commit: 'dd6131c', level: 2 },
+  { commit: 'e5bd038', level: 3 },
 ];
+
+/** The releases that this run upgrades from. CI's tier sets `TEST_RELEASES=newest` unless the variable is set. */
+export const RELEASES =
+  process.env['TEST_RELEASES'] === 'newest' ? ALL_RELEASES.slice(-1) : ALL_RELEASES;
 
 /** The releases that have the library, and the CLI's refund commands. */
 export const LIBRARY_RELEASES = RELEASES.filter(({ level }) => level >= 2);
+
+/** The releases that have `@order-saga/client`. */
+export const CLIENT_RELEASES = RELEASES.filter(({ level }) => level >= 3);
 
 /** For a hook that may have to install and build a release. */
 export const BUILD_TIMEOUT_MS = 900_000;

@@ -11,7 +11,9 @@ import { unreplayable } from '../../support/replay.js';
 import { apiClient, probe } from '../../support/wire.js';
 import { assertOneOrderPerKey, assertOperatorActions } from './mixed-builds.js';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
-import { scenariosOf, SETTINGS } from './scenarios.js';
+import { scenariosOf, settingsOf } from './scenarios.js';
+import { assertFollows, moneyScenariosOf, stageMoney } from './staged-money.js';
+import type { StagedMoney } from './staged-money.js';
 import { assertEndsCorrectly, inputVersionOf, stageOrders } from './staged-orders.js';
 import type { StagedOrders } from './staged-orders.js';
 import { assertRefundSucceeds, refundScenariosOf, stageRefunds } from './staged-refunds.js';
@@ -26,11 +28,15 @@ for (const release of RELEASES) {
   describe(`a rolling upgrade from ${release.commit}`, function () {
     this.timeout(300_000);
     const hasLevel2 = release.level >= 2;
+    /** The name of the connection that even an idle API keeps. */
+    const oldApi =
+      release.level < 3 ? '"order-saga outcomes"' : `"order-saga api level ${release.level}"`;
     let old: Rig;
     /** The same servers, seen through the processes of the current build. */
     let upgraded: Rig;
     let orders: StagedOrders;
     let refunds: StagedRefunds;
+    let money: StagedMoney;
     let webhooks: StagedWebhooks | undefined;
     let newServices: { PAYMENT_URL: string; INVENTORY_URL: string };
 
@@ -43,7 +49,7 @@ for (const release of RELEASES) {
     before(async function () {
       this.timeout(BUILD_TIMEOUT_MS);
       const root = await releasedBuild(release);
-      old = await startRig({ env: SETTINGS, root });
+      old = await startRig({ env: settingsOf(release), root });
       // For pending payments the API and the payment service call each other, which the rig does not set up.
       const oldServices = { PAYMENT_URL: old.environment('worker')['PAYMENT_URL']! };
       await Promise.all([old.roles.api.stop(), old.roles.payment.stop()]);
@@ -54,6 +60,7 @@ for (const release of RELEASES) {
       orders = await stageOrders(old, release, holdApi.url);
       await holdApi.stop();
       refunds = await stageRefunds(old, release);
+      money = await stageMoney(old, release);
     });
     after(async () => {
       webhooks?.close();
@@ -83,7 +90,7 @@ for (const release of RELEASES) {
           inventory: probe(newServices.INVENTORY_URL),
         };
         await assertWorks(old, upgraded);
-        await assertRejected(/"order-saga api".*"order-saga outcomes".*"order-saga worker"/);
+        await assertRejected(new RegExp(`${oldApi}.*"order-saga worker`));
         if (hasLevel2) webhooks = await stageWebhooks(old);
       }));
 
@@ -98,10 +105,10 @@ for (const release of RELEASES) {
         await old.roles.worker.stop();
         await webhooks?.assertDelivered(upgraded);
         await assertWorks(old, upgraded);
-        await assertRejected(/^(?!.*"order-saga worker).*"order-saga outcomes"/);
+        await assertRejected(new RegExp(`^(?!.*"order-saga worker).*${oldApi}`));
       }));
 
-    if (hasLevel2) {
+    if (release.level === 2) {
       it('switches with --force under an old API, and only then uses the new texts', () =>
         underLoad(old, async () => {
           const api = await start('api', { ...newServices, ...MANUAL });
@@ -121,6 +128,14 @@ for (const release of RELEASES) {
         for (const name of ['api', 'payment', 'inventory'] as const) await old.roles[name].stop();
         await assertWorks(upgraded);
       }));
+
+    if (release.level >= 3) {
+      it('switches without a changed setting', () =>
+        underLoad(upgraded, async () => {
+          await assertSwitches();
+          await assertWorks(upgraded);
+        }));
+    }
 
     if (!hasLevel2) {
       it('starts version 1 until the switch, and version 2 after it', () =>
@@ -144,6 +159,10 @@ for (const release of RELEASES) {
     for (const scenario of scenariosOf(release)) {
       it(`ends and replays an order that was ${scenario.name}`, () =>
         assertEndsCorrectly(upgraded, scenario, orders.get(scenario)!));
+    }
+
+    for (const scenario of moneyScenariosOf(release)) {
+      it(`follows ${scenario.name}`, () => assertFollows(upgraded, scenario, money.get(scenario)!));
     }
 
     for (const scenario of refundScenariosOf(release)) {

@@ -34,7 +34,7 @@ export interface Scenario {
 }
 
 /** No deadline passes, however long an upgrade takes. */
-export const SETTINGS = {
+const SETTINGS = {
   STEP_TIMEOUT_MS: '3000',
   STEP_DEADLINE_MS: '3600000',
   ATTENTION_AFTER_SECONDS: '3600',
@@ -44,6 +44,12 @@ export const SETTINGS = {
   WEBHOOK_ALLOW_PRIVATE: 'on',
   API_KEYS: 'demo:demo-token,other:other-token',
 };
+
+/** The settings of a deployment that uses all features of its release. They do not change in the upgrade. */
+export const settingsOf = ({ level }: Release): Record<string, string> => ({
+  ...SETTINGS,
+  ...(level >= 3 && { PAYMENT_EXTRA_CAPABILITIES: 'changes', INVENTORY_CAPABILITIES: 'returns' }),
+});
 
 const CONFIRMED = { httpStatus: 201, reason: null, ledgers: ['charge', 'reserve'] };
 const REFUNDED = { httpStatus: 422, reason: 'out-of-stock', ledgers: ['charge', 'refund'] };
@@ -135,6 +141,14 @@ const SCENARIOS: readonly Scenario[] = [
     earlierRetries: 2,
     operatorAction: 'resolve',
     end: { httpStatus: 422, reason: 'resolved-by-operator', ledgers: ['charge'] },
+  },
+  {
+    name: 'mid-charge, with a description',
+    level: 3,
+    body: { ...ORDER, description: 'Two books' },
+    faults: [{ operation: 'charge', fault: 'drop-after' }],
+    status: 'processing',
+    end: CONFIRMED,
   },
   ...(
     [

@@ -13,7 +13,7 @@ import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
 
 const LIMITS = [['--read-only'], ['--tenant', 'acme']];
 
-for (const release of RELEASES) {
+for (const release of RELEASES.filter(({ level }) => level < 3)) {
   describe(`a limited token, in the hands of ${release.commit},`, () => {
     let database: TestDatabase;
     let dist: string;

@@ -22,6 +22,8 @@ export interface StagedOrder extends Placed {
   readonly response: WireResponse | undefined;
   /** What operators did before the upgrade. */
   readonly audit: Audit;
+  /** The upgrade level that it began on. */
+  readonly level: number;
 }
 
 export type StagedOrders = ReadonlyMap<Scenario, StagedOrder>;
@@ -67,7 +69,7 @@ export async function stageOrders(
       : [];
     const isOpen = faults.length > 0 || customerAction !== undefined;
     const response = isOpen ? undefined : await resend(system, order, 'wait=60');
-    staged.set(scenario, { ...order, response, audit });
+    staged.set(scenario, { ...order, response, audit, level: release.level });
   }
   return staged;
 }
@@ -90,7 +92,7 @@ export async function actAsCustomer(
 /** Checks the outcome, the ledgers, the workflow and the replay of a staged order. */
 export async function assertEndsCorrectly(
   system: System,
-  { body, operatorAction, customerAction, interruption, end }: Scenario,
+  { body, operatorAction, customerAction, interruption, isHold, end }: Scenario,
   order: StagedOrder,
 ): Promise<void> {
   const { orderId, sagaId, key } = order;
@@ -120,7 +122,10 @@ export async function assertEndsCorrectly(
   assert.deepEqual({ httpStatus: replay.status, reason, ledgers }, end);
   assert.deepEqual({ ...body, userId, amount }, body);
   // An order keeps the texts of the level that it began on, also with a hold.
-  if (reason === 'out-of-stock') assert.match(String(replay.json['detail']), /was refunded/);
+  if (reason === 'out-of-stock') {
+    const saysRefunded = String(replay.json['detail']).includes('was refunded');
+    assert.equal(saysRefunded, !isHold || order.level < 3, replay.text);
+  }
 }
 
 async function setFaults(system: System, faults: readonly ServiceFault[]): Promise<void> {

@@ -1,15 +1,18 @@
-import { mkdir, writeFile } from 'node:fs/promises';
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { historyToJSON } from '@temporalio/common/proto-utils';
-import { repairWorkflowId } from '../../../src/saga/common/index.js';
+import { planFor, repairWorkflowId, WAKE_SIGNAL } from '../../../src/saga/common/index.js';
 import { MAX_RETRY_DELAY_MS } from '../../../src/workflows/deliver-webhook.js';
 import type { WebhookActivities } from '../../../src/workflows/deliver-webhook.js';
 import packageJson from '../../../package.json' with { type: 'json' };
+import { refundSaga } from '../../../src/workflows/refund-saga.js';
+import { TOUR_HISTORIES, TOUR_RECORDINGS } from '../../saga/histories/recordings.js';
 import { mochaGlobalTeardown } from '../../support/global.js';
+import { createHistoryFolder } from '../../support/history-files.js';
 import { startOrderRuns } from '../../support/order-runs.js';
 import { anInput, anOrder, memoOf } from '../../support/orders.js';
-import { RECORDINGS } from './recordings.js';
+import { startTourRig } from '../../support/tour-rig.js';
+import { until } from '../../support/until.js';
+import { COMMAND, RECORDINGS } from './recordings.js';
 import type { Recording } from './recordings.js';
 
 /**
@@ -17,8 +20,9 @@ import type { Recording } from './recordings.js';
  * once per release. Never record a history again: orders of that release may still be open when the next one is
  * deployed. A change that is deployed between releases gets its own folder: `npm run histories -- after-0.1.0`.
  */
-const folder = new URL(`./${process.argv[2] ?? packageJson.version}/`, import.meta.url);
-await mkdir(folder); // fails if the histories already exist
+const release = process.argv[2] ?? packageJson.version;
+const saveOrder = await createHistoryFolder(new URL(`./${release}/`, import.meta.url));
+const saveTour = await createHistoryFolder(new URL(`./${release}/`, TOUR_HISTORIES));
 let receiver: Recording['receiver'] = [];
 const webhooks: WebhookActivities = {
   sendWebhook: () => {
@@ -30,22 +34,17 @@ const webhooks: WebhookActivities = {
 };
 const workflows = await startOrderRuns(undefined, webhooks);
 const { world, taskQueue } = workflows;
+const tours = await startTourRig();
 try {
   for (const [name, recording] of Object.entries(RECORDINGS)) {
-    const history = await record(recording);
-    const json = JSON.stringify(JSON.parse(historyToJSON(history)), withoutMachine, 2);
-    await writeFile(new URL(`${name}.json`, folder), `${json}\n`);
-    process.stdout.write(`${name}: ${history.events?.length ?? 0} events\n`);
+    await saveOrder(name, await record(recording));
+  }
+  for (const [name, play] of Object.entries(TOUR_RECORDINGS)) {
+    await saveTour(name, await play(tours));
   }
 } finally {
-  await workflows.stop();
+  await Promise.all([workflows.stop(), tours.stop()]);
   await mochaGlobalTeardown();
-}
-
-/** Removes the details of the recording machine. Replay does not use them. */
-function withoutMachine(name: string, value: unknown): unknown {
-  if (name === 'stackTrace') return '';
-  return name === 'identity' ? 'worker' : value;
 }
 
 async function record({
@@ -55,9 +54,15 @@ async function record({
   poison,
   isManual,
   stepExecution,
+  isSwept,
+  isWoken,
+  returned,
+  storedAction,
   ...scenario
 }: Recording) {
-  const input = anInput(anOrder(isManual && { capture: 'manual' }), { waitDeadlineSeconds: 30 });
+  const order = anOrder({ responseVersion: 2, ...(isManual && { capture: 'manual' }) });
+  // A wait that is not swept polls often, which would make a long history.
+  const input = anInput(order, { waitDeadlineSeconds: isSwept ? 1_800 : 30 });
   const refundId = input.id.replace('ORD', 'REF');
   const refund = {
     refundId,
@@ -65,17 +70,18 @@ async function record({
     amountMinor: 1_000,
     currency: 'JPY',
     restock: true,
+    ...returned,
   };
   const type = workflow ?? 'placeOrder';
   const { workflowId, args } = {
-    placeOrder: { workflowId: input.workflowId, args: [{ ...input, stepExecution }] },
+    placeOrder: { workflowId: input.workflowId, args: [{ ...input, stepExecution, isSwept }] },
     repairOrder: {
       workflowId: repairWorkflowId(input.id),
       args: [{ ...input, isFirstStart: false }],
     },
     refundOrder: {
       workflowId: input.workflowId,
-      args: [{ ...input, id: refundId, input: refund, plan: ['refund', 'restock'] }],
+      args: [{ ...input, id: refundId, input: refund, plan: planFor(refundSaga, refund), isSwept }],
     },
     reconcileOrders: { workflowId: type, args: [] },
     purgeClaims: { workflowId: type, args: [] },
@@ -92,7 +98,8 @@ async function record({
     undoFails: ({ operation }) =>
       poison && !healed && operation === 'refund' ? 'never' : undefined,
     ...scenario,
-    onCall: async ({ operation }) => {
+    onCall: async ({ operation, nth }) => {
+      if (isWoken && operation === 'charge' && nth === 2) await handle.signal(WAKE_SIGNAL);
       if (operation !== cancelAt || cancelled) return;
       cancelled = true;
       await handle.cancel();
@@ -102,6 +109,12 @@ async function record({
   await operator?.(handle, () => {
     healed = true;
   });
-  await handle.result();
-  return handle.fetchHistory();
+  if (storedAction !== undefined) {
+    await until(
+      async () => (await world.store.read(input.tenant, input.id))?.status === 'needs_attention',
+    );
+    healed = storedAction === 'retry';
+    await workflows.orders.signalOperator(input, storedAction, COMMAND);
+  }
+  return handle;
 }

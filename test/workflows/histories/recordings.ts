@@ -1,3 +1,4 @@
+import type { Refund } from '../../../src/domain/refund.js';
 import type { SagaProgress } from '../../../src/saga/common/index.js';
 import { DONE, eventsOf, SOLD_OUT, untilStuck } from '../../support/order-runs.js';
 import type { OrderHandle } from '../../support/order-runs.js';
@@ -12,6 +13,14 @@ export interface Recording extends Scenario {
   readonly receiver?: readonly ('succeeded' | 'obsolete' | 'down')[];
   readonly isManual?: true;
   readonly stepExecution?: 'local';
+  /** Whether the workers check its waits, so that the workflow hardly polls. */
+  readonly isSwept?: true;
+  /** Sends the wake signal during the second charge, as that check or a notification would. */
+  readonly isWoken?: true;
+  /** How a refund differs from one that returns all money and all goods. */
+  readonly returned?: Partial<Refund>;
+  /** What an operator does about the stuck refund through the API, which stores the action before it signals. */
+  readonly storedAction?: 'retry' | 'resolve';
   /** Cancels the order at the first call of this operation. */
   readonly cancelAt?: Operation;
   /** Plays the operator. */
@@ -20,7 +29,7 @@ export interface Recording extends Scenario {
   readonly poison?: true;
 }
 
-const COMMAND = { step: 'payment', who: 'ada', why: 'seen in the ledger' } as const;
+export const COMMAND = { step: 'payment', who: 'ada', why: 'seen in the ledger' } as const;
 
 /** Each way that an order can end. */
 const ORDERS = {
@@ -87,6 +96,31 @@ const PAYMENTS = {
       await handle.signal('resolveUndo', { ...COMMAND, step: 'refund' });
     },
   },
+} satisfies Record<string, Recording>;
+
+const SWEPT = { ...DONE, isSwept: true } as const;
+
+const SWEPT_WAITS = {
+  'swept-confirmed-at-the-first-poll': { ...SWEPT, instead: atFirst(1, 'pending') },
+  'swept-confirmed-after-a-wake': { ...SWEPT, instead: atFirst(2, 'pending'), isWoken: true },
+  'swept-confirmed-at-the-deadline': { ...SWEPT, instead: atFirst(2, 'pending') },
+  'swept-confirmed-after-an-outage': {
+    ...SWEPT,
+    instead: (call) => atFirst(1, 'pending')(call) ?? atFirst(30, 'down')(call),
+  },
+  'swept-declined': { ...SWEPT, payment: 'refused', instead: atFirst(2, 'pending') },
+  'swept-expired': { ...PAYMENTS['payment-expired'], ...SWEPT },
+  'swept-cancelled': { ...PAYMENTS['cancelled-in-a-wait'], ...SWEPT },
+  'swept-local': { ...SWEPT, instead: atFirst(2, 'pending'), stepExecution: 'local' },
+  'swept-refund': { ...PAYMENTS['refund-after-a-wait'], ...SWEPT },
+} satisfies Record<string, Recording>;
+
+const ONE_UNIT = [{ sku: 'DEFAULT', quantity: 1 }];
+
+const RETURNS = {
+  'return-of-some-units': { ...REFUND, returned: { amountMinor: 300, items: ONE_UNIT } },
+  'return-without-money': { ...REFUND, returned: { amountMinor: 0, items: ONE_UNIT } },
+  'refund-without-goods': { ...REFUND, returned: { restock: false } },
 } satisfies Record<string, Recording>;
 
 const stuckStepOf = (handle: OrderHandle, query: string, step: string) =>
@@ -182,8 +216,12 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
   ...ORDERS,
   ...LOCAL,
   ...PAYMENTS,
+  ...SWEPT_WAITS,
+  ...RETURNS,
   ...OPERATORS,
   ...WEBHOOKS,
+  'stored-retry': { ...SOLD_OUT, poison: true, storedAction: 'retry' },
+  'stored-resolve': { ...SOLD_OUT, poison: true, storedAction: 'resolve' },
   repair: REPAIR,
   'repair-of-confirmed': { ...REPAIR, decided: 'keep' },
   'repair-of-compensating': { ...REPAIR, decided: 'out-of-stock' },

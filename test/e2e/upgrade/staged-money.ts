@@ -1,0 +1,161 @@
+/** What level 3 can leave behind: money that has changed at the provider, and returns of single units. */
+import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
+import { ORDER, SOLD_OUT } from '../../faults/orders.js';
+import { ended } from '../../support/money.js';
+import { place } from '../../support/placed.js';
+import { until } from '../../support/until.js';
+import type { Release } from './released-build.js';
+import { requestRefund } from './staged-refunds.js';
+import { addFaults, hasReached } from './system.js';
+import type { System } from './system.js';
+
+interface Phase {
+  readonly act: (system: System, orderId: string) => Promise<unknown>;
+  /** Fields of the order afterwards. */
+  readonly shows: Readonly<Record<string, unknown>>;
+}
+
+export interface MoneyScenario {
+  readonly name: string;
+  readonly body: object;
+  readonly beforeUpgrade: Phase;
+  readonly afterUpgrade: Phase;
+  /** The units that the order holds at the end. */
+  readonly units: number;
+}
+
+/** The ID of each scenario's order. */
+export type StagedMoney = ReadonlyMap<MoneyScenario, string>;
+
+const atProvider =
+  (what: string, body: object): Phase['act'] =>
+  ({ payment }, orderId) =>
+    payment.json(`/demo/orders/${orderId}/${what}`, { method: 'POST', body: JSON.stringify(body) });
+
+const refund =
+  (body: object): Phase['act'] =>
+  async (system, orderId) => {
+    const { status, text } = await requestRefund(system, orderId, body, 'respond-async');
+    assert.ok(status === 201 || status === 202, text);
+  };
+
+const SLOW_REFUNDS = { ...ORDER, paymentMethod: 'pm_refund_pending' };
+const unitsOf = (quantity: number) => [{ sku: 'DEFAULT', quantity }];
+const RETURN = { amount: 0, restock: true, items: unitsOf(1) };
+
+const pendingRefund: Phase = {
+  act: async (system, orderId) => {
+    await refund({ amount: 300 })(system, orderId);
+    await until(async () =>
+      /"pendingReason":"/.test((await system.get(`/orders/${orderId}/refunds`)).text),
+    );
+  },
+  shows: { amountPending: 300, amountRefunded: 0 },
+};
+
+const SCENARIOS: readonly MoneyScenario[] = [
+  {
+    name: 'a refund that was made at the provider',
+    body: ORDER,
+    beforeUpgrade: { act: atProvider('refunds', { amount: 400 }), shows: { amountRefunded: 400 } },
+    afterUpgrade: { act: refund({}), shows: { amountRefunded: ORDER.amount } },
+    units: 1,
+  },
+  {
+    name: 'a pending refund that then succeeds',
+    body: SLOW_REFUNDS,
+    beforeUpgrade: pendingRefund,
+    afterUpgrade: {
+      act: atProvider('refund-result', { status: 'succeeded' }),
+      shows: { amountPending: 0, amountRefunded: 300 },
+    },
+    units: 1,
+  },
+  {
+    name: 'a pending refund that then fails',
+    body: SLOW_REFUNDS,
+    beforeUpgrade: pendingRefund,
+    afterUpgrade: {
+      act: atProvider('refund-result', { status: 'failed' }),
+      shows: { amountPending: 0, amountRefunded: 0 },
+    },
+    units: 1,
+  },
+  {
+    name: 'a dispute that the shop then wins',
+    body: ORDER,
+    beforeUpgrade: { act: atProvider('dispute', {}), shows: { disputeStatus: 'needs_response' } },
+    afterUpgrade: {
+      act: atProvider('dispute', { status: 'won' }),
+      shows: { disputeStatus: 'won' },
+    },
+    units: 1,
+  },
+  {
+    name: 'money that a cancelled order has kept',
+    body: SOLD_OUT,
+    beforeUpgrade: {
+      act: atProvider('refund-result', { status: 'failed' }),
+      shows: { amountKept: ORDER.amount },
+    },
+    afterUpgrade: { act: atProvider('refunds', {}), shows: { amountKept: 0 } },
+    units: 0,
+  },
+  {
+    name: 'a return of one unit whose response was lost',
+    body: { ...ORDER, items: unitsOf(3) },
+    beforeUpgrade: {
+      act: async (system, orderId) => {
+        const fault = { operation: 'release', fault: 'drop-after', orderId } as const;
+        await addFaults(system.inventory, [fault]);
+        await refund(RETURN)(system, orderId);
+        await until(() => hasReached(system, orderId, fault));
+      },
+      shows: { returnable: unitsOf(2) },
+    },
+    afterUpgrade: {
+      act: (system, orderId) =>
+        until(async () => (await requestRefund(system, orderId, RETURN, 'wait=10')).status === 201),
+      shows: { returnable: unitsOf(2), amountRefunded: 0 },
+    },
+    units: 2,
+  },
+];
+
+export const moneyScenariosOf = ({ level }: Release): readonly MoneyScenario[] =>
+  level >= 3 ? SCENARIOS : [];
+
+export async function stageMoney(system: System, release: Release): Promise<StagedMoney> {
+  const staged = new Map<MoneyScenario, string>();
+  for (const scenario of moneyScenariosOf(release)) {
+    const { orderId } = await place(system, scenario.body);
+    await ended(system, orderId);
+    await play(system, orderId, scenario.beforeUpgrade);
+    staged.set(scenario, orderId);
+  }
+  return staged;
+}
+
+/** Checks that the upgrade has changed no amount, and that the order follows what happens next. */
+export async function assertFollows(
+  system: System,
+  { beforeUpgrade, afterUpgrade }: MoneyScenario,
+  orderId: string,
+): Promise<void> {
+  assert.deepEqual(await shown(system, orderId, beforeUpgrade), beforeUpgrade.shows);
+  await play(system, orderId, afterUpgrade);
+}
+
+async function play(system: System, orderId: string, phase: Phase): Promise<void> {
+  await phase.act(system, orderId);
+  await until(async () => isDeepStrictEqual(await shown(system, orderId, phase), phase.shows));
+}
+
+async function shown(system: System, orderId: string, { shows }: Phase): Promise<object> {
+  const { json } = await system.get(`/orders/${orderId}`);
+  const disputeStatus = (json['dispute'] as { status: string } | null)?.status;
+  // An order leaves out these amounts while they are 0.
+  const fields = { amountPending: 0, amountKept: 0, ...json, disputeStatus };
+  return Object.fromEntries(Object.entries(fields).filter(([name]) => name in shows));
+}

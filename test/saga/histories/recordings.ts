@@ -1,0 +1,90 @@
+/** What `npm run histories` records of the library: the kinds of steps that an order does not have. */
+import { once } from 'node:events';
+import type { WorkflowHandle } from '@temporalio/client';
+import { repairWorkflowId } from '../../../src/saga/common/index.js';
+import { gate, soldOut } from '../../support/tour-rig.js';
+import type { TourRig } from '../../support/tour-rig.js';
+import { reject } from '../../support/trip-rig.js';
+import { until } from '../../support/until.js';
+
+export const TOUR_HISTORIES = new URL('./', import.meta.url);
+
+/** Brings a workflow to the point from which it ends by itself. */
+type Play = (rig: TourRig) => Promise<WorkflowHandle>;
+
+const OPERATOR = { who: 'ada', why: 'by phone' };
+const GUESTS = { guests: ['ada', 'bob', 'cy'] };
+
+const tour =
+  (...args: Parameters<TourRig['start']>): Play =>
+  async (rig) =>
+    (await rig.start(...args)).handle;
+
+const stuckMail =
+  (action: 'retry' | 'resolve'): Play =>
+  async (rig) => {
+    let calls = 0;
+    const { id, after, untilAfterCommit } = await rig.start({
+      mail: () => (calls += 1) === 1 && reject(),
+    });
+    await untilAfterCommit('needs_attention');
+    await rig.tours.signalOperator({ tenant: 'me', id }, action, OPERATOR);
+    return after;
+  };
+
+export const TOUR_RECORDINGS: Readonly<Record<string, Play>> = {
+  'parallel-confirmed': tour(),
+  'parallel-one-rejected': tour({ hotel: soldOut }),
+  'parallel-all-rejected': tour({ hotel: soldOut, flight: soldOut }),
+  'parallel-after-a-local-step': tour({}, {}, true),
+  'parallel-rejected-after-a-local-step': tour({ room: soldOut }, {}, true),
+  'parallel-cancelled': async (rig) => {
+    const flight = gate();
+    const { id, handle, untilCalled } = await rig.start({ flight: flight.pass });
+    await untilCalled('flight');
+    await rig.tours.cancel('me', id);
+    flight.open();
+    return handle;
+  },
+  'rejected-by-the-workflow': tour({}, { twist: 'rejects' }),
+
+  'per-item-confirmed': tour({}, GUESTS),
+  'per-item-one-rejected': tour({ 'ticket#bob': soldOut }, GUESTS),
+  'per-item-repaired': async (rig) => {
+    const { id, handle, untilCalled, response } = await rig.start(
+      {},
+      { ...GUESTS, twist: 'pauses' },
+    );
+    await untilCalled('hotel');
+    await handle.terminate();
+    await response();
+    return rig.client.workflow.getHandle(repairWorkflowId(id));
+  },
+
+  'optional-rejected': tour({ car: soldOut }),
+  'optional-with-a-fallback': tour({ car: soldOut }, { twist: 'has a fallback' }),
+  'optional-timed-out': tour({ car: (signal) => once(signal!, 'abort').then(() => reject()) }),
+  'optional-stuck-and-resolved': async (rig) => {
+    const { id, handle, view } = await rig.start({
+      car: () => reject(),
+      'comp:car': () => reject(),
+    });
+    await until(async () => (await view()).status === 'needs_attention');
+    await rig.tours.signalOperator({ tenant: 'me', id }, 'resolve', { ...OPERATOR, step: 'car' });
+    return handle;
+  },
+  'optional-compensated-and-cancelled-in-a-wait': async (rig) => {
+    const { id, handle } = await rig.start({ car: () => reject() }, { needsApproval: true });
+    await until(async () => (await rig.tours.waitingRow('me', id)) !== undefined);
+    await rig.tours.cancel('me', id);
+    return handle;
+  },
+
+  'after-commit': async (rig) => {
+    const { after, untilAfterCommit } = await rig.start();
+    await untilAfterCommit();
+    return after;
+  },
+  'after-commit-retried': stuckMail('retry'),
+  'after-commit-resolved': stuckMail('resolve'),
+};
