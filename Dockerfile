@@ -8,11 +8,11 @@ WORKDIR /app
 COPY --chmod=u=rwX,go=rX package.json package-lock.json ./
 # The native binaries come as packages, so no install script is needed.
 RUN npm ci --ignore-scripts --no-audit --no-fund
-COPY --chmod=u=rwX,go=rX tsconfig.json tsconfig.build.json ./
+COPY --chmod=u=rwX,go=rX tsconfig.json ./
 COPY --chmod=u=rwX,go=rX src ./src
 COPY --chmod=u=rwX,go=rX scripts ./scripts
-RUN npm run build
 COPY --chmod=u=rwX,go=rX bin ./bin
+RUN npm run build
 # Collects only the files that production loads.
 RUN node --import=tsx scripts/image-files.ts image
 

@@ -2,6 +2,7 @@
  * Builds a checkout that has no build yet. It is also the `prepare` script, the only one that npm runs before it packs
  * a git dependency. It does nothing in an installed package, or without the compiler, as after `npm ci --omit=dev`.
  */
+import './check-node.js';
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env -S node --
 // Without the "--", Node itself would act on an --env-file among the arguments.
+import './check-node.js';
 import { existsSync } from 'node:fs';
 import './build-once.js';
 

@@ -8,10 +8,12 @@ import { fileURLToPath } from 'node:url';
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
+/** Wider than the app's, whose API has a dependency that needs `require` of an ES module. */
+const ENGINES = { node: '>=20.19' };
+
 export interface AppManifest {
   readonly version: string;
   readonly license: string;
-  readonly engines: object;
   readonly dependencies: Readonly<Record<string, string>>;
   readonly devDependencies: Readonly<Record<string, string>>;
 }
@@ -34,8 +36,15 @@ export function pack(
   const staging = mkdtempSync(join(tmpdir(), 'order-saga-pack-'));
   try {
     const app = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as AppManifest;
-    const { version, license, engines } = app;
-    const shared = { version, license, engines, private: true, type: 'module', sideEffects: false };
+    const { version, license } = app;
+    const shared = {
+      version,
+      license,
+      engines: ENGINES,
+      private: true,
+      type: 'module',
+      sideEffects: false,
+    };
     const manifest = JSON.stringify({ ...manifestOf(app), ...shared }, undefined, 2);
     writeFileSync(join(staging, 'package.json'), manifest);
     cpSync(join(ROOT, 'LICENSE'), join(staging, 'LICENSE'));

@@ -1,7 +1,6 @@
 import { readdir, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
 
 /**
  * A step of `npm run build`: bundles the workflows, so that a worker neither waits for a bundler nor keeps one in
@@ -41,6 +40,8 @@ for (const { name, interceptors } of BUNDLES) {
     () => 0,
   );
   if (bundledAt > Math.max(...changedAt)) continue;
+  // Loading the SDK takes longer than the rest of a build that has nothing to do.
+  const { bundleWorkflowCode, DefaultLogger } = await import('@temporalio/worker');
   const { code } = await bundleWorkflowCode({
     workflowsPath,
     workflowInterceptorModules: interceptors,

@@ -7,7 +7,7 @@ import type { Rig } from './rig.js';
 /** Adds a pause before each step of `placeOrder`, with the required `patched()` call or without. */
 export type Change = 'patched' | 'unpatched';
 
-const STEP = /await saga\.step\('(\w+)'/g;
+const STEP = /await saga\.step\("(\w+)"/g;
 const PAUSE: Readonly<Record<Change, string>> = {
   patched: "if (patchedAs('pause-before-$1')) await pause(10); $&",
   unpatched: 'await pause(10); $&',

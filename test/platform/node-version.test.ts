@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { built, ROOT } from '../support/build.js';
+import { runProcess } from '../support/process.js';
+
+function runAs(version: string, script: string) {
+  const pretend = `data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '${version}' })`;
+  return runProcess(process.execPath, ['--import', pretend, script], { cwd: ROOT, env: {} });
+}
+
+describe('the check of Node’s version', () => {
+  before(built);
+
+  for (const version of ['20.19.0', '22.12.0', '24.0.0', '26.1.0']) {
+    it(`accepts ${version}`, async () => {
+      const { exitCode, output } = await runAs(version, 'bin/check-node.js');
+
+      assert.deepEqual([exitCode, output], [0, '']);
+    });
+  }
+
+  for (const [version, script] of [
+    ['18.20.5', 'bin/order-saga.js'],
+    ['20.18.3', 'bin/build-once.js'],
+    ['21.7.3', 'bin/order-saga.js'],
+    ['22.11.0', 'dist/api/server.js'],
+  ] as const) {
+    it(`stops ${script} on ${version} with one line`, async () => {
+      const { exitCode, output } = await runAs(version, script);
+
+      assert.equal(exitCode, 2);
+      assert.match(output, new RegExp(`^Order Saga needs Node .*20.19.*22.12.* ${version}.*\n$`));
+    });
+  }
+});
