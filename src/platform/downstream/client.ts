@@ -3,7 +3,7 @@
  * It avoids `fetch`, which on Node 20.20 throws an uncatchable error if a response with many encodings is cut off.
  */
 import { addAbortListener } from 'node:events';
-import { EnvHttpProxyAgent, getGlobalDispatcher, request } from 'undici';
+import { EnvHttpProxyAgent, getGlobalDispatcher } from 'undici';
 import type { Dispatcher } from 'undici';
 import { VERSION } from '../version.js';
 import { readResponse } from './response.js';
@@ -56,7 +56,10 @@ async function send(
   const { query = '' } = service;
   const own = search.includes(query) ? '' : `${search === '' ? '?' : '&'}${query}`;
   const authorization = authorizationOf(service);
-  const responding = request(`${origin}${pathname}${search}${own}`, {
+  // The global dispatcher may come from Node's own undici, which rejects the option `dispatcher` since Node 26.
+  const responding = dispatcherFor(service).request({
+    origin,
+    path: `${pathname}${search}${own}`,
     method: call.method,
     headers: {
       'user-agent': `order-saga/${VERSION}`,
@@ -69,7 +72,6 @@ async function send(
       ...call.headers,
     },
     body: call.body === undefined ? null : JSON.stringify(call.body),
-    dispatcher: dispatcherFor(service),
     signal,
     headersTimeout: 0,
     bodyTimeout: 0,
