@@ -1,10 +1,12 @@
 import { link, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startTimeOf } from './process-identity.js';
+import { localStartTimeOf, startTimeOf } from './process-identity.js';
 
 interface Holder {
   readonly pid: number;
+  /** For releases up to 0.2.0, which neither write nor read `startTime`. */
   readonly started: string;
+  readonly startTime?: string;
   readonly dataDir: string;
 }
 
@@ -12,7 +14,7 @@ interface Holder {
 export async function runningLauncher(dataDir: string): Promise<number | undefined> {
   const holder = await readHolder(lockFile(dataDir));
   if (holder?.dataDir !== dataDir) return undefined;
-  return (await startTimeOf(holder.pid)) === holder.started ? holder.pid : undefined;
+  return (await isAlive(holder)) ? holder.pid : undefined;
 }
 
 /**
@@ -25,7 +27,8 @@ export async function takeLock(dataDir: string): Promise<boolean> {
   const mine = `${path}.${process.pid}`;
   const holder: Holder = {
     pid: process.pid,
-    started: (await startTimeOf(process.pid)) ?? '',
+    started: (await localStartTimeOf(process.pid)) ?? '',
+    startTime: (await startTimeOf(process.pid)) ?? '',
     dataDir,
   };
   await writeFile(mine, JSON.stringify(holder));
@@ -51,13 +54,18 @@ async function replaceDead(dataDir: string, mine: string): Promise<boolean> {
   await rename(path, taken).catch(() => undefined);
   try {
     const holder = await readHolder(taken);
-    const alive = holder?.dataDir === dataDir && (await startTimeOf(holder.pid)) === holder.started;
+    const alive = holder?.dataDir === dataDir && (await isAlive(holder));
     if (!alive) return await linked(mine, path);
     await linked(taken, path);
     return false;
   } finally {
     await rm(taken, { force: true });
   }
+}
+
+async function isAlive({ pid, started, startTime }: Holder): Promise<boolean> {
+  if (startTime === undefined) return (await localStartTimeOf(pid)) === started;
+  return (await startTimeOf(pid)) === startTime;
 }
 
 function lockFile(dataDir: string): string {

@@ -12,8 +12,12 @@ export async function startTimeOf(pid: number): Promise<string | undefined> {
     const fields = stat?.slice(stat.lastIndexOf(')') + 2).split(' ');
     return fields === undefined || fields[0] === 'Z' ? undefined : fields[19];
   }
-  return ps(pid, 'lstart=');
+  return ps(pid, 'lstart=', { ...process.env, TZ: 'UTC', LC_ALL: 'C' });
 }
+
+/** The start time as releases up to 0.2.0 store and compare it. Outside Linux it depends on the time zone and locale. */
+export const localStartTimeOf = (pid: number): Promise<string | undefined> =>
+  process.platform === 'linux' ? startTimeOf(pid) : ps(pid, 'lstart=');
 
 /** Whether the process was started with these consecutive arguments. False for a zombie. */
 export async function hasArguments(pid: number, marker: readonly string[]): Promise<boolean> {
@@ -24,9 +28,13 @@ export async function hasArguments(pid: number, marker: readonly string[]): Prom
   return `${(await ps(pid, 'command=')) ?? ''} `.includes(` ${marker.join(' ')} `);
 }
 
-async function ps(pid: number, format: string): Promise<string | undefined> {
+async function ps(
+  pid: number,
+  format: string,
+  env: NodeJS.ProcessEnv = process.env,
+): Promise<string | undefined> {
   try {
-    const { stdout } = await execute('ps', ['-ww', '-o', format, '-p', String(pid)]);
+    const { stdout } = await execute('ps', ['-ww', '-o', format, '-p', String(pid)], { env });
     return stdout.trim() === '' ? undefined : stdout.trim();
   } catch {
     return undefined;

@@ -1,24 +1,31 @@
 /**
  * A program that makes the SDK download its Temporal CLI into a folder.
  *
- * The SDK cannot download without starting a server, so a dev server runs briefly.
+ * The SDK downloads only to start a server. With `--help` that start fails, so no server can be left behind.
  * Arguments: folder, version. Exit code 0 means that `<folder>/temporal-<version>` exists.
  */
+import { join } from 'node:path';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { DefaultLogger, Runtime } from '@temporalio/worker';
 import { reasonOf } from '../util/reason-of.js';
+import { exists } from './exists.js';
 
 const [, , downloadDir = '', version = ''] = process.argv;
 Runtime.install({ logger: new DefaultLogger('ERROR') });
 try {
   const environment = await TestWorkflowEnvironment.createLocal({
-    // The SDK downloads the file again after the TTL, but a pinned version never changes.
     server: {
+      // The SDK downloads the file again after the TTL, but a pinned version never changes.
       executable: { type: 'cached-download', downloadDir, version, ttl: '10000 days' },
+      extraArgs: ['--help'],
+      // It counts from the end of the download.
+      startupTimeout: 1,
     },
   });
   await environment.teardown();
 } catch (error) {
-  process.stderr.write(`${reasonOf(error)}\n`);
-  process.exitCode = 1;
+  if (!(await exists(join(downloadDir, `temporal-${version}`)))) {
+    process.stderr.write(`${reasonOf(error)}\n`);
+    process.exitCode = 1;
+  }
 }

@@ -40,16 +40,20 @@ export async function cliFromSdk(options: TemporalCliOptions): Promise<string> {
 }
 
 /** Downloads in a child process, which can be killed, and which keeps the SDK's native runtime out of the launcher. */
-async function downloadBySdk(folder: string, signal?: AbortSignal): Promise<string> {
+export async function downloadBySdk(
+  folder: string,
+  signal?: AbortSignal,
+  beginsWithinMs: number = SDK_DOWNLOAD_BEGINS_MS,
+): Promise<string> {
   const script = fileURLToPath(scriptUrl('launcher/sdk-download'));
   const path = join(folder, `temporal-v${CLI_VERSION}`);
   const command = [process.execPath, ...process.execArgv, script, folder, `v${CLI_VERSION}`];
   const download = run(command, 'not reachable', { signal });
   const giveUp = setTimeout(() => {
-    void exists(`${path}.downloading`).then((begun) => {
+    void hasBegun(path).then((begun) => {
       if (!begun) download.child.kill('SIGKILL');
     });
-  }, SDK_DOWNLOAD_BEGINS_MS);
+  }, beginsWithinMs);
   try {
     await download;
   } catch (error) {
@@ -61,6 +65,10 @@ async function downloadBySdk(folder: string, signal?: AbortSignal): Promise<stri
   }
   return path;
 }
+
+/** The SDK renames the first file to the second, so this order cannot miss both. */
+const hasBegun = async (path: string): Promise<boolean> =>
+  (await exists(`${path}.downloading`)) || exists(path);
 
 function sdkVersion(): string {
   const manifest: unknown = createRequire(import.meta.url)('@temporalio/testing/package.json');

@@ -7,7 +7,7 @@ import { runningLauncher, releaseLock, takeLock } from '../../src/launcher/launc
 import { stopOrphans } from '../../src/launcher/orphans.js';
 import { stackFile, writeStack } from '../../src/launcher/stack-file.js';
 import { living } from '../support/launched-stack.js';
-import { startProcess } from '../support/process.js';
+import { execute, startProcess } from '../support/process.js';
 
 describe('after a launcher was killed, the next one', () => {
   let dataDir: string;
@@ -69,6 +69,34 @@ describe('after a launcher was killed, the next one', () => {
     await writeFile(join(dataDir, 'launcher.lock'), JSON.stringify(reused));
 
     assert.equal(await runningLauncher(dataDir), undefined);
+  });
+
+  it('recognises a live launcher on macOS after a change of the time zone, and one of 0.2.0', async () => {
+    const script = `
+      import { readFileSync, writeFileSync } from 'node:fs';
+      const { runningLauncher, takeLock } = await import('./src/launcher/launcher-lock.ts');
+      Object.defineProperty(process, 'platform', { value: 'darwin' });
+      const folder = process.argv[1];
+      const isFoundIn = async (zone) => {
+        process.env.TZ = zone;
+        return (await runningLauncher(folder)) === process.pid;
+      };
+      process.env.TZ = 'JST-9';
+      await takeLock(folder);
+      const isFound = await isFoundIn('EST5');
+      const { startTime, ...released } = JSON.parse(readFileSync(folder + '/launcher.lock'));
+      writeFileSync(folder + '/launcher.lock', JSON.stringify(released));
+      process.stdout.write(String([isFound, await isFoundIn('JST-9')]));`;
+
+    const { stdout } = await execute(process.execPath, [
+      '--import=tsx',
+      '--input-type=module',
+      '-e',
+      script,
+      dataDir,
+    ]);
+
+    assert.equal(stdout, 'true,true');
   });
 
   function record(pid: number, folder: string): Promise<void> {
