@@ -84,6 +84,7 @@ x-order-env: &order-env
   PAYMENT_PROVIDER: ${PAYMENT_PROVIDER:-demo}
   # All four for the bundled service, and none for your own PAYMENT_URL: "none" overrides the rest of the list.
   PAYMENT_CAPABILITIES: ${PAYMENT_CAPABILITIES:-${PAYMENT_URL:+none,}pending,capture,refunds,changes}
+  INVENTORY_CAPABILITIES: ${INVENTORY_CAPABILITIES:-${INVENTORY_URL:+none,}returns}
   PAYMENT_EXTRA_CAPABILITIES: ${PAYMENT_EXTRA_CAPABILITIES:-}
   PAYMENT_CAPTURE: ${PAYMENT_CAPTURE:-automatic}
   PAYMENT_ACTION_TIMEOUT_SECONDS: ${PAYMENT_ACTION_TIMEOUT_SECONDS:-1800}
@@ -223,7 +224,6 @@ services:
       # The API never calls Stripe. It reads the key so that a live one stops a start with the demo tokens.
       STRIPE_SECRET_KEY: ${STRIPE_SECRET_KEY:-}
       STRIPE_WEBHOOK_SECRET: ${STRIPE_WEBHOOK_SECRET:-}
-      INVENTORY_CAPABILITIES: ${INVENTORY_CAPABILITIES:-${INVENTORY_URL:+none,}returns}
       # The API calls the inventory service only for the playground.
       FAULTS: ${FAULTS:-off}
       INVENTORY_URL: ${INVENTORY_URL:-http://inventory:3002}

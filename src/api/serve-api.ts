@@ -6,6 +6,7 @@ import { ConfigError, processEnvironment, required } from '../platform/config.js
 import type { Config } from '../platform/config.js';
 import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
+import { watchLevel } from '../platform/postgres/level-guard.js';
 import { createPool, isDatabaseUnavailable, isNotMigrated } from '../platform/postgres/pool.js';
 import { connectionName } from '../platform/postgres/upgrade-level.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
@@ -56,6 +57,7 @@ export async function serveApi(
     logger,
     pool,
     outcomes,
+    levelGuard: watchLevel(pool, logger, stopping.signal),
     client,
     eagerClient: worker?.eagerClient,
     metrics: worker?.metrics,

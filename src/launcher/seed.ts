@@ -1,6 +1,6 @@
 import type pg from 'pg';
 import { createPool } from '../platform/postgres/pool.js';
-import { raiseLevel } from '../platform/postgres/upgrade-level.js';
+import { levelOf, raiseLevel, refusalAt } from '../platform/postgres/upgrade-level.js';
 import { seedStock } from '../services/inventory/stock.js';
 
 /** The demo SKUs: one with plenty of stock, one with a single item to race for, and one sold out. */
@@ -10,8 +10,13 @@ const STOCK = { DEFAULT: 1_000_000, LOW: 1, 'SOLD-OUT': 0 };
 export const seedInventory = (url: string): Promise<void> =>
   withPool(url, (pool) => seedStock(pool, STOCK));
 
-/** The launcher owns every process, so no older worker is left to wait for. */
-export const useNewestLevel = (url: string): Promise<void> => withPool(url, raiseLevel);
+/** The launcher owns every process, so no older worker is left to wait for. @throws Error if the level is higher. */
+export const useNewestLevel = (url: string): Promise<void> =>
+  withPool(url, async (pool) => {
+    const refusal = refusalAt(await levelOf(pool));
+    if (refusal !== undefined) throw new Error(`The orders database is ${refusal}.`);
+    await raiseLevel(pool);
+  });
 
 async function withPool(
   connectionString: string,

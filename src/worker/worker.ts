@@ -14,6 +14,7 @@ import { processEnvironment, required, serviceOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
 import { sdkMetrics } from '../platform/metrics/temporal.js';
+import { watchLevel } from '../platform/postgres/level-guard.js';
 import { createPool, isDatabaseUnavailable } from '../platform/postgres/pool.js';
 import { createStartupCheck } from '../platform/postgres/startup.js';
 import type { StartupCheck } from '../platform/postgres/startup.js';
@@ -78,7 +79,7 @@ const CONNECT_RETRY_MS = 2_000;
 const STARTUP_RETRY_MS = 500;
 
 export interface OrderWorker {
-  /** Runs until `stop`. It first waits for its migrated database, and for Temporal. */
+  /** Runs until `stop`. It first waits for its migrated database, and for Temporal. It pauses at too high a level. */
   readonly run: () => Promise<void>;
   readonly checkStartup: StartupCheck;
   /** For eager workflow start. Undefined unless the worker runs. */
@@ -104,7 +105,8 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     applicationName: connectionName('worker'),
     onIdleError: (err) => logger.warn({ err }, 'lost an idle connection to Postgres'),
   });
-  const checkStartup = createStartupCheck(pool, 'orders', logger);
+  const levelGuard = watchLevel(pool, logger, stopping.signal, stopWorking);
+  const checkStartup = createStartupCheck(pool, 'orders', logger, levelGuard);
   const graceMs = config.stepTimeoutMs + GRACE_MARGIN_MS;
   const { taskQueue, maxActivitiesPerSecond } = config;
   const activities = createActivities(
@@ -119,41 +121,64 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   let eagerClient: OrderWorker['eagerClient'] | undefined;
   let metrics: MetricsSource | undefined;
   let running: Promise<void> | undefined;
+  /** Ends the background loops that run beside `worker`. */
+  let working: AbortController | undefined;
   let upkeep: Promise<unknown> | undefined;
 
   return {
     graceMs,
     checkStartup,
-    eagerClient: () => (stopping.signal.aborted ? undefined : eagerClient?.()),
+    eagerClient: () => (working?.signal.aborted ? undefined : eagerClient?.()),
     metrics: () => metrics?.() ?? Promise.resolve(''),
     isRunning: () => worker?.getState() === 'RUNNING',
     run: async () => {
       metrics = await sdkMetrics((telemetryOptions) => installRuntime(logger, telemetryOptions));
-      // A worker that cannot write its database would charge the card, and leave the order open.
-      while ((await checkStartup()) !== undefined) await sleep(STARTUP_RETRY_MS);
+      await untilUsable();
       const connection = await connect();
-      worker = await createWorker(connection);
-      if (stopping.signal.aborted) return;
-      // Eager start ignores worker versioning (server 1.32), so it could hand an order to a build that is not current.
-      if (config.workerVersion === undefined) eagerClient = eagerClientOn(connection, client);
-      running = worker.run().finally(() => connection.close());
-      upkeep = Promise.all([
-        keepRegistering(client.connection, namespace, logger, stopping.signal),
-        watchRetention(client, namespace, config.idempotencyTtlSeconds, logger, stopping.signal),
-        webhooks.run(stopping.signal),
-        runPaymentSweep({ config, logger, pool, namespace, orders, refunds }, stopping.signal),
-      ]);
-      logger.info({ taskQueue, namespace }, 'worker is running');
-      await running;
+      while (!stopping.signal.aborted) {
+        await work(connection);
+        await untilUsable();
+      }
     },
     stop: async () => {
       stopping.abort();
-      if (worker?.getState() === 'RUNNING') worker.shutdown();
+      stopWorking();
       await Promise.race([running, stopped(worker)]);
       await upkeep;
       await Promise.all([pool.end(), closeClient()]);
     },
   };
+
+  /** A worker that cannot write its database would charge the card, and leave the order open. */
+  async function untilUsable(): Promise<void> {
+    while ((await checkStartup()) !== undefined) await sleep(STARTUP_RETRY_MS);
+  }
+
+  /** Takes work until `stopWorking`. */
+  async function work(connection: NativeConnection): Promise<void> {
+    worker = await createWorker(connection);
+    // The level may have risen while Temporal was down.
+    await untilUsable();
+    if (stopping.signal.aborted) return;
+    working = new AbortController();
+    const { signal } = working;
+    // Eager start ignores worker versioning (server 1.32), so it could hand an order to a build that is not current.
+    if (config.workerVersion === undefined) eagerClient = eagerClientOn(connection, client);
+    running = worker.run().finally(() => stopping.signal.aborted && connection.close());
+    upkeep = Promise.all([
+      keepRegistering(client.connection, namespace, logger, signal),
+      watchRetention(client, namespace, config.idempotencyTtlSeconds, logger, signal),
+      webhooks.run(signal),
+      runPaymentSweep({ config, logger, pool, namespace, orders, refunds }, signal),
+    ]);
+    logger.info({ taskQueue, namespace }, 'worker is running');
+    await Promise.all([running, upkeep]);
+  }
+
+  function stopWorking(): void {
+    working?.abort();
+    if (worker?.getState() === 'RUNNING') worker.shutdown();
+  }
 
   function createWorker(connection: NativeConnection): Promise<Worker> {
     const sagas = sagaPlugin({

@@ -2,6 +2,7 @@
 import { VERSION_1_LIMITS } from '../../domain/limits.js';
 import type { Orders } from '../../orders/bind-orders.js';
 import type { Config } from '../../platform/config.js';
+import type { FeatureCheck } from '../../platform/postgres/upgrade-level.js';
 import { UNTIL_UPGRADE } from '../problems.js';
 import type { PlaceOrderBody } from '../schemas/place-order.js';
 
@@ -15,13 +16,14 @@ export async function exceededLimit(
   body: PlaceOrderBody,
   { maxAmount, orderDefaults, payments }: OrderRules,
   orders: Orders,
+  isOn: FeatureCheck,
 ): Promise<string | undefined> {
   if (body.amount > maxAmount) return `body/amount must be <= ${maxAmount} (MAX_AMOUNT).`;
   const missing = FIELDS_WITH_DEFAULTS.filter((name) => !orderDefaults && body[name] === undefined);
   if (missing.length > 0) {
     return `${missing.map((name) => `body/${name}`).join(', ')} must be set, because ORDER_DEFAULTS is off.`;
   }
-  if (body.description !== undefined && !(await orders.options.isUpgraded?.())) {
+  if (body.description !== undefined && !(await isOn('orderDescriptions'))) {
     return 'body/description must be left out until an operator has run "order-saga upgrade".';
   }
   const exceeded =

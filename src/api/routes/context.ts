@@ -11,6 +11,8 @@ import { createClientStore } from '../../platform/client-store.js';
 import { limitsOf } from '../../platform/config.js';
 import type { Config } from '../../platform/config.js';
 import type { MetricsSource } from '../../platform/metrics/route.js';
+import type { LevelGuard } from '../../platform/postgres/level-guard.js';
+import { featureCheck } from '../../platform/postgres/upgrade-level.js';
 import type { OutcomeFeed } from '../../saga/postgres/index.js';
 import { createAuthentication } from '../hooks/auth.js';
 import { publicAddresses } from '../hooks/public-url.js';
@@ -23,6 +25,7 @@ export interface ApiDependencies {
   readonly logger: FastifyBaseLogger;
   readonly pool: pg.Pool;
   readonly outcomes: OutcomeFeed;
+  readonly levelGuard?: LevelGuard;
   readonly client: Client;
   readonly eagerClient?: (() => Client | undefined) | undefined;
   /** The metrics of a worker in this process. */
@@ -51,6 +54,7 @@ export function createRouteContext(dependencies: ApiDependencies) {
   const hasChanges = config.payments.capabilities.includes('changes');
   return {
     ...dependencies,
+    isOn: featureCheck(pool),
     limits,
     authentication,
     orders,

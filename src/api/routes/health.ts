@@ -60,16 +60,22 @@ export function addHealthRoutes(app: HttpApp, context: RouteContext): void {
     () => ({ status: 'alive' as const }),
   );
 
-  addStartupRoute(app, createStartupCheck(context.pool, 'orders', context.logger), {
-    config: { access: 'public', limitBy: 'none', noStore: true },
-    schema: {
-      operationId: 'readStartup',
-      tags: ['server'],
-      summary: 'Check that the process has reached its migrated database',
-      response: { 200: jsonResponse('It has, so this response no longer changes.', Startup) },
-      problems: ['not-ready'],
+  addStartupRoute(
+    app,
+    createStartupCheck(context.pool, 'orders', context.logger, context.levelGuard),
+    {
+      config: { access: 'public', limitBy: 'none', noStore: true },
+      schema: {
+        operationId: 'readStartup',
+        tags: ['server'],
+        summary: 'Check that the process has reached its migrated database',
+        response: {
+          200: jsonResponse('It has. An outage does not change this response.', Startup),
+        },
+        problems: ['not-ready'],
+      },
     },
-  });
+  );
 
   const checkAll = (): Promise<readonly CheckResult[]> =>
     Promise.all([

@@ -45,7 +45,7 @@ const OUTCOME_SLUGS = [...new Set(Object.values(OUTCOME_PROBLEMS).map(({ slug })
 
 /** `POST /orders` and `GET /orders/{orderId}`. */
 export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
-  const { authentication, orders, readOrder, documents, payments, config: rules } = context;
+  const { authentication, orders, readOrder, documents, payments, isOn, config: rules } = context;
 
   app.post(
     '/orders',
@@ -86,11 +86,11 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
     async (request, reply) => {
       const { body } = request;
       requireDistinctSkus(body.items);
-      const detail = await exceededLimit(body, rules, orders);
+      const detail = await exceededLimit(body, rules, orders, isOn);
       // A client that got an error for an accepted order would place it again under a new key.
       if (detail !== undefined && !(await request.isRepeat(orders))) throw invalid(detail);
       const tenant = authentication.tenantOf(request);
-      const texts = (await orders.options.isUpgraded?.()) && ({ responseVersion: 2 } as const);
+      const texts = (await isOn('responseVersion2')) && ({ responseVersion: 2 } as const);
       return reply.startOnce(orders, (id) => ({ ...orderOf(body, id, tenant, rules), ...texts }), {
         columns: PRIVATE_FIELDS.toColumns(body),
         whileWaiting: (order) => payments.actionOf(order),

@@ -99,7 +99,7 @@ async function startRefund(
     hasRefunds: config.payments.capabilities.includes('refunds'),
     hasReturns: config.inventoryCapabilities.includes('returns'),
     knowsRefunds: !(await orders.options.legacy?.isRequired()),
-    knowsReturns: (await refunds.options.isUpgraded?.()) === true,
+    knowsReturns: await context.isOn('returns'),
   };
 
   try {

@@ -2,7 +2,6 @@ import type { HttpApp } from '../../platform/http/app.js';
 import { allowEmptyBody } from '../../platform/http/no-body.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { levelCheck, LEVELS } from '../../platform/postgres/upgrade-level.js';
 import { MASK, targetOf } from '../../webhooks/credentials.js';
 import type { Target } from '../../webhooks/credentials.js';
 import { createEndpoints, EVENT_TYPES, MAX_ENDPOINTS } from '../../webhooks/endpoints.js';
@@ -26,11 +25,10 @@ export const ENDPOINT = '/webhook-endpoints/:endpointId';
 /** Lets a tenant manage its webhook endpoints. */
 export function addWebhookRoutes(
   app: HttpApp,
-  { authentication, config, pool }: RouteContext,
+  { authentication, config, pool, isOn }: RouteContext,
 ): void {
   const { tenantOf } = authentication;
   const endpoints = createEndpoints(pool);
-  const isUpgraded = levelCheck(pool, LEVELS.storedActions);
 
   /** @param current the URL that this one replaces. */
   async function checked(url: string, current?: string): Promise<Target> {
@@ -44,7 +42,7 @@ export function addWebhookRoutes(
       );
     }
     // Older workers would not send them.
-    if (target.credentials && !(await isUpgraded())) {
+    if (target.credentials && !(await isOn('webhookCredentials'))) {
       throw invalid(
         'body/url cannot have credentials until an operator has run "order-saga upgrade".',
       );

@@ -73,7 +73,7 @@ async function execute(terminal: Terminal, pool: pg.Pool, request: ClientsReques
   }
   const token = mintToken();
   if (request.name === 'add') {
-    if (limitsText(client) !== '' && (await levelOf(pool)) < LEVELS.storedActions) {
+    if (limitsText(client) !== '' && (await levelOf(pool)) < LEVELS.limitedTokens) {
       throw new Error(
         'An older API would reject a limited token. Run "npx order-saga upgrade" first.',
       );

@@ -12,6 +12,7 @@ import { httpChecks } from './api-checks.js';
 import { attentionChecks } from './attention-checks.js';
 import { warn } from './check.js';
 import type { Check } from './check.js';
+import { inventoryCheck } from './inventory-checks.js';
 import { paymentChecks } from './payment-checks.js';
 import { postgresChecks } from './postgres-checks.js';
 import { temporalChecks } from './temporal-checks.js';
@@ -36,6 +37,7 @@ export async function doctor({ env: given, terminal }: Context): Promise<ExitCod
     const checks = await Promise.all([
       ...httpChecks(deployment),
       paymentChecks(deployment),
+      inventoryCheck(config),
       ...postgresChecks(config),
       ...attentionChecks(config),
       ...temporalChecks(client, namespace, config),

@@ -20,7 +20,7 @@ export async function paymentChecks({ config, api }: Deployment): Promise<readon
   const reported = (await reading.catch(() => undefined))?.['provider'];
   const settings = {
     name: 'payment settings',
-    ...settingsResult(payments, reported !== undefined),
+    ...settingsResult(payments, reported !== undefined || (await isDemoLedger)),
   };
   if (await isDemoLedger)
     return [settings, { name: 'payment provider', ...demoResult(payment, payments) }];
@@ -63,11 +63,12 @@ function findingChecks(report: Body | undefined): readonly Check[] {
 const quoted = (problem: unknown): string =>
   typeof problem === 'string' ? plain(problem).replaceAll(/\b[sr]k_\S+/g, '[key]') : 'unknown';
 
-function settingsResult({ capabilities, capture }: PaymentConfig, hasProvider: boolean): Result {
+function settingsResult({ capabilities, capture }: PaymentConfig, offersAll: boolean): Result {
   const detail = `capabilities: ${capabilities.join(', ') || 'none'}; capture: ${capture}`;
-  if (!hasProvider || capabilities.length === PAYMENT_CAPABILITIES.length) return ok(detail);
+  const unused = PAYMENT_CAPABILITIES.filter((one) => !capabilities.includes(one));
+  if (!offersAll || unused.length === 0) return ok(detail);
   return warn(
-    detail,
+    `${detail}; not switched on: ${unused.join(', ')}`,
     `The payment service offers more. Set PAYMENT_CAPABILITIES=${PAYMENT_CAPABILITIES.join()} here, at the API and at the workers.`,
   );
 }

@@ -3,12 +3,18 @@ import type { Config } from '../../platform/config.js';
 import { DatabaseClient } from '../../platform/postgres/client.js';
 import { schemaVersions } from '../../platform/postgres/migrate.js';
 import type { DatabaseName } from '../../platform/postgres/migrate.js';
-import { levelOf, NEWEST_LEVEL, workflowVersionAt } from '../../platform/postgres/upgrade-level.js';
+import {
+  levelOf,
+  NEWEST_LEVEL,
+  refusalAt,
+  workflowVersionAt,
+} from '../../platform/postgres/upgrade-level.js';
 import { failingEndpoints } from '../../webhooks/failing-endpoints.js';
 import { queryOf } from '../../webhooks/queue.js';
 import { skewResult, skewOf } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
+import { versionResult } from './versions.js';
 
 const TIMEOUT_MS = 5_000;
 
@@ -19,7 +25,7 @@ const MAX_NAMED_ENDPOINTS = 5;
 
 const NO_DATABASE = warn('DATABASE_URL is not set: not checked', 'Set DATABASE_URL.');
 
-/** Checks the schema of each configured database, the upgrade level, the clock of Postgres and the webhook endpoints. */
+/** Checks the schema of each configured database, the upgrade level, the version and the clock of Postgres, and the webhook endpoints. */
 export function postgresChecks(config: Config): readonly Promise<Check>[] {
   const databases: readonly (readonly [DatabaseName, string | undefined])[] = [
     ['orders', config.databaseUrl],
@@ -50,7 +56,13 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
     withClient(config.databaseUrl, async (client) => {
       const level = await levelOf(client);
       const detail = `new orders start on version ${workflowVersionAt(level)}, at upgrade level ${level}`;
-      if (level >= NEWEST_LEVEL) return ok(detail);
+      const refusal = refusalAt(level);
+      if (refusal !== undefined)
+        return warn(
+          refusal,
+          'APIs and workers of this release take no work. Use the newer release, also for the CLI.',
+        );
+      if (level === NEWEST_LEVEL) return ok(detail);
       return warn(
         `${detail} of ${NEWEST_LEVEL}`,
         'Once every API and worker runs this release: npx order-saga upgrade.',
@@ -60,7 +72,15 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
   const webhooks = check('webhook endpoints', 'See "schema of orders".', () =>
     withClient(config.databaseUrl, endpoints),
   );
-  return [...schemas, version, clock, webhooks];
+  const server = check('version of Postgres', 'See "schema of orders".', () =>
+    withClient(config.databaseUrl, serverVersion),
+  );
+  return [...schemas, version, server, clock, webhooks];
+}
+
+async function serverVersion(client: pg.Client): Promise<Result> {
+  const { rows } = await client.query<{ server_version: string }>('show server_version');
+  return versionResult('Postgres', rows[0]?.server_version ?? '');
 }
 
 /** Names no URL, because its path may be a secret. */

@@ -9,13 +9,14 @@ import {
 import { withinTimeLimit } from '../../saga/client/index.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
+import { versionResult } from './versions.js';
 
 const TIMEOUT_MS = 5_000;
 
 const UNREACHABLE =
   'Check that Temporal is running, and check TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE and the credentials.';
 
-/** Checks the namespace's retention, the search attributes, the workers and the schedules. */
+/** Checks the server's version, the namespace's retention, the search attributes, the workers and the schedules. */
 export function temporalChecks(
   client: Client,
   namespace: string,
@@ -26,6 +27,10 @@ export function temporalChecks(
   const { taskQueue, idempotencyTtlSeconds } = config;
 
   return [
+    check('version of Temporal', UNREACHABLE, async () => {
+      const { serverVersion } = await withTimeout(() => client.workflowService.getSystemInfo({}));
+      return versionResult('Temporal', serverVersion);
+    }),
     check('retention', UNREACHABLE, async () => {
       const { config: kept } = await withTimeout(() =>
         client.workflowService.describeNamespace({ namespace }),

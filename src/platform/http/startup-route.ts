@@ -4,7 +4,7 @@ import { unavailable } from './app.js';
 import type { HttpApp } from './app.js';
 import { sendProblem } from './problem.js';
 
-/** `GET /startupz` stays 200 once it has passed, so it stops a bad rollout but restarts nothing in an outage. */
+/** `GET /startupz` stays 200 in an outage once it has passed, so it stops a bad rollout but restarts nothing. */
 export function addStartupRoute(
   app: HttpApp,
   check: StartupCheck,

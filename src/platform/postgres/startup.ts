@@ -2,9 +2,11 @@
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import { within } from '../../util/within.js';
+import type { LevelGuard } from './level-guard.js';
 import { FIRST_TABLES, schemaVersions } from './migrate.js';
 import type { DatabaseName } from './migrate.js';
 import { isReadOnly, probe } from './pool.js';
+import { levelOf, refusalAt } from './upgrade-level.js';
 
 /** An orchestrator's probe times out after a few seconds. */
 const TIMEOUT_MS = 2_000;
@@ -24,31 +26,28 @@ export class UnusableDatabase extends Error {}
 
 /**
  * Checks that a database takes writes and has every migration of this release. A newer schema passes, because old
- * processes run on during a rollout.
+ * processes run on during a rollout. A higher upgrade level does not.
  *
  * @throws UnusableDatabase
  */
 export async function checkDatabase(pool: pg.Pool, database: DatabaseName): Promise<void> {
-  const { has, newest } = await writableVersions(pool, database).catch((cause: unknown) => {
+  const obstacle = await obstacleOf(pool, database).catch((cause: unknown) => {
     const { code = '' } = Object(cause) as { readonly code?: string };
     const message = isReadOnly(cause) ? 'takes no writes' : (CAUSES[code] ?? 'not reachable');
     throw new UnusableDatabase(message, { cause });
   });
-  if (has < newest) {
-    throw new UnusableDatabase(`schema at version ${has} of ${newest}; run order-saga migrate`);
-  }
+  if (obstacle !== undefined) throw new UnusableDatabase(obstacle);
 }
 
-async function writableVersions(
-  pool: pg.Pool,
-  database: DatabaseName,
-): ReturnType<typeof schemaVersions> {
+async function obstacleOf(pool: pg.Pool, database: DatabaseName): Promise<string | undefined> {
   // "for update" fails on a read-only database, and the pool then drops the connection.
   await probe(pool, `select from ${FIRST_TABLES[database]} limit 0 for update`);
-  return schemaVersions(database, pool);
+  const { has, newest } = await schemaVersions(database, pool);
+  if (has < newest) return `schema at version ${has} of ${newest}; run order-saga migrate`;
+  return database === 'orders' ? refusalAt(await levelOf(pool)) : undefined;
 }
 
-/** Resolves to why the process has not started yet. After the first undefined, it asks the database no more. */
+/** Resolves to why the process has not started yet. After the first undefined, only the level guard can fail it again. */
 export type StartupCheck = () => Promise<string | undefined>;
 
 /** Concurrent calls share one check, because probes have no rate limit. Each new cause is logged once. */
@@ -56,6 +55,7 @@ export function createStartupCheck(
   pool: pg.Pool,
   database: DatabaseName,
   logger: FastifyBaseLogger,
+  levelGuard?: LevelGuard,
 ): StartupCheck {
   let checking: Promise<string | undefined> | undefined;
   let logged: string | undefined;
@@ -68,6 +68,6 @@ export function createStartupCheck(
   };
   return async () => {
     checking ??= checkDatabase(pool, database).then(() => undefined, failed);
-    return within(TIMEOUT_MS, checking).catch(() => NO_RESPONSE);
+    return (await within(TIMEOUT_MS, checking).catch(() => NO_RESPONSE)) ?? levelGuard?.refusal();
   };
 }

@@ -1,14 +1,32 @@
 /** `order-saga upgrade` raises a deployment's level, which turns on what older processes cannot handle. */
 import type pg from 'pg';
 
+/** The level from which each feature is on. de654b5 handles level 1, dd6131c level 2, and 0.2.0 level 3. */
 export const LEVELS = {
-  /** Orders start with workflow input version 2. Workers of de654b5 can run only version 1. */
+  /** Workflow input version 2: pending payments, manual capture, refunds, local steps and added steps. */
   workflowVersion2: 2,
-  /** Every worker takes leases and knows the newer response texts. Those of dd6131c do not. */
+  /** Every worker takes leases and checks waits, so a resolve can become final without a workflow. */
   storedActions: 3,
+  /** The newer response texts, with `declineCode` and `skus`. */
+  responseVersion2: 3,
+  orderDescriptions: 3,
+  /** Partial returns, and returns without money. */
+  returns: 3,
+  limitedTokens: 3,
+  webhookCredentials: 3,
+  /** Every API and worker refuses to work if the level rises above its own. */
+  levelGuard: 4,
 } as const;
 
-export const NEWEST_LEVEL = LEVELS.storedActions;
+export type Feature = keyof typeof LEVELS;
+
+export const NEWEST_LEVEL = Math.max(...Object.values(LEVELS));
+
+/** Why this release must not work on a database, if that has a higher level. It is safe to show. */
+export const refusalAt = (level: number): string | undefined =>
+  level > NEWEST_LEVEL
+    ? `at upgrade level ${level}, but this release handles only level ${NEWEST_LEVEL}; deploy a newer release`
+    : undefined;
 
 /** The workflow input version that new orders start with. */
 export const workflowVersionAt = (level: number): number =>
@@ -34,6 +52,14 @@ export async function raiseLevel(db: Queryable): Promise<boolean> {
 export function levelCheck(db: Queryable, level: number): () => Promise<boolean> {
   let isReached = false;
   return async () => (isReached ||= (await levelOf(db)) >= level);
+}
+
+export type FeatureCheck = (feature: Feature) => Promise<boolean>;
+
+/** Makes a check for any feature. Features of one level share their reads. */
+export function featureCheck(db: Queryable): FeatureCheck {
+  const checks: Partial<Record<number, () => Promise<boolean>>> = {};
+  return (feature) => (checks[LEVELS[feature]] ??= levelCheck(db, LEVELS[feature]))();
 }
 
 /** The `application_name` of an API's or a worker's connections. It carries the newest level that the process handles. */

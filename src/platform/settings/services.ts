@@ -65,7 +65,8 @@ export const DOWNSTREAM = {
     'INVENTORY_CAPABILITIES',
     { read: (from, name) => readCapabilities(from, name, INVENTORY_CAPABILITIES) ?? [] },
     {
-      usedBy: ['api'],
+      // `doctor` reads it, and runs in a worker's container.
+      usedBy: API_AND_WORKER,
       description:
         'What the service at INVENTORY_URL offers: none, or returns. Unset: none. `npm start` and Compose set returns for the bundled service.',
       compose: 'own default',

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import pg from 'pg';
+import { useNewestLevel } from '../../../src/launcher/seed.js';
 import { parseConfig } from '../../../src/platform/config.js';
 import { connectionName, levelOf } from '../../../src/platform/postgres/upgrade-level.js';
 import { listenForOutcomes } from '../../../src/saga/postgres/index.js';
@@ -33,21 +34,21 @@ describe('order-saga upgrade', () => {
     for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
   });
 
-  for (const level of [1, 2]) {
+  for (const level of [1, 2, 3]) {
     it(`switches from level ${level} once`, async () => {
       await setLevel(level);
 
       const results = [jsonOf(await upgrade('--json')), jsonOf(await upgrade('--json'))];
 
       assert.deepEqual(results, [
-        { workflowVersion: 2, level: 3, isChanged: true },
-        { workflowVersion: 2, level: 3, isChanged: false },
+        { workflowVersion: 2, level: 4, isChanged: true },
+        { workflowVersion: 2, level: 4, isChanged: false },
       ]);
-      assert.equal(await levelOf(database.pool), 3);
+      assert.equal(await levelOf(database.pool), 4);
     });
   }
 
-  for (const name of ['api', 'worker', 'outcomes', 'worker level 2']) {
+  for (const name of ['api', 'worker', 'outcomes', 'worker level 2', 'api level 3']) {
     it(`fails while "order-saga ${name}" is connected, and names it`, async () => {
       await connect(`order-saga ${name}`);
       await connect(`order-saga ${name}`);
@@ -81,8 +82,8 @@ describe('order-saga upgrade', () => {
     const [forced, repeated] = [await upgrade('--force'), await upgrade()];
 
     assert.deepEqual([forced.exitCode, repeated.exitCode], [0, 0]);
-    assert.match(forced.out, /now at level 3/);
-    assert.match(repeated.out, /already at level 3/);
+    assert.match(forced.out, /now at level 4/);
+    assert.match(repeated.out, /already at level 4/);
   });
 
   it('ignores current and newer processes, the library, other programs and other databases', async () => {
@@ -106,9 +107,15 @@ describe('order-saga upgrade', () => {
     assert.equal(await levelOf(database.pool), 99);
   });
 
+  it('keeps npm start off the data of a newer release', async () => {
+    await setLevel(99);
+
+    await assert.rejects(useNewestLevel(database.url), /at upgrade level 99, but this release/);
+  });
+
   it('is what doctor asks for below the newest level', async () => {
     const found = [];
-    for (const level of [1, 2, 3]) {
+    for (const level of [1, 2, 3, 4, 5]) {
       await setLevel(level);
       const checks = await Promise.all(postgresChecks(parseConfig({ DATABASE_URL: database.url })));
       const { state, detail } = checks.find(({ name }) => name === 'workflow version')!;
@@ -116,9 +123,11 @@ describe('order-saga upgrade', () => {
     }
 
     assert.deepEqual(found, [
-      'warn: new orders start on version 1, at upgrade level 1 of 3',
-      'warn: new orders start on version 2, at upgrade level 2 of 3',
-      'ok: new orders start on version 2, at upgrade level 3',
+      'warn: new orders start on version 1, at upgrade level 1 of 4',
+      'warn: new orders start on version 2, at upgrade level 2 of 4',
+      'warn: new orders start on version 2, at upgrade level 3 of 4',
+      'ok: new orders start on version 2, at upgrade level 4',
+      'warn: at upgrade level 5, but this release handles only level 4; deploy a newer release',
     ]);
   });
 });

@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { findDeployment } from '../../src/cli/deployment.js';
+import { inventoryCheck } from '../../src/cli/doctor/inventory-checks.js';
+import { paymentChecks } from '../../src/cli/doctor/payment-checks.js';
+import { OLDEST_TESTED, versionResult } from '../../src/cli/doctor/versions.js';
+import { USES } from '../../src/cli/used-settings.js';
+import { createLogger } from '../../src/platform/logger.js';
+import { buildInventoryApp } from '../../src/services/inventory/app.js';
+import { buildPaymentApp } from '../../src/services/payment/app.js';
+import { ROOT } from '../support/build.js';
+import { startServer } from '../support/local-server.js';
+import { createDatabase } from '../support/postgres.js';
+
+describe('doctor', () => {
+  for (const [server, reported, state] of [
+    ['Postgres', '9.6.24', 'warn'],
+    ['Postgres', '14.23 (Ubuntu 14.23-1)', 'warn'],
+    ['Postgres', '15.0', 'ok'],
+    ['Postgres', '19beta1', 'ok'],
+    ['Temporal', '1.9.2', 'warn'],
+    ['Temporal', '1.28.4', 'warn'],
+    ['Temporal', '1.29.0', 'ok'],
+    ['Temporal', '1.31.0-150.0', 'ok'],
+    ['Temporal', '', 'ok'],
+  ] as const) {
+    it(`says ${state} to ${server} "${reported}"`, () => {
+      assert.equal(versionResult(server, reported).state, state);
+    });
+  }
+
+  it('warns below the versions that the manual names', () => {
+    const page = readFileSync(join(ROOT, 'docs/deployment.md'), 'utf8');
+
+    for (const [server, version] of Object.entries(OLDEST_TESTED)) {
+      assert.ok(page.includes(`${server} ${version} or newer`), server);
+    }
+  });
+
+  describe('on capabilities,', () => {
+    const bundled: Record<string, string> = {};
+    const cleanUps: (() => unknown)[] = [];
+
+    before(async () => {
+      for (const [name, build] of [
+        ['payment', buildPaymentApp],
+        ['inventory', buildInventoryApp],
+      ] as const) {
+        const { pool, drop } = await createDatabase(name);
+        const app = build({
+          pool,
+          logger: createLogger(name, 'silent'),
+          token: undefined,
+          faults: false,
+        });
+        cleanUps.push(() => app.close(), drop);
+        bundled[`${name.toUpperCase()}_URL`] = await app.listen({ host: '127.0.0.1', port: 0 });
+      }
+    });
+    after(async () => {
+      for (const cleanUp of cleanUps) await cleanUp();
+    });
+
+    async function findings(env: Record<string, string>) {
+      const deployment = await findDeployment(
+        { ...env, ORDER_SAGA_URL: env['PAYMENT_URL'] },
+        USES.doctor,
+      );
+      const [payment] = await paymentChecks(deployment);
+      return [payment!, await inventoryCheck(deployment.config)].map(({ state, detail }) =>
+        state === 'ok' ? state : `${state}: ${detail.split('; ').at(-1)!}`,
+      );
+    }
+
+    it('names those of the bundled services that are off', async () => {
+      assert.deepEqual(
+        await findings({ ...bundled, PAYMENT_CAPABILITIES: 'pending,capture,refunds' }),
+        ['warn: not switched on: changes', 'warn: not switched on: returns'],
+      );
+    });
+
+    it('is content if all are on', async () => {
+      const all = {
+        PAYMENT_CAPABILITIES: 'pending,capture,refunds,changes',
+        INVENTORY_CAPABILITIES: 'returns',
+      };
+
+      assert.deepEqual(await findings({ ...bundled, ...all }), ['ok', 'ok']);
+    });
+
+    it('expects none of a shop’s own services, even if they return 200 on every path', async () => {
+      const { url, close } = await startServer((_request, response) => response.end('{}'));
+      cleanUps.push(close);
+
+      assert.deepEqual(await findings({ PAYMENT_URL: url, INVENTORY_URL: url }), ['ok', 'ok']);
+    });
+  });
+});
