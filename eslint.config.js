@@ -196,6 +196,20 @@ export default tseslint.config(
     },
   },
   {
+    // In these tests a response can come before its workflow has closed.
+    files: ['test/{api,cli,console,e2e,faults}/**/*.test.ts'],
+    rules: {
+      'no-restricted-syntax': [
+        'error',
+        {
+          selector:
+            'Literal[value=/delete from claims/], TemplateElement[value.raw=/delete from claims/]',
+          message: 'Use test/support/records.ts, which waits for the workflow to close.',
+        },
+      ],
+    },
+  },
+  {
     files: ['test/**', 'hammer/fake-stripe/**'],
     rules: {
       '@typescript-eslint/no-non-null-assertion': 'off',

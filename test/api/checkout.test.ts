@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { STEP_EXECUTIONS } from '../../src/saga/common/protocol.js';
+import { loseRecord } from '../support/records.js';
 import { A_BODY, startApi } from './stack.js';
 import type { ApiResponse, ApiStack } from './stack.js';
 
@@ -30,8 +31,7 @@ describe('the fields of a checkout', () => {
     assert.match(String(described.json['detail']), /^body\/description .* "order-saga upgrade"/);
     assert.deepEqual([declined.status, soldOut.status], [402, 422]);
     assert.doesNotMatch(declined.body + soldOut.body, /declineCode|skus/);
-    await api.client.workflow.result(String(declined.json['sagaId']));
-    await sql(`delete from claims where idempotency_key = 'declined-before-the-upgrade'`);
+    await loseRecord(api.stores, { key: 'declined-before-the-upgrade' });
     assert.equal(
       (await api.post({ key: 'declined-before-the-upgrade', body: DECLINED })).body,
       declined.body,

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { mock } from 'node:test';
 import { NativeConnection, Worker } from '@temporalio/worker';
+import { loseWorkflow, untilClosed } from '../support/background.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
 import { workflowBundle } from '../support/workflow-bundle.js';
@@ -90,10 +91,8 @@ describe('GET /orders/{orderId}', () => {
   it('works after Temporal has deleted the run', async () => {
     const placed = await api.post();
     const workflowId = String(placed.json['sagaId']);
-    await api.client.workflowService.deleteWorkflowExecution({
-      namespace: 'default',
-      workflowExecution: { workflowId },
-    });
+    await untilClosed(api.client, workflowId);
+    await loseWorkflow(api.client, workflowId);
 
     assert.equal((await api.get(placed.headers['location']!)).json['status'], 'confirmed');
   });

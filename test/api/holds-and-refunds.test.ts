@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
 import { parseConfig } from '../../src/platform/config.js';
+import { loseRecord, loseRows } from '../support/records.js';
 import { until } from '../support/until.js';
 import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
 import type { ApiStack } from './stack.js';
@@ -30,9 +31,7 @@ describe('an API with manual capture', () => {
     const before = await api.post({ body: SOLD_OUT });
     await setLevel(3);
     const after = await api.post({ key: 'held', body: SOLD_OUT });
-    // The response leaves before the workflow closes, and only a closed one rebuilds the record.
-    await api.client.workflow.result(String(after.json['sagaId']));
-    await api.database.pool.query(`delete from claims where idempotency_key = 'held'`);
+    await loseRecord(api.stores, { key: 'held' });
 
     assert.match(String(before.json['detail']), /the charge was refunded/);
     assert.match(
@@ -64,18 +63,8 @@ describe('an API with manual capture', () => {
     assert.match((await resolve({ step: 'payment', why: 'by hand' })).body, /body\/step/);
     assert.equal((await resolve({ step: 'refund', why: 'by hand' })).status, 202);
     await until(async () => (await read()).status === 'succeeded');
-    await until(
-      async () =>
-        (
-          await api.client.workflow.count(
-            `OrderId = '${path.slice(8)}' and ExecutionStatus = 'Completed'`,
-          )
-        ).count === 2,
-    );
-    await api.database.pool.query(
-      `delete from order_refunds; delete from operator_actions; delete from persistent_calls;
-       delete from claims where resource_id like 'REF-%'`,
-    );
+    await loseRows(api.stores, { ids: [(await read()).refundId] });
+    await api.database.pool.query('delete from operator_actions; delete from persistent_calls');
 
     assert.equal((await api.post(request)).status, 201);
 

@@ -8,6 +8,7 @@ import { createOrderLists } from '../../src/orders/store/order-lists.js';
 import type { ListFilter } from '../../src/orders/store/order-lists.js';
 import { LIMITS } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
+import { loseRecord } from '../support/records.js';
 import { startApi } from './stack.js';
 import type { ApiResponse, ApiStack } from './stack.js';
 
@@ -162,7 +163,7 @@ describe('GET /orders', () => {
     const withTemporal = await startApi({ config: { waitSeconds: 0 } });
     try {
       const { json } = await withTemporal.post({ key });
-      await withTemporal.database.pool.query('delete from claims');
+      await loseRecord(withTemporal.stores, { key });
 
       const found = await withTemporal.get(`/orders?q=${key}`);
 

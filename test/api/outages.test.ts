@@ -5,6 +5,7 @@ import type { TcpProxy } from '../../hammer/tcp-proxy.js';
 import { digestOf } from '../../src/saga/client/index.js';
 import { openPool } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
+import { loseRecord } from '../support/records.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
 import { A_BODY, startApi } from './stack.js';
@@ -91,7 +92,7 @@ describe('while Temporal is down', () => {
     let first: ApiResponse = await api.post({ key });
     await until(async () => (first = await api.post({ key })).status === 201);
     // As the purge does, days before Temporal forgets the order.
-    await api.database.pool.query('delete from claims where key_digest = $1', [digestOf(key)]);
+    await loseRecord(api.stores, { key });
     await line.close();
     const unavailable = await api.post({ key });
     assert.deepEqual(

@@ -4,8 +4,10 @@ import { mintOrderId } from '../../src/domain/order-id.js';
 import { lookUp } from '../../src/saga/client/engine.js';
 import { digestOf, workflowIdFor } from '../../src/saga/client/index.js';
 import type { RecordRef } from '../../src/saga/common/index.js';
+import { loseWorkflow } from '../support/background.js';
 import { failTasks } from '../support/fail-tasks.js';
 import { anInput, anOrder, boundOrders, orderStore } from '../support/orders.js';
+import { expireRecord, loseRecord, loseRows } from '../support/records.js';
 import { resetToStart } from '../support/reset.js';
 import { whileRowIsLocked } from '../support/row-lock.js';
 import { until } from '../support/until.js';
@@ -58,12 +60,6 @@ describe('recovery of an idempotency record', () => {
     );
     return rows;
   };
-
-  const forgetRows = (stack: ApiStack, key: string) =>
-    stack.database.pool.query(
-      `with claim as (delete from claims where key_digest = $1) delete from orders where workflow_id = $2`,
-      [digestOf(key), workflowIdOf(key)],
-    );
 
   /** Simulates an API that crashed after writing the record and before starting the workflow. */
   async function recordOnly(stack: ApiStack, key: string): Promise<string> {
@@ -206,7 +202,7 @@ describe('recovery of an idempotency record', () => {
   it('restores lost rows from a running workflow', async () => {
     const key = randomUUID();
     const first = await idle.post({ key });
-    await forgetRows(idle, key);
+    await loseRows(idle.stores, { key });
 
     const again = await idle.post({ key });
     const patient = await idle.post({ key, headers: ASYNC });
@@ -224,9 +220,7 @@ describe('recovery of an idempotency record', () => {
     const key = randomUUID();
     const body = { ...A_BODY, paymentMethod: 'pm_declined' };
     const first = await api.post({ key, body });
-    // The workflow closes after the response.
-    await api.client.workflow.result(workflowIdOf(key));
-    await forgetRows(api, key);
+    await loseRows(api.stores, { key });
 
     const again = await api.post({ key, body });
 
@@ -247,8 +241,7 @@ describe('recovery of an idempotency record', () => {
       const stack = state === 'running' ? idle : api;
       const key = randomUUID();
       await stack.post({ key });
-      if (state === 'closed') await stack.client.workflow.result(workflowIdOf(key));
-      await forgetRows(stack, key);
+      await loseRows(stack.stores, { key });
 
       const other = await stack.post({ key, body: OTHER_BODY });
 
@@ -261,7 +254,7 @@ describe('recovery of an idempotency record', () => {
     const key = randomUUID();
     const first = await idle.post({ key });
     const wrongOrder = await (async () => {
-      await forgetRows(idle, key);
+      await loseRows(idle.stores, { key });
       const orderId = await recordOnly(idle, key);
       await idle.database.pool.query('update claims set request_hash = $2 where key_digest = $1', [
         digestOf(key),
@@ -281,8 +274,7 @@ describe('recovery of an idempotency record', () => {
   it('lets the reconciler drop a record whose workflow has another order', async () => {
     const key = randomUUID();
     await api.post({ key });
-    await api.client.workflow.result(workflowIdOf(key));
-    await forgetRows(api, key);
+    await loseRows(api.stores, { key });
     await recordOnly(api, key);
 
     assert.equal(await api.heal(workflowIdOf(key)), 'unused');
@@ -292,7 +284,7 @@ describe('recovery of an idempotency record', () => {
   it('leaves an order to an operator if both its record and its workflow are lost', async () => {
     const key = randomUUID();
     const orderId = await recordOnly(api, key);
-    await api.database.pool.query('delete from claims where key_digest = $1', [digestOf(key)]);
+    await loseRecord(api.stores, { key });
 
     assert.equal(await api.heal(workflowIdOf(key)), 'orphaned');
     assert.deepEqual(await rowsOf(api, key), [{ claim: null, order: orderId }]);
@@ -301,12 +293,7 @@ describe('recovery of an idempotency record', () => {
   it('replays an expired key as long as Temporal retains the workflow', async () => {
     const key = randomUUID();
     const first = await api.post({ key });
-    // The workflow closes after the response. By the time a key expires, it has long been closed.
-    await api.client.workflow.result(workflowIdOf(key));
-    await api.database.pool.query(
-      `update claims set expires_at = now() - interval '1 second' where key_digest = $1`,
-      [digestOf(key)],
-    );
+    await expireRecord(api.stores, { key });
 
     const other = await api.post({ key, body: OTHER_BODY });
     const again = await api.post({ key });
@@ -366,8 +353,7 @@ describe('recovery of an idempotency record', () => {
     const { pool } = api.database;
     const key = randomUUID();
     const { json } = await api.post({ key });
-    await api.client.workflow.result(workflowIdOf(key));
-    await pool.query('delete from claims where key_digest = $1', [digestOf(key)]);
+    await loseRecord(api.stores, { key });
     // Postgres is lost between the two statements.
     await pool.query(`
       create function fail() returns trigger language plpgsql as $$
@@ -403,10 +389,7 @@ describe('recovery of an idempotency record', () => {
       // Terminating the reset run leaves a confirmed order whose workflow has no result.
       if (ends === 'confirmed') await terminateReset(key, String(started.json['orderId']));
       const first = await post();
-      await api.database.pool.query(
-        `update claims set expires_at = now() - interval '1 second' where key_digest = $1`,
-        [digestOf(key)],
-      );
+      await expireRecord(api.stores, { key });
 
       const again = await api.post({ key, body });
 
@@ -430,18 +413,8 @@ describe('recovery of an idempotency record', () => {
   it('places a new order for an expired key if Temporal has deleted the workflow', async () => {
     const key = randomUUID();
     const first = await api.post({ key });
-    await api.database.pool.query(
-      `update claims set expires_at = now() - interval '1 second' where key_digest = $1`,
-      [digestOf(key)],
-    );
-    // Wait for the workflow to close, because deleting a running one can take any amount of time.
-    await api.client.workflow.result(workflowIdOf(key));
-    const workflowExecution = { workflowId: workflowIdOf(key) };
-    await api.client.workflowService.deleteWorkflowExecution({
-      namespace: 'default',
-      workflowExecution,
-    });
-    await until(async () => (await lookUp(api.client, workflowIdOf(key))).kind === 'unknown');
+    await expireRecord(api.stores, { key });
+    await loseWorkflow(api.client, workflowIdOf(key));
 
     const again = await api.post({ key });
 

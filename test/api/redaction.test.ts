@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { command } from '../cli/command.js';
 import { boundRefunds, orderStore } from '../support/orders.js';
+import { loseRecord } from '../support/records.js';
 import { resetToStart } from '../support/reset.js';
 import { until } from '../support/until.js';
 import { insertOrder } from '../webhooks/support.js';
@@ -123,7 +124,7 @@ describe('redaction', () => {
     assert.equal((await api.post(order)).body, placed.body);
     assert.equal((await api.post(refund)).body, refunded.body);
     assert.equal((await api.post({ url: refund.url, body: { amount: 5 } })).status, 201);
-    await sql('delete from claims');
+    await loseRecord(api.stores, { ids: [placed.json['orderId'], refunded.json['refundId']] });
     assert.equal((await api.post(order)).body, placed.body);
 
     assert.deepEqual(await tablesWithMark(), []);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { openPool } from '../support/postgres.js';
+import { loseRecord } from '../support/records.js';
 import { A_BODY, startApi } from './stack.js';
 import type { ApiStack } from './stack.js';
 
@@ -39,7 +40,7 @@ describe('two deployments in one Temporal namespace', () => {
   it('are one deployment if they share the database, as after a change of the task queue', async () => {
     const key = randomUUID();
     const { body } = await first.post({ key });
-    await first.database.pool.query('delete from claims where idempotency_key = $1', [key]);
+    await loseRecord(first.stores, { key });
     const renamed = await startApi({ pool: () => Promise.resolve(openPool(first.database.url)) });
 
     const again = await renamed.post({ key, headers: { prefer: 'wait=60' } }).finally(renamed.stop);

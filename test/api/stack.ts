@@ -121,6 +121,7 @@ export async function startApi(options: StackOptions = {}) {
     logLines,
     /** A client that bypasses any proxy, so outages do not affect it. */
     client: direct.client,
+    stores: { ordersPool: database.pool, temporal: direct.client },
     post: (post: Post = {}) => postOrder(app, post, check),
     get: (url: string, token = 'token-a') =>
       inject(app, { url, headers: { authorization: `Bearer ${token}` } }, check),

@@ -12,6 +12,7 @@ import { stackOf } from '../support/launched-stack.js';
 import { startServer } from '../support/local-server.js';
 import { ended } from '../support/money.js';
 import { resend, place } from '../support/placed.js';
+import { loseRecord } from '../support/records.js';
 import { resetToStart } from '../support/reset.js';
 import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
@@ -132,7 +133,7 @@ describe('explain and doctor', () => {
     const orderId = String(json['orderId']);
 
     const claimed = await run('explain', key);
-    await stack.ordersPool.query('delete from claims where resource_id = $1', [orderId]);
+    await loseRecord(stack, { key });
     const purged = await run('explain', key);
 
     for (const ran of [claimed, purged]) {

@@ -9,8 +9,8 @@ import type {
   Route,
 } from 'playwright-core';
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
-import { isIdle, lookUp } from '../../src/saga/client/engine.js';
 import { command } from '../cli/command.js';
+import { untilIdle } from '../support/background.js';
 import { heal } from '../support/heal.js';
 import { startServer } from '../support/local-server.js';
 import { shortTimeoutStack } from '../support/stack.js';
@@ -283,7 +283,7 @@ describe('support console', function () {
     await sees(main(), 'still stuck after the retry');
     // A resolve during the retry's call would leave the refund's outcome unknown.
     await until(async () => (await refundCalls(orderId)) > earlier);
-    await until(() => isRefundIdle(orderId));
+    await untilIdle(stack.temporal, await refundWorkflowOf(orderId));
     await act('Resolve', 'paid by bank transfer');
 
     await moneyIs('Refunded $45.00');
@@ -716,14 +716,13 @@ describe('support console', function () {
     (await stack.get(`/orders/${orderId}/refunds`)).json['refunds'] as RefundDocument[];
   const refundCalls = async (orderId: string): Promise<number> =>
     (await stack.payment.calls(orderId)).filter(({ operation }) => operation === 'refund').length;
-  async function isRefundIdle(orderId: string): Promise<boolean> {
+  async function refundWorkflowOf(orderId: string): Promise<string> {
     const [refund] = await refundsOf(orderId);
     const { rows } = await stack.ordersPool.query<{ id: string }>(
       'select workflow_id as id from claims where resource_id = $1',
       [refund?.refundId],
     );
-    const run = await lookUp(stack.temporal, rows[0]!.id);
-    return run.kind === 'running' && isIdle(run);
+    return rows[0]!.id;
   }
   const ordersOf = async (userId: string): Promise<number> =>
     ((await stack.get(`/orders?userId=${userId}`)).json['orders'] as unknown[]).length;

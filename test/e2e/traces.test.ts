@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { historyToJSON } from '@temporalio/common/proto-utils';
+import { untilScheduled } from '../support/background.js';
 import { newKey } from '../support/corpus/corpus.js';
 import { startCollector } from '../support/collector.js';
 import type { Collector } from '../support/collector.js';
@@ -186,6 +187,7 @@ for (const { what, splitRoles, api, worker } of [
       const { orderId } = await place(ORDER, 201, CONFIRMED_SPANS);
       await stack.get(`/orders/${orderId}`);
       const schedule = stack.temporal.schedule.getHandle('reconcileOrders-orders');
+      await untilScheduled(stack.temporal, schedule.scheduleId);
       await schedule.trigger();
       await until(async () => (await schedule.describe()).info.recentActions.length > 0);
       const [round] = (await schedule.describe()).info.recentActions;

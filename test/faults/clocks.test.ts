@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { untilMoreRuns } from '../support/background.js';
 import { ended } from '../support/money.js';
 import { until } from '../support/until.js';
 import { createClock } from './faketime.js';
@@ -24,14 +25,7 @@ describe('faults: a clock jumps', () => {
     await until(async () => (await rig.readiness()) === 200);
   });
 
-  const purges = async (): Promise<number> => {
-    const schedule = rig.temporal.schedule.getHandle('purgeClaims-orders');
-    return (await schedule.describe()).info.numActionsTaken;
-  };
-  const untilPurged = async (): Promise<void> => {
-    const before = await purges();
-    await until(async () => (await purges()) >= before + 2);
-  };
+  const untilPurged = () => untilMoreRuns(rig.temporal, 'purgeClaims-orders', 2);
   const countRecords = async (key: string): Promise<number> => {
     const { rowCount } = await rig.ordersPool.query(
       'select from claims where idempotency_key = $1',

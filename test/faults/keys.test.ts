@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
+import { untilMoreRuns, untilScheduled } from '../support/background.js';
 import { ended } from '../support/money.js';
 import { until } from '../support/until.js';
 import { retried } from '../support/wire.js';
@@ -36,25 +37,14 @@ describe('faults: idempotency keys race, expire or are abandoned', () => {
       ]);
       await Promise.all([api.start(), worker.start()]);
       // A worker creates its schedules after it starts polling.
-      await until(() =>
-        purges().then(
-          () => true,
-          () => false,
-        ),
-      );
+      await untilScheduled(rig.temporal, 'purgeClaims-short-lived');
     });
     after(async () => {
       await Promise.all([api.kill(), worker.kill()]);
     });
 
-    const purges = async (): Promise<number> => {
-      const schedule = rig.temporal.schedule.getHandle('purgeClaims-short-lived');
-      return (await schedule.describe()).info.numActionsTaken;
-    };
-    const untilPurged = async (times: number): Promise<void> => {
-      const before = await purges();
-      await until(async () => (await purges()) >= before + times);
-    };
+    const untilPurged = (times: number) =>
+      untilMoreRuns(rig.temporal, 'purgeClaims-short-lived', times);
 
     it('purges no key of an open order, and replays a purged key while Temporal retains its workflow', async () => {
       const key = randomUUID();

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type pg from 'pg';
 import { purgeOnce } from '../../src/saga/client/index.js';
 import { sagaStore } from '../../src/saga/postgres/index.js';
+import { loseWorkflow } from '../support/background.js';
 import { resetTo } from '../support/reset.js';
 import { soldOut, startTourRig } from '../support/tour-rig.js';
 import type { TourRig } from '../support/tour-rig.js';
@@ -129,17 +130,7 @@ for (const [table, tableOf] of [['saga_instances'], ['tours', ownTable]] as cons
       const [old, known] = [await committed(), await committed()];
       const purge = () => purgeOnce([rig.bind({ retentionSeconds: 0.001 })]);
       for (const handle of [old.handle, old.after]) {
-        const workflowExecution = { workflowId: handle.workflowId };
-        await rig.client.workflowService.deleteWorkflowExecution({
-          namespace: 'default',
-          workflowExecution,
-        });
-        await until(() =>
-          handle.describe().then(
-            () => false,
-            () => true,
-          ),
-        );
+        await loseWorkflow(rig.client, handle.workflowId);
       }
       await purge();
       assert.equal((await old.view()).status, 'confirmed');

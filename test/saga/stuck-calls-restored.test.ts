@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { Client } from '@temporalio/client';
-import { deleteWorkflow } from '../../hammer/workflows.js';
-import { lookUp } from '../../src/saga/client/engine.js';
+import { loseWorkflow } from '../support/background.js';
 import { resetToStart } from '../support/reset.js';
 import { actionsOn, reject, rejectFlight, startTripRig } from '../support/trip-rig.js';
 import type { TripRig } from '../support/trip-rig.js';
@@ -61,8 +60,7 @@ describe('a stuck call of a library saga, after a restore of Postgres,', () => {
 
   it('has an unknown outcome if Temporal has no history to compare the row with', async () => {
     const trip = await rig.stuck();
-    await deleteWorkflow(rig.client, trip.workflowId);
-    await until(async () => (await lookUp(rig.client, trip.workflowId)).kind === 'unknown');
+    await loseWorkflow(rig.client, trip.workflowId);
 
     await trip.act('resolve');
 
@@ -203,8 +201,7 @@ describe('a stuck call of a library saga, after a restore of Postgres,', () => {
 
   it('is found through its repair, if its own workflow was deleted', async () => {
     const trip = await rig.stuck();
-    await deleteWorkflow(rig.client, trip.workflowId);
-    await until(async () => (await lookUp(rig.client, trip.workflowId)).kind === 'unknown');
+    await loseWorkflow(rig.client, trip.workflowId);
     await trip.recover();
     await trip.act('resolve');
     await trip.repair.result();

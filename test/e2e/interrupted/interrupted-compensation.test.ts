@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
 import { deleteWorkflow } from '../../../hammer/workflows.js';
-import { lookUp } from '../../../src/saga/client/engine.js';
 import { NOTHING, ORDER, SOLD_OUT } from '../../faults/orders.js';
+import { loseWorkflow } from '../../support/background.js';
 import { heal } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
 import { resend, place } from '../../support/placed.js';
@@ -54,8 +54,7 @@ describe('guarantee: an operator cannot lose or double a refund', () => {
       const first = await resend(stack, order, 'wait=60');
       await stack.temporal.workflow.result(order.sagaId);
 
-      await deleteWorkflow(stack.temporal, order.sagaId);
-      await until(async () => (await lookUp(stack.temporal, order.sagaId)).kind === 'unknown');
+      await loseWorkflow(stack.temporal, order.sagaId);
 
       assert.deepEqual(bytesOf(await resend(stack, order, 'wait=60')), bytesOf(first));
       assert.deepEqual(await stack.payment.kinds(order.orderId), kinds);

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { untilScheduled } from '../../support/background.js';
 import { heal } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
+import { expireRecord } from '../../support/records.js';
 import { shortTimeoutStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
@@ -71,10 +73,7 @@ describe('guarantee: a key expires after its TTL, but never while its order is o
     const first = await post(ORDER, key);
     assert.equal(first.status, 422);
     // A repair uses the worker's TTL instead of this API's, so expire the record directly.
-    await stack.ordersPool.query(
-      'update claims set expires_at = now() where idempotency_key = $1',
-      [key],
-    );
+    await expireRecord(stack, { key });
     await purged([key]);
 
     const again = await post(ORDER, key);
@@ -101,6 +100,7 @@ describe('guarantee: a key expires after its TTL, but never while its order is o
   async function purged(keys: readonly string[]): Promise<void> {
     // The hourly purge may have deleted some already.
     await until(async () => (await expired(keys)) === (await recorded(keys)).size);
+    await untilScheduled(stack.temporal, 'purgeClaims-orders');
     await stack.temporal.schedule.getHandle('purgeClaims-orders').trigger();
     await until(async () => (await recorded(keys)).size === 0);
   }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { deleteWorkflow } from '../../../hammer/workflows.js';
 import type { RefundDocument } from '../../../src/orders/documents.js';
-import { lookUp } from '../../../src/saga/client/engine.js';
+import { loseWorkflow } from '../../support/background.js';
 import { heal } from '../../support/heal.js';
 import { held } from '../../support/money.js';
+import { loseRows } from '../../support/records.js';
 import { resetToStart } from '../../support/reset.js';
 import { shortTimeoutStack } from '../../support/stack.js';
 import type { RunningStack, WireResponse } from '../../support/stack.js';
@@ -53,12 +53,8 @@ describe('guarantee: a refund happens once', () => {
     return rows[0]!.id;
   };
   /** Deletes the order's refunds, as the restore of an older backup would. */
-  const loseRows = () =>
-    stack.ordersPool.query(
-      `with lost as (delete from order_refunds where order_id = $1 returning refund_id)
-       delete from claims where resource_id in (table lost)`,
-      [orderId],
-    );
+  const loseRefunds = async () =>
+    loseRows(stack, { ids: (await refunds()).map(({ refundId }) => refundId) });
 
   /** A refund whose call the payment service holds. */
   async function heldRefund(key: string): Promise<WireResponse> {
@@ -153,7 +149,7 @@ describe('guarantee: a refund happens once', () => {
     terminate: (id: string) => stack.temporal.workflow.getHandle(id).terminate(),
     reset: (id: string) => resetToStart(stack.temporal, id),
     'crash of the worker': () => stack.kill('worker'),
-    'restore of Postgres': () => loseRows(),
+    'restore of Postgres': () => loseRefunds(),
   })) {
     it(`counts while it is pending, and survives a ${what}`, async () => {
       const accepted = await heldRefund('k');
@@ -175,9 +171,9 @@ describe('guarantee: a refund happens once', () => {
     await refund({ amount: 300 });
     const rest = await refund({}, 'rest');
 
-    await loseRows();
+    await loseRefunds();
     assert.deepEqual(bytesOf(await refund({}, 'rest')), bytesOf(rest));
-    await loseRows();
+    await loseRefunds();
     assert.equal(
       (await refund({ amount: 5 }, 'rest')).json['type'],
       '/problems/idempotency-key-reused',
@@ -196,12 +192,11 @@ describe('guarantee: a refund happens once', () => {
     const first = await refund({ amount: 300 }, 'k');
     const workflowId = await workflowIdOf(first);
     await stack.temporal.workflow.getHandle(workflowId).result();
-    await deleteWorkflow(stack.temporal, workflowId);
-    await until(async () => (await lookUp(stack.temporal, workflowId)).kind === 'unknown');
+    await loseWorkflow(stack.temporal, workflowId);
     await stack.ordersPool.query('delete from persistent_calls where saga_id = $1', [
       first.json['refundId'],
     ]);
-    await loseRows();
+    await loseRefunds();
 
     assert.deepEqual(
       [bytesOf(await refund({ amount: 300 }, 'k')), await money()],

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { deleteWorkflow } from '../../../hammer/workflows.js';
-import { lookUp } from '../../../src/saga/client/engine.js';
 import type { StepRecord } from '../../../src/saga/common/index.js';
+import { loseWorkflow } from '../../support/background.js';
 import { heal } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
+import { loseRows } from '../../support/records.js';
 import { resetTo, resetToStart } from '../../support/reset.js';
 import { whileRowIsLocked } from '../../support/row-lock.js';
 import { shortTimeoutStack } from '../../support/stack.js';
@@ -109,8 +109,7 @@ describe('guarantee: no order stays half done', () => {
     assert.equal((await stack.get(path)).json['reason'], 'resolved-by-operator');
 
     // Simulate the restore of a backup from before the order.
-    await stack.ordersPool.query('delete from orders where order_id = $1', [orderId]);
-    await stack.ordersPool.query('delete from claims where resource_id = $1', [orderId]);
+    await loseRows(stack, { ids: [orderId] });
 
     assert.equal(await ended(stack, orderId), 'cancelled');
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge']);
@@ -158,8 +157,7 @@ describe('guarantee: no order stays half done', () => {
     // Temporal terminates a workflow before it deletes it. The lock keeps the reconciler from
     // seeing the terminated state.
     await whileRowIsLocked(stack.ordersPool, orderId, async () => {
-      await deleteWorkflow(stack.temporal, String(sagaId));
-      await until(async () => (await lookUp(stack.temporal, String(sagaId))).kind === 'unknown');
+      await loseWorkflow(stack.temporal, String(sagaId));
     });
     await stack.inventory.faults([]);
 
@@ -184,8 +182,7 @@ describe('guarantee: no order stays half done', () => {
     const responses = await Promise.all(keys.map((key) => stack.post(ORDER, { key })));
     const ids = responses.map(({ json }) => String(json['orderId']));
     // Simulate the restore of a backup from before these ten orders.
-    await stack.ordersPool.query('delete from orders where order_id = any($1)', [ids]);
-    await stack.ordersPool.query('delete from claims where resource_id = any($1)', [ids]);
+    await loseRows(stack, { ids });
 
     for (const orderId of ids) assert.equal(await ended(stack, orderId), 'confirmed');
 

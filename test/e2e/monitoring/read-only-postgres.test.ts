@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { ScheduleNotFoundError } from '@temporalio/client';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { command } from '../../cli/command.js';
 import type { CommandResult } from '../../cli/command.js';
 import { alertRules } from '../../support/alerts.js';
+import { untilScheduled } from '../../support/background.js';
 import { stackOf } from '../../support/launched-stack.js';
 import { parseQuery, seriesOf, selects } from '../../support/promql.js';
 import { sharedStack } from '../../support/stack.js';
@@ -39,15 +39,12 @@ describe('a worker whose Postgres becomes read-only', () => {
     const settings = { DATABASE_URL: url.href, TASK_QUEUE, WORKER_PORT };
     const eager = { ...settings, RECONCILE_INTERVAL_SECONDS: '1' };
     await stack.startWorker(eager, 'worker is running', async () => {
-      const schedule = stack.temporal.schedule.getHandle(`reconcileOrders-${TASK_QUEUE}`);
-      await until(async () => {
-        // The worker creates its Schedules once it is running.
-        const found = await schedule.describe().catch((error: unknown) => {
-          if (!(error instanceof ScheduleNotFoundError)) throw error;
-        });
-        if (found === undefined) return false;
-        return found.info.recentActions.length > 0 && found.info.runningActions.length === 0;
-      });
+      await untilScheduled(
+        stack.temporal,
+        `reconcileOrders-${TASK_QUEUE}`,
+        ({ recentActions, runningActions }) =>
+          recentActions.length > 0 && runningActions.length === 0,
+      );
       earlier = await metricsAt(WORKER_PORT);
       await stack.ordersPool.query(`alter role ${ROLE} set default_transaction_read_only = on`);
       await stack.ordersPool.query(

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { freePort } from '../../../src/platform/http/free-port.js';
+import { untilScheduled } from '../../support/background.js';
 import { createProject, installExample, lintTarball, runIn } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
 import { createDatabase } from '../../support/postgres.js';
@@ -116,10 +117,10 @@ describe('@order-saga/core, installed in the subscription example,', function ()
 
   it('has created its Schedules, and exits on Ctrl-C', async () => {
     const connection = await Connection.connect(await sharedTemporal());
-    const schedule = new Client({ connection }).schedule;
+    const client = new Client({ connection });
     for (const type of ['reconcileSagas', 'purgeRecords']) {
-      const handle = schedule.getHandle(`${type}-subscriptions`);
-      assert.equal((await handle.describe()).action.workflowType, type);
+      const { action } = await untilScheduled(client, `${type}-subscriptions`);
+      assert.equal(action.workflowType, type);
     }
     await connection.close();
 
