@@ -23,6 +23,7 @@ const SCRIPTS = [
 const folder = mkdtempSync(join(tmpdir(), 'order-saga-full-'));
 const env = {
   TEST_SEED: process.env['TEST_SEED'] || 'random',
+  TEST_RELEASES: 'all',
   TESTS_RAN_FILE: join(folder, 'ran.jsonl'),
 };
 const { result } = concurrently(

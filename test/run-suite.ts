@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
 import pLimit from 'p-limit';
-import { groupsOf } from './suites.js';
+import { groupsOf, runsAlone } from './suites.js';
 import { built, ROOT } from './support/build.js';
 import { startProcess } from './support/process.js';
 import { temporalCli } from './support/temporal-cli.js';
@@ -25,15 +25,25 @@ if (!Number.isInteger(JOBS) || JOBS < 1) throw new Error('TEST_JOBS must be a po
 
 const [suite = '', ...options] = process.argv.slice(2);
 const groups = groupsOf(suite);
+print(`Building, then running ${groups.flat().length} test files …`);
 // Once for all groups.
 await Promise.all([built(), temporalCli()]);
-const env = { ...process.env, TESTS_BUILT: ROOT };
+const env = {
+  ...(suite === 'integration' && { TEST_RELEASES: 'newest' }),
+  ...process.env,
+  TESTS_BUILT: ROOT,
+};
+let finishedFiles = 0;
 
 if (options.length > 0 || groups.length === 1) {
   const args = [MOCHA, ...groups.flat(), ...options];
   process.exitCode = spawnSync(process.execPath, args, { env, stdio: 'inherit' }).status ?? 1;
 } else {
-  const results = await pLimit(JOBS).map(groups, runGroup);
+  const results = await pLimit(JOBS).map(
+    groups.filter((files) => !runsAlone(files)),
+    runGroup,
+  );
+  for (const files of groups.filter(runsAlone)) results.push(await runGroup(files));
   const sum = (count: 'passing' | 'failing'): number =>
     results.reduce((total, result) => total + result[count], 0);
   print(`\n  ${sum('passing')} passing (${Math.round(process.uptime())}s)`);
@@ -43,17 +53,21 @@ if (options.length > 0 || groups.length === 1) {
   }
 }
 
-/** Runs a group, and prints its lines with its number. A crash counts as one failure. */
-async function runGroup(files: readonly string[], index: number): Promise<Result> {
-  const label = `[${index + 1}]`;
-  const mocha = startProcess(process.execPath, [MOCHA, '--no-color', ...files], { env });
-  for (const stream of [mocha.child.stdout, mocha.child.stderr]) {
-    createInterface(stream).on('line', (line) => print(`${label} ${line}`));
-  }
+/** Runs a group, and prints its progress. Its log shows only after a failure. A crash counts as one failure. */
+async function runGroup(files: readonly string[]): Promise<Result> {
+  const label = `The group of ${files[0] ?? ''}`;
+  const args = [MOCHA, '--no-color', '--reporter', './test/support/progress-reporter.ts', ...files];
+  const mocha = startProcess(process.execPath, args, { env });
+  createInterface(mocha.child.stdout).on('line', (line) => {
+    if (/^[✔✖] test\//.test(line))
+      print(`[${(finishedFiles += 1)}/${groups.flat().length}] ${line}`);
+    else if (line.startsWith('✖ ')) print(line);
+  });
   const exitCode = await mocha.exitCode;
   const summary = /^ {2}(\d+) passing .*\n(?: {2}(\d+) failing\n([^]*))?/m.exec(mocha.stdout());
   const [, passing = 0, failing = 0, failures = ''] = summary ?? [];
   const result = { passing: Number(passing), failing: Number(failing), failures };
+  if (result.failing > 0) print(`${label} logged:\n${mocha.stderr().slice(-4_000)}`);
   if (result.failing > 0 || (exitCode === 0 && result.passing > 0)) return result;
   const crash = `\n${label} ended with ${exitCode ?? 'a signal'}:\n${mocha.output().slice(-4_000)}`;
   return { ...result, failing: 1, failures: crash };

@@ -1,5 +1,8 @@
 import { readdirSync } from 'node:fs';
 
+/** Its restores lock whole tables. On a busy machine, that starves the sagas that it waits for. */
+const NEEDS_QUIET = 'e2e/interrupted/stuck-sagas.model';
+
 /**
  * Which test file runs when; docs/testing.md explains the tiers. An entry is a file without `.test.ts`, or a folder.
  * A file belongs to its most specific entry, and to the entry '' if it has none.
@@ -8,11 +11,8 @@ import { readdirSync } from 'node:fs';
  * Within a group, entries run in order.
  */
 const SUITES = {
-  quick: [
-    ['workflows/'],
-    ['api/', 'orders/', 'webhooks/'],
-    ['saga/', '', 'e2e/compatibility/rules', 'e2e/smoke'],
-  ],
+  // It must pass wherever `npm start` runs, so it needs no git, no openssl and nothing that only Linux has.
+  quick: [['workflows/'], ['api/', 'orders/', 'webhooks/', 'e2e/smoke'], ['saga/', '']],
 
   integration: [
     // These share the stack with short timeouts.
@@ -43,8 +43,6 @@ const SUITES = {
       'services/stripe/stack',
       'orders/stripe-mirror',
       'e2e/upgrade/data-folder',
-      'e2e/upgrade/staff-tokens',
-      'e2e/upgrade/webhook-queue',
     ],
     // These share the stack of `npm start`.
     [
@@ -61,6 +59,57 @@ const SUITES = {
       'webhooks/end-to-end',
       'e2e/readme',
     ],
+    // The slower tests of the API.
+    [
+      'api/checkout',
+      'api/clients',
+      'api/everyday-requests',
+      'api/get-order',
+      'api/list-orders',
+      'api/openapi',
+      'api/order-details',
+      'api/public-url',
+      'api/rate-limits',
+      'api/redaction',
+      'api/request-log',
+      'api/server',
+      'api/shared-namespace',
+      'api/staff-tokens',
+      'orders/search',
+      'orders/tenants',
+    ],
+    // The slower tests of the library.
+    [
+      'saga/batched-read',
+      'saga/commit',
+      'saga/hosts',
+      'saga/idempotency/enter.model',
+      'saga/library',
+      'saga/operator-handler',
+      'saga/reconcile',
+      'saga/stuck-calls',
+      'saga/stuck-calls-restored',
+      'saga/sweep',
+      'workflows/traced-replay',
+    ],
+    // Other slow tests, and those that need Linux, git, ps or openssl.
+    [
+      'cli/audit/audit',
+      'e2e/compatibility/rules',
+      'launcher/orphans',
+      'launcher/postgres-lock',
+      'platform/http/connections',
+      'platform/logger',
+      'platform/postgres/migrate',
+      'platform/postgres/tls',
+      'platform/standard-output',
+      'platform/temporal/cloud',
+      'repo/docs/tutorial-files',
+      'repo/module-state',
+      'services/server',
+      'services/service-app',
+    ],
+    [NEEDS_QUIET],
   ],
 
   // Slow, dependent on timing, or in need of root or of more programs.
@@ -91,6 +140,8 @@ const SUITES = {
       'e2e/upgrade/client',
       'e2e/upgrade/library',
       'e2e/upgrade/rolling',
+      'e2e/upgrade/staff-tokens',
+      'e2e/upgrade/webhook-queue',
       'e2e/packages/app-from-git',
     ],
   ],
@@ -118,6 +169,10 @@ export function groupsOf(suite: string): string[][] {
   };
   return groups.map((entries) => entries.flatMap(filesOf));
 }
+
+/** Whether a group runs after the others. */
+export const runsAlone = (files: readonly string[]): boolean =>
+  files.includes(`test/${NEEDS_QUIET}${SUFFIX}`);
 
 function entryOf(file: string): string {
   const matching = Object.values(SUITES)

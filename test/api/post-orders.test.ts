@@ -91,6 +91,17 @@ describe('POST /orders with a worker', () => {
     });
   }
 
+  it('creates one order from parallel requests with one key', async () => {
+    const request = { key: randomUUID(), headers: { prefer: 'wait=60' } };
+    const { orders } = await api.rows();
+
+    const responses = await Promise.all(Array.from({ length: 10 }, () => api.post(request)));
+
+    for (const { status, body } of responses)
+      assert.deepEqual([status, body], [201, responses[0]!.body]);
+    assert.equal((await api.rows()).orders, orders + 1);
+  });
+
   it('replays the first response byte for byte, also for an equal body in another format', async () => {
     const key = randomUUID();
     const first = await api.post({ key, body: '{"userId":"u1","amount":1000,"currency":"JPY"}' });

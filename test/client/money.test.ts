@@ -1,5 +1,18 @@
 import assert from 'node:assert/strict';
 import { money } from '../../src/client/order.js';
+import { withAsciiDigits } from '../support/locale.js';
+
+const DECIMAL_MARK = new Intl.NumberFormat([], { style: 'currency', currency: 'USD' })
+  .formatToParts(1)
+  .find(({ type }) => type === 'decimal')!.value;
+
+/** The number in a text of this process's locale, such as 1999.00 in "1.999,00 €". */
+const numberIn = (text: string): string =>
+  /\d.*\d/
+    .exec(withAsciiDigits(text))![0]
+    .split(DECIMAL_MARK)
+    .map((part) => part.replaceAll(/\D/g, ''))
+    .join('.');
 
 describe('money', () => {
   for (const [currency, text] of [
@@ -13,13 +26,13 @@ describe('money', () => {
     it(`shows 199900 minor units of ${currency} as ${text}`, () => {
       const shown = money(199_900, currency);
 
-      assert.equal(shown.replaceAll(/[^0-9.]/g, ''), text);
+      assert.equal(numberIn(shown), text);
     });
   }
 
   it('shows the largest amount to the last digit', () => {
     const shown = money(Number.MAX_SAFE_INTEGER, 'KWD');
 
-    assert.equal(shown.replaceAll(/[^0-9.]/g, ''), '9007199254740.991');
+    assert.equal(numberIn(shown), '9007199254740.991');
   });
 });

@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
 import { timeOf } from '../../src/client/order.js';
+import { withAsciiDigits } from '../support/locale.js';
 
 describe('timeOf', () => {
   it('includes the date unless it is today', () => {
-    const now = new Date();
-    const lastWeek = new Date(now.getTime() - 7 * 86_400_000);
+    const numbersOf = (date: Date): number[] =>
+      withAsciiDigits(timeOf(date)).match(/\d+/g)!.map(Number);
+    const today = new Date(new Date().setHours(17, 45, 59));
 
-    assert.match(timeOf(now), /^\d?\d:\d\d:\d\d$/);
-    assert.match(timeOf(lastWeek), /\d\D+\d+.*\d?\d:\d\d:\d\d$/);
-    assert.notEqual(timeOf(lastWeek), timeOf(now));
+    const earlier = numbersOf(new Date(2020, 0, 2, 17, 45, 59));
+
+    assert.deepEqual(numbersOf(today), [17, 45, 59]);
+    assert.match(earlier.join(), /17,45,59/);
+    assert.ok(earlier.length > 3);
   });
 });

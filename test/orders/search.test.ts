@@ -139,8 +139,8 @@ describe('the forgiving search', () => {
   it('pages through recent and old matches, under every other filter', async () => {
     const { pool } = database;
     const cancelled = { status: 'cancelled', decision: 'undo', reason: 'out-of-stock' };
-    const add = (tenant: string, created_at: string, columns = {}) =>
-      insertOrder(pool, tenant, { reference: 'a-Needle', created_at, ...columns });
+    const add = (tenant: string, day: string, columns = {}) =>
+      insertOrder(pool, tenant, { reference: 'a-Needle', created_at: `${day}T00:00Z`, ...columns });
     const ids = [
       await add('a', '2999-01-01'),
       await add('b', '2020-01-03', { user_id: 'bob' }),

@@ -1,16 +1,17 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ALL_PROBLEMS } from '../../src/api/problems.js';
+import { groupsOf } from '../suites.js';
 import { ROOT } from '../support/build.js';
 import { namedTests } from '../support/named-tests.js';
 import packageJson from '../../package.json' with { type: 'json' };
+import { filesBelow } from '../support/repository.js';
 
 /** The words are split, because this file is searched too. */
 const UNFINISHED = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'X' + 'XX'].join('|')})\\b`);
 
-const files = listFiles();
+const files = ['src', 'scripts', 'test', 'bench', 'hammer', 'docs'].flatMap(filesBelow);
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 const readme = read('README.md');
 
@@ -49,6 +50,11 @@ describe('the repository is tidy:', () => {
     assert.ok(finished.size > 100);
   });
 
+  // A symbolic link would dangle in a copy of the chart, and npm packs none.
+  it('the chart has a current copy of grafana/alerts.yaml', () => {
+    assert.equal(read('deploy/helm/order-saga/files/alerts.yaml'), read('grafana/alerts.yaml'));
+  });
+
   it('every problem has a title, a detail and the status of an error', () => {
     const bad = [...ALL_PROBLEMS.values()].filter(
       ({ status, title, detail }) =>
@@ -69,6 +75,20 @@ describe('the manual agrees with the repository:', () => {
 
     assert.ok(named.length > 0);
     assert.deepEqual(missing, []);
+  });
+
+  it('npm test has a test of each guarantee in the README', () => {
+    const guarantees = readme
+      .split('## Guarantees')[1]!
+      .split('\n## ')[0]!
+      .match(/(?<=^- ).*/gm)!;
+    const quick = groupsOf('quick').flat();
+    const tested = namedTests().filter(({ file }) => quick.includes(file));
+
+    assert.deepEqual(
+      guarantees.filter((text) => !tested.some(({ heading }) => text.startsWith(heading))),
+      [],
+    );
   });
 
   it('every metric has a row', () => {
@@ -116,23 +136,6 @@ describe('the manual agrees with the repository:', () => {
     assert.deepEqual(named, sources.sort());
   });
 });
-
-/** The files under version control. Without git, as in an unpacked archive, all files. */
-function listFiles(): readonly string[] {
-  try {
-    const listed = execFileSync('git', ['ls-files', '-z'], { cwd: ROOT, encoding: 'utf8' });
-    // Git also lists a file that was deleted from the work tree.
-    return listed.split('\0').filter((file) => file !== '' && existsSync(join(ROOT, file)));
-  } catch {
-    return ['src', 'scripts', 'test', 'bench', 'hammer', 'docs', 'migrations']
-      .flatMap((folder) =>
-        readdirSync(join(ROOT, folder), { recursive: true, withFileTypes: true })
-          .filter((entry) => entry.isFile())
-          .map((entry) => join(entry.parentPath, entry.name).slice(ROOT.length)),
-      )
-      .concat('README.md', 'CHANGELOG.md');
-  }
-}
 
 function within(...folders: string[]): readonly string[] {
   return files.filter(

@@ -17,14 +17,6 @@ export const historyFiles = (folder: URL): string[] =>
 export const loadHistory = async (file: URL): Promise<StoredHistory> =>
   JSON.parse(await readFile(file, 'utf8')) as StoredHistory;
 
-/** All histories below a folder, by path. */
-export async function loadHistories(folder: URL): Promise<Record<string, StoredHistory>> {
-  const histories: Record<string, StoredHistory> = {};
-  for (const file of historyFiles(folder))
-    histories[file] = await loadHistory(new URL(file, folder));
-  return histories;
-}
-
 /**
  * @returns the function that waits for a workflow's result and saves its history.
  * @throws Error if the folder exists, because a release is recorded only once.

@@ -102,8 +102,15 @@ async function startServer(): Promise<Server> {
     port: await freePort(),
     logFile: join(folder, 'postgres.log'),
     say: () => undefined,
-    // Many test files keep pools open. No test crashes this server, so it need not wait for the disk.
-    settings: ['max_connections=300', 'fsync=off', 'full_page_writes=off'],
+    settings: [
+      // Many test files keep pools open.
+      'max_connections=300',
+      // No test crashes this server, so it need not wait for the disk.
+      'fsync=off',
+      'full_page_writes=off',
+      // Postgres would take the machine's zone, and ignore TZ.
+      `timezone=${-new Date().getTimezoneOffset() / 60}`,
+    ],
   });
   return {
     url,

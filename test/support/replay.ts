@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
-import type { WorkflowBundle } from '@temporalio/worker';
+import type { WorkflowBundleOption } from '@temporalio/worker';
 import { globalHandlers } from '@temporalio/worker/lib/workflow/vm-shared';
 import { replayFailures } from '../../hammer/replay.js';
 import type { ReplayFailure } from '../../hammer/replay.js';
@@ -15,7 +15,7 @@ import type { BundleName } from './workflow-bundle.js';
  * @returns each history's error by name, or undefined if it replays.
  */
 export async function replayAll(
-  bundle: BundleName | WorkflowBundle,
+  bundle: BundleName | WorkflowBundleOption,
   histories: Readonly<Record<string, unknown>>,
 ): Promise<ReadonlyMap<string, Error | undefined>> {
   const code = typeof bundle === 'string' ? await workflowBundle(bundle) : bundle;
@@ -31,7 +31,10 @@ export async function replayAll(
 }
 
 /** Replays one history. @throws its replay error. */
-export async function replay(bundle: BundleName | WorkflowBundle, history: unknown): Promise<void> {
+export async function replay(
+  bundle: BundleName | WorkflowBundleOption,
+  history: unknown,
+): Promise<void> {
   const error = (await replayAll(bundle, { replayed: history })).get('replayed');
   if (error !== undefined) throw error;
 }

@@ -54,6 +54,7 @@ async function start(): Promise<TemporalServer> {
     namespace: 'default',
     logFile: join(folder, 'temporal.log'),
     dynamicConfig: [...TIME_SKIPPING, ...PROMPT],
-    env: { HOME: folder },
+    // Trades memory for CPU, which the tests are short of.
+    env: { HOME: folder, GOGC: '400' },
   });
 }

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { DeterminismViolationError } from '@temporalio/workflow';
+import { itReplays } from '../support/stored-replays.js';
+import { workflowBundle } from '../support/workflow-bundle.js';
 import { RECORDINGS } from './histories/recordings.js';
-import { historyFiles, loadHistories, loadHistory } from '../support/history-files.js';
+import { historyFiles, loadHistory } from '../support/history-files.js';
 import type { StoredHistory } from '../support/history-files.js';
-import { replay, replayAll } from '../support/replay.js';
+import { replay } from '../support/replay.js';
 
 const HISTORIES = new URL('./histories/', import.meta.url);
 
@@ -13,24 +15,7 @@ const files = historyFiles(HISTORIES);
 const load = (file: string) => loadHistory(new URL(file, HISTORIES));
 
 describe('replay of stored histories', () => {
-  for (const [bundle, suffix] of [
-    ['untraced', ''],
-    ['traced', ' in a worker that traces'],
-  ] as const) {
-    let results: Awaited<ReturnType<typeof replayAll>>;
-
-    before(async function () {
-      this.timeout(180_000); // builds on a fresh machine
-      results = await replayAll(bundle, await loadHistories(HISTORIES));
-    });
-
-    for (const file of files) {
-      it(`replays ${file}${suffix}`, () => {
-        assert.ok(results.has(file), 'it was replayed');
-        assert.ifError(results.get(file));
-      });
-    }
-  }
+  itReplays(HISTORIES, files, workflowBundle);
 
   it('has one of each way that a workflow can end', () => {
     const missing = Object.keys(RECORDINGS).filter(

@@ -1,15 +1,16 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { ROOT } from '../../support/build.js';
+import { filesBelow } from '../../support/repository.js';
 
 describe('the tutorial', () => {
   const page = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');
 
   it('writes exactly the files of the subscription example', () => {
     const cwd = join(ROOT, 'examples/subscription');
-    const names = execFileSync('git', ['ls-files'], { cwd, encoding: 'utf8' }).trim().split('\n');
+    const names = filesBelow('examples/subscription').map((file) => basename(file));
 
     const written = [...page.matchAll(/^cat > (\S+) <<'FILE'\n(.*?)^FILE$/gms)];
 
