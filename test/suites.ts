@@ -12,7 +12,11 @@ const NEEDS_QUIET = 'e2e/interrupted/stuck-sagas.model';
  */
 const SUITES = {
   // It must pass wherever `npm start` runs, so it needs no git, no openssl and nothing that only Linux has.
-  quick: [['workflows/'], ['api/', 'orders/', 'webhooks/', 'e2e/smoke'], ['saga/', '']],
+  quick: [
+    ['workflows/'],
+    ['api/', 'orders/', 'webhooks/', 'e2e/smoke', 'workflows/waits'],
+    ['saga/', '', 'workflows/replay'],
+  ],
 
   integration: [
     // These share the stack with short timeouts.
@@ -63,8 +67,11 @@ const SUITES = {
     [
       'api/checkout',
       'api/clients',
+      'api/codec',
+      'api/console',
       'api/everyday-requests',
       'api/get-order',
+      'api/holds-and-refunds',
       'api/list-orders',
       'api/openapi',
       'api/order-details',
@@ -77,6 +84,8 @@ const SUITES = {
       'api/staff-tokens',
       'orders/search',
       'orders/tenants',
+      'webhooks/dispatcher',
+      'webhooks/routes',
     ],
     // The slower tests of the library.
     [
@@ -87,25 +96,34 @@ const SUITES = {
       'saga/library',
       'saga/operator-handler',
       'saga/reconcile',
+      'saga/replay',
+      'saga/steps',
       'saga/stuck-calls',
       'saga/stuck-calls-restored',
       'saga/sweep',
+      'saga/waits',
       'workflows/traced-replay',
     ],
     // Other slow tests, and those that need Linux, git, ps or openssl.
     [
       'cli/audit/audit',
+      'cli/clients/run-command',
+      'cli/stock-files',
       'e2e/compatibility/rules',
       'launcher/orphans',
       'launcher/postgres-lock',
       'platform/http/connections',
+      'platform/http/serve',
       'platform/logger',
+      'platform/node-version',
       'platform/postgres/migrate',
       'platform/postgres/tls',
+      'platform/postgres/upgrade-level',
       'platform/standard-output',
       'platform/temporal/cloud',
       'repo/docs/tutorial-files',
       'repo/module-state',
+      'services/faults',
       'services/server',
       'services/service-app',
     ],

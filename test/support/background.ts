@@ -1,6 +1,7 @@
 /** Waits for the work that goes on after a response. A test that skips the wait races that work. */
 import { ScheduleNotFoundError } from '@temporalio/client';
 import type { Client, ScheduleDescription } from '@temporalio/client';
+import { deleteWorkflow } from '../../hammer/workflows.js';
 import { isIdle, lookUp } from '../../src/saga/client/engine.js';
 import { until } from './until.js';
 
@@ -17,11 +18,7 @@ export const untilIdle = (client: Client, workflowId: string): Promise<void> =>
 
 /** Deletes a workflow, and waits until it is gone. Temporal deletes in the background. */
 export async function loseWorkflow(client: Client, workflowId: string): Promise<void> {
-  const { namespace } = client.options;
-  await client.workflowService.deleteWorkflowExecution({
-    namespace,
-    workflowExecution: { workflowId },
-  });
+  await deleteWorkflow(client, workflowId);
   await until(async () => (await lookUp(client, workflowId)).kind === 'unknown');
 }
 

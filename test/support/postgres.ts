@@ -108,6 +108,8 @@ async function startServer(): Promise<Server> {
       // No test crashes this server, so it need not wait for the disk.
       'fsync=off',
       'full_page_writes=off',
+      // An analysis of nearly empty tables, at a random moment, would make a later bulk insert scan them for each row.
+      'autovacuum=off',
       // Postgres would take the machine's zone, and ignore TZ.
       `timezone=${-new Date().getTimezoneOffset() / 60}`,
     ],

@@ -5,6 +5,7 @@ import Mocha from 'mocha';
 export default class Progress extends Mocha.reporters.Base {
   constructor(runner: Mocha.Runner, options?: Mocha.MochaOptions) {
     super(runner, options);
+    const { suites } = runner.suite;
     const fresh = () => ({ passed: 0, mark: '✔', since: performance.now() });
     let current = fresh();
     runner.on('pass', () => (current.passed += 1));
@@ -13,7 +14,7 @@ export default class Progress extends Mocha.reporters.Base {
       process.stdout.write(`✖ ${test.fullTitle()}\n`);
     });
     runner.on('suite end', (suite) => {
-      if (suite !== runner.suite.suites.findLast(({ file }) => file === suite.file)) return;
+      if (suite !== suites.findLast(({ file }) => file === suite.file)) return;
       const { passed, mark, since } = current;
       const seconds = ((performance.now() - since) / 1_000).toFixed(1);
       process.stdout.write(
