@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parse } from 'yaml';
+import { parse, stringify } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
 import { parseConfig } from '../../src/platform/config.js';
 import { SHUTDOWN_DELAY_MS } from '../../src/platform/http/serve.js';
@@ -12,6 +12,7 @@ import { PAYMENT_CAPABILITIES } from '../../src/platform/settings/services.js';
 import { ALL_SERVERS } from '../../src/platform/settings/setting.js';
 import { ATTEMPT_OVERHEAD_MS } from '../../src/saga/model/index.js';
 import { RULES_FILE } from '../support/alerts.js';
+import { ROOT } from '../support/build.js';
 import { CHART, helm, objectsIn, render } from './chart/helm.js';
 import {
   containerOf,
@@ -207,6 +208,46 @@ describe('the Helm chart:', () => {
       ofKind(everything, 'Deployment').map(({ spec }) => spec?.['replicas']),
       [undefined, undefined, 2, 2],
     );
+  });
+
+  it("annotates only the API's Service", () => {
+    assert.deepEqual(
+      ofKind(everything, 'Service').map(({ metadata }) => metadata.annotations),
+      [EVERYTHING.service.annotations, undefined, undefined],
+    );
+  });
+
+  it('renders as a copied dependency that `enabled` switches', async () => {
+    const parent = await mkdtemp(join(tmpdir(), 'order-saga-parent-'));
+    try {
+      const dependencies = [{ name: 'order-saga', version: '*', condition: 'order-saga.enabled' }];
+      await writeFile(
+        join(parent, 'Chart.yaml'),
+        stringify({ apiVersion: 'v2', name: 'parent', version: '1.0.0', dependencies }),
+      );
+      await cp(CHART, join(parent, 'charts/order-saga'), {
+        recursive: true,
+        verbatimSymlinks: true,
+      });
+      const objects = async (enabled: boolean) =>
+        objectsIn(
+          await helm(['template', 'shop', parent], { 'order-saga': { ...EVERYTHING, enabled } }),
+        );
+
+      assert.equal((await objects(true)).length, everything.length);
+      assert.deepEqual(await objects(false), []);
+    } finally {
+      await rm(parent, { recursive: true, force: true });
+    }
+  });
+
+  it('takes the values that the guide shows', async () => {
+    const guide = await readFile(join(ROOT, 'docs/kubernetes.md'), 'utf8');
+
+    const objects = await render(EXAMPLE, ...guide.match(/(?<=```yaml\n)[^`]*/g)!);
+
+    assert.match(JSON.stringify(podOf(objects, 'worker')), /ORDER_SAGA_OPERATOR_TOKEN/);
+    assert.equal(configOf(podOf(objects, 'api')).host, '::');
   });
 
   it('has the alerts of grafana/alerts.yaml, also as a package', async () => {

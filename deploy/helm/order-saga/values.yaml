@@ -93,6 +93,11 @@ migrate:
     limits: { memory: 384Mi }
   heapPercent: 60
 
+# The API's Service.
+service:
+  # Some ingress controllers, such as GKE's, take their timeouts from here.
+  annotations: {}
+
 # Exposes the API. It requires secrets.METRICS_TOKEN and env.TRUST_PROXY.
 ingress:
   enabled: false

@@ -72,6 +72,7 @@ export const EVERYTHING = {
   },
   payment: { provider: 'stripe' },
   migrate: PLACEMENT,
+  service: { annotations: { 'cloud.google.com/backend-config': '{"default": "order-saga"}' } },
   ingress: {
     enabled: true,
     host: 'orders.example.com',

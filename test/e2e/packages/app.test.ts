@@ -47,8 +47,7 @@ describe('the app, installed from its tarball without install scripts,', functio
     assert.ok(files.includes('grafana/alerts.yaml'));
     assert.deepEqual(
       files.filter((file) => !existsSync(join(project.folder, 'node_modules/order-saga', file))),
-      // npm packs no symbolic links. The chart needs this one only for `prometheus.rules`, and then says what to copy.
-      ['deploy/helm/order-saga/files/alerts.yaml'],
+      [],
     );
   });
 

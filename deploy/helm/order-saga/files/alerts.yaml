@@ -1,1 +1,168 @@
-../../../../grafana/alerts.yaml
+# Alert rules for Prometheus: list this file under `rule_files`. docs/operations.md says what to do about each alert.
+groups:
+  - name: order-saga
+    rules:
+      - alert: OrderNeedsPerson
+        expr: max(order_saga_orders_needing_attention{attention="compensation-stuck"}) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $value }} orders need an operator: a compensation is stuck, and money or stock is held.'
+          runbook: docs/operations.md#orderneedsperson
+
+      - alert: RefundNeedsOperator
+        expr: max(order_saga_orders_needing_attention{attention="refund-stuck"}) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $value }} orders need an operator: a refund or its restock is stuck.'
+          runbook: docs/operations.md#refundneedsoperator
+
+      - alert: MoneyKept
+        expr: max(order_saga_orders_needing_attention{attention="money-kept"}) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $value }} orders need an operator: they are cancelled, but the provider holds the money.'
+          runbook: docs/operations.md#moneykept
+
+      - alert: OrderDisputed
+        expr: sum(increase(order_saga_money_changes_total{event="order.disputed"}[1h])) > 0
+        labels: { severity: warn }
+        annotations:
+          summary: 'A payment is disputed, or its dispute has a new status.'
+          runbook: docs/operations.md#orderdisputed
+
+      - alert: PaymentSweepBehind
+        expr: max(order_saga_payment_sweep_lag_seconds) > 900
+        for: 2m
+        labels: { severity: warn }
+        annotations:
+          summary: 'Orders may miss refunds and disputes of the last {{ $value | humanizeDuration }}.'
+          runbook: docs/operations.md#paymentsweepbehind
+
+      - alert: PaymentNeedsOperator
+        expr: sum by (reason) (increase(order_saga_payment_alerts_total[1h])) > 0
+        labels: { severity: page }
+        annotations:
+          summary: 'The payment provider needs an operator: {{ $labels.reason }}.'
+          runbook: docs/operations.md#paymentneedsoperator
+
+      - alert: WebhookEndpointFails
+        expr: max by (state) (order_saga_webhook_endpoints) > 0
+        for: 15m
+        labels: { severity: warn }
+        annotations:
+          summary: '{{ $value }} webhook endpoints are {{ $labels.state }}, so their tenants miss events.'
+          runbook: docs/operations.md#webhookendpointfails
+
+      - alert: UndoFails
+        # A restart can cause a minute of failures, but not five.
+        expr: sum by (step) (rate(order_saga_step_duration_seconds_count{direction="undo",result!="done"}[5m])) > 0
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: 'Compensations of {{ $labels.step }} are failing. After ATTENTION_AFTER_SECONDS their orders need an operator.'
+          runbook: docs/operations.md#undofails
+
+      - alert: OrdersDoNotEnd
+        expr: max(order_saga_orders_needing_attention{attention="overdue"}) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $value }} orders need an operator: they or their refunds are open past all deadlines.'
+          runbook: docs/operations.md#ordersdonotend
+
+      - alert: ServiceFails
+        # Counts attempts, because a failed order is counted only after its compensation, which needs the same service.
+        # Keep `for` above STEP_DEADLINE_MS plus the window, so that a single order in a quiet hour pages nobody.
+        expr: >-
+          sum by (step)
+          (rate(order_saga_step_duration_seconds_count{direction="forward",step!~"refund|restock",result=~"unknown|rejected"}[2m])) > 0
+          unless sum by (step)
+          (rate(order_saga_step_duration_seconds_count{direction="forward",result=~"done|refused|pending"}[2m])) > 0
+        for: 8m
+        labels: { severity: page }
+        annotations:
+          summary: 'No order gets past the {{ $labels.step }} step.'
+          runbook: docs/operations.md#servicefails
+
+      - alert: ServiceUnavailable
+        expr: >-
+          sum by (reason)
+          (increase(order_saga_orders_ended_total{reason=~"payment-unavailable|inventory-unavailable|capture-unavailable"}[10m])) > 0
+        labels: { severity: warn }
+        annotations:
+          summary: 'Orders failed and were compensated: {{ $labels.reason }}.'
+          runbook: docs/operations.md#serviceunavailable
+
+      - alert: ApiFails
+        # 502 is an order's outcome, which ServiceUnavailable covers. A restart stays below 1%.
+        expr: >-
+          sum(rate(order_saga_http_request_duration_seconds_count{route=~"/orders.*",status=~"5..",status!="502"}[5m]))
+          / sum(rate(order_saga_http_request_duration_seconds_count{route=~"/orders.*"}[5m])) > 0.01
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of order requests fail with a server error.'
+          runbook: docs/operations.md#apifails
+
+      - alert: Overloaded
+        # The processes are at capacity, or a caller exceeds RATE_LIMIT_PER_MINUTE.
+        expr: sum by (slug) (rate(order_saga_problems_total{slug=~"overloaded|rate-limited"}[5m])) > 0
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: 'The API is turning requests away: {{ $labels.slug }}.'
+          runbook: docs/operations.md#overloaded
+
+      - alert: NoWorker
+        # Counts the scheduled reconciler runs, including failed ones, because pollers may belong to other applications.
+        # Keep the window above the Schedule's interval: 4 minutes, or RECONCILE_INTERVAL_SECONDS if that is longer.
+        expr: >-
+          absent(temporal_activity_execution_latency_seconds_count{workflow_type="reconcileOrders"})
+          or sum(increase(temporal_activity_execution_latency_seconds_count{workflow_type="reconcileOrders"}[5m])) == 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: 'No worker is running: orders are accepted, but make no progress.'
+          runbook: docs/operations.md#noworker
+
+      - alert: WorkersBehind
+        # 5 s is the workflow task timeout. The last line leaves out the task queues of other applications.
+        expr: >-
+          histogram_quantile(0.99, sum by (le, task_queue)
+          (rate(temporal_workflow_task_schedule_to_start_latency_seconds_bucket[5m]))) > 5
+          and on (task_queue) temporal_workflow_completed_total{workflow_type="reconcileOrders"}
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: 'Tasks wait {{ $value | humanizeDuration }} for a worker.'
+          runbook: docs/operations.md#workersbehind
+
+      - alert: OpenOrdersUnknown
+        expr: absent(order_saga_open_orders)
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: 'No API reports open orders: none is up, or none reaches Postgres.'
+          runbook: docs/operations.md#openordersunknown
+
+      - alert: ReconcilerFails
+        # Counts failures of single orders and of whole runs. Keep the window above the interval of the Schedule,
+        # or the alert never fires.
+        expr: >-
+          sum(increase(order_saga_healed_orders_total{what="failed"}[5m])) > 0
+          or sum(increase(temporal_workflow_failed_total{workflow_type="reconcileOrders"}[5m])) > 0
+        for: 15m
+        labels: { severity: warn }
+        annotations:
+          summary: 'The reconciler cannot recover interrupted orders.'
+          runbook: docs/operations.md#reconcilerfails
+
+      - alert: RetentionTooShort
+        expr: max(order_saga_key_ttl_seconds - order_saga_history_retention_seconds) > 0
+        labels: { severity: warn }
+        annotations:
+          summary: 'The retention of the namespace is shorter than IDEMPOTENCY_TTL_SECONDS.'
+          runbook: docs/operations.md#retentiontooshort

@@ -27,5 +27,5 @@ metadata:
   {{- toYaml $metadata | nindent 2 }}
 spec:
   groups:
-    {{- $groups | required "prometheus.rules: files/alerts.yaml must be a symbolic link to grafana/alerts.yaml. Clone with git's core.symlinks=true, or copy that file over it." | toYaml | nindent 4 }}
+    {{- $groups | toYaml | nindent 4 }}
 {{- end }}
