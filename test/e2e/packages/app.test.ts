@@ -63,7 +63,7 @@ describe('the app, installed from its tarball without install scripts,', functio
   it('installs only tested versions from its lock file, and left no copy of it in the checkout', async () => {
     const folder = join(project.folder, 'package');
     await runIn(project.folder, 'tar', '-xzf', tarball);
-    renameSync(join(folder, 'npm-shrinkwrap.json'), join(folder, 'package-lock.json'));
+    renameSync(join(folder, 'dependency-lock.json'), join(folder, 'package-lock.json'));
 
     await runIn(folder, 'npm', 'ci', '--omit=dev', '--no-audit', '--no-fund');
 
@@ -74,7 +74,8 @@ describe('the app, installed from its tarball without install scripts,', functio
       [],
     );
     assert.equal(await runIn(folder, 'bin/order-saga.js', '--version'), `${packageJson.version}\n`);
-    assert.ok(!existsSync(join(ROOT, 'npm-shrinkwrap.json')));
+    for (const copy of ['dependency-lock.json', 'npm-shrinkwrap.json'])
+      assert.ok(!existsSync(join(ROOT, copy)));
   });
 
   itRunsAsInstalled(() => project);
