@@ -4,13 +4,20 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 3 * * 1'
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+env:
+  # The runner's `chromium` is a snapshot whose sandbox AppArmor blocks.
+  CHROMIUM_PATH: /usr/bin/google-chrome
 
 jobs:
   test:
@@ -26,7 +33,83 @@ jobs:
         with:
           node-version: 24
           cache: npm
+      - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
+
+  platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-24.04, macos-15]
+        node: ['20.19', '22.12', '24', '26']
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: ${{ matrix.node }}
+          cache: npm
+      - if: matrix.node == '26'
+        run: npm install --global npm@12
+      - run: npm ci
+      - run: npm test
+      - if: runner.os == 'Linux'
+        run: .ci/smoke && npx mocha test/e2e/packages/{app,client,core}.test.ts
+
+  slow:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        script:
+          - test:integration
+          - test:extended
+          - test:faults
+          - test:tutorial
+          - test:deploy
+          - test:stripe
+          - test:schema
+          - test:cluster
+          - hammer:ci
+          - mutants
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    env:
+      TEST_RELEASES: all
+      TEST_SEED: random
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          cache: npm
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.26'
+          cache: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: '3.11'
+      - if: matrix.script == 'test:deploy'
+        id: tools
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: deploy
+          create-args: actionlint etcd kubernetes-helm kubernetes-server
+      - if: matrix.script == 'test:deploy'
+        run: echo "${{ steps.tools.outputs.environment-path }}/bin" >> "$GITHUB_PATH"
+      - run: npm ci
+      - name: Run ${{ matrix.script }} as root
+        # Postgres and some tests then run as other users, who must reach the checkout.
+        run: |
+          chmod o+x "$HOME"
+          sudo --preserve-env env "PATH=$PATH" npm run ${{ matrix.script }}
 
   compose:
     runs-on: ubuntu-24.04

@@ -9,7 +9,7 @@ describe('the app, installed from a git URL,', function () {
 
   before(async () => {
     project = await createProject();
-    await project.install(await commitCheckout(join(project.folder, 'origin')));
+    await project.install('--allow-git=root', await commitCheckout(join(project.folder, 'origin')));
   });
 
   itRunsAsInstalled(() => project);
