@@ -43,6 +43,8 @@ describe('faults: idempotency keys race, expire or are abandoned', () => {
       await Promise.all([api.kill(), worker.kill()]);
     });
 
+    const purges = async () =>
+      (await untilScheduled(rig.temporal, 'purgeClaims-short-lived')).info.numActionsTaken;
     const untilPurged = (times: number) =>
       untilMoreRuns(rig.temporal, 'purgeClaims-short-lived', times);
 

@@ -41,7 +41,11 @@ export interface PodTemplate {
 export interface KubeObject<Spec = Readonly<Record<string, unknown>>> {
   readonly apiVersion: string;
   readonly kind: string;
-  readonly metadata: { readonly name: string; readonly labels?: Labels };
+  readonly metadata: {
+    readonly name: string;
+    readonly labels?: Labels;
+    readonly annotations?: Labels;
+  };
   readonly spec?: Spec;
 }
 

@@ -39,7 +39,7 @@ describe('a worker whose Postgres becomes read-only', () => {
     const settings = { DATABASE_URL: url.href, TASK_QUEUE, WORKER_PORT };
     const eager = { ...settings, RECONCILE_INTERVAL_SECONDS: '1' };
     await stack.startWorker(eager, 'worker is running', async () => {
-      await untilScheduled(
+      const { scheduleId } = await untilScheduled(
         stack.temporal,
         `reconcileOrders-${TASK_QUEUE}`,
         ({ recentActions, runningActions }) =>
@@ -51,7 +51,7 @@ describe('a worker whose Postgres becomes read-only', () => {
         'select pg_terminate_backend(pid) from pg_stat_activity where usename = $1',
         [ROLE],
       );
-      await schedule.trigger();
+      await stack.temporal.schedule.getHandle(scheduleId).trigger();
       await until(async () => {
         later = await metricsAt(WORKER_PORT);
         return hasRisen('ReconcilerFails');
