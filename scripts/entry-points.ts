@@ -1,7 +1,8 @@
 import { writeIfChanged } from './write-if-changed.js';
 
+/** The import is dynamic, because an old Node would fail to link it before the check runs. */
 const entryPoint = (args: string): string =>
-  `import { runCli } from '../cli/process.js';\nawait runCli([${args}]);`;
+  `import '../check-node.js';\nconst { runCli } = await import('../cli/process.js');\nawait runCli([${args}]);`;
 
 const runCommand = (name: string): string => entryPoint(`'${name}', ...process.argv.slice(2)`);
 
@@ -11,7 +12,7 @@ export const ENTRY_POINTS: Readonly<Record<string, string>> = {
   'clients/main.js': runCommand('clients'),
   'conformance/main.js': runCommand('conformance'),
   'demo/main.js': runCommand('demo'),
-  'embedded/start.js': "import '../launcher/start.js';",
+  'embedded/start.js': "import '../check-node.js';\nawait import('../launcher/start.js');",
   // It was released as a script that ignores its arguments.
   'postgres/run-migrations.js': entryPoint("'migrate'"),
 };

@@ -22,6 +22,7 @@ describe('the check of Node’s version', () => {
     ['18.20.5', 'bin/order-saga.js'],
     ['20.18.3', 'bin/build-once.js'],
     ['21.7.3', 'bin/order-saga.js'],
+    ['22.11.0', 'dist/postgres/run-migrations.js'],
     ['22.11.0', 'dist/api/server.js'],
   ] as const) {
     it(`stops ${script} on ${version} with one line`, async () => {

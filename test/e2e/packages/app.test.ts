@@ -28,7 +28,7 @@ describe('the app, installed from its tarball without install scripts,', functio
     project = await createProject();
     await built();
     beforePacking = builtFiles();
-    for (const file of ['deleted.js', 'deleted.js.map'])
+    for (const file of ['deleted.js', 'deleted.js.map', '.tsbuildinfo'])
       writeFileSync(join(ROOT, 'dist', file), '');
     tarball = await packApp(project.folder);
     await project.install(tarball, '--ignore-scripts');

@@ -7,7 +7,7 @@ api:
   portVariable: PORT
   service: true
   # Not /readyz, which fails without Temporal or a worker, although reads and replays still work.
-  readiness: /healthz
+  readiness: /startupz
 
 worker:
   script: dist/worker.js
