@@ -171,8 +171,8 @@ describe('step activities', () => {
     it('an endless response is StepUnknown, and is not buffered', async () => {
       respond = (_request, response) => {
         response.writeHead(201);
-        const more = (): void => {
-          if (response.writable) response.write('x'.repeat(65_536), more);
+        const more = (error?: Error | null): void => {
+          if (!error) response.write('x'.repeat(65_536), more);
         };
         more();
       };
