@@ -27,7 +27,7 @@ describe('the README', function () {
     assert.deepEqual([START, TEST], ['npm ci && npm start\n', 'npm test\n']);
     assert.deepEqual(INSTALLS, [
       // test/e2e/packages/app-from-git.test.ts
-      'npm install git+file:///path/to/order-saga\nnpx order-saga start\n',
+      'npm install --allow-git=root git+file:///path/to/order-saga\nnpx order-saga start\n',
       // test/e2e/tutorial/tutorial.test.ts
       '(cd /path/to/order-saga && npm ci && npm run pack:core)\n' +
         `npm install /path/to/order-saga/order-saga-core-${packageJson.version}.tgz\n`,
