@@ -69,7 +69,7 @@ describe('the image, replayed from the Dockerfile and run as docker-compose.yml 
       'grep',
       [
         ...['-rhoP', '--exclude-dir=testing', '--exclude=sdk-download.js'],
-        ...["(^(import|export) (.* from )?|await import\\()'\\K(?!\\.|node:)[^']+", 'dist'],
+        ...['(^(import|export|}) (.*from )?|await import\\()"\\K(?!\\.|node:)[^"]+', 'dist'],
       ],
       { cwd: join(image.root, image.workdir) },
     );
