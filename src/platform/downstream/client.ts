@@ -3,7 +3,7 @@
  * It avoids `fetch`, which on Node 20.20 throws an uncatchable error if a response with many encodings is cut off.
  */
 import { addAbortListener } from 'node:events';
-import { EnvHttpProxyAgent, getGlobalDispatcher } from 'undici';
+import { EnvHttpProxyAgent, request } from 'undici';
 import type { Dispatcher } from 'undici';
 import { VERSION } from '../version.js';
 import { readResponse } from './response.js';
@@ -56,10 +56,7 @@ async function send(
   const { query = '' } = service;
   const own = search.includes(query) ? '' : `${search === '' ? '?' : '&'}${query}`;
   const authorization = authorizationOf(service);
-  // The global dispatcher may come from Node's own undici, which rejects the option `dispatcher` since Node 26.
-  const responding = dispatcherFor(service).request({
-    origin,
-    path: `${pathname}${search}${own}`,
+  const responding = request(`${origin}${pathname}${search}${own}`, {
     method: call.method,
     headers: {
       'user-agent': `order-saga/${VERSION}`,
@@ -72,6 +69,8 @@ async function send(
       ...call.headers,
     },
     body: call.body === undefined ? null : JSON.stringify(call.body),
+    // Never name the global dispatcher here. It may come from Node's own undici, and Node 26 then rejects the option.
+    ...(service.proxy && { dispatcher: agentFor(service.proxy) }),
     signal,
     headersTimeout: 0,
     bodyTimeout: 0,
@@ -88,8 +87,7 @@ function authorizationOf({ token, login }: Service): string | undefined {
   return token === undefined ? undefined : `Bearer ${token}`;
 }
 
-function dispatcherFor({ proxy }: Service): Dispatcher {
-  if (proxy === undefined) return getGlobalDispatcher();
+function agentFor(proxy: OutboundProxy): Dispatcher {
   // Like curl, tunnel only HTTPS: most proxies allow CONNECT to no other port.
   const agent = proxyAgents.get(proxy) ?? new EnvHttpProxyAgent({ ...proxy, proxyTunnel: false });
   proxyAgents.set(proxy, agent);
