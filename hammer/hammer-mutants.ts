@@ -8,13 +8,13 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
     faults: 'api2-temporal|kill:api|pause:temporal',
     edits: [
       {
-        file: 'src/saga/client/idempotent-start.ts',
+        file: 'src/saga/client/start/idempotent-start.ts',
         find: "const isNew = record.kind === 'new';",
         replace:
           "const isNew = [record.kind].includes('new');\n    if (!isNew && resourceId) return { kind: 'running', resourceId };",
       },
       {
-        file: 'src/saga/client/recovery.ts',
+        file: 'src/saga/client/recovery/recovery.ts',
         find: 'return startAgain(saga);',
         replace: "return saga.id ? 'orphaned' : startAgain(saga);",
       },
@@ -165,7 +165,7 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
     faults: 'kill:api$',
     edits: [
       {
-        file: 'src/saga/client/keyed-start.ts',
+        file: 'src/saga/client/start/respond.ts',
         find: '{ ...response, id, isReplay,',
         replace:
           '{ ...response, body: isReplay ? JSON.stringify(JSON.parse(response.body), Object.keys(JSON.parse(response.body) as object).sort()) : response.body, id, isReplay,',
@@ -178,7 +178,7 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
     faults: 'kill:api|stop:api',
     edits: [
       {
-        file: 'src/saga/client/key.ts',
+        file: 'src/saga/client/start/key.ts',
         find: '[tenant, scope, key].map(',
         replace: '[scope, key, tenant.slice(0, 0)].map(',
       },
@@ -190,7 +190,7 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
     faults: 'terminate',
     edits: [
       {
-        file: 'src/saga/client/recovery.ts',
+        file: 'src/saga/client/recovery/recovery.ts',
         find: 'return repair(await outcomes.asStarted(saga, found.runId), found.memo);',
         replace: "return 'running';",
       },
@@ -226,7 +226,7 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
     minutes: 1,
     edits: [
       {
-        file: 'src/saga/client/engine.ts',
+        file: 'src/saga/client/temporal/calls.ts',
         find: `workflowIdReusePolicy: 'REJECT_DUPLICATE',`,
         replace: `workflowIdReusePolicy: 'ALLOW_DUPLICATE',`,
       },
@@ -238,7 +238,7 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
     faults: 'kill:api$',
     edits: [
       {
-        file: 'src/saga/client/keyed-start.ts',
+        file: 'src/saga/client/start/respond.ts',
         find: 'fingerprint(request)',
         replace: 'fingerprint({ ...request, body: { ...(request.body as object), amount: 0 } })',
       },

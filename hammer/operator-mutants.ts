@@ -16,7 +16,7 @@ const LEASED_CALL = 'src/saga/worker/leased-call.ts';
 const CALLS = 'src/saga/postgres/calls.ts';
 const DERIVED = 'src/saga/postgres/derived-state.ts';
 const ACTIONS = 'src/saga/postgres/stuck-calls.ts';
-const RECOVERY = 'src/saga/client/recovery.ts';
+const RECOVERY = 'src/saga/client/recovery/recovery.ts';
 
 /** One mistake for each guard that keeps an operator and a service from both paying. */
 export const OPERATOR_MUTANTS: readonly TestMutant[] = [
@@ -136,7 +136,7 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     tests: library('was told of the resolve only when it aborted'),
     edits: [
       {
-        file: 'src/saga/client/run-facts.ts',
+        file: 'src/saga/client/recovery/run-facts.ts',
         find: 'actionsIn(dealtWith)',
         replace: 'actionsIn(dealtWith.slice(0, 0))',
       },
@@ -147,7 +147,11 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     mistake: 'a running workflow keeps its row up to date',
     tests: library('is stuck again if its row is from before the abort'),
     edits: [
-      { file: 'src/saga/client/catch-up.ts', find: 'if (!isBusy && ', replace: 'if (isBusy && ' },
+      {
+        file: 'src/saga/client/recovery/sync-running.ts',
+        find: 'if (!isBusy && ',
+        replace: 'if (isBusy && ',
+      },
     ],
   },
   {
@@ -156,7 +160,7 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     tests: library('but no signal from before it was stuck'),
     edits: [
       {
-        file: 'src/saga/client/run-facts.ts',
+        file: 'src/saga/client/recovery/run-facts.ts',
         find: " || (step[persistent] !== 'stuck' && !isStoredAction(payload))",
         replace: '',
       },

@@ -100,7 +100,7 @@ const SUITES = {
       'saga/steps',
       'saga/stuck-calls',
       'saga/stuck-calls-restored',
-      'saga/sweep',
+      'saga/wait-checks',
       'saga/waits',
       'workflows/traced-replay',
     ],

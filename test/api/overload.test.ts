@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createWaiting } from '../../src/saga/client/waiting.js';
+import { createWaiting } from '../../src/saga/client/start/waiting.js';
 import type { KeyedRequest, OutcomeFeed, Records } from '../../src/saga/postgres/index.js';
 import type { Notice } from '../../src/saga/postgres/outcome-feed.js';
 import { openPool } from '../support/postgres.js';

@@ -7,7 +7,7 @@ import type { Committed, SagaDefinition, SagaRef } from '../common/index.js';
 import { sagaStore } from '../postgres/index.js';
 import { sagaOptionsOf } from './options.js';
 import type { SagaOptions } from './options.js';
-import type { OnCommit } from './outcomes.js';
+import type { OnCommit } from './recovery/outcomes.js';
 import { createRuntime } from './runtime.js';
 import type { SagaRuntime } from './runtime.js';
 

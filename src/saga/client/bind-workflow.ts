@@ -2,15 +2,15 @@ import { WorkflowFailedError } from '@temporalio/client';
 import { cancelledOutcome, CONFIRMED } from '../common/index.js';
 import type { RecordRef, SagaInstance } from '../common/index.js';
 import type { KeyedRequest, OpenSaga } from '../postgres/index.js';
-import { callEngine, lookUp, startWorkflow } from './engine.js';
-import type { Found, WorkflowStart } from './engine.js';
-import { inputOf as inputOfRun } from './history.js';
-import { createStart } from './idempotent-start.js';
-import type { StartResult } from './idempotent-start.js';
 import { startOptionsOf, toStored } from './options.js';
 import type { HttpResponse, Ids, StartOptions, WithDefaults } from './options.js';
-import type { Recovered } from './recovery.js';
-import { createSubmit } from './submit.js';
+import type { Recovered } from './recovery/recovery.js';
+import { createStart } from './start/idempotent-start.js';
+import type { StartResult } from './start/idempotent-start.js';
+import { createSubmit } from './start/submit.js';
+import { callEngine, lookUp, startWorkflow } from './temporal/calls.js';
+import type { Found, WorkflowStart } from './temporal/calls.js';
+import { inputOf as inputOfRun } from './temporal/history.js';
 
 export interface WorkflowOptions<Input, Result> extends StartOptions<Input> {
   /** Default: 201 `{id, result}`. */

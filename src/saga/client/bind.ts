@@ -4,7 +4,7 @@ import { bindAfterCommit } from './after-commit.js';
 import { sagaOptionsOf } from './options.js';
 import type { SagaOptions, WithDefaults } from './options.js';
 import { createRuntime } from './runtime.js';
-import { createSubmit } from './submit.js';
+import { createSubmit } from './start/submit.js';
 import { createViews } from './views.js';
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- invariant in Input, so a list of different sagas needs any

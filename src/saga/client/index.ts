@@ -14,32 +14,32 @@ export { bindWorkflow } from './bind-workflow.js';
 export type { BoundWorkflow, WorkflowOptions } from './bind-workflow.js';
 export { bindSaga, withAfterCommit } from './bind.js';
 export type { BoundSaga } from './bind.js';
-export { callsToEnd, withinTimeLimit } from './engine.js';
+export { callsToEnd, withinTimeLimit } from './temporal/calls.js';
 export {
   EngineUnavailable,
   grpcErrorOf,
   isEngineUnavailable,
   isUnknownToTemporal,
   TemporalTimeout,
-} from './errors.js';
-export { fingerprint } from './fingerprint.js';
-export { decodePayload } from './history.js';
-export type { RowOptions, StartResult } from './idempotent-start.js';
-export { digestOf, workflowIdFor } from './key.js';
-export { answerOnce, isRepeated, keyedRequestOf } from './keyed-start.js';
-export type { AnswerOptions } from './keyed-start.js';
-export { reconcileOnce } from './maintenance.js';
-export type { MaintenanceOptions } from './maintenance.js';
+} from './temporal/errors.js';
+export { fingerprint } from './start/fingerprint.js';
+export { decodePayload } from './temporal/history.js';
+export type { RowOptions, StartResult } from './start/idempotent-start.js';
+export { digestOf, workflowIdFor } from './start/key.js';
+export { answerOnce, isRepeated, keyedRequestOf } from './start/respond.js';
+export type { AnswerOptions } from './start/respond.js';
+export { reconcileOnce } from './recovery/reconciler.js';
+export type { MaintenanceOptions } from './recovery/reconciler.js';
 export { REQUEST_KINDS } from './options.js';
 export type { HttpResponse, LegacyWorkflows, RequestKind, SagaOptions } from './options.js';
 export type { WaitingSaga, WaitSweep } from './options.js';
-export { ResponseFailed } from './outcomes.js';
-export { defaultError, responseOfError } from './problems.js';
-export type { HttpError, StartProblem } from './problems.js';
+export { ResponseFailed } from './recovery/outcomes.js';
+export { defaultError, responseOfError } from './start/problems.js';
+export type { HttpError, StartProblem } from './start/problems.js';
 export { purgeOnce } from './purge.js';
 export type { SagaRuntime } from './runtime.js';
-export type { Submission, Submitted } from './submit.js';
+export type { Submission, Submitted } from './start/submit.js';
 export { InvalidFilter } from './views.js';
 export type { SagaView } from './views.js';
-export { createWaiting } from './waiting.js';
+export { createWaiting } from './start/waiting.js';
 export type { ListFilter } from '../postgres/index.js';

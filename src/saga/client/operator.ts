@@ -10,12 +10,12 @@ import {
 } from '../common/index.js';
 import type { Intervention, OperatorCommand, SagaDefinition, SagaStatus } from '../common/index.js';
 import type { OpenSaga, SagaRow } from '../postgres/index.js';
-import { callEngine, lookUp } from './engine.js';
-import { isEngineUnavailable } from './errors.js';
 import type { SagaOptions } from './options.js';
-import type { Recall } from './recall.js';
-import type { Recovered } from './recovery.js';
-import type { Signals } from './signals.js';
+import type { Recovered } from './recovery/recovery.js';
+import type { Recall } from './recovery/sync-from-history.js';
+import { callEngine, lookUp } from './temporal/calls.js';
+import { isEngineUnavailable } from './temporal/errors.js';
+import type { Signals } from './temporal/signals.js';
 
 /** An operator's action does not depend on Temporal, so it does not wait long for it. */
 const TEMPORAL_WAIT_MS = 3_000;

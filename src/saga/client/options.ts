@@ -15,7 +15,7 @@ import type {
 } from '../common/index.js';
 import { sagaStore } from '../postgres/index.js';
 import type { SagaStore, StoredResponse } from '../postgres/index.js';
-import type { Found } from './engine.js';
+import type { Found } from './temporal/calls.js';
 
 export type Ids = Omit<SagaRef, 'tenant'>;
 

@@ -4,9 +4,9 @@ import type { SagaRef } from '../common/index.js';
 import type { BoundWorkflow } from './bind-workflow.js';
 import { withAfterCommit } from './bind.js';
 import type { BoundSaga } from './bind.js';
-import { lookUp } from './engine.js';
-import type { MaintenanceOptions } from './maintenance.js';
+import type { MaintenanceOptions } from './recovery/reconciler.js';
 import type { SagaRuntime } from './runtime.js';
+import { lookUp } from './temporal/calls.js';
 
 /** Small enough not to hold up requests, which write the same table. */
 const RECORD_BATCH = 1_000;

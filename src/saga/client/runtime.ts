@@ -1,17 +1,17 @@
 import { planFor, repairWorkflowId } from '../common/index.js';
 import type { SagaDefinition, SagaInstance } from '../common/index.js';
 import type { KeyedRequest } from '../postgres/index.js';
-import { lookUp } from './engine.js';
-import { createStart } from './idempotent-start.js';
-import type { Operation, RowOptions, StartResult } from './idempotent-start.js';
 import { createOperatorActions } from './operator.js';
 import type { SagaOptions } from './options.js';
-import { createOutcomes } from './outcomes.js';
-import type { OnCommit } from './outcomes.js';
-import { createRecall } from './recall.js';
-import { createRecovery } from './recovery.js';
-import { createSignals } from './signals.js';
-import { canSweep, workflowOptions } from './workflow-options.js';
+import { createOutcomes } from './recovery/outcomes.js';
+import type { OnCommit } from './recovery/outcomes.js';
+import { createRecovery } from './recovery/recovery.js';
+import { createRecall } from './recovery/sync-from-history.js';
+import { createStart } from './start/idempotent-start.js';
+import type { Operation, RowOptions, StartResult } from './start/idempotent-start.js';
+import { lookUp } from './temporal/calls.js';
+import { createSignals } from './temporal/signals.js';
+import { canSweep, workflowOptions } from './temporal/workflow-options.js';
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- invariant in Input, so a list of different sagas needs any
 export type SagaRuntime<Input = any> = ReturnType<typeof createRuntime<Input>>;

@@ -18,7 +18,7 @@ import {
 import { stepInterceptor } from './step-interceptor.js';
 import type { AttemptListener, AttemptReport } from './step-interceptor.js';
 import { createStoreActivities } from './store-activities.js';
-import { SWEEP_ROUND_SECONDS, sweepWaits } from './sweep.js';
+import { SWEEP_ROUND_SECONDS, sweepWaits } from './wait-checks.js';
 
 export type { AttemptReport };
 export { pending } from '../common/index.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
 import type { ServiceFault } from '../../../hammer/downstream.js';
-import { inputOf } from '../../../src/saga/client/history.js';
+import { inputOf } from '../../../src/saga/client/temporal/history.js';
 import { settlePayment } from '../../support/approval.js';
 import { ended } from '../../support/money.js';
 import { resend, place } from '../../support/placed.js';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { Memo } from '../../../src/saga/client/engine.js';
-import { createIdempotentStart } from '../../../src/saga/client/idempotent-start.js';
 import type { StartResult } from '../../../src/saga/client/index.js';
+import { createIdempotentStart } from '../../../src/saga/client/start/idempotent-start.js';
+import type { Memo } from '../../../src/saga/client/temporal/calls.js';
 import type { KeyedRequest } from '../../../src/saga/postgres/index.js';
 import { Crashed, StartWorld } from './start-world.js';
 import type { Step } from './start-world.js';

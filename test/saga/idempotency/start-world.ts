@@ -1,8 +1,8 @@
 import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { TypedSearchAttributes } from '@temporalio/common';
-import type { Memo } from '../../../src/saga/client/engine.js';
-import type { Operation } from '../../../src/saga/client/idempotent-start.js';
+import type { Operation } from '../../../src/saga/client/start/idempotent-start.js';
+import type { Memo } from '../../../src/saga/client/temporal/calls.js';
 import type { KeyedRequest, Records, RecordState } from '../../../src/saga/postgres/index.js';
 
 /** The process that handled a request has died, so the client gets no response. */

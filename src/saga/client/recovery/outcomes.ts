@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { reasonOf } from '../../util/reason-of.js';
+import { reasonOf } from '../../../util/reason-of.js';
 import {
   cancelledOutcome,
   confirmedOutcome,
@@ -9,7 +9,7 @@ import {
   repairWorkflowId,
   RESOLVED_BY_OPERATOR,
   stepsAfter,
-} from '../common/index.js';
+} from '../../common/index.js';
 import type {
   Decision,
   RecordRef,
@@ -19,14 +19,14 @@ import type {
   SagaRef,
   SagaStart,
   StepRecord,
-} from '../common/index.js';
-import type { OpenSaga, Report, StoredResponse } from '../postgres/index.js';
-import { completedRun, lookUp } from './engine.js';
-import type { CompletedRun } from './engine.js';
-import { inputOf } from './history.js';
-import { toStored } from './options.js';
-import type { SagaOptions } from './options.js';
-import type { Recall } from './recall.js';
+} from '../../common/index.js';
+import type { OpenSaga, Report, StoredResponse } from '../../postgres/index.js';
+import { toStored } from '../options.js';
+import type { SagaOptions } from '../options.js';
+import { completedRun, lookUp } from '../temporal/calls.js';
+import type { CompletedRun } from '../temporal/calls.js';
+import { inputOf } from '../temporal/history.js';
+import type { Recall } from './sync-from-history.js';
 
 export interface Ending {
   readonly outcome: SagaOutcome;

@@ -1,4 +1,4 @@
-import type { KeyedRequest, OutcomeFeed, Records, StoredResponse } from '../postgres/index.js';
+import type { KeyedRequest, OutcomeFeed, Records, StoredResponse } from '../../postgres/index.js';
 
 /** The feed misses notices after a lost connection or a failover, so each request also polls its record. */
 const POLL_INTERVAL_MS = 1_000;

@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { explainMissingTable } from '../postgres/index.js';
+import { explainMissingTable } from '../../postgres/index.js';
 import type {
   Admit,
   Columns,
@@ -9,12 +9,12 @@ import type {
   RecordState,
   RowWrites,
   StoredResponse,
-} from '../postgres/index.js';
-import { lookUp, startWorkflow } from './engine.js';
-import type { CompletedRun, Found, LookUp, Started, WorkflowStart } from './engine.js';
-import { EngineUnavailable, isEngineUnavailable } from './errors.js';
-import type { RequestKind, StartHooks, StartOptions } from './options.js';
-import type { Recovered } from './recovery.js';
+} from '../../postgres/index.js';
+import type { RequestKind, StartHooks, StartOptions } from '../options.js';
+import type { Recovered } from '../recovery/recovery.js';
+import { lookUp, startWorkflow } from '../temporal/calls.js';
+import type { CompletedRun, Found, LookUp, Started, WorkflowStart } from '../temporal/calls.js';
+import { EngineUnavailable, isEngineUnavailable } from '../temporal/errors.js';
 
 export interface RowOptions {
   /** Values for the saga's row that stay out of the workflow. */

@@ -1,10 +1,10 @@
 /** Finds the workflows that have no row, as after a restore of Postgres. Visibility may list them in any order. */
 import type { Client } from '@temporalio/client';
-import { repairWorkflowId } from '../common/index.js';
-import type { SagaRef } from '../common/index.js';
-import { withinTimeLimit } from './engine.js';
-import { decodePayload } from './history.js';
-import type { SagaRuntime } from './runtime.js';
+import { repairWorkflowId } from '../../common/index.js';
+import type { SagaRef } from '../../common/index.js';
+import type { SagaRuntime } from '../runtime.js';
+import { withinTimeLimit } from '../temporal/calls.js';
+import { decodePayload } from '../temporal/history.js';
 
 const PAGE_SIZE = 500;
 const PAGE_TIMEOUT_MS = 30_000;

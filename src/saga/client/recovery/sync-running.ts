@@ -1,13 +1,13 @@
 /** A restore of Postgres leaves a row behind its run, and an outage of Temporal leaves a run behind its row. */
-import { isSettled, isWaiting, persistentFieldOf, WORKFLOW_NOTE } from '../common/index.js';
-import type { SagaDefinition, StepRecord } from '../common/index.js';
-import type { SagaRow } from '../postgres/index.js';
-import { isIdle } from './engine.js';
-import type { RunningRun } from './engine.js';
-import type { SagaOptions } from './options.js';
-import type { Recall } from './recall.js';
-import type { Signals } from './signals.js';
+import { isSettled, isWaiting, persistentFieldOf, WORKFLOW_NOTE } from '../../common/index.js';
+import type { SagaDefinition, StepRecord } from '../../common/index.js';
+import type { SagaRow } from '../../postgres/index.js';
+import type { SagaOptions } from '../options.js';
+import { isIdle } from '../temporal/calls.js';
+import type { RunningRun } from '../temporal/calls.js';
+import type { Signals } from '../temporal/signals.js';
 import { workflowErrorOf } from './stuck-workflow.js';
+import type { Recall } from './sync-from-history.js';
 
 /** Makes the function with which the reconciler brings a running saga and its row together. */
 export function createCatchUp<Input>(

@@ -1,15 +1,15 @@
 import pLimit from 'p-limit';
-import { waitDeadlineMs } from '../common/index.js';
-import type { SagaRef, SagaStatus } from '../common/index.js';
-import { Overloaded } from '../postgres/index.js';
-import type { OpenSaga } from '../postgres/index.js';
-import type { BoundWorkflow } from './bind-workflow.js';
-import { withAfterCommit } from './bind.js';
-import type { BoundSaga } from './bind.js';
-import { isDamaged, isEngineUnavailable } from './errors.js';
+import { waitDeadlineMs } from '../../common/index.js';
+import type { SagaRef, SagaStatus } from '../../common/index.js';
+import { Overloaded } from '../../postgres/index.js';
+import type { OpenSaga } from '../../postgres/index.js';
+import type { BoundWorkflow } from '../bind-workflow.js';
+import { withAfterCommit } from '../bind.js';
+import type { BoundSaga } from '../bind.js';
+import type { SagaRuntime } from '../runtime.js';
+import { isDamaged, isEngineUnavailable } from '../temporal/errors.js';
 import { restoreLostRows } from './lost-rows.js';
 import type { LostSaga } from './lost-rows.js';
-import type { SagaRuntime } from './runtime.js';
 
 /** A few seconds of work, so that a round ends before the next one is due. */
 const MAX_SAGAS = 500;

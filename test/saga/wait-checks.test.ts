@@ -6,7 +6,7 @@ import { bindSaga, pending, reconcileOnce } from '../../src/saga/client/index.js
 import type { BoundSaga, WaitSweep } from '../../src/saga/client/index.js';
 import { migrate } from '../../src/saga/postgres/index.js';
 import { sagaPlugin } from '../../src/saga/worker/index.js';
-import { sweepWaits } from '../../src/saga/worker/sweep.js';
+import { sweepWaits } from '../../src/saga/worker/wait-checks.js';
 import { eventsOf } from '../support/order-runs.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';

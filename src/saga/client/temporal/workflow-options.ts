@@ -1,8 +1,8 @@
 import { defineSearchAttributeKey } from '@temporalio/common';
-import { allowsLocalSteps } from '../common/index.js';
-import type { RecordRef, SagaDefinition, SagaInstance, SagaStart } from '../common/index.js';
-import type { WorkflowStart } from './engine.js';
-import type { SagaOptions } from './options.js';
+import { allowsLocalSteps } from '../../common/index.js';
+import type { RecordRef, SagaDefinition, SagaInstance, SagaStart } from '../../common/index.js';
+import type { SagaOptions } from '../options.js';
+import type { WorkflowStart } from './calls.js';
 
 /** Local steps run inside one workflow task. If it times out on a busy worker, its calls are all made again. */
 const LOCAL_TASK_TIMEOUT = '15s';

@@ -1,16 +1,21 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
-import { cancelledOutcome, confirmedOutcome, isFinal, repairWorkflowId } from '../common/index.js';
-import type { RecordRef, SagaDefinition, SagaOutcome } from '../common/index.js';
-import type { OpenSaga } from '../postgres/index.js';
-import { createCatchUp } from './catch-up.js';
-import { callEngine, lookUp, startWorkflow } from './engine.js';
-import type { LookUp } from './engine.js';
-import type { SagaOptions } from './options.js';
+import {
+  cancelledOutcome,
+  confirmedOutcome,
+  isFinal,
+  repairWorkflowId,
+} from '../../common/index.js';
+import type { RecordRef, SagaDefinition, SagaOutcome } from '../../common/index.js';
+import type { OpenSaga } from '../../postgres/index.js';
+import type { SagaOptions } from '../options.js';
+import { callEngine, lookUp, startWorkflow } from '../temporal/calls.js';
+import type { LookUp } from '../temporal/calls.js';
+import type { Signals } from '../temporal/signals.js';
+import { canSweep, workflowOptions } from '../temporal/workflow-options.js';
 import type { Outcomes } from './outcomes.js';
-import type { Recall } from './recall.js';
-import type { Signals } from './signals.js';
 import { isStuck, MAX_PATIENT_TASK_ATTEMPTS } from './stuck-workflow.js';
-import { canSweep, workflowOptions } from './workflow-options.js';
+import type { Recall } from './sync-from-history.js';
+import { createCatchUp } from './sync-running.js';
 
 export type Recovered =
   | 'ended'

@@ -15,7 +15,7 @@ import {
   persistentFieldOf,
   RESOLVED_BY_OPERATOR,
   withAction,
-} from '../common/index.js';
+} from '../../common/index.js';
 import type {
   Intervention,
   OperatorAction,
@@ -23,9 +23,9 @@ import type {
   StateField,
   StepRecord,
   StepResult,
-} from '../common/index.js';
-import { decodePayload, eventsOf, timeOf } from './history.js';
-import type { HistoryEvent } from './history.js';
+} from '../../common/index.js';
+import { decodePayload, eventsOf, timeOf } from '../temporal/history.js';
+import type { HistoryEvent } from '../temporal/history.js';
 
 export interface RunFacts {
   readonly steps: readonly StepRecord[];

@@ -1,12 +1,12 @@
 /** Brings a saga's row up to date with the histories of all its runs, which a restore of Postgres leaves behind. */
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import { findStep, mergeSteps, pendingSteps, repairWorkflowId } from '../common/index.js';
-import type { SagaDefinition, SagaInstance, StepRecord } from '../common/index.js';
-import type { Changed, Report, SagaRow } from '../postgres/index.js';
-import { callEngine } from './engine.js';
-import { grpcErrorOf } from './errors.js';
-import type { SagaOptions } from './options.js';
+import { findStep, mergeSteps, pendingSteps, repairWorkflowId } from '../../common/index.js';
+import type { SagaDefinition, SagaInstance, StepRecord } from '../../common/index.js';
+import type { Changed, Report, SagaRow } from '../../postgres/index.js';
+import type { SagaOptions } from '../options.js';
+import { callEngine } from '../temporal/calls.js';
+import { grpcErrorOf } from '../temporal/errors.js';
 import { readRunFacts } from './run-facts.js';
 import type { RunFacts } from './run-facts.js';
 

@@ -1,7 +1,7 @@
 /** Reads workflow histories with the client's data converter. A payload that cannot be decoded is an error. */
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import type { Payload, SerializationContext } from '@temporalio/common';
-import { callEngine } from './engine.js';
+import { callEngine } from './calls.js';
 import { isDamaged, isUnknownToTemporal } from './errors.js';
 
 /** In batches of events, of which one may hold a saga's whole input. A page must arrive within a call's timeout. */

@@ -1,11 +1,11 @@
 /** Answers a request with an idempotency key, for any server. `submit` and the Fastify plugin send what it returns. */
-import type { SagaDefinition, SagaRef } from '../common/index.js';
-import type { KeyedRequest, OutcomeFeed, SagaRow, StoredResponse } from '../postgres/index.js';
+import type { SagaDefinition, SagaRef } from '../../common/index.js';
+import type { KeyedRequest, OutcomeFeed, SagaRow, StoredResponse } from '../../postgres/index.js';
+import type { StartOptions } from '../options.js';
 import { fingerprint } from './fingerprint.js';
 import type { FingerprintedRequest } from './fingerprint.js';
 import type { RowOptions, StartResult } from './idempotent-start.js';
 import { digestOf, workflowIdFor } from './key.js';
-import type { StartOptions } from './options.js';
 import { readPreference } from './prefer.js';
 import type { StartProblem } from './problems.js';
 import type { createWaiting } from './waiting.js';

@@ -1,10 +1,10 @@
-import { InvalidItems, parseIdempotencyKey } from '../common/index.js';
-import { outcomeFeedOf, Overloaded } from '../postgres/index.js';
-import type { KeyedRequest, StoredResponse } from '../postgres/index.js';
-import { answerOnce, isRepeated, keyedRequestOf } from './keyed-start.js';
-import type { AnswerOptions, KeyOwner, Startable, WaitOptions } from './keyed-start.js';
+import { InvalidItems, parseIdempotencyKey } from '../../common/index.js';
+import { outcomeFeedOf, Overloaded } from '../../postgres/index.js';
+import type { KeyedRequest, StoredResponse } from '../../postgres/index.js';
 import { defaultError, responseOfError } from './problems.js';
 import type { HttpError, StartProblem } from './problems.js';
+import { answerOnce, isRepeated, keyedRequestOf } from './respond.js';
+import type { AnswerOptions, KeyOwner, Startable, WaitOptions } from './respond.js';
 import { createWaiting } from './waiting.js';
 
 /** A request, or a message from a queue. A repeat must have the same method, route, query and body. */

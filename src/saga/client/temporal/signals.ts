@@ -9,10 +9,10 @@ import {
   persistentFieldOf,
   repairWorkflowId,
   WAKE_SIGNAL,
-} from '../common/index.js';
-import type { OperatorAction, SagaDefinition, SagaProgress, SagaRef } from '../common/index.js';
-import { callEngine, isIdle, lookUp } from './engine.js';
-import type { SagaOptions } from './options.js';
+} from '../../common/index.js';
+import type { OperatorAction, SagaDefinition, SagaProgress, SagaRef } from '../../common/index.js';
+import type { SagaOptions } from '../options.js';
+import { callEngine, isIdle, lookUp } from './calls.js';
 
 export type Signals = ReturnType<typeof createSignals>;
 
