@@ -28,8 +28,8 @@ import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.js';
 import type { StepExecution } from '../saga/model/index.js';
 import { sagaPlugin } from '../saga/worker/index.js';
 import { createWebhookWorker } from '../webhooks/worker.js';
+import { runPaymentSweep } from './change-feed.js';
 import { eagerClientOn } from './eager-start.js';
-import { runPaymentSweep } from './payment-sweep.js';
 import { measureAttempt } from './step-metrics.js';
 
 /** Lets a running call end during a shutdown, so that it is not aborted and sent again. */

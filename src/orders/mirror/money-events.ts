@@ -1,12 +1,12 @@
 /** The events that follow from the payment service's view. Triggers write those that follow from a saga's own state. */
-import { moneyOf } from '../domain/order-money.js';
-import type { ReportedRefund } from '../domain/payment.js';
-import { documentOfReported, documentOfRow } from './documents.js';
-import type { OrderDocument, RefundDocument, TemporalUi } from './documents.js';
-import type { OrderRow } from './store/order-rows.js';
-import type { Announced, NewEvent } from './store/payments.js';
-import { toOwnRefund } from './store/refund-rows.js';
-import type { RefundRow } from './store/refund-rows.js';
+import { moneyOf } from '../../domain/order-money.js';
+import type { ReportedRefund } from '../../domain/payment.js';
+import { documentOfReported, documentOfRow } from '../documents.js';
+import type { OrderDocument, RefundDocument, TemporalUi } from '../documents.js';
+import type { OrderRow } from '../store/order-rows.js';
+import type { Announced, NewEvent } from '../store/payments.js';
+import { toOwnRefund } from '../store/refund-rows.js';
+import type { RefundRow } from '../store/refund-rows.js';
 
 interface Topic {
   readonly subject: string;

@@ -1,17 +1,17 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { paymentStepOf } from '../domain/order-money.js';
-import type { NextAction } from '../domain/payment.js';
-import type { Service } from '../platform/config.js';
-import { readCharge } from '../platform/downstream/charges.js';
-import { isSettled } from '../saga/model/index.js';
-import type { SagaRef } from '../saga/model/index.js';
-import { keyOf } from '../workflows/order-saga.js';
-import type { Orders } from './bind-orders.js';
-import type { Refunds } from './bind-refunds.js';
+import { paymentStepOf } from '../../domain/order-money.js';
+import type { NextAction } from '../../domain/payment.js';
+import type { Service } from '../../platform/config.js';
+import { readCharge } from '../../platform/downstream/charges.js';
+import { isSettled } from '../../saga/model/index.js';
+import type { SagaRef } from '../../saga/model/index.js';
+import { keyOf } from '../../workflows/order-saga.js';
+import type { Orders } from '../bind-orders.js';
+import type { Refunds } from '../bind-refunds.js';
+import type { OrderRow } from '../store/order-rows.js';
+import type { RefundStore } from '../store/refunds.js';
 import { reportFailedLater } from './payment-mirror.js';
 import type { PaymentMirror } from './payment-mirror.js';
-import type { OrderRow } from './store/order-rows.js';
-import type { RefundStore } from './store/refunds.js';
 
 export interface PaymentUpdateDependencies {
   readonly payment: Service;

@@ -1,20 +1,20 @@
 /** Stores the payment service's view with an order, together with everything that follows from it. */
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { hasCompensationEnded, withView } from '../domain/order-money.js';
-import type { PaymentRecord } from '../domain/order-money.js';
-import type { PaymentView } from '../domain/payment.js';
-import type { Intervention, Limits } from '../saga/model/index.js';
-import { inTransaction } from '../saga/postgres/index.js';
-import type { TemporalUi } from './documents.js';
-import { moneyChanges, refundsEnded } from './metrics.js';
+import { hasCompensationEnded, withView } from '../../domain/order-money.js';
+import type { PaymentRecord } from '../../domain/order-money.js';
+import type { PaymentView } from '../../domain/payment.js';
+import type { Intervention, Limits } from '../../saga/model/index.js';
+import { inTransaction } from '../../saga/postgres/index.js';
+import type { TemporalUi } from '../documents.js';
+import { moneyChanges, refundsEnded } from '../metrics.js';
+import { withoutRefund, withPayment } from '../store/order-rows.js';
+import type { OrderRow } from '../store/order-rows.js';
+import { createPaymentStore } from '../store/payments.js';
+import type { MirrorState, NewEvent } from '../store/payments.js';
+import type { RefundRow } from '../store/refund-rows.js';
+import { createRefundStore } from '../store/refunds.js';
 import { moneyEvents } from './money-events.js';
-import { withoutRefund, withPayment } from './store/order-rows.js';
-import type { OrderRow } from './store/order-rows.js';
-import { createPaymentStore } from './store/payments.js';
-import type { MirrorState, NewEvent } from './store/payments.js';
-import type { RefundRow } from './store/refund-rows.js';
-import { createRefundStore } from './store/refunds.js';
 
 export type PaymentMirror = ReturnType<typeof createPaymentMirror>;
 
