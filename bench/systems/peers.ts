@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Connection } from '@temporalio/client';
+import { seedInventory } from '../../src/launcher/postgres/seed.js';
+import { createDatabases, startPostgres } from '../../src/launcher/postgres/server.js';
+import type { Child } from '../../src/launcher/process/child.js';
+import { startTemporal } from '../../src/launcher/temporal/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { migrate } from '../../src/platform/postgres/migrate.js';
-import type { Child } from '../../src/launcher/child.js';
-import { createDatabases, startPostgres } from '../../src/launcher/postgres.js';
-import { seedInventory } from '../../src/launcher/seed.js';
-import { startTemporal } from '../../src/launcher/temporal.js';
 import { metricsUrlIn } from '../actions.js';
 import type { Services } from '../services.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { startChild } from '../../src/launcher/process/child.js';
+import type { Child } from '../../src/launcher/process/child.js';
+import { cacheFolder, findTemporalCli } from '../../src/launcher/temporal/cli.js';
 import { processEnvironment } from '../../src/platform/config.js';
-import { startChild } from '../../src/launcher/child.js';
-import type { Child } from '../../src/launcher/child.js';
-import { cacheFolder, findTemporalCli } from '../../src/launcher/temporal-cli.js';
 import type { Services } from '../services.js';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));

@@ -1,7 +1,7 @@
 import { Argument } from 'commander';
 import type { Command } from 'commander';
+import { PROCESS_SCRIPTS, scriptUrl } from '../launcher/entry-points.js';
 import type { AppProcess } from '../launcher/launch-options.js';
-import { PROCESS_SCRIPTS, scriptUrl } from '../launcher/programs.js';
 import { seconds } from './arguments.js';
 import { addClientsCommand } from './clients/command.js';
 import { withJson } from './command.js';

@@ -2,11 +2,11 @@ import { migrate } from '../platform/postgres/migrate.js';
 import { logFile } from './data-folder.js';
 import type { StackSettings } from './environment.js';
 import type { LaunchOptions } from './launch-options.js';
-import { createDatabases, startPostgres } from './postgres.js';
-import type { PostgresServer } from './postgres.js';
-import { seedInventory, useNewestLevel } from './seed.js';
+import { seedInventory, useNewestLevel } from './postgres/seed.js';
+import { createDatabases, startPostgres } from './postgres/server.js';
+import type { PostgresServer } from './postgres/server.js';
+import { SERVER_STOP_GRACE_MS } from './process/supervisor.js';
 import type { OpenStack } from './stack.js';
-import { SERVER_STOP_GRACE_MS } from './supervisor.js';
 
 interface Databases {
   readonly databaseUrl: string;

@@ -1,14 +1,14 @@
 import { dirname, join } from 'node:path';
-import type { Child } from './child.js';
 import { logFile, temporalDatabase } from './data-folder.js';
 import type { ServerAddresses, StackSettings } from './environment.js';
 import type { LaunchOptions } from './launch-options.js';
-import { READY_TIMEOUT_MS, waitForUrl } from './readiness.js';
+import type { Child } from './process/child.js';
+import { READY_TIMEOUT_MS, waitForUrl } from './process/readiness.js';
+import { SERVER_STOP_GRACE_MS } from './process/supervisor.js';
 import type { OpenStack } from './stack.js';
-import { SERVER_STOP_GRACE_MS } from './supervisor.js';
-import { cacheFolder, findTemporalCli } from './temporal-cli.js';
-import { oldestServerFor } from './temporal-database-version.js';
-import { startTemporal } from './temporal.js';
+import { cacheFolder, findTemporalCli } from './temporal/cli.js';
+import { oldestServerFor } from './temporal/database-version.js';
+import { startTemporal } from './temporal/server.js';
 
 /** Starts the embedded Temporal server and its Web UI, unless `TEMPORAL_ADDRESS` names another server. */
 export async function bringUpTemporal(

@@ -6,8 +6,8 @@ import { joiningEnvironment, childEnvironment } from './environment.js';
 import type { StackSettings } from './environment.js';
 import type { Addresses } from './greeting.js';
 import type { LaunchOptions, AppProcess } from './launch-options.js';
-import { READY_TIMEOUT_MS, waitForUrl } from './readiness.js';
-import { startAppProcess } from './server-process.js';
+import { READY_TIMEOUT_MS, waitForUrl } from './process/readiness.js';
+import { startAppProcess } from './process/server-process.js';
 import type { ProcessName } from './stack-file.js';
 import type { OpenStack } from './stack.js';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { isFromFile } from '../platform/config.js';
 import { paymentWarning } from '../platform/payment-config.js';
 import type { StackSettings } from './environment.js';
-import { passwordFile } from './postgres-place.js';
+import { passwordFile } from './postgres/place.js';
 import { PROCESSES } from './stack-file.js';
 import type { Stack } from './stack-file.js';
 

@@ -1,5 +1,5 @@
 import type { Environment } from '../platform/config.js';
-import type { Program } from './server-process.js';
+import type { Program } from './process/server-process.js';
 import type { ProcessName } from './stack-file.js';
 
 export interface LaunchOptions {

@@ -1,6 +1,6 @@
 import { link, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { localStartTimeOf, startTimeOf } from './process-identity.js';
+import { localStartTimeOf, startTimeOf } from './process/identity.js';
 
 interface Holder {
   readonly pid: number;

@@ -7,9 +7,9 @@ import type { StackSettings } from './environment.js';
 import { greeting, alreadyRunning } from './greeting.js';
 import type { LaunchOptions } from './launch-options.js';
 import { runningLauncher, releaseLock, takeLock } from './launcher-lock.js';
-import { stopOrphans } from './orphans.js';
 import { portProblems } from './ports.js';
 import type { WantedPort } from './ports.js';
+import { stopOrphans } from './process/orphans.js';
 import { readStack, removeStack } from './stack-file.js';
 import { openStack } from './stack.js';
 

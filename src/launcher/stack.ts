@@ -1,8 +1,8 @@
 import type { StackSettings } from './environment.js';
+import { supervise } from './process/supervisor.js';
+import type { ProcessSpec, Supervised } from './process/supervisor.js';
 import { PROCESSES, writeStack } from './stack-file.js';
 import type { ProcessEntry, ProcessName } from './stack-file.js';
-import { supervise } from './supervisor.js';
-import type { ProcessSpec, Supervised } from './supervisor.js';
 
 /** The processes of a group stop together. Callers stop first, so that their in-flight calls can finish. */
 const STOP_ORDER: readonly (readonly ProcessName[])[] = [

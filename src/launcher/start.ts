@@ -1,8 +1,8 @@
 /** The entry point of `order-saga start`, which runs the whole stack on this machine. */
 import { loadSecretFiles } from '../platform/config.js';
+import { programOf } from './entry-points.js';
 import { launch } from './launcher.js';
-import { programOf } from './programs.js';
-import { stopOnSignal } from './stop-on-signal.js';
+import { stopOnSignal } from './process/stop-on-signal.js';
 
 const say = (line: string): void => console.log(line);
 

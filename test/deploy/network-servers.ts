@@ -6,8 +6,8 @@ import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { startPostgres } from '../../src/launcher/postgres.js';
-import { startTemporal } from '../../src/launcher/temporal.js';
+import { startPostgres } from '../../src/launcher/postgres/server.js';
+import { startTemporal } from '../../src/launcher/temporal/server.js';
 import { runStep } from '../e2e/cluster/deploy-step.js';
 import { execute } from '../support/process.js';
 

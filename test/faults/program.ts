@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
-import { startChild } from '../../src/launcher/child.js';
-import type { Child, Exit } from '../../src/launcher/child.js';
+import { startChild } from '../../src/launcher/process/child.js';
+import type { Child, Exit } from '../../src/launcher/process/child.js';
 import { until } from '../support/until.js';
 
 /** Longer than the processes' own shutdown timeout, which logs what blocked the shutdown. */

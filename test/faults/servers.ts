@@ -1,14 +1,14 @@
 import { mkdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import pg from 'pg';
+import { createDatabases, startPostgres } from '../../src/launcher/postgres/server.js';
+import type { PostgresServer } from '../../src/launcher/postgres/server.js';
+import { startChild } from '../../src/launcher/process/child.js';
+import type { Child } from '../../src/launcher/process/child.js';
+import { startTemporal } from '../../src/launcher/temporal/server.js';
+import type { TemporalServer } from '../../src/launcher/temporal/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import type { DatabaseName } from '../../src/platform/postgres/migrate.js';
-import { startChild } from '../../src/launcher/child.js';
-import type { Child } from '../../src/launcher/child.js';
-import { createDatabases, startPostgres } from '../../src/launcher/postgres.js';
-import type { PostgresServer } from '../../src/launcher/postgres.js';
-import { startTemporal } from '../../src/launcher/temporal.js';
-import type { TemporalServer } from '../../src/launcher/temporal.js';
 import { temporalCli } from '../support/temporal-cli.js';
 import { until } from '../support/until.js';
 

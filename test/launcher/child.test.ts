@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startChild } from '../../src/launcher/child.js';
+import { startChild } from '../../src/launcher/process/child.js';
 import { until } from '../support/until.js';
 
 /** Writes numbered lines until SIGTERM, and then a last line. */

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { access, chmod, chown, copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { canReach } from '../../src/launcher/postgres-account.js';
-import { outsideFolder, placeCluster } from '../../src/launcher/postgres-place.js';
+import { canReach } from '../../src/launcher/postgres/account.js';
+import { outsideFolder, placeCluster } from '../../src/launcher/postgres/place.js';
 import {
   folderOf,
   launchStack,

@@ -4,7 +4,7 @@ import { access, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runningLauncher, releaseLock, takeLock } from '../../src/launcher/launcher-lock.js';
-import { stopOrphans } from '../../src/launcher/orphans.js';
+import { stopOrphans } from '../../src/launcher/process/orphans.js';
 import { stackFile, writeStack } from '../../src/launcher/stack-file.js';
 import { living } from '../support/launched-stack.js';
 import { execute, startProcess } from '../support/process.js';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { removeStaleLock } from '../../src/launcher/postgres-lock.js';
+import { removeStaleLock } from '../../src/launcher/postgres/lock.js';
 import { startProcess } from '../support/process.js';
 
 describe('the lock file of a killed Postgres', () => {

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { chmod, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { TemporalCliOptions } from '../../src/launcher/temporal-cli-options.js';
-import { downloadBySdk } from '../../src/launcher/temporal-cli-sdk.js';
-import { findTemporalCli } from '../../src/launcher/temporal-cli.js';
+import type { TemporalCliOptions } from '../../src/launcher/temporal/cli-options.js';
+import { downloadBySdk } from '../../src/launcher/temporal/cli-sdk.js';
+import { findTemporalCli } from '../../src/launcher/temporal/cli.js';
 
 describe('the search for a Temporal CLI', () => {
   let folder: string;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { compareVersions } from '../../src/launcher/temporal-cli-version.js';
-import { oldestServerFor } from '../../src/launcher/temporal-database-version.js';
+import { compareVersions } from '../../src/launcher/temporal/cli-version.js';
+import { oldestServerFor } from '../../src/launcher/temporal/database-version.js';
 
 describe('the oldest Temporal server that may open a database', () => {
   const banner = (version: string): string => `Temporal CLI 1.9.1 (Server ${version}, UI 2.54.1)\n`;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { startTemporal } from '../../src/launcher/temporal/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { startTemporal } from '../../src/launcher/temporal.js';
 import { temporalCli } from '../support/temporal-cli.js';
 
 describe("the database of Temporal's server", () => {

@@ -1,6 +1,6 @@
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cacheFolder } from '../../src/launcher/temporal-cli.js';
+import { cacheFolder } from '../../src/launcher/temporal/cli.js';
 import { execute } from './process.js';
 
 /**

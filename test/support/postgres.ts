@@ -3,12 +3,12 @@ import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
+import { startPostgres } from '../../src/launcher/postgres/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { migrate } from '../../src/platform/postgres/migrate.js';
 import type { DatabaseName } from '../../src/platform/postgres/migrate.js';
 import { createPool } from '../../src/platform/postgres/pool.js';
 import type { PoolOptions } from '../../src/platform/postgres/pool.js';
-import { startPostgres } from '../../src/launcher/postgres.js';
 
 interface Server {
   readonly url: (database: string) => string;

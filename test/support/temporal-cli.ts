@@ -1,5 +1,5 @@
-import { cacheFolder, findTemporalCli } from '../../src/launcher/temporal-cli.js';
-import type { TemporalCli } from '../../src/launcher/temporal-cli.js';
+import { cacheFolder, findTemporalCli } from '../../src/launcher/temporal/cli.js';
+import type { TemporalCli } from '../../src/launcher/temporal/cli.js';
 import { reasonOf } from '../../src/util/reason-of.js';
 
 let cli: Promise<TemporalCli> | undefined;

@@ -2,9 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/worker';
+import { startTemporal } from '../../src/launcher/temporal/server.js';
+import type { TemporalServer } from '../../src/launcher/temporal/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { startTemporal } from '../../src/launcher/temporal.js';
-import type { TemporalServer } from '../../src/launcher/temporal.js';
 import { temporalCli } from './temporal-cli.js';
 
 /** Makes the dev server skip time, for the workflows that are started with it: see `time-skipping.ts`. */

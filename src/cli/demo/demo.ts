@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { stopOnSignal } from '../../launcher/stop-on-signal.js';
+import { stopOnSignal } from '../../launcher/process/stop-on-signal.js';
 import { reasonOf } from '../../util/reason-of.js';
 import type { Context } from '../command.js';
 import { EXIT } from '../exit-codes.js';

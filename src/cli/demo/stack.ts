@@ -2,14 +2,14 @@ import { chmod, mkdtemp, realpath, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { programOf } from '../../launcher/entry-points.js';
+import { launch } from '../../launcher/launcher.js';
+import { freeStackPorts } from '../../launcher/ports.js';
+import { readStack } from '../../launcher/stack-file.js';
+import type { ProcessName } from '../../launcher/stack-file.js';
 import type { Environment } from '../../platform/config.js';
 import { findDeployment, isSet } from '../deployment.js';
 import type { Deployment } from '../deployment.js';
-import { launch } from '../../launcher/launcher.js';
-import { freeStackPorts } from '../../launcher/ports.js';
-import { programOf } from '../../launcher/programs.js';
-import { readStack } from '../../launcher/stack-file.js';
-import type { ProcessName } from '../../launcher/stack-file.js';
 import { demoSettings, mayMoveMoney } from './settings.js';
 
 /** Each wait of a scenario normally takes a few seconds. */

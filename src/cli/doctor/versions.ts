@@ -1,4 +1,4 @@
-import { compareVersions } from '../../launcher/temporal-cli-version.js';
+import { compareVersions } from '../../launcher/temporal/cli-version.js';
 import { ok, warn } from './check.js';
 import type { Result } from './check.js';
 

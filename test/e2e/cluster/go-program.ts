@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { exists } from '../../../src/launcher/exists.js';
-import { cacheFolder } from '../../../src/launcher/temporal-cli.js';
+import { cacheFolder } from '../../../src/launcher/temporal/cli.js';
 import { execute } from '../../support/process.js';
 
 /** A program that is built from a Go module, pinned to one version of it. */

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { cacheFolder } from '../../../src/launcher/temporal-cli.js';
+import { cacheFolder } from '../../../src/launcher/temporal/cli.js';
 import { execute, runProcess } from '../../support/process.js';
 
 const FOLDER = fileURLToPath(new URL('.', import.meta.url));

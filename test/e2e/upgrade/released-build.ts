@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { cacheFolder } from '../../../src/launcher/temporal-cli.js';
+import { cacheFolder } from '../../../src/launcher/temporal/cli.js';
 import { ROOT } from '../../support/build.js';
 import { execute } from '../../support/process.js';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import pg from 'pg';
-import { useNewestLevel } from '../../../src/launcher/seed.js';
+import { postgresChecks } from '../../../src/cli/doctor/postgres-checks.js';
+import { useNewestLevel } from '../../../src/launcher/postgres/seed.js';
 import { parseConfig } from '../../../src/platform/config.js';
 import { connectionName, levelOf } from '../../../src/platform/postgres/upgrade-level.js';
 import { listenForOutcomes } from '../../../src/saga/postgres/index.js';
-import { postgresChecks } from '../../../src/cli/doctor/postgres-checks.js';
 import { command, jsonOf } from '../../cli/command.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';

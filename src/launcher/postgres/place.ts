@@ -11,10 +11,10 @@ import {
   writeFile,
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { exists } from './exists.js';
-import { canReach, postgresAccount } from './postgres-account.js';
-import type { Account } from './postgres-account.js';
-import { copyBinaries, installedPostgres, isComplete } from './postgres-binaries.js';
+import { exists } from '../exists.js';
+import { canReach, postgresAccount } from './account.js';
+import type { Account } from './account.js';
+import { copyBinaries, installedPostgres, isComplete } from './binaries.js';
 
 /** Holds the cluster if root starts the stack in a folder that the Postgres account cannot enter. */
 const OUTSIDE_ROOT = '/var/lib/order-saga';

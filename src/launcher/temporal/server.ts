@@ -1,17 +1,12 @@
 import { rename, rm, writeFile } from 'node:fs/promises';
-import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../domain/order.js';
-import { startChild } from './child.js';
-import type { Child } from './child.js';
-import { exists } from './exists.js';
-import { acceptsConnections } from './ports.js';
-import { startFailure, waitForStart } from './readiness.js';
-import { hasServerFlag, versionsOf } from './temporal-cli-version.js';
-import {
-  oldestServerFor,
-  recordServer,
-  unfinishedMark,
-  versionFile,
-} from './temporal-database-version.js';
+import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../../domain/order.js';
+import { exists } from '../exists.js';
+import { acceptsConnections } from '../ports.js';
+import { startChild } from '../process/child.js';
+import type { Child } from '../process/child.js';
+import { startFailure, waitForStart } from '../process/readiness.js';
+import { hasServerFlag, versionsOf } from './cli-version.js';
+import { oldestServerFor, recordServer, unfinishedMark, versionFile } from './database-version.js';
 
 /** A clean shutdown takes about a second. A kill loses no data, because the database has a WAL. */
 const STOP_GRACE_MS = 10_000;

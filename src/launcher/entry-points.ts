@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import type { AppProcess } from './launch-options.js';
-import type { Program } from './server-process.js';
+import type { Program } from './process/server-process.js';
 
 export const PROCESS_SCRIPTS: Readonly<Record<AppProcess, string>> = {
   app: 'app',

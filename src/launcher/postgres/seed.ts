@@ -1,7 +1,7 @@
 import type pg from 'pg';
-import { createPool } from '../platform/postgres/pool.js';
-import { levelOf, raiseLevel, refusalAt } from '../platform/postgres/upgrade-level.js';
-import { seedStock } from '../services/inventory/stock.js';
+import { createPool } from '../../platform/postgres/pool.js';
+import { levelOf, raiseLevel, refusalAt } from '../../platform/postgres/upgrade-level.js';
+import { seedStock } from '../../services/inventory/stock.js';
 
 /** The demo SKUs: one with plenty of stock, one with a single item to race for, and one sold out. */
 const STOCK = { DEFAULT: 1_000_000, LOW: 1, 'SOLD-OUT': 0 };

@@ -1,9 +1,9 @@
 /** Temporal does not support downgrades, so each database has a file with the newest server that opened it. */
 import { readFile, rename, writeFile } from 'node:fs/promises';
-import { olderLog } from './data-folder.js';
-import { exists } from './exists.js';
-import type { OldestServer } from './temporal-cli-options.js';
-import { compareVersions, isVersion, serverVersionsIn } from './temporal-cli-version.js';
+import { olderLog } from '../data-folder.js';
+import { exists } from '../exists.js';
+import type { OldestServer } from './cli-options.js';
+import { compareVersions, isVersion, serverVersionsIn } from './cli-version.js';
 
 /** Releases that wrote no version file accepted no older server. */
 const OLDEST_UNRECORDED = '1.32.0';

@@ -2,13 +2,13 @@ import { constants } from 'node:fs';
 import { access, mkdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
-import { reasonOf } from '../util/reason-of.js';
-import { isExecutable } from './program.js';
-import type { OldestServer, TemporalCliOptions } from './temporal-cli-options.js';
-import { CLI_VERSION, cliFromPypi, cachedPypiPackage } from './temporal-cli-pypi.js';
-import { cliFromSdk, cachedSdkDownload } from './temporal-cli-sdk.js';
-import { versionsOf } from './temporal-cli-version.js';
-import type { CliVersions } from './temporal-cli-version.js';
+import { reasonOf } from '../../util/reason-of.js';
+import { isExecutable } from '../process/exec.js';
+import type { OldestServer, TemporalCliOptions } from './cli-options.js';
+import { CLI_VERSION, cliFromPypi, cachedPypiPackage } from './cli-pypi.js';
+import { cliFromSdk, cachedSdkDownload } from './cli-sdk.js';
+import { versionsOf } from './cli-version.js';
+import type { CliVersions } from './cli-version.js';
 
 const OLDEST_SUPPORTED: OldestServer = {
   version: '1.31.0-150.0',

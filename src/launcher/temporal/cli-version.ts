@@ -1,5 +1,5 @@
-import { run } from './program.js';
-import type { OldestServer } from './temporal-cli-options.js';
+import { run } from '../process/exec.js';
+import type { OldestServer } from './cli-options.js';
 
 export interface CliVersions {
   /** Not reliable: a build from source, such as conda-forge's, reports `0.0.0-DEV`. */

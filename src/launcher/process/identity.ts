@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { execute } from './program.js';
+import { execute } from './exec.js';
 
 /**
  * A process's start time, in the system's own unit. Pids are reused, but a pid and a start time identify one process.

@@ -3,12 +3,12 @@ import { createRequire } from 'node:module';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { exists } from './exists.js';
-import { isExecutable, run } from './program.js';
-import { scriptUrl } from './programs.js';
+import { scriptUrl } from '../entry-points.js';
+import { exists } from '../exists.js';
+import { isExecutable, run } from '../process/exec.js';
+import type { TemporalCliOptions } from './cli-options.js';
+import { CLI_VERSION } from './cli-pypi.js';
 import { withProgress } from './progress.js';
-import type { TemporalCliOptions } from './temporal-cli-options.js';
-import { CLI_VERSION } from './temporal-cli-pypi.js';
 
 /**
  * How long the SDK's download may take to begin. A blocked download usually fails at once, but a firewall that drops
@@ -45,7 +45,7 @@ export async function downloadBySdk(
   signal?: AbortSignal,
   beginsWithinMs: number = SDK_DOWNLOAD_BEGINS_MS,
 ): Promise<string> {
-  const script = fileURLToPath(scriptUrl('launcher/sdk-download'));
+  const script = fileURLToPath(scriptUrl('launcher/temporal/sdk-download'));
   const path = join(folder, `temporal-v${CLI_VERSION}`);
   const command = [process.execPath, ...process.execArgv, script, folder, `v${CLI_VERSION}`];
   const download = run(command, 'not reachable', { signal });
