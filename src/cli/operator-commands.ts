@@ -1,17 +1,17 @@
 import { Argument, Option } from 'commander';
 import type { Command } from 'commander';
+import { AFTER_RESOLVE } from '../client/advice.js';
 import { STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
 import type { StepName } from '../workflows/order-saga.js';
-import { AFTER_RESOLVE } from '../client/advice.js';
-import type { OperatorAction } from './shop.js';
 import { addAuditCommand } from './audit/command.js';
 import { withJson } from './command.js';
 import type { Run } from './command.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
 import type { ExplainOptions } from './explain/explain.js';
-import { retry, settle } from './ops.js';
-import type { RetryOptions } from './ops.js';
-import { addStuckRefundCommands } from './refund-commands.js';
+import { retry, settle } from './orders/ops.js';
+import type { RetryOptions } from './orders/ops.js';
+import { addStuckRefundCommands } from './orders/refund-commands.js';
+import type { OperatorAction } from './orders/shop.js';
 import { addStockCommands } from './stock/command.js';
 import type { UpgradeOptions } from './upgrade.js';
 

@@ -5,14 +5,14 @@ import { operatorOption, withJson, withKey } from './command.js';
 import type { Runners } from './command.js';
 import { addEnvFileOption } from './env-file.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
-import { addListCommands } from './list-commands.js';
 import { addOperatorCommands } from './operator-commands.js';
-import { cancel, status, watch } from './orders.js';
-import type { CancelOptions, ListOptions } from './orders.js';
-import { addRefundCommands } from './refund-commands.js';
+import { addListCommands } from './orders/list-commands.js';
+import { cancel, status, watch } from './orders/orders.js';
+import type { CancelOptions, ListOptions } from './orders/orders.js';
+import { addRefundCommands } from './orders/refund-commands.js';
+import { submit } from './orders/submit.js';
+import type { Submission } from './orders/submit.js';
 import { addStandaloneCommands } from './standalone-commands.js';
-import { submit } from './submit.js';
-import type { Submission } from './submit.js';
 
 const SERVERS_HELP = `
 Set ORDER_SAGA_URL to the API's address, ORDER_SAGA_TOKEN to a tenant token, and for operator commands

@@ -1,13 +1,13 @@
 /** The orders and refunds that need an operator. */
 import { attentionLabel } from '../client/advice.js';
 import { formatMoney } from '../domain/money.js';
-import { shopOf } from './shop.js';
 import { Failure, Time } from './labels.js';
-import { keptMoney } from './money-notices.js';
 import { OrderLink } from './order-list.js';
+import { keptMoney } from './order/money-notices.js';
+import { stuckCompensations, stuckRefundSteps } from './order/stuck.js';
+import type { Stuck } from './order/stuck.js';
 import { LINKS } from './route.js';
-import { stuckCompensations, stuckRefundSteps } from './stuck.js';
-import type { Stuck } from './stuck.js';
+import { shopOf } from './shop.js';
 import { usePolled } from './use-polled.js';
 import type { Polled } from './use-polled.js';
 

@@ -2,14 +2,14 @@
 import { render } from 'preact';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { API_BASE, shopOf } from './shop.js';
 import { AttentionCount, AttentionPage, useAttention } from './attention.js';
 import { DemoBadge } from './demo-badge.js';
 import { Failure } from './labels.js';
 import { OrderList } from './order-list.js';
-import { OrderPage } from './order-page.js';
+import { OrderPage } from './order/order-page.js';
 import { Playground } from './playground/playground.js';
 import { LINKS, useRoute } from './route.js';
+import { API_BASE, shopOf } from './shop.js';
 import { callerText, rejections, TokenForm, tokenOf, useSession } from './tokens.js';
 import type { Tokens } from './tokens.js';
 

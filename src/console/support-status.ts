@@ -1,6 +1,6 @@
 import { rulesOutRefunds } from '../domain/dispute.js';
 import type { OrderDocument } from './documents.js';
-import type { Tone } from './timeline.js';
+import type { Tone } from './order/timeline.js';
 
 /** An order's state as support staff would tell it to a customer. The most urgent fact wins. */
 export function supportStatus(order: OrderDocument): readonly [label: string, tone: Tone] {

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { documentOfRefund, documentOfRow } from '../../src/orders/documents.js';
-import { withPayment } from '../../src/orders/store/order-rows.js';
-import type { OrderDocument } from '../../src/orders/documents.js';
-import type { StepRecord } from '../../src/saga/common/index.js';
-import { changes } from '../../src/client/order.js';
 import type { Evidence, RefundEvidence } from '../../src/cli/explain/evidence.js';
 import { evidenceLines } from '../../src/cli/explain/show.js';
-import { orderLines } from '../../src/cli/order-text.js';
-import { refundLines, retryRefundHints } from '../../src/cli/refund-text.js';
+import { orderLines } from '../../src/cli/orders/order-text.js';
+import { refundLines, retryRefundHints } from '../../src/cli/orders/refund-text.js';
 import type { Terminal } from '../../src/cli/terminal.js';
+import { changes } from '../../src/client/order.js';
+import { documentOfRefund, documentOfRow } from '../../src/orders/documents.js';
+import type { OrderDocument } from '../../src/orders/documents.js';
+import { withPayment } from '../../src/orders/store/order-rows.js';
+import type { StepRecord } from '../../src/saga/common/index.js';
 import { CONFIRMED, evidenceOf, SOLD_OUT } from './evidence.js';
 
 const UI = { namespace: 'default', temporalUiUrl: undefined };

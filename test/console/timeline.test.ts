@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { timelineOf } from '../../src/console/order/timeline.js';
 import type { OrderDocument, RefundDocument, StepDocument } from '../../src/orders/documents.js';
-import { timelineOf } from '../../src/console/timeline.js';
 
 const at = (second: number): string => new Date(second * 1_000).toISOString();
 

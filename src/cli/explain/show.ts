@@ -1,17 +1,17 @@
+import { compensationAdvice, moneyAdvice, refundAdvice } from '../../client/advice.js';
+import { actorOf, money, stateOf, verbsOf } from '../../client/order.js';
 import { unitsInWords } from '../../domain/items.js';
 import { moneyStatement } from '../../domain/money-statement.js';
 import { returnsGoods } from '../../domain/refund.js';
 import { documentOfRow, documentOfStep, refundDocuments } from '../../orders/documents.js';
 import type { RefundDocument } from '../../orders/documents.js';
-import { refundStatusOf } from '../../orders/store/refund-rows.js';
 import { stepsOf } from '../../orders/steps.js';
-import { orderSaga } from '../../workflows/order-saga.js';
-import { compensationAdvice, moneyAdvice, refundAdvice } from '../../client/advice.js';
-import { actorOf, money, stateOf, verbsOf } from '../../client/order.js';
+import { refundStatusOf } from '../../orders/store/refund-rows.js';
 import { stepKeys } from '../../saga/model/index.js';
 import type { StepRecord } from '../../saga/model/index.js';
-import { paintedStatus } from '../order-text.js';
-import { paintedRefundStatus, refundLines as listedRefundLines } from '../refund-text.js';
+import { orderSaga } from '../../workflows/order-saga.js';
+import { paintedStatus } from '../orders/order-text.js';
+import { paintedRefundStatus, refundLines as listedRefundLines } from '../orders/refund-text.js';
 import { indented, plain, table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
 import type {

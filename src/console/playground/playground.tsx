@@ -1,10 +1,10 @@
 /** Places test orders, makes the bundled services fail, and shows the results. */
 import { useState } from 'preact/hooks';
 import { reasonOf } from '../../util/reason-of.js';
-import { shopOf } from '../shop.js';
 import { Failure, Time } from '../labels.js';
-import { OrderPage } from '../order-page.js';
-import { Card } from '../order-sections.js';
+import { OrderPage } from '../order/order-page.js';
+import { Card } from '../order/order-sections.js';
+import { shopOf } from '../shop.js';
 import { canSetFaults, tokenOf } from '../tokens.js';
 import type { Tokens } from '../tokens.js';
 import { usePolled } from '../use-polled.js';

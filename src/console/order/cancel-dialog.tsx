@@ -1,8 +1,8 @@
-import { formatMoney } from '../domain/money.js';
-import { shopOf } from './shop.js';
+import { formatMoney } from '../../domain/money.js';
+import type { OrderDocument } from '../documents.js';
+import { shopOf } from '../shop.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
-import type { OrderDocument } from './documents.js';
 
 export function CancelDialog({
   order,

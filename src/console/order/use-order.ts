@@ -1,10 +1,10 @@
-import { orderPath } from '../client/paths.js';
-import { isFinal } from '../saga/model/index.js';
-import { shopOf } from './shop.js';
-import type { DeliveryDocument, OrderDocument, RefundDocument } from './documents.js';
-import { usePolled } from './use-polled.js';
-import type { Polled } from './use-polled.js';
-import { useWhileVisible } from './while-visible.js';
+import { orderPath } from '../../client/paths.js';
+import { isFinal } from '../../saga/model/index.js';
+import type { DeliveryDocument, OrderDocument, RefundDocument } from '../documents.js';
+import { shopOf } from '../shop.js';
+import { usePolled } from '../use-polled.js';
+import type { Polled } from '../use-polled.js';
+import { useWhileVisible } from '../while-visible.js';
 
 const REFRESH_MS = 5_000;
 const PENDING_REFRESH_MS = 2_000;

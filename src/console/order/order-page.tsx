@@ -1,14 +1,16 @@
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { rulesOutRefunds } from '../domain/dispute.js';
-import { moneyStatement } from '../domain/money-statement.js';
-import { formatMoney } from '../domain/money.js';
-import { isOverdue } from '../client/order.js';
-import { isFinal } from '../saga/model/index.js';
+import { isOverdue } from '../../client/order.js';
+import { rulesOutRefunds } from '../../domain/dispute.js';
+import { moneyStatement } from '../../domain/money-statement.js';
+import { formatMoney } from '../../domain/money.js';
+import { isFinal } from '../../saga/model/index.js';
+import { Failure, Status } from '../labels.js';
+import { canOperate, tokenOf } from '../tokens.js';
+import type { Tokens } from '../tokens.js';
 import { CancelDialog } from './cancel-dialog.js';
 import type { DialogProps } from './confirm-dialog.js';
 import { FailedDelivery } from './failed-delivery.js';
-import { Failure, Status } from './labels.js';
 import { DisputeNotice, KeptNotice } from './money-notices.js';
 import { Customer, Items, Metadata, Timeline } from './order-sections.js';
 import { RedactDialog } from './redact-dialog.js';
@@ -21,8 +23,6 @@ import {
   stuckRefundSteps,
 } from './stuck.js';
 import { timelineOf } from './timeline.js';
-import { canOperate, tokenOf } from './tokens.js';
-import type { Tokens } from './tokens.js';
 import { useOrder } from './use-order.js';
 
 interface OrderPageProps {

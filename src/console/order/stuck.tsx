@@ -1,15 +1,20 @@
 /** What needs an operator on an order's page, and what they can do about it. */
-import { ORDER_LIMITS } from '../domain/limits.js';
-import { paymentWarning } from '../domain/money-statement.js';
-import { formatMoney } from '../domain/money.js';
-import { adviceFor, compensationAdvice, AFTER_RESOLVE, overdueAdvice } from '../client/advice.js';
-import { isFinal } from '../saga/model/index.js';
-import type { Intervention } from '../saga/model/index.js';
-import { shopOf } from './shop.js';
+import {
+  adviceFor,
+  compensationAdvice,
+  AFTER_RESOLVE,
+  overdueAdvice,
+} from '../../client/advice.js';
+import { ORDER_LIMITS } from '../../domain/limits.js';
+import { paymentWarning } from '../../domain/money-statement.js';
+import { formatMoney } from '../../domain/money.js';
+import { isFinal } from '../../saga/model/index.js';
+import type { Intervention } from '../../saga/model/index.js';
+import type { OrderDocument, RefundDocument } from '../documents.js';
+import { Folded, Time } from '../labels.js';
+import { shopOf } from '../shop.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
-import type { OrderDocument, RefundDocument } from './documents.js';
-import { Folded, Time } from './labels.js';
 import { compensationName } from './timeline.js';
 
 type Action = Intervention['action'];

@@ -1,12 +1,12 @@
 /** Gives the commands a client, and turns its errors into messages and exit codes. */
-import { OrderSaga, OrderSagaError } from '../client/index.js';
-import type { ApiResponse, ListParams, Order } from '../client/index.js';
-import { slugOf } from '../client/errors.js';
-import { pause, retryAfterMs } from '../client/timing.js';
-import type { Context } from './command.js';
-import { CommandFailure, EXIT } from './exit-codes.js';
-import { credentialOf, findDeployment } from './deployment.js';
-import type { Caller } from './deployment.js';
+import { slugOf } from '../../client/errors.js';
+import { OrderSaga, OrderSagaError } from '../../client/index.js';
+import type { ApiResponse, ListParams, Order } from '../../client/index.js';
+import { pause, retryAfterMs } from '../../client/timing.js';
+import type { Context } from '../command.js';
+import { credentialOf, findDeployment } from '../deployment.js';
+import type { Caller } from '../deployment.js';
+import { CommandFailure, EXIT } from '../exit-codes.js';
 
 export interface Api extends Pick<Context, 'terminal' | 'interrupted'> {
   readonly base: string;

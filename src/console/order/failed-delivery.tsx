@@ -1,12 +1,12 @@
 /** What support staff need to see of a webhook that the shop has not accepted. */
 import { useState } from 'preact/hooks';
-import { reasonOf } from '../util/reason-of.js';
-import { shopOf } from './shop.js';
-import type { DeliveryDocument } from './documents.js';
-import { Facts, Time } from './labels.js';
-import { SendButton } from './send-button.js';
-import { tokenOf } from './tokens.js';
-import type { Tokens } from './tokens.js';
+import { reasonOf } from '../../util/reason-of.js';
+import type { DeliveryDocument } from '../documents.js';
+import { Facts, Time } from '../labels.js';
+import { SendButton } from '../send-button.js';
+import { shopOf } from '../shop.js';
+import { tokenOf } from '../tokens.js';
+import type { Tokens } from '../tokens.js';
 
 interface FailedDeliveryProps {
   readonly delivery: DeliveryDocument;

@@ -1,9 +1,9 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { ORDER_LIMITS } from '../domain/limits.js';
-import { reasonOf } from '../util/reason-of.js';
-import { Failure } from './labels.js';
-import { pressOnce, SendButton } from './send-button.js';
+import { ORDER_LIMITS } from '../../domain/limits.js';
+import { reasonOf } from '../../util/reason-of.js';
+import { Failure } from '../labels.js';
+import { pressOnce, SendButton } from '../send-button.js';
 
 /** The props of every dialog. */
 export interface DialogProps {

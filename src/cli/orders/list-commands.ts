@@ -1,9 +1,9 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { SAGA_STATUSES } from '../saga/model/index.js';
-import { integer } from './arguments.js';
-import { operatorOption, withJson } from './command.js';
-import type { Run } from './command.js';
+import { SAGA_STATUSES } from '../../saga/model/index.js';
+import { integer } from '../arguments.js';
+import { operatorOption, withJson } from '../command.js';
+import type { Run } from '../command.js';
 import { list } from './orders.js';
 import type { ListOptions } from './orders.js';
 import { redact } from './redact.js';

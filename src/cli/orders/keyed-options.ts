@@ -1,6 +1,6 @@
 /** The options `--key` and `--wait` of `submit` and `refund`. */
 import { randomUUID } from 'node:crypto';
-import type { OrderSaga, WriteOptions, WriteResult } from '../client/index.js';
+import type { OrderSaga, WriteOptions, WriteResult } from '../../client/index.js';
 import { ask } from './shop.js';
 import type { Api } from './shop.js';
 

@@ -1,14 +1,14 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { refundSaga } from '../workflows/refund-saga.js';
-import { AFTER_RESOLVE } from '../client/advice.js';
-import type { AsOperator } from './shop.js';
-import { collectItems, minorUnits } from './arguments.js';
-import { operatorOption, withJson, withKey } from './command.js';
-import type { Run } from './command.js';
-import { EXIT_CODES_HELP } from './exit-codes.js';
+import { AFTER_RESOLVE } from '../../client/advice.js';
+import { refundSaga } from '../../workflows/refund-saga.js';
+import { collectItems, minorUnits } from '../arguments.js';
+import { operatorOption, withJson, withKey } from '../command.js';
+import type { Run } from '../command.js';
+import { EXIT_CODES_HELP } from '../exit-codes.js';
 import { listRefunds, listStuckRefunds, refund, settleRefund } from './refunds.js';
 import type { RefundActionOptions, RefundOptions } from './refunds.js';
+import type { AsOperator } from './shop.js';
 
 /** The list is not called `refunds`, because one lost letter would then refund the order. */
 export function addRefundCommands(program: Command, run: Run): void {

@@ -1,14 +1,14 @@
-import type { StepName } from '../workflows/order-saga.js';
-import { AFTER_RESOLVE } from '../client/advice.js';
-import { slugOf } from '../client/errors.js';
-import type { ApiResponse } from '../client/index.js';
-import { orderPath } from '../client/paths.js';
+import { AFTER_RESOLVE } from '../../client/advice.js';
+import { slugOf } from '../../client/errors.js';
+import type { ApiResponse } from '../../client/index.js';
+import { orderPath } from '../../client/paths.js';
+import type { StepName } from '../../workflows/order-saga.js';
+import type { Context } from '../command.js';
+import { EXIT, usageError } from '../exit-codes.js';
+import type { ExitCode } from '../exit-codes.js';
+import { plain } from '../terminal.js';
 import { apiFor, ask, asRejection, listedOrders, requireOperator } from './shop.js';
 import type { Api, AskOptions, OperatorAction } from './shop.js';
-import type { Context } from './command.js';
-import { EXIT, usageError } from './exit-codes.js';
-import type { ExitCode } from './exit-codes.js';
-import { plain } from './terminal.js';
 
 export interface RetryOptions extends OperatorAction {
   /** Retries this step's stuck compensations in all orders. */

@@ -1,6 +1,6 @@
 /** The part of the refund dialog that chooses the units that go back into stock. */
 import { useState } from 'preact/hooks';
-import type { OrderDocument } from './documents.js';
+import type { OrderDocument } from '../documents.js';
 
 type Items = OrderDocument['items'];
 

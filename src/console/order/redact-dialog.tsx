@@ -1,4 +1,4 @@
-import { shopOf } from './shop.js';
+import { shopOf } from '../shop.js';
 import { ConfirmDialog } from './confirm-dialog.js';
 import type { DialogProps } from './confirm-dialog.js';
 

@@ -1,9 +1,9 @@
-import { unitsInWords } from '../domain/items.js';
-import type { RefundDocument, StepDocument } from '../orders/documents.js';
-import { hasResolve, refundAdvice } from '../client/advice.js';
-import { actorOf, money } from '../client/order.js';
-import { plain, table } from './terminal.js';
-import type { Terminal } from './terminal.js';
+import { hasResolve, refundAdvice } from '../../client/advice.js';
+import { actorOf, money } from '../../client/order.js';
+import { unitsInWords } from '../../domain/items.js';
+import type { RefundDocument, StepDocument } from '../../orders/documents.js';
+import { plain, table } from '../terminal.js';
+import type { Terminal } from '../terminal.js';
 
 const COLOURS = { pending: 'cyan', succeeded: 'green', failed: 'red' } as const;
 

@@ -1,9 +1,9 @@
 /** The read-only sections of an order's page. */
 import type { ComponentChildren } from 'preact';
-import type { DeliveryDocument, OrderDocument } from './documents.js';
-import { Facts, Folded, Time } from './labels.js';
+import type { DeliveryDocument, OrderDocument } from '../documents.js';
+import { Facts, Folded, Time } from '../labels.js';
+import { LINKS } from '../route.js';
 import { unitsOf } from './returned-items.js';
-import { LINKS } from './route.js';
 import { reasonText } from './timeline.js';
 import type { Entry } from './timeline.js';
 

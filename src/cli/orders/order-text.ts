@@ -1,15 +1,15 @@
-import { moneyStatement } from '../domain/money-statement.js';
-import type { NextAction } from '../domain/payment.js';
-import type { RefundDocument, StepDocument } from '../orders/documents.js';
-import { orderSaga } from '../workflows/order-saga.js';
-import { compensationAdvice, moneyAdvice, overdueAdvice } from '../client/advice.js';
-import { actorOf, isOverdue, money, stateOf, STATUS_WORDS } from '../client/order.js';
-import type { OrderDocument } from '../orders/documents.js';
-import { isFinal, isWaiting } from '../saga/model/index.js';
-import type { SagaStatus } from '../saga/model/index.js';
+import { compensationAdvice, moneyAdvice, overdueAdvice } from '../../client/advice.js';
+import { actorOf, isOverdue, money, stateOf, STATUS_WORDS } from '../../client/order.js';
+import { moneyStatement } from '../../domain/money-statement.js';
+import type { NextAction } from '../../domain/payment.js';
+import type { RefundDocument, StepDocument } from '../../orders/documents.js';
+import type { OrderDocument } from '../../orders/documents.js';
+import { isFinal, isWaiting } from '../../saga/model/index.js';
+import type { SagaStatus } from '../../saga/model/index.js';
+import { orderSaga } from '../../workflows/order-saga.js';
+import { indented, plain, table } from '../terminal.js';
+import type { Style, Terminal } from '../terminal.js';
 import { refundLines } from './refund-text.js';
-import { indented, plain, table } from './terminal.js';
-import type { Style, Terminal } from './terminal.js';
 
 const COLOURS: Readonly<Record<SagaStatus, Style>> = {
   processing: 'cyan',

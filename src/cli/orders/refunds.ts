@@ -1,20 +1,20 @@
-import { unitsInWords } from '../domain/items.js';
-import type { OrderItem } from '../domain/order.js';
-import type { RefundDocument } from '../orders/documents.js';
-import { AFTER_RESOLVE } from '../client/advice.js';
-import type { RefundResult } from '../client/index.js';
-import { money } from '../client/order.js';
-import { refundPath } from '../client/paths.js';
-import { apiFor, ask, asRejection, callerOf, requireOperator } from './shop.js';
-import type { Api, AsOperator, OperatorAction } from './shop.js';
-import type { Context } from './command.js';
-import { CommandFailure, EXIT, usageError } from './exit-codes.js';
-import type { ExitCode } from './exit-codes.js';
+import { AFTER_RESOLVE } from '../../client/advice.js';
+import type { RefundResult } from '../../client/index.js';
+import { money } from '../../client/order.js';
+import { refundPath } from '../../client/paths.js';
+import { unitsInWords } from '../../domain/items.js';
+import type { OrderItem } from '../../domain/order.js';
+import type { RefundDocument } from '../../orders/documents.js';
+import type { Context } from '../command.js';
+import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
+import type { ExitCode } from '../exit-codes.js';
+import { plain } from '../terminal.js';
+import type { Terminal } from '../terminal.js';
 import { keyedJson, withKey } from './keyed-options.js';
 import type { KeyedOptions } from './keyed-options.js';
 import { paintedRefundStatus, refundLines, retryRefundHints } from './refund-text.js';
-import { plain } from './terminal.js';
-import type { Terminal } from './terminal.js';
+import { apiFor, ask, asRejection, callerOf, requireOperator } from './shop.js';
+import type { Api, AsOperator, OperatorAction } from './shop.js';
 
 export interface RefundOptions extends KeyedOptions, AsOperator {
   /** Minor units. Default: all that remains. */

@@ -1,16 +1,16 @@
 import { useState } from 'preact/hooks';
-import { areSameUnits } from '../domain/items.js';
-import { ORDER_LIMITS } from '../domain/limits.js';
-import { formatMoney } from '../domain/money.js';
-import { problemText } from '../client/errors.js';
-import { OrderSagaError } from '../client/index.js';
-import { toMajorUnits, toMinorUnits } from './amount.js';
-import { newKey, shopOf } from './shop.js';
+import { problemText } from '../../client/errors.js';
+import { OrderSagaError } from '../../client/index.js';
+import { areSameUnits } from '../../domain/items.js';
+import { ORDER_LIMITS } from '../../domain/limits.js';
+import { formatMoney } from '../../domain/money.js';
+import { toMajorUnits, toMinorUnits } from '../amount.js';
+import type { OrderDocument } from '../documents.js';
+import { useSessionState } from '../session-state.js';
+import { newKey, shopOf } from '../shop.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
-import type { OrderDocument } from './documents.js';
 import { itemCount, ReturnedItems } from './returned-items.js';
-import { useSessionState } from './session-state.js';
 
 /** A refund that takes longer is followed on the order's page. */
 const WAIT_SECONDS = 3;

@@ -1,13 +1,13 @@
-import type { PlaceParams, PlaceResult } from '../client/index.js';
-import { apiFor } from './shop.js';
-import type { Context } from './command.js';
-import { EXIT } from './exit-codes.js';
-import type { ExitCode } from './exit-codes.js';
+import type { PlaceParams, PlaceResult } from '../../client/index.js';
+import type { Context } from '../command.js';
+import { EXIT } from '../exit-codes.js';
+import type { ExitCode } from '../exit-codes.js';
+import { indented } from '../terminal.js';
+import type { Terminal } from '../terminal.js';
 import { keyedJson, withKey } from './keyed-options.js';
 import type { KeyedOptions } from './keyed-options.js';
 import { paintedStatus, pendingPaymentLines } from './order-text.js';
-import { indented } from './terminal.js';
-import type { Terminal } from './terminal.js';
+import { apiFor } from './shop.js';
 
 export interface Submission extends KeyedOptions {
   readonly user: string;

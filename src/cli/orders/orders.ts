@@ -1,13 +1,12 @@
-import { hasResolve } from '../client/advice.js';
-import { OrderSagaError } from '../client/index.js';
-import type { CallOptions, ListParams, Order, OrderSaga } from '../client/index.js';
-import { changes, timeOf } from '../client/order.js';
-import { isFinal } from '../saga/model/index.js';
-import { apiFor, ask, callerOf, requireOperator } from './shop.js';
-import type { AsOperator } from './shop.js';
-import type { Context } from './command.js';
-import { CommandFailure, EXIT } from './exit-codes.js';
-import type { ExitCode } from './exit-codes.js';
+import { hasResolve } from '../../client/advice.js';
+import { OrderSagaError } from '../../client/index.js';
+import type { CallOptions, ListParams, Order, OrderSaga } from '../../client/index.js';
+import { changes, timeOf } from '../../client/order.js';
+import { isFinal } from '../../saga/model/index.js';
+import type { Context } from '../command.js';
+import { CommandFailure, EXIT } from '../exit-codes.js';
+import type { ExitCode } from '../exit-codes.js';
+import { plain } from '../terminal.js';
 import {
   isPaymentPending,
   listLines,
@@ -17,7 +16,8 @@ import {
 } from './order-text.js';
 import { retryRefundHints } from './refund-text.js';
 import { refundsOf } from './refunds.js';
-import { plain } from './terminal.js';
+import { apiFor, ask, callerOf, requireOperator } from './shop.js';
+import type { AsOperator } from './shop.js';
 
 /** `status`: shows an order. */
 export async function status(

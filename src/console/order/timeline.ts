@@ -1,11 +1,16 @@
 /** Puts everything that happened to an order into one list. */
-import { unitsInWords } from '../domain/items.js';
-import { formatMoney } from '../domain/money.js';
-import { labelsOf } from '../workflows/order-saga.js';
-import { compensationAdvice, refundAdvice } from '../client/advice.js';
-import { verbsOf } from '../client/order.js';
-import { isFinal } from '../saga/model/index.js';
-import type { DeliveryDocument, OrderDocument, RefundDocument, StepDocument } from './documents.js';
+import { compensationAdvice, refundAdvice } from '../../client/advice.js';
+import { verbsOf } from '../../client/order.js';
+import { unitsInWords } from '../../domain/items.js';
+import { formatMoney } from '../../domain/money.js';
+import { isFinal } from '../../saga/model/index.js';
+import { labelsOf } from '../../workflows/order-saga.js';
+import type {
+  DeliveryDocument,
+  OrderDocument,
+  RefundDocument,
+  StepDocument,
+} from '../documents.js';
 
 export type Tone = 'good' | 'bad' | 'busy' | 'calm';
 

@@ -1,9 +1,9 @@
 /** What has happened to an order's money at the provider, and what to do about it. */
-import { rulesOutRefunds } from '../domain/dispute.js';
-import { formatMoney } from '../domain/money.js';
-import { disputeAdvice, keptAdvice } from '../client/advice.js';
-import type { OrderDocument } from './documents.js';
-import { Folded } from './labels.js';
+import { disputeAdvice, keptAdvice } from '../../client/advice.js';
+import { rulesOutRefunds } from '../../domain/dispute.js';
+import { formatMoney } from '../../domain/money.js';
+import type { OrderDocument } from '../documents.js';
+import { Folded } from '../labels.js';
 import type { Stuck } from './stuck.js';
 import { reasonText } from './timeline.js';
 

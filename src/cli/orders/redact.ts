@@ -1,9 +1,9 @@
-import { orderPath } from '../client/paths.js';
+import { orderPath } from '../../client/paths.js';
+import type { Context } from '../command.js';
+import { EXIT, usageError } from '../exit-codes.js';
+import type { ExitCode } from '../exit-codes.js';
 import { apiFor, ask, asRejection, callerOf, listedOrders, requireOperator } from './shop.js';
 import type { AsOperator } from './shop.js';
-import type { Context } from './command.js';
-import { EXIT, usageError } from './exit-codes.js';
-import type { ExitCode } from './exit-codes.js';
 
 export interface RedactOptions extends AsOperator {
   readonly user: string;
