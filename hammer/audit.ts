@@ -1,11 +1,11 @@
 /** The end of a run's money: waits for the orders to follow the provider, and has `order-saga audit` judge them. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { moneyFlaws, providerMoney } from './check-money.js';
-import { eventsOwed } from './check-webhooks.js';
+import { isOutside } from './checks/facts.js';
+import { moneyFlaws, providerMoney } from './checks/money.js';
+import { eventsOwed } from './checks/webhooks.js';
 import type { Clients } from './clients.js';
 import { inParallel, readPayments } from './collect.js';
-import { isOutside } from './facts.js';
 import type { AuditRow, AuditRun, Recorder } from './journal.js';
 import { readOrder } from './operator.js';
 import type { Product } from './product.js';

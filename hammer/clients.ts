@@ -1,8 +1,8 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EndedOrder } from './aftermath.js';
+import { orderIdOf } from './checks/facts.js';
 import { actAsCustomer } from './customer.js';
-import { orderIdOf } from './facts.js';
+import type { EndedOrder } from './faults/aftermath.js';
 import type { Sending, Sent, Wire } from './http.js';
 import type { Recorder } from './journal.js';
 import type { Delivery, OrderBody, PlannedOrder, Tenant } from './plan.js';

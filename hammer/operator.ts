@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { byHandKeyOf, MONEY_KEPT, OUTSIDE } from './checks/facts.js';
 import type { Clients } from './clients.js';
 import { AS_WORKER } from './downstream.js';
-import { byHandKeyOf, MONEY_KEPT, OUTSIDE } from './facts.js';
 import { ask } from './http.js';
 import type { Sending } from './http.js';
 import type { OrderDocument } from './journal.js';

@@ -12,12 +12,12 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { SERVICE_TOKEN } from './downstream.js';
+import { openProxy } from './faults/tcp-proxy.js';
+import type { TcpProxy } from './faults/tcp-proxy.js';
 import { ask } from './http.js';
 import { TENANTS } from './plan.js';
 import type { Tenant } from './plan.js';
 import type { Stripe } from './stripe.js';
-import { openProxy } from './tcp-proxy.js';
-import type { TcpProxy } from './tcp-proxy.js';
 import { tryUntil, until } from './until.js';
 
 /**

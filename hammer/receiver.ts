@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { Webhook } from 'standardwebhooks';
-import { FINAL_EVENT, nameOf } from './check-webhooks.js';
+import { MONEY_KEPT, orderIdOf } from './checks/facts.js';
+import { FINAL_EVENT, nameOf } from './checks/webhooks.js';
 import type { Clients } from './clients.js';
-import { MONEY_KEPT, orderIdOf } from './facts.js';
 import { ask } from './http.js';
 import type { OrderDocument, Recorder, RefundDocument } from './journal.js';
 import { serveOnLoopback } from './loopback.js';

@@ -1,5 +1,5 @@
+import { OUTSIDE, problemOf, refundIdOf } from './checks/facts.js';
 import { AS_WORKER } from './downstream.js';
-import { OUTSIDE, problemOf, refundIdOf } from './facts.js';
 import { send } from './http.js';
 import type { Wire } from './http.js';
 import type { Units } from './journal.js';

@@ -6,10 +6,10 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Command, Option } from 'commander';
-import { copyProduct, withMutant } from './mutant-copy.js';
-import { judgeByHammer, judgeByTests, passingTests } from './mutant-judges.js';
-import type { Mutant } from './mutant.js';
-import { MUTANTS } from './mutants.js';
+import { copyProduct, withMutant } from './mutants/copy.js';
+import { judgeByHammer, judgeByTests, passingTests } from './mutants/judges.js';
+import type { Mutant } from './mutants/mutant.js';
+import { MUTANTS } from './mutants/mutants.js';
 
 interface Options {
   readonly only: readonly string[];

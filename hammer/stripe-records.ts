@@ -1,5 +1,5 @@
 /** Turns the fake Stripe's own records into what the checker judges. Amounts are in yen, which Stripe does not scale. */
-import { groupBy, isOfRefund, sum } from './facts.js';
+import { groupBy, isOfRefund, sum } from './checks/facts.js';
 import type { OpenPayment, PaymentLine, ProviderChanges } from './journal.js';
 
 type Metadata = Readonly<Record<string, string>>;

@@ -1,10 +1,10 @@
 /** Stripe's side of a run: the fake with its random faults, an unreliable path for its events, a bank, and the aftermath. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createAftermath } from './aftermath.js';
-import type { EndedOrder } from './aftermath.js';
+import { isOfRefund } from './checks/facts.js';
 import { FAULTS } from './fake-stripe/faults.js';
 import { startFakeStripe } from './fake-stripe/server.js';
-import { isOfRefund } from './facts.js';
+import { createAftermath } from './faults/aftermath.js';
+import type { EndedOrder } from './faults/aftermath.js';
 import { serveOnLoopback } from './loopback.js';
 import { createRandom } from './random.js';
 import type { SendRecorded } from './sender.js';

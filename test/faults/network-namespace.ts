@@ -1,4 +1,4 @@
-import type { TcpProxy } from '../../hammer/tcp-proxy.js';
+import type { TcpProxy } from '../../hammer/faults/tcp-proxy.js';
 import { execute } from '../support/process.js';
 import { proxyTo } from '../support/proxy-to.js';
 import type { Rig } from './rig.js';

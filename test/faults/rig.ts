@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import type pg from 'pg';
-import type { TcpProxy } from '../../hammer/tcp-proxy.js';
+import type { TcpProxy } from '../../hammer/faults/tcp-proxy.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { built, ROOT } from '../support/build.js';
 import { openPool } from '../support/postgres.js';

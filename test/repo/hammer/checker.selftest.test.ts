@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { check } from '../../../hammer/check.js';
-import type { Invariant } from '../../../hammer/violation.js';
+import { check } from '../../../hammer/checks/check.js';
+import type { Invariant } from '../../../hammer/checks/violation.js';
 import {
   CANCELLED,
   charge,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { check } from '../../../hammer/check.js';
+import { check } from '../../../hammer/checks/check.js';
 import type { Entry, InventoryLine, Journal, PaymentLine, Timed } from '../../../hammer/journal.js';
 import type { OrderDocument, RefundDocument } from '../../../hammer/journal.js';
 

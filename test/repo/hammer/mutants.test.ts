@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
-import { LANES } from '../../../hammer/faults.js';
-import { catcherIn } from '../../../hammer/mutant-judges.js';
-import type { MochaReport } from '../../../hammer/mutant-judges.js';
-import { MUTANTS } from '../../../hammer/mutants.js';
+import { LANES } from '../../../hammer/faults/faults.js';
+import { catcherIn } from '../../../hammer/mutants/judges.js';
+import type { MochaReport } from '../../../hammer/mutants/judges.js';
+import { MUTANTS } from '../../../hammer/mutants/mutants.js';
 
 const urlOf = (file: string): URL => new URL(`../../../${file}`, import.meta.url);
 const read = (file: string): string => readFileSync(urlOf(file), 'utf8');

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { devNull } from 'node:os';
+import { missingCoverage } from '../../../hammer/checks/coverage.js';
 import type { Clients } from '../../../hammer/clients.js';
-import { missingCoverage } from '../../../hammer/coverage.js';
+import { createNemesis } from '../../../hammer/faults/nemesis.js';
+import type { FaultContext } from '../../../hammer/faults/nemesis.js';
 import { openJournal } from '../../../hammer/journal.js';
-import { createNemesis } from '../../../hammer/nemesis.js';
-import type { FaultContext } from '../../../hammer/nemesis.js';
 import type { Product } from '../../../hammer/product.js';
 
 describe('a hammer fault', () => {

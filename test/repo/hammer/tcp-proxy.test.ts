@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import type { TcpProxy } from '../../../hammer/tcp-proxy.js';
+import type { TcpProxy } from '../../../hammer/faults/tcp-proxy.js';
 import { proxyTo } from '../../support/proxy-to.js';
 import { until } from '../../support/until.js';
 

@@ -1,3 +1,4 @@
+import type { ResponseEntry, RefundDocument, Units } from '../journal.js';
 import {
   bytesOf,
   groupBy,
@@ -8,7 +9,6 @@ import {
   sum,
 } from './facts.js';
 import type { Facts, Request } from './facts.js';
-import type { ResponseEntry, RefundDocument, Units } from './journal.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
 

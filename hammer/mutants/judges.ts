@@ -31,7 +31,7 @@ export async function judgeByHammer(
   folder: string,
   firstSeed: string,
 ): Promise<string | undefined> {
-  const script = fileURLToPath(new URL('run.ts', import.meta.url));
+  const script = fileURLToPath(new URL('../run.ts', import.meta.url));
   const file = join(folder, 'report.json');
   for (const seed of [firstSeed, `${firstSeed}-again`]) {
     const args = ['--import=tsx', script, '--product', folder, '--seed', seed, '--report', file];

@@ -1,5 +1,5 @@
+import type { Invoke, OrderDocument } from '../journal.js';
 import { bytesOf, collect, endOf, orderIdOf, ownerOf, parsed, problemOf } from './facts.js';
-import type { Invoke, OrderDocument } from './journal.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
 

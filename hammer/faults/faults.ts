@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Operation, SeenCall, ServiceFault } from './downstream.js';
+import type { Operation, SeenCall, ServiceFault } from '../downstream.js';
+import { readOrder } from '../operator.js';
+import type { LinkName, Role } from '../product.js';
+import { tryUntil } from '../until.js';
 import type { FaultContext, PlannedFault } from './nemesis.js';
-import { readOrder } from './operator.js';
-import type { LinkName, Role } from './product.js';
 import { REFUND_FAULTS } from './refund-faults.js';
 import type { Disturbance } from './tcp-proxy.js';
-import { tryUntil } from './until.js';
 import { deleteWorkflow, hasLostTask, resetWorkflow, workflowOf } from './workflows.js';
 
 export type LaneName = keyof typeof LANES;

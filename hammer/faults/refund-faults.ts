@@ -1,9 +1,9 @@
 /** Faults for the workflows of refunds and webhook deliveries. */
 import type { WorkflowHandle } from '@temporalio/client';
-import type { ServiceFault } from './downstream.js';
+import type { ServiceFault } from '../downstream.js';
+import { readRefunds } from '../refund-operator.js';
+import { tryUntil, until } from '../until.js';
 import type { FaultContext, PlannedFault } from './nemesis.js';
-import { readRefunds } from './refund-operator.js';
-import { tryUntil, until } from './until.js';
 import { resetWorkflow } from './workflows.js';
 
 /** Covers the outages of a worker or a service that other lanes cause. */

@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
-import type { Clients } from './clients.js';
-import type { FaultControl } from './downstream.js';
+import type { Clients } from '../clients.js';
+import type { FaultControl } from '../downstream.js';
+import type { Recorder } from '../journal.js';
+import type { Product } from '../product.js';
+import { createRandom } from '../random.js';
+import type { Random } from '../random.js';
+import { tryUntil } from '../until.js';
 import { LANES } from './faults.js';
 import type { LaneName } from './faults.js';
-import type { Recorder } from './journal.js';
-import type { Product } from './product.js';
-import { createRandom } from './random.js';
-import type { Random } from './random.js';
-import { tryUntil } from './until.js';
 
 /** Everything that a fault can act on. */
 export interface FaultContext {

@@ -11,8 +11,8 @@ import type {
   ReceivedEvent,
   RefundDocument,
   Stock,
-} from './journal.js';
-import type { ReplayFailure } from './replay.js';
+} from '../journal.js';
+import type { ReplayFailure } from '../replay.js';
 
 /** The key prefix of a refund that was made directly at the provider. */
 export const OUTSIDE = 'outside:';

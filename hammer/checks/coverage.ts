@@ -1,8 +1,8 @@
-import type { ClientOrder } from './clients.js';
-import type { SeenCall } from './downstream.js';
+import type { ClientOrder } from '../clients.js';
+import type { SeenCall } from '../downstream.js';
+import { LANES } from '../faults/faults.js';
+import type { Entry, Journal, OrderDocument } from '../journal.js';
 import { ENDS, factsOf, isOfRefund, isOutside, MONEY_KEPT } from './facts.js';
-import { LANES } from './faults.js';
-import type { Entry, Journal, OrderDocument } from './journal.js';
 
 /** The share of plain orders that must be confirmed. With fewer, the run tests too little. */
 const LEAST_CONFIRMED = 0.6;

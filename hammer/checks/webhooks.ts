@@ -1,5 +1,5 @@
+import type { OrderDocument, ReceivedEvent, RefundDocument } from '../journal.js';
 import { collect, groupBy, hasFailedLate, MONEY_KEPT } from './facts.js';
-import type { OrderDocument, ReceivedEvent, RefundDocument } from './journal.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
 

@@ -1,5 +1,5 @@
+import type { InventoryLine } from '../journal.js';
 import { groupBy, isOfRefund, isOutside, sum } from './facts.js';
-import type { InventoryLine } from './journal.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
 

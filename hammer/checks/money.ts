@@ -1,6 +1,6 @@
+import type { OrderDocument, PaymentLine, ProviderChanges } from '../journal.js';
 import { byHandKeyOf, groupBy, isOutside, sum } from './facts.js';
 import type { Facts } from './facts.js';
-import type { OrderDocument, PaymentLine, ProviderChanges } from './journal.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
 

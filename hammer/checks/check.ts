@@ -1,11 +1,11 @@
-import { LEDGER_RULES } from './check-ledgers.js';
-import { MONEY_RULES } from './check-money.js';
-import { ORDER_RULES } from './check-orders.js';
-import { REFUND_RULES } from './check-refunds.js';
-import { WEBHOOK_RULES } from './check-webhooks.js';
+import type { Journal } from '../journal.js';
 import { factsOf } from './facts.js';
-import type { Journal } from './journal.js';
+import { LEDGER_RULES } from './ledgers.js';
+import { MONEY_RULES } from './money.js';
+import { ORDER_RULES } from './orders.js';
+import { REFUND_RULES } from './refunds.js';
 import type { Violation } from './violation.js';
+import { WEBHOOK_RULES } from './webhooks.js';
 
 const RULES = [...LEDGER_RULES, ...ORDER_RULES, ...REFUND_RULES, ...WEBHOOK_RULES, ...MONEY_RULES];
 
