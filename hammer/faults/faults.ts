@@ -3,7 +3,7 @@ import type { Operation, SeenCall, ServiceFault } from '../downstream.js';
 import { readOrder } from '../operator.js';
 import type { LinkName, Role } from '../product.js';
 import { tryUntil } from '../until.js';
-import type { FaultContext, PlannedFault } from './nemesis.js';
+import type { FaultContext, PlannedFault } from './fault.js';
 import { REFUND_FAULTS } from './refund-faults.js';
 import type { Disturbance } from './tcp-proxy.js';
 import { deleteWorkflow, hasLostTask, resetWorkflow, workflowOf } from './workflows.js';

@@ -1,34 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Client } from '@temporalio/client';
-import type { Clients } from '../clients.js';
-import type { FaultControl } from '../downstream.js';
 import type { Recorder } from '../journal.js';
-import type { Product } from '../product.js';
 import { createRandom } from '../random.js';
 import type { Random } from '../random.js';
 import { tryUntil } from '../until.js';
+import type { FaultContext, PlannedFault } from './fault.js';
 import { LANES } from './faults.js';
 import type { LaneName } from './faults.js';
-
-/** Everything that a fault can act on. */
-export interface FaultContext {
-  readonly product: Product;
-  readonly payment: FaultControl;
-  readonly inventory: FaultControl;
-  readonly temporal: Client;
-  readonly clients: Clients;
-  readonly random: Random;
-  /** Waits for an order to be in flight, then writes the fault's start to the journal. */
-  readonly markStart: () => Promise<void>;
-  /** Reports that another fault interfered and this one missed its goal, so that it runs again. */
-  readonly markMissed: () => void;
-}
-
-export interface PlannedFault {
-  /** The kind of fault, a colon, and its target. */
-  readonly name: string;
-  readonly cause: (context: FaultContext) => Promise<void>;
-}
 
 /** With several orders per second, one is in flight much sooner. */
 const MID_ORDER_TIMEOUT_MS = 3_000;

@@ -3,7 +3,7 @@ import type { WorkflowHandle } from '@temporalio/client';
 import type { ServiceFault } from '../downstream.js';
 import { readRefunds } from '../refund-operator.js';
 import { tryUntil, until } from '../until.js';
-import type { FaultContext, PlannedFault } from './nemesis.js';
+import type { FaultContext, PlannedFault } from './fault.js';
 import { resetWorkflow } from './workflows.js';
 
 /** Covers the outages of a worker or a service that other lanes cause. */

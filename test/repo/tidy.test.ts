@@ -45,7 +45,7 @@ describe('the repository is tidy:', () => {
       finished.add(file);
     };
 
-    for (const file of within('src/', 'scripts/')) visit(file, []);
+    for (const file of within('src/', 'scripts/', 'hammer/')) visit(file, []);
 
     assert.ok(finished.size > 100);
   });

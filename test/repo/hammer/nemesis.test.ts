@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { devNull } from 'node:os';
 import { missingCoverage } from '../../../hammer/checks/coverage.js';
 import type { Clients } from '../../../hammer/clients.js';
+import type { FaultContext } from '../../../hammer/faults/fault.js';
 import { createNemesis } from '../../../hammer/faults/nemesis.js';
-import type { FaultContext } from '../../../hammer/faults/nemesis.js';
 import { openJournal } from '../../../hammer/journal.js';
 import type { Product } from '../../../hammer/product.js';
 

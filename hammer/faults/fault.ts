@@ -1,0 +1,25 @@
+import type { Client } from '@temporalio/client';
+import type { Clients } from '../clients.js';
+import type { FaultControl } from '../downstream.js';
+import type { Product } from '../product.js';
+import type { Random } from '../random.js';
+
+/** Everything that a fault can act on. */
+export interface FaultContext {
+  readonly product: Product;
+  readonly payment: FaultControl;
+  readonly inventory: FaultControl;
+  readonly temporal: Client;
+  readonly clients: Clients;
+  readonly random: Random;
+  /** Waits for an order to be in flight, then writes the fault's start to the journal. */
+  readonly markStart: () => Promise<void>;
+  /** Reports that another fault interfered and this one missed its goal, so that it runs again. */
+  readonly markMissed: () => void;
+}
+
+export interface PlannedFault {
+  /** The kind of fault, a colon, and its target. */
+  readonly name: string;
+  readonly cause: (context: FaultContext) => Promise<void>;
+}
