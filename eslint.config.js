@@ -9,8 +9,7 @@ const SAGAS = ['workflows/order-saga.ts', 'workflows/refund-saga.ts'];
 
 /**
  * What each folder of `src` may import besides itself and `util`. It applies to types too.
- * The library's folders are open to others only through their `index.ts`, and to the app only if the package
- * exports them.
+ * The app uses only the library's entry points. The library itself uses none, so sharing a name does not publish it.
  */
 const LAYERS = {
   util: [],
@@ -53,12 +52,12 @@ const LAYERS = {
 
 const EXPORTED = ENTRY_POINTS.map((name) => `saga/${name}`);
 
-/** @param open the library's folders that this folder may name. `saga` stands for all of them. */
-const zoneOf = (folder, allowed, open = folder.startsWith('saga/') ? allowed : EXPORTED) => ({
+/** @param open the library's folders whose `index.ts` the app may import. `saga` stands for all of them. */
+const zoneOf = (folder, allowed, open = EXPORTED) => ({
   target: `src/${folder}`,
   from: 'src',
   except: [...new Set([folder, 'util', ...allowed])].flatMap((name) =>
-    name !== folder && name.startsWith('saga')
+    !folder.startsWith('saga') && name.startsWith('saga')
       ? open.filter((part) => part.startsWith(name)).map((part) => `${part}/index.ts`)
       : name,
   ),
@@ -73,6 +72,11 @@ const EXAMPLE_PROJECTS = ['examples/storefront', 'examples/subscription', 'examp
 
 const ZONES = [
   ...Object.entries(LAYERS).map(([folder, allowed]) => zoneOf(folder, allowed)),
+  {
+    target: 'src/saga',
+    from: EXPORTED.map((folder) => `src/${folder}/index.ts`),
+    message: "An entry point is for the package's users. Import the file that defines the name.",
+  },
   ...EXAMPLE_PROJECTS.map((target) => ({
     target,
     from: 'src',

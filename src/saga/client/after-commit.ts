@@ -4,7 +4,7 @@
  */
 import { afterCommitId, afterCommitOf, planFor } from '../common/index.js';
 import type { Committed, SagaDefinition, SagaRef } from '../common/index.js';
-import { sagaStore } from '../postgres/index.js';
+import { sagaStore } from '../postgres/store.js';
 import { sagaOptionsOf } from './options.js';
 import type { SagaOptions } from './options.js';
 import type { OnCommit } from './recovery/outcomes.js';

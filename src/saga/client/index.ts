@@ -42,4 +42,4 @@ export type { Submission, Submitted } from './start/submit.js';
 export { InvalidFilter } from './views.js';
 export type { SagaView } from './views.js';
 export { createWaiting } from './start/waiting.js';
-export type { ListFilter } from '../postgres/index.js';
+export type { ListFilter } from '../postgres/lists.js';

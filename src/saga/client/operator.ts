@@ -9,7 +9,8 @@ import {
   WAKE_SIGNAL,
 } from '../common/index.js';
 import type { Intervention, OperatorCommand, SagaDefinition, SagaStatus } from '../common/index.js';
-import type { OpenSaga, SagaRow } from '../postgres/index.js';
+import type { OpenSaga } from '../postgres/store.js';
+import type { SagaRow } from '../postgres/table.js';
 import type { SagaOptions } from './options.js';
 import type { Recovered } from './recovery/recovery.js';
 import type { Recall } from './recovery/sync-from-history.js';

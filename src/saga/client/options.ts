@@ -13,8 +13,9 @@ import type {
   StepExecution,
   StepRecord,
 } from '../common/index.js';
-import { sagaStore } from '../postgres/index.js';
-import type { SagaStore, StoredResponse } from '../postgres/index.js';
+import type { StoredResponse } from '../postgres/records.js';
+import { sagaStore } from '../postgres/store.js';
+import type { SagaStore } from '../postgres/store.js';
 import type { Found } from './temporal/calls.js';
 
 export type Ids = Omit<SagaRef, 'tenant'>;

@@ -1,6 +1,6 @@
 import { planFor, repairWorkflowId } from '../common/index.js';
 import type { SagaDefinition, SagaInstance } from '../common/index.js';
-import type { KeyedRequest } from '../postgres/index.js';
+import type { KeyedRequest } from '../postgres/records.js';
 import { createOperatorActions } from './operator.js';
 import type { SagaOptions } from './options.js';
 import { createOutcomes } from './recovery/outcomes.js';

@@ -8,7 +8,9 @@ import {
   WORKFLOW_NOTE,
 } from '../common/index.js';
 import type { SagaDefinition, SagaProgress } from '../common/index.js';
-import type { ListFilter, SagaRow, SagaStore } from '../postgres/index.js';
+import type { ListFilter } from '../postgres/lists.js';
+import type { SagaStore } from '../postgres/store.js';
+import type { SagaRow } from '../postgres/table.js';
 
 const MAX_LIMIT = 1_000;
 

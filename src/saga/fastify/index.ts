@@ -1,16 +1,16 @@
 /** The Fastify plugin that maps an `Idempotency-Key` to one saga. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import fastifyPlugin from 'fastify-plugin';
-import {
-  answerOnce,
-  createWaiting,
-  defaultError,
-  isRepeated,
-  keyedRequestOf,
-} from '../client/index.js';
-import type { AnswerOptions, BoundSaga, BoundWorkflow, StartProblem } from '../client/index.js';
+import type { BoundWorkflow } from '../client/bind-workflow.js';
+import type { BoundSaga } from '../client/bind.js';
+import { defaultError } from '../client/start/problems.js';
+import type { StartProblem } from '../client/start/problems.js';
+import { answerOnce, isRepeated, keyedRequestOf } from '../client/start/respond.js';
+import type { AnswerOptions } from '../client/start/respond.js';
+import { createWaiting } from '../client/start/waiting.js';
 import { idempotencyKeyOf } from '../common/index.js';
-import type { KeyedRequest, OutcomeFeed } from '../postgres/index.js';
+import type { OutcomeFeed } from '../postgres/outcome-feed.js';
+import type { KeyedRequest } from '../postgres/records.js';
 import { feedsOf, keepWorkflows } from './upkeep.js';
 
 export type { StartProblem };

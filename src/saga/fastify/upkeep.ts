@@ -1,10 +1,11 @@
 import type { FastifyInstance } from 'fastify';
 import type pg from 'pg';
 import { keepDoing } from '../../util/keep-doing.js';
-import { purgeOnce, reconcileOnce } from '../client/index.js';
-import type { BoundWorkflow } from '../client/index.js';
-import { listenForOutcomes } from '../postgres/index.js';
-import type { OutcomeFeed } from '../postgres/index.js';
+import type { BoundWorkflow } from '../client/bind-workflow.js';
+import { purgeOnce } from '../client/purge.js';
+import { reconcileOnce } from '../client/recovery/reconciler.js';
+import { listenForOutcomes } from '../postgres/outcome-feed.js';
+import type { OutcomeFeed } from '../postgres/outcome-feed.js';
 
 const PACE = { intervalMs: 20_000, retryMs: 20_000 };
 

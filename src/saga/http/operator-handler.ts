@@ -1,5 +1,7 @@
-import { InvalidFilter, responseOfError } from '../client/index.js';
-import type { BoundSaga, SagaView } from '../client/index.js';
+import type { BoundSaga } from '../client/bind.js';
+import { responseOfError } from '../client/start/problems.js';
+import { InvalidFilter } from '../client/views.js';
+import type { SagaView } from '../client/views.js';
 import { actionOf, filterOf, invalid, Rejected } from './operator-input.js';
 
 const CHANGES = ['cancel', 'retry', 'resolve'] as const;

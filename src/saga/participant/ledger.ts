@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { prepared } from '../postgres/index.js';
+import { prepared } from '../postgres/prepared.js';
 
 type Columns = Readonly<Record<string, unknown>>;
 

@@ -1,6 +1,7 @@
 /** The participant's rules on the library's own tables. */
 import type pg from 'pg';
-import { borrow, explainMissingTable } from '../postgres/index.js';
+import { borrow } from '../postgres/borrow.js';
+import { explainMissingTable } from '../postgres/migrate.js';
 import { withInnerFaults } from './inner-faults.js';
 import { participant } from './ledger.js';
 import type { Compensated, KeyedCall } from './ledger.js';

@@ -3,7 +3,7 @@ import { activityInfo } from '@temporalio/activity';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { isWaiting, partsOf, WAKE_SIGNAL } from '../common/index.js';
 import type { Decision, SagaDefinition, SagaWrite } from '../common/index.js';
-import { execution } from '../worker/index.js';
+import { execution } from '../worker/execution.js';
 import type { FailurePoint } from './failure-points.js';
 import { retryable } from './injected.js';
 import { sendAndWait, terminateBeforeRetry } from './interruptions.js';

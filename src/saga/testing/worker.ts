@@ -3,7 +3,8 @@ import { Worker } from '@temporalio/worker';
 import type { ActivityInterceptorsFactory, WorkerOptions } from '@temporalio/worker';
 import { afterCommitOf, pendingSteps, persistentFieldOf } from '../common/index.js';
 import type { SagaDefinition, SagaRef, SagaStart, StoreActivities } from '../common/index.js';
-import { requireActivities, stepInterceptor } from '../worker/index.js';
+import { requireActivities } from '../worker/setup-checks.js';
+import { stepInterceptor } from '../worker/step-interceptor.js';
 import { callWithFault } from './faulty-call.js';
 import type { Trial } from './trial.js';
 

@@ -1,7 +1,11 @@
 /** The Temporal worker plugin that runs sagas. */
 import type { WorkerPlugin } from '@temporalio/worker';
-import { reconcileOnce, withAfterCommit, withinTimeLimit } from '../client/index.js';
-import type { BoundSaga, MaintenanceOptions, SagaRuntime } from '../client/index.js';
+import { withAfterCommit } from '../client/bind.js';
+import type { BoundSaga } from '../client/bind.js';
+import { reconcileOnce } from '../client/recovery/reconciler.js';
+import type { MaintenanceOptions } from '../client/recovery/reconciler.js';
+import type { SagaRuntime } from '../client/runtime.js';
+import { withinTimeLimit } from '../client/temporal/calls.js';
 import { leaseCall, recallRow } from './leased-call.js';
 import { keepLeasedRounds } from './leased-rounds.js';
 import type { LeasedRounds } from './leased-rounds.js';
@@ -23,7 +27,8 @@ import { SWEEP_ROUND_SECONDS, sweepWaits } from './wait-checks.js';
 export type { AttemptReport };
 export { pending } from '../common/index.js';
 export type { Pending, StepAttempt } from '../common/index.js';
-export { purgeOnce, reconcileOnce } from '../client/index.js';
+export { purgeOnce } from '../client/purge.js';
+export { reconcileOnce } from '../client/recovery/reconciler.js';
 export { requireActivities, stepInterceptor };
 export { execution } from './execution.js';
 

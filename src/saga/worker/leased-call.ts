@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { activityInfo, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { within } from '../../util/within.js';
-import type { SagaRuntime } from '../client/index.js';
+import type { SagaRuntime } from '../client/runtime.js';
 import {
   detailsOf,
   END_FIELDS,
@@ -16,8 +16,9 @@ import {
   SAGA_FAILURES,
 } from '../common/index.js';
 import type { SagaDefinition, StepContext, StepRecord } from '../common/index.js';
-import { CallInFlight, stepsForRun } from '../postgres/index.js';
-import type { AttemptEnd, OpenSaga } from '../postgres/index.js';
+import type { AttemptEnd } from '../postgres/calls.js';
+import { CallInFlight, stepsForRun } from '../postgres/step-writer.js';
+import type { OpenSaga } from '../postgres/store.js';
 import { execution, isLaterRun } from './execution.js';
 
 /** Covers the time between taking the lease and starting the call, and between its end and the release. */

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Leases } from '../postgres/index.js';
+import type { Leases } from '../postgres/leases.js';
 
 /** After a failure, such as an outage of Postgres. */
 const RETRY_MS = 5_000;

@@ -1,6 +1,8 @@
 import { cancellationSignal, heartbeat, log } from '@temporalio/activity';
-import { purgeOnce, reconcileOnce } from '../client/index.js';
-import type { BoundSaga, MaintenanceOptions } from '../client/index.js';
+import type { BoundSaga } from '../client/bind.js';
+import { purgeOnce } from '../client/purge.js';
+import { reconcileOnce } from '../client/recovery/reconciler.js';
+import type { MaintenanceOptions } from '../client/recovery/reconciler.js';
 import type { MaintenanceActivities } from '../common/index.js';
 
 /** Temporal Cloud bills each heartbeat, so a short run sends none. */

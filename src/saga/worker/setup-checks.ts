@@ -1,6 +1,6 @@
 /** Finds mistakes in a worker's options and sagas, which would otherwise show only in an incident. */
 import { pathToFileURL } from 'node:url';
-import type { SagaRuntime } from '../client/index.js';
+import type { SagaRuntime } from '../client/runtime.js';
 import { findStep, similarTo, warn } from '../common/index.js';
 import type { SagaDefinition } from '../common/index.js';
 

@@ -1,9 +1,10 @@
 /** Checks waiting sagas outside their workflows, and wakes those that can go on. */
 import pLimit from 'p-limit';
 import { within } from '../../util/within.js';
-import type { MaintenanceOptions, SagaRuntime } from '../client/index.js';
+import type { MaintenanceOptions } from '../client/recovery/reconciler.js';
+import type { SagaRuntime } from '../client/runtime.js';
 import { isWaiting } from '../common/index.js';
-import type { OpenSaga } from '../postgres/index.js';
+import type { OpenSaga } from '../postgres/store.js';
 
 export const SWEEP_ROUND_SECONDS = 2;
 

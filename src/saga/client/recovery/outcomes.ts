@@ -20,7 +20,9 @@ import type {
   SagaStart,
   StepRecord,
 } from '../../common/index.js';
-import type { OpenSaga, Report, StoredResponse } from '../../postgres/index.js';
+import type { Report } from '../../postgres/derived-state.js';
+import type { StoredResponse } from '../../postgres/records.js';
+import type { OpenSaga } from '../../postgres/store.js';
 import { toStored } from '../options.js';
 import type { SagaOptions } from '../options.js';
 import { completedRun, lookUp } from '../temporal/calls.js';

@@ -1,8 +1,8 @@
 import pLimit from 'p-limit';
 import { waitDeadlineMs } from '../../common/index.js';
 import type { SagaRef, SagaStatus } from '../../common/index.js';
-import { Overloaded } from '../../postgres/index.js';
-import type { OpenSaga } from '../../postgres/index.js';
+import { Overloaded } from '../../postgres/errors.js';
+import type { OpenSaga } from '../../postgres/store.js';
 import type { BoundWorkflow } from '../bind-workflow.js';
 import { withAfterCommit } from '../bind.js';
 import type { BoundSaga } from '../bind.js';

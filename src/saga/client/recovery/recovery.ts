@@ -6,7 +6,7 @@ import {
   repairWorkflowId,
 } from '../../common/index.js';
 import type { RecordRef, SagaDefinition, SagaOutcome } from '../../common/index.js';
-import type { OpenSaga } from '../../postgres/index.js';
+import type { OpenSaga } from '../../postgres/store.js';
 import type { SagaOptions } from '../options.js';
 import { callEngine, lookUp, startWorkflow } from '../temporal/calls.js';
 import type { LookUp } from '../temporal/calls.js';

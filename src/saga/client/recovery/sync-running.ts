@@ -1,7 +1,7 @@
 /** A restore of Postgres leaves a row behind its run, and an outage of Temporal leaves a run behind its row. */
 import { isSettled, isWaiting, persistentFieldOf, WORKFLOW_NOTE } from '../../common/index.js';
 import type { SagaDefinition, StepRecord } from '../../common/index.js';
-import type { SagaRow } from '../../postgres/index.js';
+import type { SagaRow } from '../../postgres/table.js';
 import type { SagaOptions } from '../options.js';
 import { isIdle } from '../temporal/calls.js';
 import type { RunningRun } from '../temporal/calls.js';

@@ -1,15 +1,15 @@
 import type { Client } from '@temporalio/client';
-import { explainMissingTable } from '../../postgres/index.js';
+import { explainMissingTable } from '../../postgres/migrate.js';
 import type {
   Admit,
-  Columns,
   KeyedRequest,
-  OpenSaga,
   Records,
   RecordState,
   RowWrites,
   StoredResponse,
-} from '../../postgres/index.js';
+} from '../../postgres/records.js';
+import type { OpenSaga } from '../../postgres/store.js';
+import type { Columns } from '../../postgres/table.js';
 import type { RequestKind, StartHooks, StartOptions } from '../options.js';
 import type { Recovered } from '../recovery/recovery.js';
 import { lookUp, startWorkflow } from '../temporal/calls.js';

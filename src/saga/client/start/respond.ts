@@ -1,6 +1,8 @@
 /** Answers a request with an idempotency key, for any server. `submit` and the Fastify plugin send what it returns. */
 import type { SagaDefinition, SagaRef } from '../../common/index.js';
-import type { KeyedRequest, OutcomeFeed, SagaRow, StoredResponse } from '../../postgres/index.js';
+import type { OutcomeFeed } from '../../postgres/outcome-feed.js';
+import type { KeyedRequest, StoredResponse } from '../../postgres/records.js';
+import type { SagaRow } from '../../postgres/table.js';
 import type { StartOptions } from '../options.js';
 import { fingerprint } from './fingerprint.js';
 import type { FingerprintedRequest } from './fingerprint.js';

@@ -1,6 +1,7 @@
 import { InvalidItems, parseIdempotencyKey } from '../../common/index.js';
-import { outcomeFeedOf, Overloaded } from '../../postgres/index.js';
-import type { KeyedRequest, StoredResponse } from '../../postgres/index.js';
+import { Overloaded } from '../../postgres/errors.js';
+import { outcomeFeedOf } from '../../postgres/outcome-feed.js';
+import type { KeyedRequest, StoredResponse } from '../../postgres/records.js';
 import { defaultError, responseOfError } from './problems.js';
 import type { HttpError, StartProblem } from './problems.js';
 import { answerOnce, isRepeated, keyedRequestOf } from './respond.js';

@@ -1,4 +1,5 @@
-import type { KeyedRequest, OutcomeFeed, Records, StoredResponse } from '../../postgres/index.js';
+import type { OutcomeFeed } from '../../postgres/outcome-feed.js';
+import type { KeyedRequest, Records, StoredResponse } from '../../postgres/records.js';
 
 /** The feed misses notices after a lost connection or a failover, so each request also polls its record. */
 const POLL_INTERVAL_MS = 1_000;

@@ -8,7 +8,7 @@ import type {
 } from '@temporalio/client';
 import { within } from '../../../util/within.js';
 import type { RecordRef } from '../../common/index.js';
-import { Overloaded } from '../../postgres/index.js';
+import { Overloaded } from '../../postgres/errors.js';
 import { EngineUnavailable, isPastDeadline, isTransient, TemporalTimeout } from './errors.js';
 import { createGate } from './gate.js';
 import type { Gate } from './gate.js';

@@ -1,5 +1,5 @@
 import pLimit from 'p-limit';
-import { Overloaded } from '../../postgres/index.js';
+import { Overloaded } from '../../postgres/errors.js';
 
 export interface GateLimits {
   /** Calls that may run at once. */
