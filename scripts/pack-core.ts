@@ -1,5 +1,5 @@
 /** `npm run pack:core [-- folder]`: packs `src/saga` as `@order-saga/core`, and prints the tarball's path. */
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ENTRY_POINTS from '../src/saga/entry-points.json' with { type: 'json' };
 import { compile, pack, ROOT } from './pack.js';
@@ -45,8 +45,20 @@ function manifestOf(app: AppManifest): object {
   };
 }
 
+/** An editor shows `@internal` only in a tooltip. It strikes out a deprecated name, and offers it last. */
+function deprecateInternals(dist: string): void {
+  for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' })) {
+    if (!file.endsWith('.d.ts')) continue;
+    const path = join(dist, file);
+    const tags =
+      '@internal @deprecated For use by Order Saga itself. It is exported only for compatibility.';
+    writeFileSync(path, readFileSync(path, 'utf8').replaceAll('* @internal', `* ${tags}`));
+  }
+}
+
 pack(manifestOf, (staging) => {
   compile(join(ROOT, 'tsconfig.core.json'), join(staging, 'dist'));
+  deprecateInternals(join(staging, 'dist'));
   cpSync(join(ROOT, 'migrations/saga'), join(staging, 'migrations/saga'), { recursive: true });
   cpSync(join(ROOT, 'docs/library.md'), join(staging, 'README.md'));
   const tutorial = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');

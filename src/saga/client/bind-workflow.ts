@@ -2,7 +2,8 @@ import { WorkflowFailedError } from '@temporalio/client';
 import { cancelledOutcome, CONFIRMED } from '../common/index.js';
 import type { RecordRef, SagaInstance } from '../common/index.js';
 import type { KeyedRequest } from '../postgres/records.js';
-import type { OpenSaga } from '../postgres/store.js';
+import type { OpenSaga } from '../postgres/saga-store.js';
+import type { BoundWorkflow } from './bound-saga.js';
 import { startOptionsOf, toStored } from './options.js';
 import type { HttpResponse, Ids, StartOptions, WithDefaults } from './options.js';
 import type { Recovered } from './recovery/recovery.js';
@@ -20,9 +21,6 @@ export interface WorkflowOptions<Input, Result> extends StartOptions<Input> {
   failure(error: WorkflowFailedError, ids: Ids): HttpResponse;
 }
 
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- invariant in Input, so a list of different workflows needs any
-export type BoundWorkflow<Input = any> = ReturnType<typeof bindWorkflow<Input>>;
-
 const FAILED = 'workflow-failed';
 
 /**
@@ -37,7 +35,7 @@ const FAILED = 'workflow-failed';
 export function bindWorkflow<Input, Result = unknown>(
   workflowType: string,
   given: WithDefaults<WorkflowOptions<Input, Result>>,
-) {
+): BoundWorkflow<Input> {
   const definition = { workflow: workflowType, cancelReason: FAILED, idField: 'id' };
   const options = startOptionsOf<Input>(definition, given);
   const { client, store, taskQueue, limits } = options;

@@ -1,14 +1,12 @@
 import { afterCommitId, findStep } from '../common/index.js';
-import type { SagaDefinition } from '../common/index.js';
+import type { Committed, SagaDefinition } from '../common/index.js';
 import { bindAfterCommit } from './after-commit.js';
+import type { AnyInput, BoundSaga, SagaRuntime } from './bound-saga.js';
 import { sagaOptionsOf } from './options.js';
 import type { SagaOptions, WithDefaults } from './options.js';
 import { createRuntime } from './runtime.js';
 import { createSubmit } from './start/submit.js';
 import { createViews } from './views.js';
-
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- invariant in Input, so a list of different sagas needs any
-export type BoundSaga<Input = any, Result = unknown> = ReturnType<typeof bindSaga<Input, Result>>;
 
 /**
  * Connects a saga's definition to Temporal, Postgres and its HTTP responses. The API and the worker both need one.
@@ -20,7 +18,7 @@ export type BoundSaga<Input = any, Result = unknown> = ReturnType<typeof bindSag
 export function bindSaga<Input, Result = unknown>(
   definition: SagaDefinition<Input> & { readonly result?: Result },
   given: WithDefaults<SagaOptions<NoInfer<Input>, NoInfer<Result>>>,
-) {
+): BoundSaga<Input, Result> {
   const options = sagaOptionsOf<Input>(definition, given);
   const afterCommit = bindAfterCommit<Input>(definition, options);
   const runtime = createRuntime<Input>(definition, options, afterCommit?.insert);
@@ -47,7 +45,11 @@ export function bindSaga<Input, Result = unknown>(
   };
 }
 
-/** A saga, and the one that follows its commit. */
+/**
+ * A saga, and the one that follows its commit.
+ * @internal
+ */
 export const withAfterCommit = <Saga extends object>(
   saga: Saga & Partial<Pick<BoundSaga, 'afterCommit'>>,
-) => (saga.afterCommit === undefined ? [saga] : [saga, saga.afterCommit.runtime]);
+): (typeof saga | SagaRuntime<Committed<AnyInput>>)[] =>
+  saga.afterCommit === undefined ? [saga] : [saga, saga.afterCommit.runtime];

@@ -11,9 +11,9 @@ export type {
   StepRecord,
 } from '../common/index.js';
 export { bindWorkflow } from './bind-workflow.js';
-export type { BoundWorkflow, WorkflowOptions } from './bind-workflow.js';
+export type { WorkflowOptions } from './bind-workflow.js';
 export { bindSaga, withAfterCommit } from './bind.js';
-export type { BoundSaga } from './bind.js';
+export type { BoundSaga, BoundWorkflow, SagaRuntime } from './bound-saga.js';
 export { callsToEnd, withinTimeLimit } from './temporal/calls.js';
 export {
   EngineUnavailable,
@@ -37,7 +37,6 @@ export { ResponseFailed } from './recovery/outcomes.js';
 export { defaultError, responseOfError } from './start/problems.js';
 export type { HttpError, StartProblem } from './start/problems.js';
 export { purgeOnce } from './purge.js';
-export type { SagaRuntime } from './runtime.js';
 export type { Submission, Submitted } from './start/submit.js';
 export { InvalidFilter } from './views.js';
 export type { SagaView } from './views.js';

@@ -9,11 +9,11 @@ import {
   WAKE_SIGNAL,
 } from '../common/index.js';
 import type { Intervention, OperatorCommand, SagaDefinition, SagaStatus } from '../common/index.js';
-import type { OpenSaga } from '../postgres/store.js';
+import type { OpenSaga } from '../postgres/saga-store.js';
 import type { SagaRow } from '../postgres/table.js';
 import type { SagaOptions } from './options.js';
 import type { Recovered } from './recovery/recovery.js';
-import type { Recall } from './recovery/sync-from-history.js';
+import type { HistorySync } from './recovery/sync-from-history.js';
 import { callEngine, lookUp } from './temporal/calls.js';
 import { isEngineUnavailable } from './temporal/errors.js';
 import type { Signals } from './temporal/signals.js';
@@ -26,15 +26,10 @@ export function createOperatorActions<Input>(
   definition: SagaDefinition<Input>,
   { client, store }: SagaOptions<Input>,
   recover: (saga: OpenSaga<Input>) => Promise<Recovered>,
-  { recall, leasedCalls }: Recall,
+  { recall, leasedCalls }: HistorySync,
   { sendActions }: Signals,
 ) {
   return {
-    /**
-     * Cancels a saga unless it has committed. The request is stored, and the reconciler delivers it after an outage.
-     *
-     * @returns the status at that time, or undefined for an unknown id. `confirmed` means too late.
-     */
     async cancel(tenant: string, id: string): Promise<SagaStatus | undefined> {
       if (definition.isForwardOnly) {
         throw new TypeError(`${definition.workflow} is forward-only, and cannot be cancelled.`);
@@ -49,11 +44,6 @@ export function createOperatorActions<Input>(
       return row.status;
     },
 
-    /**
-     * Makes a waiting step repeat its call now. Call it from a webhook. It does nothing unless the saga waits.
-     *
-     * @throws EngineUnavailable if the signal did not arrive. The next poll or sweep makes up for it.
-     */
     async wake(tenant: string, id: string): Promise<void> {
       const row = await waitingRow(tenant, id);
       if (row === undefined) return;
@@ -68,15 +58,6 @@ export function createOperatorActions<Input>(
 
     waitingRow,
 
-    /**
-     * Retries or resolves a stuck compensation, or a stuck step of a forward-only saga. The action is stored, and the
-     * reconciler delivers it after an outage.
-     *
-     * @param command without `step`, it means the stuck one.
-     * @returns false if it is not stuck, or if another operator has resolved it.
-     * @example
-     * await trips.signalOperator({ tenant, id }, 'resolve', { step: 'hotel', who: 'ada', why: 'cancelled by phone' });
-     */
     async signalOperator(
       { tenant, id }: Pick<SagaRow, 'tenant' | 'id'>,
       action: Intervention['action'],

@@ -14,8 +14,8 @@ import type {
   StepRecord,
 } from '../common/index.js';
 import type { StoredResponse } from '../postgres/records.js';
+import type { SagaStore } from '../postgres/saga-store.js';
 import { sagaStore } from '../postgres/store.js';
-import type { SagaStore } from '../postgres/store.js';
 import type { Found } from './temporal/calls.js';
 
 export type Ids = Omit<SagaRef, 'tenant'>;
@@ -112,6 +112,7 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
   readonly retentionSeconds?: number;
   /** Makes waiting cheap. Give it to the API and to the workers. It applies to new workflows. */
   readonly sweep?: WaitSweep<Input> | undefined;
+  /** @internal */
   readonly legacy?: LegacyWorkflows<Input>;
 }
 
@@ -220,7 +221,10 @@ export function toStored({ status, headers = {}, body }: HttpResponse): StoredRe
   };
 }
 
-/** Lets sagas run on older workflow code under the same workflow types. Their rows have no plan. */
+/**
+ * Lets sagas run on older workflow code under the same workflow types. Their rows have no plan.
+ * @internal
+ */
 export interface LegacyWorkflows<Input> {
   /** The steps that the older code runs. */
   readonly plan: readonly string[];

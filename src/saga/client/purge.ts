@@ -1,11 +1,9 @@
 import pLimit from 'p-limit';
 import { afterCommitId, isFinal, repairWorkflowId } from '../common/index.js';
 import type { SagaRef } from '../common/index.js';
-import type { BoundWorkflow } from './bind-workflow.js';
 import { withAfterCommit } from './bind.js';
-import type { BoundSaga } from './bind.js';
+import type { BoundSaga, BoundWorkflow, SagaRuntime } from './bound-saga.js';
 import type { MaintenanceOptions } from './recovery/reconciler.js';
-import type { SagaRuntime } from './runtime.js';
 import { lookUp } from './temporal/calls.js';
 
 /** Small enough not to hold up requests, which write the same table. */

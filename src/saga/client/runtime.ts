@@ -1,29 +1,27 @@
 import { planFor, repairWorkflowId } from '../common/index.js';
 import type { SagaDefinition, SagaInstance } from '../common/index.js';
 import type { KeyedRequest } from '../postgres/records.js';
+import type { SagaRuntime } from './bound-saga.js';
 import { createOperatorActions } from './operator.js';
 import type { SagaOptions } from './options.js';
 import { createOutcomes } from './recovery/outcomes.js';
 import type { OnCommit } from './recovery/outcomes.js';
 import { createRecovery } from './recovery/recovery.js';
-import { createRecall } from './recovery/sync-from-history.js';
+import { createHistorySync } from './recovery/sync-from-history.js';
 import { createStart } from './start/idempotent-start.js';
 import type { Operation, RowOptions, StartResult } from './start/idempotent-start.js';
 import { lookUp } from './temporal/calls.js';
 import { createSignals } from './temporal/signals.js';
 import { canSweep, workflowOptions } from './temporal/workflow-options.js';
 
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- invariant in Input, so a list of different sagas needs any
-export type SagaRuntime<Input = any> = ReturnType<typeof createRuntime<Input>>;
-
 /** What starts, recovers and ends the sagas of one definition. */
 export function createRuntime<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
   onCommit?: OnCommit<Input>,
-) {
+): SagaRuntime<Input> {
   const { client, store, legacy } = options;
-  const histories = createRecall(definition, options);
+  const histories = createHistorySync(definition, options);
   const signals = createSignals(definition, options);
   const outcomes = createOutcomes(definition, options, histories, onCommit);
   const recover = createRecovery(definition, options, outcomes, histories, signals);

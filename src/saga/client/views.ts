@@ -9,7 +9,7 @@ import {
 } from '../common/index.js';
 import type { SagaDefinition, SagaProgress } from '../common/index.js';
 import type { ListFilter } from '../postgres/lists.js';
-import type { SagaStore } from '../postgres/store.js';
+import type { SagaStore } from '../postgres/saga-store.js';
 import type { SagaRow } from '../postgres/table.js';
 
 const MAX_LIMIT = 1_000;
@@ -51,24 +51,16 @@ export function createViews<Input, Result>(saga: Rows<Input>, after: Rows<unknow
   const afterCommit = after?.definition.workflow;
 
   return {
-    /** @returns undefined for an unknown id, and for another tenant's. */
     async read(tenant: string, id: string): Promise<View | undefined> {
       const row = await store.read(tenant, id);
       return row && viewOf(row);
     },
 
-    /**
-     * Lists sagas, newest first.
-     *
-     * @example
-     * const overdue = await trips.list({ status: 'processing', olderThanSeconds: 3_600 });
-     */
     async list(filter: ListFilter = {}): Promise<readonly View[]> {
       requireValid(filter);
       return Promise.all((await store.list({ ...filter, afterCommit })).map(viewOf));
     },
 
-    /** As `list({ attention: true })`, but oldest first. */
     async needingAttention(limit = 100): Promise<readonly View[]> {
       const rows = await store.list({ attention: true, isOldestFirst: true, limit, afterCommit });
       return Promise.all(rows.map(viewOf));

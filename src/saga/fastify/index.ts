@@ -1,8 +1,7 @@
 /** The Fastify plugin that maps an `Idempotency-Key` to one saga. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import fastifyPlugin from 'fastify-plugin';
-import type { BoundWorkflow } from '../client/bind-workflow.js';
-import type { BoundSaga } from '../client/bind.js';
+import type { BoundSaga, BoundWorkflow } from '../client/bound-saga.js';
 import { defaultError } from '../client/start/problems.js';
 import type { StartProblem } from '../client/start/problems.js';
 import { answerOnce, isRepeated, keyedRequestOf } from '../client/start/respond.js';

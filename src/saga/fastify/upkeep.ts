@@ -1,7 +1,7 @@
 import type { FastifyInstance } from 'fastify';
 import type pg from 'pg';
 import { keepDoing } from '../../util/keep-doing.js';
-import type { BoundWorkflow } from '../client/bind-workflow.js';
+import type { BoundWorkflow } from '../client/bound-saga.js';
 import { purgeOnce } from '../client/purge.js';
 import { reconcileOnce } from '../client/recovery/reconciler.js';
 import { listenForOutcomes } from '../postgres/outcome-feed.js';

@@ -1,4 +1,4 @@
-import type { BoundSaga } from '../client/bind.js';
+import type { BoundSaga } from '../client/bound-saga.js';
 import { responseOfError } from '../client/start/problems.js';
 import { InvalidFilter } from '../client/views.js';
 import type { SagaView } from '../client/views.js';

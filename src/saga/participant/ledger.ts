@@ -40,11 +40,45 @@ export interface Compensated {
   readonly isFirst: boolean;
 }
 
+type StoredRow<Row> = Row & Columns & { readonly kind: string; readonly compensated?: boolean };
+
+type Effect<Row> =
+  | { readonly row: StoredRow<Row>; readonly state: 'rejected' }
+  | { readonly row: StoredRow<Row>; readonly state: 'voided' }
+  | { readonly row: StoredRow<Row>; readonly state: 'compensated' | 'applied' };
+
+type Participant<Row> = {
+  /**
+   * Applies an effect once per key. A rejection is returned, not thrown, so that it commits and repeats get it too.
+   *
+   * @param call `columns` are the values for the effect's row.
+   * @param apply returns false to reject. What it wrote is then rolled back.
+   */
+  applyOnce: (
+    tx: pg.ClientBase,
+    call: KeyedCall & { readonly columns: Columns },
+    apply: () => boolean | Promise<boolean>,
+  ) => Promise<Applied<Row>>;
+
+  /**
+   * Compensates the effect of `stepKey` once, under whatever key. If the effect has not arrived, a tombstone blocks it.
+   * Roll back after `owner-mismatch`, so that the call's key stays free.
+   */
+  compensateOnce: (
+    tx: pg.ClientBase,
+    call: KeyedCall & { readonly stepKey: string },
+    compensate?: (row: Row) => Promise<void>,
+  ) => Promise<Compensated>;
+
+  /** What became of a forward key. */
+  read: (db: pg.Pool | pg.ClientBase, stepKey: string) => Promise<Effect<Row> | undefined>;
+};
+
 /**
  * `applyOnce` and `compensateOnce` for a service that keeps its ledger in tables of its own.
  * Both run in the caller's open transaction, at read committed. Primary keys decide every race.
  */
-export function participant<Row extends object>(tables: LedgerTables) {
+export function participant<Row extends object>(tables: LedgerTables): Participant<Row> {
   const { effects, compensations, keys = 'idempotency_keys', key, owner } = tables;
   const columns = [owner, ...Object.keys(tables.columns)].join(', ');
   const insertEffect = `
@@ -60,15 +94,8 @@ export function participant<Row extends object>(tables: LedgerTables) {
     from ${effects} where ${key} = $1`;
   const insertKey = `insert into ${keys} (key, request) values ($1, $2) on conflict do nothing`;
   const sameRequest = `select from ${keys} where key = $1 and request = $2`;
-  type Stored = Row & Columns & { readonly kind: string; readonly compensated?: boolean };
   return { applyOnce, compensateOnce, read };
 
-  /**
-   * Applies an effect once per key. A rejection is returned, not thrown, so that it commits and repeats get it too.
-   *
-   * @param call `columns` are the values for the effect's row.
-   * @param apply returns false to reject. What it wrote is then rolled back.
-   */
   async function applyOnce(
     tx: pg.ClientBase,
     call: KeyedCall & { readonly columns: Columns },
@@ -88,10 +115,6 @@ export function participant<Row extends object>(tables: LedgerTables) {
     return { status: 'rejected' };
   }
 
-  /**
-   * Compensates the effect of `stepKey` once, under whatever key. If the effect has not arrived, a tombstone blocks it.
-   * Roll back after `owner-mismatch`, so that the call's key stays free.
-   */
   async function compensateOnce(
     tx: pg.ClientBase,
     call: KeyedCall & { readonly stepKey: string },
@@ -109,13 +132,15 @@ export function participant<Row extends object>(tables: LedgerTables) {
     return { status: 'compensated', isFirst: true };
   }
 
-  /** What became of a forward key. */
-  async function read(db: pg.Pool | pg.ClientBase, stepKey: string) {
-    const [row] = (await db.query<Stored>(prepared(select, [stepKey]))).rows;
+  async function read(
+    db: pg.Pool | pg.ClientBase,
+    stepKey: string,
+  ): Promise<Effect<Row> | undefined> {
+    const [row] = (await db.query<StoredRow<Row>>(prepared(select, [stepKey]))).rows;
     if (row === undefined) return undefined;
-    if (row.kind === 'refusal') return { row, state: 'rejected' } as const;
-    if (row.kind === 'void') return { row, state: 'voided' } as const;
-    return { row, state: row.compensated ? 'compensated' : 'applied' } as const;
+    if (row.kind === 'refusal') return { row, state: 'rejected' };
+    if (row.kind === 'void') return { row, state: 'voided' };
+    return { row, state: row.compensated ? 'compensated' : 'applied' };
   }
 
   /** Waits for a concurrent insert of the same key. @returns undefined if that one came first. */
@@ -125,9 +150,9 @@ export function participant<Row extends object>(tables: LedgerTables) {
     kind: string,
     ownerId: string,
     values: Columns,
-  ): Promise<Stored | undefined> {
+  ): Promise<StoredRow<Row> | undefined> {
     const row = JSON.stringify({ ...values, [owner]: ownerId });
-    return (await tx.query<Stored>(prepared(insertEffect, [stepKey, kind, row]))).rows[0];
+    return (await tx.query<StoredRow<Row>>(prepared(insertEffect, [stepKey, kind, row]))).rows[0];
   }
 
   /** @returns false if the key was used for another request. */

@@ -1,7 +1,7 @@
 /** The SQL of operator actions, and of the leases and results of the calls that they are about. */
 import type pg from 'pg';
-import type { OperatorAction, SagaRef, StepRecord } from '../common/index.js';
 import { interventionOf, isTime } from '../common/index.js';
+import type { OperatorAction, SagaRef, StepRecord } from '../common/index.js';
 import { prepared } from './prepared.js';
 import type { SupportTables } from './table.js';
 
@@ -41,6 +41,7 @@ export interface LeaseRequest {
   readonly wasCalled: boolean;
 }
 
+/** @internal */
 export interface AttemptEnd {
   readonly token: string;
   readonly isInDoubt: boolean;

@@ -14,7 +14,10 @@ import type { SagaRow } from './table.js';
 
 export type RowState = Pick<SagaRow, 'status' | 'decision' | 'reason' | 'steps' | 'stepNotes'>;
 
-/** What a writer knows about a saga. */
+/**
+ * What a writer knows about a saga.
+ * @internal
+ */
 export interface Report {
   /** As a run has them now. */
   readonly steps?: readonly StepRecord[];

@@ -28,6 +28,6 @@ export type { StoreListener } from './state-writes.js';
 export { CallInFlight, stepsForRun } from './step-writer.js';
 export type { Changed } from './step-writer.js';
 export { sagaStore } from './store.js';
-export type { NotedSaga, OpenSaga, SagaStore } from './store.js';
+export type { NotedSaga, OpenSaga, SagaStore } from './saga-store.js';
 export { columnsOf, toSagaRow } from './table.js';
 export type { Columns, SagaRow, SagaTable } from './table.js';

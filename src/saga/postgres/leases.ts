@@ -6,10 +6,14 @@ export interface Lease {
   readonly leftMs: number;
 }
 
-export type Leases = ReturnType<typeof createLeases>;
+/** @internal */
+export type Leases = {
+  /** Takes a lease that has expired. Nobody renews or releases one. */
+  take(name: string, seconds: number): Promise<Lease>;
+};
 
 /** Leases in the table `leases`, by the database's clock. They need no session, so they work behind a pooler. */
-export function createLeases(pool: pg.Pool, leases: string) {
+export function createLeases(pool: pg.Pool, leases: string): Leases {
   // An expiry that is too far away was written while the clock was ahead.
   const take = `
     with taken as (
@@ -21,8 +25,7 @@ export function createLeases(pool: pg.Pool, leases: string) {
     select exists (select from taken) as is_taken,
       (select extract(epoch from expires_at - now())::float8 from ${leases} where name = $1) as left_seconds`;
   return {
-    /** Takes a lease that has expired. Nobody renews or releases one. */
-    async take(name: string, seconds: number): Promise<Lease> {
+    async take(name, seconds) {
       const [row] = (await pool.query<LeaseRow>(take, [name, seconds])).rows;
       const isTaken = row?.is_taken === true;
       // If another worker has just taken it, this statement still reads the old expiry.

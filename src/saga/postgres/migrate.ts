@@ -3,7 +3,10 @@ import type pg from 'pg';
 import Postgrator from 'postgrator';
 import { borrow } from './borrow.js';
 
-/** Numbered SQL files, and the table that records which of them have run. */
+/**
+ * Numbered SQL files, and the table that records which of them have run.
+ * @internal
+ */
 export interface Migrations {
   readonly folder: URL;
   readonly table: string;
@@ -52,6 +55,7 @@ export function migrate(pool: pg.Pool): Promise<readonly number[]> {
  *
  * @param locate called under the lock.
  * @param onCreated runs in the last version's transaction, if this call began with an empty database.
+ * @internal
  */
 export async function applyMigrations(
   client: pg.ClientBase,
@@ -76,7 +80,10 @@ export async function applyMigrations(
   }
 }
 
-/** Reads versions and applies migrations through `db`. */
+/**
+ * Reads versions and applies migrations through `db`.
+ * @internal
+ */
 export function migratorOf(
   db: pg.Pool | pg.ClientBase,
   { folder, table, edit }: Migrations,
@@ -113,7 +120,10 @@ export class NotMigrated extends Error {
   }
 }
 
-/** Rethrows an error, as `NotMigrated` if it is about a missing table of the library. */
+/**
+ * Rethrows an error, as `NotMigrated` if it is about a missing table of the library.
+ * @internal
+ */
 export function explainMissingTable(error: unknown): never {
   const isUndefinedTable = error instanceof Error && 'code' in error && error.code === '42P01';
   throw isUndefinedTable && /\bsaga_/.test(error.message) ? new NotMigrated(error) : error;

@@ -84,7 +84,10 @@ function read(payload: string): Notice | undefined {
 
 const poolFeeds = new WeakMap<pg.Pool, OutcomeFeed>();
 
-/** The feed of a pool, opened at its first use. It keeps no process alive, and closes soon after the pool. */
+/**
+ * The feed of a pool, opened at its first use. It keeps no process alive, and closes soon after the pool.
+ * @internal
+ */
 export function outcomeFeedOf(pool: pg.Pool): OutcomeFeed {
   const known = poolFeeds.get(pool);
   if (known !== undefined) return known;

@@ -5,7 +5,10 @@ import { inTransaction } from './borrow.js';
 import { Overloaded } from './errors.js';
 import { prepared } from './prepared.js';
 
-/** A request with an idempotency key. */
+/**
+ * A request with an idempotency key.
+ * @internal
+ */
 export interface KeyedRequest extends RecordRef {
   /** The raw key. It is stored for support queries and goes nowhere else. */
   readonly key: string;
@@ -25,7 +28,10 @@ interface SqlPart {
   readonly values: readonly unknown[];
 }
 
-/** Statements on the resource's table. They take effect only if the CTE `claim` holds the record. */
+/**
+ * Statements on the resource's table. They take effect only if the CTE `claim` holds the record.
+ * @internal
+ */
 export interface RowWrites {
   readonly insert: (resourceId: string) => SqlPart;
   /** Deletes the rows that were written for this key and never used. */
@@ -36,6 +42,7 @@ export interface RowWrites {
 /** Runs in the transaction that inserts a new saga's row, after the insert. If it throws, nothing is stored. */
 export type Admit = (tx: pg.ClientBase) => Promise<void>;
 
+/** @internal */
 export type RecordState =
   | { readonly kind: 'new' | 'unfinished'; readonly resourceId: string }
   | { readonly kind: 'completed'; readonly resourceId: string; readonly response: StoredResponse }
@@ -44,10 +51,44 @@ export type RecordState =
 /** The loser of an insert reads the winner's record in its second round, unless a purge has deleted it. */
 const MAX_ROUNDS = 5;
 
-export type Records = ReturnType<typeof createRecords>;
+/** @internal */
+export type Records = {
+  /**
+   * Inserts the record together with its resource's row, or returns the state of the record that came first.
+   *
+   * @param isFree asked about an expired record, which gives way only if nothing else remembers its key.
+   */
+  take(
+    request: KeyedRequest,
+    resourceId: string,
+    rows: RowWrites,
+    isFree: (resourceId: string) => Promise<boolean>,
+  ): Promise<RecordState>;
+
+  /** The record's state, also after its expiry. */
+  find(request: KeyedRequest): Promise<RecordState | undefined>;
+
+  /**
+   * Points a lost or unfinished record at the resource that the key's workflow has, and deletes unused rows.
+   *
+   * @param hasEnded whether the workflow is closed, so that only the caller would complete the record.
+   */
+  adopt(
+    request: KeyedRequest,
+    resourceId: string,
+    rows: RowWrites,
+    hasEnded?: boolean,
+  ): Promise<void>;
+
+  /** Deletes an unfinished record whose key turned out to belong to the resource `keptId`. */
+  release(request: KeyedRequest, keptId: string, rows: RowWrites): Promise<void>;
+
+  /** Deletes expired records, by the database's clock. @returns how many. */
+  purge(limit: number): Promise<number>;
+};
 
 /** The idempotency records, in `table`: one row per key, and the first insert wins. */
-export function createRecords(pool: pg.Pool, table: string) {
+export function createRecords(pool: pg.Pool, table: string): Records {
   const statements = statementsOn(table);
   const read: (request: KeyedRequest) => Promise<RecordRow | undefined> = batchedRead(
     pool,
@@ -55,17 +96,7 @@ export function createRecords(pool: pg.Pool, table: string) {
     statements.read,
   );
   return {
-    /**
-     * Inserts the record together with its resource's row, or returns the state of the record that came first.
-     *
-     * @param isFree asked about an expired record, which gives way only if nothing else remembers its key.
-     */
-    async take(
-      request: KeyedRequest,
-      resourceId: string,
-      rows: RowWrites,
-      isFree: (resourceId: string) => Promise<boolean>,
-    ): Promise<RecordState> {
+    async take(request, resourceId, rows, isFree) {
       for (let round = 1; round <= MAX_ROUNDS; round += 1) {
         const row = await read(request);
         if (row !== undefined) {
@@ -77,23 +108,12 @@ export function createRecords(pool: pg.Pool, table: string) {
       throw new Overloaded('requests with this key');
     },
 
-    /** The record's state, also after its expiry. */
-    async find(request: KeyedRequest): Promise<RecordState | undefined> {
+    async find(request) {
       const row = await read(request);
       return row && toState(row, request);
     },
 
-    /**
-     * Points a lost or unfinished record at the resource that the key's workflow has, and deletes unused rows.
-     *
-     * @param hasEnded whether the workflow is closed, so that only the caller would complete the record.
-     */
-    async adopt(
-      request: KeyedRequest,
-      resourceId: string,
-      rows: RowWrites,
-      hasEnded = false,
-    ): Promise<void> {
+    async adopt(request, resourceId, rows, hasEnded = false) {
       const values = [...valuesOf(request, resourceId), hasEnded];
       await write(
         pool,
@@ -104,14 +124,12 @@ export function createRecords(pool: pg.Pool, table: string) {
       );
     },
 
-    /** Deletes an unfinished record whose key turned out to belong to the resource `keptId`. */
-    async release(request: KeyedRequest, keptId: string, rows: RowWrites): Promise<void> {
+    async release(request, keptId, rows) {
       const values = [...keyOf(request), request.requestHash, keptId];
       await write(pool, statements.release, values, rows.deleteOthers(keptId));
     },
 
-    /** Deletes expired records, by the database's clock. @returns how many. */
-    async purge(limit: number): Promise<number> {
+    async purge(limit) {
       return (await pool.query(statements.purge, [limit])).rowCount ?? 0;
     },
   };

@@ -1,12 +1,5 @@
 import type pg from 'pg';
-import type {
-  Committed,
-  RecordRef,
-  SagaInstance,
-  SagaRef,
-  SagaStatus,
-  StepNotes,
-} from '../common/index.js';
+import type { SagaInstance, SagaRef, SagaStatus } from '../common/index.js';
 import { batchedRead } from './batched-read.js';
 import type { Ref } from './calls.js';
 import { createLeases } from './leases.js';
@@ -14,32 +7,16 @@ import { listQuery, retentionStatements } from './lists.js';
 import type { ListOptions } from './lists.js';
 import { explainMissingTable, NotMigrated } from './migrate.js';
 import { createRecords } from './records.js';
-import type { RowWrites } from './records.js';
 import { createResults } from './results.js';
+import type { OnUnreadable, OpenSaga, SagaStore } from './saga-store.js';
 import { createStateWrites } from './state-writes.js';
 import type { StoreListener } from './state-writes.js';
 import { statementsFor } from './statements.js';
 import { defaultTable, supportOf, toSagaRow } from './table.js';
-import type { Columns, SagaRow, SagaTable, StoredSaga } from './table.js';
-
-/** A saga's row with what it takes to resume it. */
-export interface OpenSaga<Input = unknown> extends SagaRow<Input> {
-  /** Undefined if the idempotency record is lost or purged. */
-  readonly record: RecordRef | undefined;
-  readonly hasResponse: boolean;
-}
-
-export interface NotedSaga extends Pick<SagaRef, 'tenant' | 'id'> {
-  readonly notes: StepNotes;
-}
+import type { Columns, SagaTable, StoredSaga } from './table.js';
 
 /** Thousands of sagas may wait for an operator for days, so the reconciler checks them less often. */
 const ATTENTION_INTERVAL_SECONDS = 60;
-
-/** Reports a saga that is left out, because its input cannot be decoded. */
-type OnUnreadable = (id: string, error: unknown) => void;
-
-export type SagaStore<Input = unknown> = ReturnType<typeof sagaStore<Input>>;
 
 /**
  * A saga's rows and idempotency records. Every method is one transaction, and safe to repeat.
@@ -54,7 +31,7 @@ export function sagaStore<Input>(
   definition: StoredSaga<Input>,
   table: SagaTable<Input> = defaultTable(definition.workflow),
   listener: StoreListener<Input> = {},
-) {
+): SagaStore<Input> {
   const sql = statementsFor(table);
   const retention = retentionStatements(table);
   const results = createResults(pool, definition.workflow);
@@ -71,16 +48,13 @@ export function sagaStore<Input>(
     leases: createLeases(pool, leases),
     ...createStateWrites({ pool, definition, table, sql, listener, results, valuesOf, read }),
 
-    /** What a saga has committed. Undefined if it has not, or has committed nothing. */
-    resultOf: (saga: Ref): Promise<unknown> => results.read(saga),
+    resultOf: (saga) => results.read(saga),
 
-    /** The events of the saga that follows this one's commit. */
     afterCommitListener: {
       onNeedsAttention: ({ input }) => listener.onNeedsAttention?.(input),
-    } as StoreListener<Committed<Input>>,
+    },
 
-    /** @throws NotMigrated if the store needs the library's tables and they are missing. An outage is no error. */
-    async requireTables(): Promise<void> {
+    async requireTables() {
       if (table.support !== undefined) return;
       try {
         await pool
@@ -91,12 +65,7 @@ export function sagaStore<Input>(
       }
     },
 
-    /** The writes to the saga's table that share a statement with its idempotency record. */
-    rowWrites(
-      { tenant, workflowId }: Omit<SagaRef, 'id'>,
-      sagaOf: (id: string) => SagaInstance<Input>,
-      extra?: Columns,
-    ): RowWrites {
+    rowWrites({ tenant, workflowId }, sagaOf, extra) {
       return {
         insert: (id) => ({ sql: sql.insert, values: valuesOf(sagaOf(id), extra) }),
         deleteOthers: (kept) => ({ sql: sql.deleteOthers, values: [tenant, workflowId, kept] }),
@@ -107,96 +76,59 @@ export function sagaStore<Input>(
 
     list,
 
-    /** The sagas that need an operator, oldest first. */
-    needingAttention: (limit: number): Promise<readonly OpenSaga<Input>[]> =>
-      list({ attention: true, isOldestFirst: true, limit }),
+    needingAttention: (limit) => list({ attention: true, isOldestFirst: true, limit }),
 
-    /** Sagas that ended longer ago and have no idempotency record any more, oldest first. */
-    finished: async (seconds: number, limit: number, offset: number): Promise<SagaRef[]> =>
+    finished: async (seconds, limit, offset) =>
       (await pool.query<SagaRef>(retention.finished, [seconds, limit, offset])).rows,
 
-    /** Deletes such sagas with their results, calls and operator actions. @returns how many. */
-    async deleteFinished(ids: readonly string[]): Promise<number> {
+    async deleteFinished(ids) {
       const text = retention.deleteFinished(await results.exists());
       return (await pool.query(text, [ids, definition.workflow])).rowCount ?? 0;
     },
 
-    /** Merges notes into the rows of open sagas. @returns the ids of the rows that were locked, to try again. */
-    async writeNotes(sagas: readonly NotedSaga[]): Promise<ReadonlySet<string>> {
+    async writeNotes(sagas) {
       const { rows } = await pool.query<{ id: string }>(sql.writeNotes, [JSON.stringify(sagas)]);
       return new Set(rows.map(({ id }) => id));
     },
 
-    /** Replaces the input and the plan of an undecided saga. */
-    async rewriteInput(saga: SagaInstance<Input>): Promise<void> {
+    async rewriteInput(saga) {
       const [tenant, id, , columns] = valuesOf(saga);
       await pool.query(sql.rewriteInput, [tenant, id, columns]);
     },
 
-    /** Records a cancel request, unless the saga has ended. @returns its status, or undefined if it is unknown. */
-    async requestCancel(tenant: string, id: string): Promise<SagaStatus | undefined> {
+    async requestCancel(tenant, id) {
       const { rows } = await pool.query<{ status: SagaStatus }>(sql.requestCancel, [tenant, id]);
       return rows[0]?.status;
     },
 
-    /**
-     * Takes the open sagas that were checked longest ago, and marks them. Concurrent callers get different ones.
-     *
-     * @param isSwept leaves out those that wait for an outside event.
-     */
-    takeUntouched: (
-      forSeconds: number,
-      limit: number,
-      onUnreadable?: OnUnreadable,
-      isSwept = false,
-    ) =>
+    takeUntouched: (forSeconds, limit, onUnreadable, isSwept = false) =>
       readAll(
         sql.takeUntouched,
         [forSeconds, ATTENTION_INTERVAL_SECONDS, limit, isSwept],
         onUnreadable,
       ),
 
-    /** Takes the waiting sagas whose check is due, and marks them. Concurrent callers get different ones. */
-    takeWaiting: (everySeconds: number, limit: number) =>
-      readAll(sql.waits.takeDue, [everySeconds, limit]),
+    takeWaiting: (everySeconds, limit) => readAll(sql.waits.takeDue, [everySeconds, limit]),
 
-    /** The waiting sagas that are cancelled or past their deadline, and a few of the others. */
-    suspectWaiting: (
-      forSeconds: number,
-      deadlineSeconds: number,
-      limit: number,
-      onUnreadable?: OnUnreadable,
-    ) => readAll(sql.waits.suspect, [forSeconds, deadlineSeconds, limit], onUnreadable),
+    suspectWaiting: (forSeconds, deadlineSeconds, limit, onUnreadable) =>
+      readAll(sql.waits.suspect, [forSeconds, deadlineSeconds, limit], onUnreadable),
 
-    waitingAmong: (ids: readonly string[], onUnreadable?: OnUnreadable) =>
-      readAll(sql.waits.among, [ids], onUnreadable),
+    waitingAmong: (ids, onUnreadable) => readAll(sql.waits.among, [ids], onUnreadable),
 
-    /** Whether another saga was requested under the same idempotency key, as after the key's expiry. */
-    async sharesKey({ tenant, id, workflowId }: SagaRef): Promise<boolean> {
+    async sharesKey({ tenant, id, workflowId }) {
       return (await pool.query(sql.sharesKey, [tenant, id, workflowId])).rowCount === 1;
     },
 
-    /** @returns the ids that have no row. */
-    missing: (sagas: readonly Ref[]): Promise<ReadonlySet<string>> => idsAmong(sagas, sql.missing),
+    missing: (sagas) => idsAmong(sagas, sql.missing),
 
-    /** @returns the ids whose row has one of the statuses. */
-    withStatus: (
-      sagas: readonly Ref[],
-      statuses: readonly SagaStatus[],
-    ): Promise<ReadonlySet<string>> => idsAmong(sagas, sql.withStatus, statuses),
+    withStatus: (sagas, statuses) => idsAmong(sagas, sql.withStatus, statuses),
 
-    /** @returns the workflow IDs that no row has. */
-    async withoutRow(workflowIds: readonly string[]): Promise<readonly string[]> {
+    async withoutRow(workflowIds) {
       const { rows } = await pool.query<{ id: string }>(sql.withoutRow, [workflowIds]);
       return rows.map(({ id }) => id);
     },
 
-    /** Writes whichever is lost of an open saga's row and idempotency record. */
-    async restore(
-      saga: SagaInstance<Input>,
-      record: RecordRef,
-      db: Pick<pg.ClientBase, 'query'> = pool,
-    ): Promise<void> {
+    async restore(saga, record, db = pool) {
       await db.query(
         `with restored as (
            insert into ${records} (tenant, resource_id, workflow_id, scope, key_digest, request_hash)
@@ -206,31 +138,26 @@ export function sagaStore<Input>(
       );
     },
 
-    /** Removes a saga that never ran, because its key's workflow belongs to another one. */
-    async deleteUnused(tenant: string, id: string): Promise<void> {
+    async deleteUnused(tenant, id) {
       await pool.query(sql.deleteUnused, [tenant, id]);
     },
 
-    /** How far the reconciler has compared Temporal's workflows with the rows. A restored backup rewinds it. */
-    async comparedUntil(queue: string): Promise<Date | undefined> {
+    async comparedUntil(queue) {
       const { rows } = await pool.query<{ compared_until: Date }>(sql.readCompared, [queue]);
       return rows[0]?.compared_until;
     },
 
-    /** Does nothing if the value is no longer `before`: another round has ended, or a backup was restored. */
-    async setComparedUntil(queue: string, until: Date, before: Date | undefined): Promise<void> {
+    async setComparedUntil(queue, until, before) {
       if (before === undefined) await pool.query(sql.beginCompared, [queue, until]);
       else await pool.query(sql.moveCompared, [queue, until, before]);
     },
   };
 
-  /** @returns undefined also for another tenant's saga. */
   async function read(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
     const row = await readRow({ tenant, id });
     return row && toOpenSaga(table, row);
   }
 
-  /** A saga whose input cannot be decoded is listed without it. */
   async function list(options: ListOptions): Promise<readonly OpenSaga<Input>[]> {
     const { rows } = await pool.query<JoinedRow>(listQuery(table, sql.selectAll, options));
     const withoutInput = { ...table, fromRow: () => undefined as Input };

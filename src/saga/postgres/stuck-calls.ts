@@ -18,7 +18,35 @@ export type Amend = (
   prepare?: (tx: pg.ClientBase, row: RowState | undefined) => Promise<Change | undefined>,
 ) => Promise<Changed>;
 
-export type StuckCalls = ReturnType<typeof createStuckCalls>;
+export type StuckCalls = {
+  /** @returns false if the call is settled or resolved. */
+  takeLease: (ref: Ref, step: string, request: LeaseRequest) => Promise<boolean>;
+
+  /** Stores how an attempt has ended. @param planned the saga's steps, if its row has none yet. */
+  releaseLease: (
+    ref: Ref,
+    step: string,
+    end: AttemptEnd,
+    planned: readonly StepRecord[],
+  ) => Promise<Changed>;
+
+  /**
+   * Stores an operator's action on a stuck call. Once a call is resolved, it takes only a repeat of that resolve.
+   *
+   * @param known `isVerified` is false if the histories could not be read, so that the row may be out of date.
+   * @returns false if the call is not stuck.
+   */
+  addAction(
+    ref: Ref,
+    request: ActionRequest,
+    known: Required<Pick<Report, 'leased'>> & { readonly isVerified: boolean },
+  ): Promise<boolean>;
+
+  /** Oldest first. */
+  actionsOf: (ref: Ref) => Promise<readonly StoredAction[]>;
+
+  markSignalled: (ref: Ref, action: StoredAction) => Promise<void>;
+};
 
 /** @param open returns the pool once the tables exist. */
 export function createStuckCalls(
@@ -26,30 +54,17 @@ export function createStuckCalls(
   calls: Calls,
   amend: Amend,
   field: StateField,
-) {
+): StuckCalls {
   return {
-    /** @returns false if the call is settled or resolved. */
-    takeLease: async (ref: Ref, step: string, request: LeaseRequest): Promise<boolean> =>
-      calls.takeLease(await open(), ref, step, request),
+    takeLease: async (ref, step, request) => calls.takeLease(await open(), ref, step, request),
 
-    /** Stores how an attempt has ended. @param planned the saga's steps, if its row has none yet. */
-    releaseLease: (ref: Ref, step: string, end: AttemptEnd, planned: readonly StepRecord[]) =>
+    releaseLease: (ref, step, end, planned) =>
       amend(ref, { recalled: planned, leased: [step] }, async (tx) => {
         await calls.releaseLease(tx, ref, step, end);
         return undefined;
       }),
 
-    /**
-     * Stores an operator's action on a stuck call. Once a call is resolved, it takes only a repeat of that resolve.
-     *
-     * @param isVerified false if the histories could not be read, so that the row may be out of date.
-     * @returns false if the call is not stuck.
-     */
-    async addAction(
-      ref: Ref,
-      request: ActionRequest,
-      { leased, isVerified }: Required<Pick<Report, 'leased'>> & { readonly isVerified: boolean },
-    ): Promise<boolean> {
+    async addAction(ref, request, { leased, isVerified }) {
       // The actions that a released worker has kept in the row alone come first.
       await amend(ref, {});
       let isAccepted = false;
@@ -66,12 +81,9 @@ export function createStuckCalls(
       return isAccepted;
     },
 
-    /** Oldest first. */
-    actionsOf: async (ref: Ref): Promise<readonly StoredAction[]> =>
-      (await calls.read(await open(), ref)).actions,
+    actionsOf: async (ref) => (await calls.read(await open(), ref)).actions,
 
-    markSignalled: async (ref: Ref, action: StoredAction): Promise<void> =>
-      calls.markSignalled(await open(), ref, action),
+    markSignalled: async (ref, action) => calls.markSignalled(await open(), ref, action),
   };
 }
 

@@ -89,10 +89,14 @@ const STATE_COLUMNS = {
   updatedAt: 'updated_at',
 } satisfies Record<Exclude<keyof SagaRow, 'id' | 'input'>, string>;
 
-/** The select list that `toSagaRow` needs, for a table with the alias `o`. */
+/**
+ * The select list that `toSagaRow` needs, for a table with the alias `o`.
+ * @internal
+ */
 export const columnsOf = ({ id, columns }: SagaTable<unknown>): string =>
   [id, ...columns, ...Object.values(STATE_COLUMNS)].map((column) => `o.${column}`).join(', ');
 
+/** @internal */
 export function toSagaRow<Input>(table: SagaTable<Input>, row: Columns): SagaRow<Input> {
   const state = Object.entries(STATE_COLUMNS).map(([field, column]) => [field, row[column]]);
   const fields = { ...Object.fromEntries(state), id: row[table.id] } as SagaRow;

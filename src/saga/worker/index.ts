@@ -1,10 +1,9 @@
 /** The Temporal worker plugin that runs sagas. */
 import type { WorkerPlugin } from '@temporalio/worker';
 import { withAfterCommit } from '../client/bind.js';
-import type { BoundSaga } from '../client/bind.js';
+import type { BoundSaga, SagaRuntime } from '../client/bound-saga.js';
 import { reconcileOnce } from '../client/recovery/reconciler.js';
 import type { MaintenanceOptions } from '../client/recovery/reconciler.js';
-import type { SagaRuntime } from '../client/runtime.js';
 import { withinTimeLimit } from '../client/temporal/calls.js';
 import { leaseCall, recallRow } from './leased-call.js';
 import { keepLeasedRounds } from './leased-rounds.js';

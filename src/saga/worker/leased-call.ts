@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { activityInfo, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { within } from '../../util/within.js';
-import type { SagaRuntime } from '../client/runtime.js';
+import type { SagaRuntime } from '../client/bound-saga.js';
 import {
   detailsOf,
   END_FIELDS,
@@ -17,8 +17,8 @@ import {
 } from '../common/index.js';
 import type { SagaDefinition, StepContext, StepRecord } from '../common/index.js';
 import type { AttemptEnd } from '../postgres/calls.js';
+import type { OpenSaga } from '../postgres/saga-store.js';
 import { CallInFlight, stepsForRun } from '../postgres/step-writer.js';
-import type { OpenSaga } from '../postgres/store.js';
 import { execution, isLaterRun } from './execution.js';
 
 /** Covers the time between taking the lease and starting the call, and between its end and the release. */

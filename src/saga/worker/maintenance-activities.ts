@@ -1,5 +1,5 @@
 import { cancellationSignal, heartbeat, log } from '@temporalio/activity';
-import type { BoundSaga } from '../client/bind.js';
+import type { BoundSaga } from '../client/bound-saga.js';
 import { purgeOnce } from '../client/purge.js';
 import { reconcileOnce } from '../client/recovery/reconciler.js';
 import type { MaintenanceOptions } from '../client/recovery/reconciler.js';

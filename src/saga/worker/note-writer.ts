@@ -1,5 +1,5 @@
 import type { SagaRef, StepNotes, StepRecord } from '../common/index.js';
-import type { NotedSaga, SagaStore } from '../postgres/store.js';
+import type { NotedSaga, SagaStore } from '../postgres/saga-store.js';
 
 /** A saga that ends within this time costs no write. */
 const DELAY_MS = 100;

@@ -1,10 +1,13 @@
 /** Finds mistakes in a worker's options and sagas, which would otherwise show only in an incident. */
 import { pathToFileURL } from 'node:url';
-import type { SagaRuntime } from '../client/runtime.js';
+import type { SagaRuntime } from '../client/bound-saga.js';
 import { findStep, similarTo, warn } from '../common/index.js';
 import type { SagaDefinition } from '../common/index.js';
 
-/** @throws TypeError if a step or a compensation has no activity. */
+/**
+ * @throws TypeError if a step or a compensation has no activity.
+ * @internal
+ */
 export function requireActivities(definition: SagaDefinition, activities: object): void {
   for (const [name, { run, compensate }] of Object.entries(definition.steps)) {
     const missing = [run, compensate].find((activity) => activity && !(activity in activities));

@@ -51,7 +51,10 @@ interface SagaRows {
   };
 }
 
-/** Wraps each step and compensation in the row check, heartbeats and the step timeout. Other activities pass through. */
+/**
+ * Wraps each step and compensation in the row check, heartbeats and the step timeout. Other activities pass through.
+ * @internal
+ */
 export function stepInterceptor(
   sagaNamed: (name: string) => SagaRows,
   onAttempt?: AttemptListener,

@@ -1,8 +1,7 @@
 import { log } from '@temporalio/activity';
 import { within } from '../../util/within.js';
-import type { BoundSaga } from '../client/bind.js';
+import type { BoundSaga, SagaRuntime } from '../client/bound-saga.js';
 import { ResponseFailed } from '../client/recovery/outcomes.js';
-import type { SagaRuntime } from '../client/runtime.js';
 import { cancelledOutcome, confirmedOutcome, hasOptionalSteps } from '../common/index.js';
 import type { Decision, SagaOutcome, SagaWrite, StoreActivities } from '../common/index.js';
 import { execution, isLaterRun, isReset } from './execution.js';

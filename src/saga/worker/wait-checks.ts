@@ -1,10 +1,10 @@
 /** Checks waiting sagas outside their workflows, and wakes those that can go on. */
 import pLimit from 'p-limit';
 import { within } from '../../util/within.js';
+import type { SagaRuntime } from '../client/bound-saga.js';
 import type { MaintenanceOptions } from '../client/recovery/reconciler.js';
-import type { SagaRuntime } from '../client/runtime.js';
 import { isWaiting } from '../common/index.js';
-import type { OpenSaga } from '../postgres/store.js';
+import type { OpenSaga } from '../postgres/saga-store.js';
 
 export const SWEEP_ROUND_SECONDS = 2;
 

@@ -2,7 +2,7 @@
 import type { Client } from '@temporalio/client';
 import { repairWorkflowId } from '../../common/index.js';
 import type { SagaRef } from '../../common/index.js';
-import type { SagaRuntime } from '../runtime.js';
+import type { SagaRuntime } from '../bound-saga.js';
 import { withinTimeLimit } from '../temporal/calls.js';
 import { decodePayload } from '../temporal/history.js';
 

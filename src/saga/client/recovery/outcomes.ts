@@ -22,13 +22,13 @@ import type {
 } from '../../common/index.js';
 import type { Report } from '../../postgres/derived-state.js';
 import type { StoredResponse } from '../../postgres/records.js';
-import type { OpenSaga } from '../../postgres/store.js';
+import type { OpenSaga } from '../../postgres/saga-store.js';
 import { toStored } from '../options.js';
 import type { SagaOptions } from '../options.js';
 import { completedRun, lookUp } from '../temporal/calls.js';
 import type { CompletedRun } from '../temporal/calls.js';
 import { inputOf } from '../temporal/history.js';
-import type { Recall } from './sync-from-history.js';
+import type { HistoryFacts, HistorySync } from './sync-from-history.js';
 
 export interface Ending {
   readonly outcome: SagaOutcome;
@@ -40,7 +40,10 @@ export interface Ending {
   readonly report?: Report;
 }
 
-/** The option `response` has thrown. */
+/**
+ * The option `response` has thrown.
+ * @internal
+ */
 export class ResponseFailed extends Error {}
 
 /** Runs in the transaction that decides to keep a saga. */
@@ -56,7 +59,7 @@ export type Outcomes<Input> = ReturnType<typeof createOutcomes<Input>>;
 export function createOutcomes<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
-  { readHistories, recall }: Recall,
+  { readHistories, recall }: HistorySync,
   onCommit?: OnCommit<Input>,
 ) {
   const { client, store, limits, legacy } = options;
@@ -124,7 +127,7 @@ export function createOutcomes<Input>(
   function stepsOfEnded(
     saga: SagaInstance<Input>,
     outcome: SagaOutcome,
-    { recalled, actions, reason = '' }: Awaited<ReturnType<Recall['readHistories']>>,
+    { recalled, actions, reason = '' }: HistoryFacts,
   ): readonly StepRecord[] {
     const resolved = [
       ...actions.filter(({ action }) => action === 'resolve').map(({ step }) => step),

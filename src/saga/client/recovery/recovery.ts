@@ -6,7 +6,7 @@ import {
   repairWorkflowId,
 } from '../../common/index.js';
 import type { RecordRef, SagaDefinition, SagaOutcome } from '../../common/index.js';
-import type { OpenSaga } from '../../postgres/store.js';
+import type { OpenSaga } from '../../postgres/saga-store.js';
 import type { SagaOptions } from '../options.js';
 import { callEngine, lookUp, startWorkflow } from '../temporal/calls.js';
 import type { LookUp } from '../temporal/calls.js';
@@ -14,8 +14,8 @@ import type { Signals } from '../temporal/signals.js';
 import { canSweep, workflowOptions } from '../temporal/workflow-options.js';
 import type { Outcomes } from './outcomes.js';
 import { isStuck, MAX_PATIENT_TASK_ATTEMPTS } from './stuck-workflow.js';
-import type { Recall } from './sync-from-history.js';
-import { createCatchUp } from './sync-running.js';
+import type { HistorySync } from './sync-from-history.js';
+import { createRunningSync } from './sync-running.js';
 
 export type Recovered =
   | 'ended'
@@ -40,13 +40,13 @@ export function createRecovery<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
   outcomes: Outcomes<Input>,
-  histories: Recall,
+  histories: HistorySync,
   signals: Signals,
 ) {
   const { client, store } = options;
-  const catchUp = createCatchUp(definition, options, histories, signals);
+  const syncRunning = createRunningSync(definition, options, histories, signals);
 
-  /** @param isRound whether the reconciler asks, which also catches up on a running saga. A request does not wait for that. */
+  /** @param isRound whether the reconciler asks, which also syncs a running saga and its row. A request does not wait for that. */
   return async (saga: OpenSaga<Input>, isRound = false): Promise<Recovered> => {
     if (isFinal(saga.status)) return restoreResponse(saga);
     const found = await lookUp(client, saga.workflowId);
@@ -54,7 +54,7 @@ export function createRecovery<Input>(
     if (!isRound || recovered !== 'running') return recovered;
     const workflowId = found.kind === 'running' ? saga.workflowId : repairWorkflowId(saga.id);
     const run = found.kind === 'running' ? found : await lookUp(client, workflowId);
-    if (run.kind === 'running') await catchUp(saga, workflowId, run);
+    if (run.kind === 'running') await syncRunning(saga, workflowId, run);
     return recovered;
   };
 
@@ -119,7 +119,7 @@ export function createRecovery<Input>(
       await outcomes.saveResult(repairId, earlier);
       return 'saved';
     }
-    await histories.recallResolves(saga);
+    await histories.syncResolves(saga);
     const { workflowType, memo, ...start } = workflowOptions(definition, options, saga, record, {
       isRepair: true,
       isSwept: await canSweep(options),

@@ -27,16 +27,20 @@ interface Run {
   readonly events: number | 'closed' | undefined;
 }
 
-export interface RecallOptions {
+export interface HistoryOptions {
   /** The run that asks. Its attempt is still open, which is no reason for doubt. */
   readonly runId?: string;
   /** Leaves out the saga's own workflow, for a run that is its only one. */
   readonly repairOnly?: boolean;
 }
 
-export type Recall = ReturnType<typeof createRecall>;
+/** What the histories of all of a saga's runs say together. */
+export type HistoryFacts = Required<Pick<Report, 'recalled' | 'actions' | 'inDoubt'>> &
+  Pick<RunFacts, 'reason' | 'called'>;
 
-export function createRecall<Input>(
+export type HistorySync = ReturnType<typeof createHistorySync>;
+
+export function createHistorySync<Input>(
   definition: SagaDefinition<Input>,
   { client, store, legacy, isUpgraded }: SagaOptions<Input>,
 ) {
@@ -50,15 +54,13 @@ export function createRecall<Input>(
       (plan ?? legacy?.plan ?? []).filter((name) => findStep(definition, name)),
     );
   const leasedCalls = async (): Promise<'all' | []> => ((await isUpgraded?.()) ? 'all' : []);
-  return { plannedSteps, leasedCalls, readHistories, recall, recallResolves };
+  return { plannedSteps, leasedCalls, readHistories, recall, syncResolves };
 
   /** @throws EngineUnavailable, or the codec's error. What cannot be read may be a resolve. */
   async function readHistories(
     saga: Saga,
-    { runId, repairOnly }: RecallOptions = {},
-  ): Promise<
-    Required<Pick<Report, 'recalled' | 'actions' | 'inDoubt'>> & Pick<RunFacts, 'reason' | 'called'>
-  > {
+    { runId, repairOnly }: HistoryOptions = {},
+  ): Promise<HistoryFacts> {
     const [own, repairs] = await Promise.all([
       repairOnly ? [] : runsOf(client, saga.workflowId, false),
       runsOf(client, repairWorkflowId(saga.id), true),
@@ -82,7 +84,7 @@ export function createRecall<Input>(
   }
 
   /** Stores what the histories say, and makes the resolves final that can be. */
-  async function recall(saga: Saga, options: RecallOptions = {}): Promise<Changed | undefined> {
+  async function recall(saga: Saga, options: HistoryOptions = {}): Promise<Changed | undefined> {
     const facts = await readHistories(saga, options);
     if (options.repairOnly && facts.recalled.length === 0) return undefined;
     return store.recordFacts(saga, { ...facts, leased: await leasedCalls() });
@@ -92,7 +94,7 @@ export function createRecall<Input>(
    * Makes the resolves of a saga without an open run final. A closed run may have received one that it could not store,
    * and a worker of an older release, which reads only the row, may run the repair.
    */
-  async function recallResolves(saga: Saga & Pick<SagaRow, 'status'>): Promise<void> {
+  async function syncResolves(saga: Saga & Pick<SagaRow, 'status'>): Promise<void> {
     const facts = await readHistories(saga);
     if (saga.status !== 'needs_attention' && facts.actions.length === 0) return;
     await store.recordFacts(saga, { ...facts, leased: 'all' });

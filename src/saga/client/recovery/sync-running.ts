@@ -7,13 +7,13 @@ import { isIdle } from '../temporal/calls.js';
 import type { RunningRun } from '../temporal/calls.js';
 import type { Signals } from '../temporal/signals.js';
 import { workflowErrorOf } from './stuck-workflow.js';
-import type { Recall } from './sync-from-history.js';
+import type { HistorySync } from './sync-from-history.js';
 
 /** Makes the function with which the reconciler brings a running saga and its row together. */
-export function createCatchUp<Input>(
+export function createRunningSync<Input>(
   definition: SagaDefinition,
   { client, store, sweep }: SagaOptions<Input>,
-  { recall }: Recall,
+  { recall }: HistorySync,
   { sendActions, releaseIfWaiting }: Signals,
 ): (saga: SagaRow, workflowId: string, run: RunningRun) => Promise<void> {
   const field = persistentFieldOf(definition);

@@ -8,7 +8,7 @@ import type {
   RowWrites,
   StoredResponse,
 } from '../../postgres/records.js';
-import type { OpenSaga } from '../../postgres/store.js';
+import type { OpenSaga } from '../../postgres/saga-store.js';
 import type { Columns } from '../../postgres/table.js';
 import type { RequestKind, StartHooks, StartOptions } from '../options.js';
 import type { Recovered } from '../recovery/recovery.js';
@@ -37,6 +37,7 @@ export interface Operation {
   readonly saveResult: (run: CompletedRun) => Promise<unknown>;
 }
 
+/** @internal */
 export type StartResult =
   | { readonly kind: 'other-body' }
   /** The key's workflow belongs to another deployment in the same namespace. Nothing was started. */

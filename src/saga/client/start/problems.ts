@@ -24,6 +24,7 @@ export interface StartProblem {
   readonly cause?: unknown;
 }
 
+/** @internal */
 export interface HttpError {
   readonly statusCode: number;
   readonly code: string;
@@ -31,13 +32,22 @@ export interface HttpError {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** The response that Fastify's default error handler makes of an error. */
-export const responseOfError = ({ statusCode, code, message, headers }: HttpError) => ({
+/**
+ * The response that Fastify's default error handler makes of an error.
+ * @internal
+ */
+export const responseOfError = ({
+  statusCode,
+  code,
+  message,
+  headers,
+}: HttpError): { status: number; headers: { 'content-type': string }; body: string } => ({
   status: statusCode,
   headers: { 'content-type': 'application/json', ...headers },
   body: JSON.stringify({ statusCode, code, error: STATUS_CODES[statusCode], message }),
 });
 
+/** @internal */
 export function defaultError({ type, headers = {}, cause }: StartProblem): Error & HttpError {
   const [statusCode, message] = PROBLEMS[type];
   return Object.assign(new Error(message, { cause }), { code: type, statusCode, headers });

@@ -10,7 +10,7 @@ import type { RowOptions, StartResult } from './idempotent-start.js';
 import { digestOf, workflowIdFor } from './key.js';
 import { readPreference } from './prefer.js';
 import type { StartProblem } from './problems.js';
-import type { createWaiting } from './waiting.js';
+import type { UntilStored } from './waiting.js';
 
 /** A bound saga or plain workflow. */
 export interface Startable<Input> {
@@ -52,7 +52,7 @@ export interface WaitOptions {
 export interface Host extends WaitOptions {
   /** Called only if the request may wait. */
   readonly feed: () => OutcomeFeed;
-  readonly untilStored: ReturnType<typeof createWaiting>;
+  readonly untilStored: UntilStored;
   readonly onResultError?: (error: unknown) => void;
 }
 
@@ -66,6 +66,7 @@ export type Answer =
       readonly isReplay?: boolean;
     });
 
+/** @internal */
 export function keyedRequestOf(
   workflowIdPrefix: string,
   { tenant, scope, key }: KeyOwner & { readonly key: string },
@@ -80,7 +81,10 @@ export function keyedRequestOf(
   };
 }
 
-/** Whether the key has a record of this same request. */
+/**
+ * Whether the key has a record of this same request.
+ * @internal
+ */
 export async function isRepeated<Input>(
   saga: Startable<Input>,
   request: KeyedRequest,
@@ -89,7 +93,10 @@ export async function isRepeated<Input>(
   return record !== undefined && record.kind !== 'other-body';
 }
 
-/** Starts the saga of a key at most once, and waits for its stored response. */
+/**
+ * Starts the saga of a key at most once, and waits for its stored response.
+ * @internal
+ */
 export async function answerOnce<Input>(
   saga: Startable<Input>,
   request: KeyedRequest,

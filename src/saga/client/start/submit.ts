@@ -44,17 +44,6 @@ export function createSubmit<Input>(saga: Startable<Input>) {
   const { store, workflowIdPrefix } = saga.options;
 
   return {
-    /**
-     * Starts the saga of a key at most once, and returns its stored response, or 202 while it runs.
-     * A client's mistake is a response too. It throws only if Postgres or your own code fails.
-     *
-     * @param inputOf builds the saga's input for a new id.
-     * @example
-     * const { status, headers, body } = await trips.submit(
-     *   { tenant, key: req.get('idempotency-key'), prefer: req.get('prefer'), route: '/trips', body: req.body },
-     *   (id) => ({ id, city: req.body.city }),
-     * );
-     */
     async submit(
       submission: Submission<Input>,
       inputOf: (id: string) => Input,
@@ -80,7 +69,6 @@ export function createSubmit<Input>(saga: Startable<Input>) {
       }
     },
 
-    /** Whether this same submission was accepted before. A rule that has tightened since should let it through. */
     async isRepeat(submission: Submission<Input>): Promise<boolean> {
       const request = requestOf(submission);
       return typeof request !== 'string' && isRepeated(saga, request);

@@ -17,25 +17,28 @@ interface Sources {
   readonly shouldEnd?: () => Promise<boolean>;
 }
 
+/** @param runId of the workflow, if this request started it. */
+export type UntilStored = (
+  sources: Sources,
+  request: KeyedRequest,
+  runId: string | undefined,
+  seconds: number,
+  signal: AbortSignal | undefined,
+) => Promise<StoredResponse | undefined>;
+
 /**
  * Makes the function that waits for a stored response. That comes before the workflow's result, and costs Temporal
  * nothing. The wait ends with undefined after `seconds`, in a drain, when `signal` aborts, and if
  * `shouldEnd` says so.
+ * @internal
  */
-export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS) {
+export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS): UntilStored {
   const waits = new Set<() => void>();
   draining?.addEventListener('abort', () => {
     for (const end of waits) end();
   });
 
-  /** @param runId of the workflow, if this request started it. */
-  return (
-    { feed, records, shouldEnd }: Sources,
-    request: KeyedRequest,
-    runId: string | undefined,
-    seconds: number,
-    signal: AbortSignal | undefined,
-  ): Promise<StoredResponse | undefined> => {
+  return ({ feed, records, shouldEnd }, request, runId, seconds, signal) => {
     const isPointless = seconds === 0 || draining?.aborted === true || signal?.aborted === true;
     if (isPointless || waits.size >= maxWaits) return Promise.resolve(undefined);
     return new Promise((resolve) => {

@@ -9,7 +9,10 @@ const DATA_LOSS = 15;
 /** INVALID_ARGUMENT and OUT_OF_RANGE: the request itself is wrong. */
 const CALLER_ERRORS: ReadonlySet<number> = new Set([3, 11]);
 
-/** Temporal did not respond in time. The call may still take effect. */
+/**
+ * Temporal did not respond in time. The call may still take effect.
+ * @internal
+ */
 export class TemporalTimeout extends Error {
   constructor(limitMs: number) {
     super(`Temporal gave no answer within ${limitMs} ms.`);
@@ -25,6 +28,7 @@ export class EngineUnavailable extends Error {
   }
 }
 
+/** @internal */
 export const isEngineUnavailable = (error: unknown): boolean =>
   error instanceof EngineUnavailable || isTransient(error);
 
@@ -32,14 +36,20 @@ export const isEngineUnavailable = (error: unknown): boolean =>
 export const isDamaged = (error: unknown): boolean =>
   grpcErrorOf(error instanceof EngineUnavailable ? error.cause : error)?.code === DATA_LOSS;
 
-/** Whether Temporal returned NOT_FOUND. The SDK wraps that error for some calls only. */
+/**
+ * Whether Temporal returned NOT_FOUND. The SDK wraps that error for some calls only.
+ * @internal
+ */
 export const isUnknownToTemporal = (error: unknown): boolean =>
   grpcErrorOf(error)?.code === NOT_FOUND;
 
 export const isPastDeadline = (error: unknown): boolean =>
   grpcErrorOf(error)?.code === DEADLINE_EXCEEDED;
 
-/** Returns the gRPC error of a failed call, whether or not the SDK has wrapped it. Undefined for any other error. */
+/**
+ * Returns the gRPC error of a failed call, whether or not the SDK has wrapped it. Undefined for any other error.
+ * @internal
+ */
 export function grpcErrorOf(
   error: unknown,
 ): (Error & { readonly code: number; readonly details: string }) | undefined {

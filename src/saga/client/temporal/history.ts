@@ -11,7 +11,10 @@ export type HistoryEvent = NonNullable<
   Awaited<ReturnType<WorkflowHandle['fetchHistory']>>['events']
 >[number];
 
-/** @param activityId of the activity whose payload this is. */
+/**
+ * @param activityId of the activity whose payload this is.
+ * @internal
+ */
 export async function decodePayload(
   client: Client,
   workflowId: string,
