@@ -100,6 +100,11 @@ const typesOnly = (files, regex, message) => ({
   },
 });
 
+const LITERAL_SPREAD = {
+  selector: ':matches(SpreadElement, JSXSpreadAttribute) > ObjectExpression',
+  message: 'Write the fields out. The compiler does not check a spread for unknown fields.',
+};
+
 export default tseslint.config(
   { ignores: ['dist', '**/node_modules', '.data', '.cache', '.hammer', 'coverage'] },
   js.configs.recommended,
@@ -199,12 +204,14 @@ export default tseslint.config(
       ],
     },
   },
+  { ignores: ['src/*/legacy/**'], rules: { 'no-restricted-syntax': ['error', LITERAL_SPREAD] } },
   {
     // In these tests a response can come before its workflow has closed.
     files: ['test/{api,cli,console,e2e,faults}/**/*.test.ts'],
     rules: {
       'no-restricted-syntax': [
         'error',
+        LITERAL_SPREAD,
         {
           selector:
             'Literal[value=/delete from claims/], TemplateElement[value.raw=/delete from claims/]',

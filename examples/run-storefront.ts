@@ -13,7 +13,9 @@ const CLI = join(ROOT, 'bin/order-saga.js');
 const provider = process.env['STRIPE_PUBLISHABLE_KEY'] ? 'stripe' : 'demo';
 const env = {
   // One provider cannot refund the other's payments, so each has its own data.
-  ...{ DATA_DIR: join(SHOP, '.data', provider), PORT: '3000', SHOP_PORT: '4000' },
+  DATA_DIR: join(SHOP, '.data', provider),
+  PORT: '3000',
+  SHOP_PORT: '4000',
   ...process.env,
   PAYMENT_PROVIDER: provider,
 };

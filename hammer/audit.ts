@@ -93,12 +93,12 @@ function rowsOf(csv: string): AuditRow[] {
   return rows.map((cells) => {
     const cell = (name: string): string => cells[names.indexOf(name)] ?? '';
     return {
-      ...{ orderId: cell('order_id'), paymentId: cell('payment_id'), status: cell('status') },
-      ...{
-        charged: Number(cell('charged')),
-        refunded: Number(cell('refunded')),
-        disputed: Number(cell('disputed')),
-      },
+      orderId: cell('order_id'),
+      paymentId: cell('payment_id'),
+      status: cell('status'),
+      charged: Number(cell('charged')),
+      refunded: Number(cell('refunded')),
+      disputed: Number(cell('disputed')),
       differences: cells.slice(names.indexOf('differences')).join(),
     };
   });

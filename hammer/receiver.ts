@@ -57,7 +57,14 @@ export async function openReceiver(
     const failed = failures.get(eventId) ?? 0;
     const isAccepted = failed >= MAX_FAILURES || !random.chance(failureRate);
     recorder.record({
-      ...{ type: 'webhook', tenant, eventId, eventType, orderId, subject, status, isAccepted },
+      type: 'webhook',
+      tenant,
+      eventId,
+      eventType,
+      orderId,
+      subject,
+      status,
+      isAccepted,
       topic,
       bodyDigest: createHash('sha256').update(body).digest('hex').slice(0, 16),
       isVerified: isVerified(verifiers.get(tenant), body, headers as Record<string, string>),

@@ -25,8 +25,13 @@ const MANIFEST = {
 const PROJECT = {
   extends: join(ROOT, 'tsconfig.json'),
   compilerOptions: {
-    ...{ noEmit: false, declaration: true, rootDir: 'src', verbatimModuleSyntax: false },
-    ...{ target: 'ES2022', lib: ['ES2022', 'WebWorker'], types: [] },
+    noEmit: false,
+    declaration: true,
+    rootDir: 'src',
+    verbatimModuleSyntax: false,
+    target: 'ES2022',
+    lib: ['ES2022', 'WebWorker'],
+    types: [],
   },
   include: ['src/index.ts'],
   exclude: [],

@@ -27,7 +27,10 @@ const kit = await createTestKit({
   input: (id) => ({ id, email: 'ada@example.com', city: 'Rome', passengers: ['Ada', 'Bo', 'Cy'] }),
   events: { approval: ({ id }) => approve(id) },
   effects: {
-    ...{ flight: live('flight'), hotel: live('hotel'), ticket: live('ticket'), car: live('car') },
+    flight: live('flight'),
+    hotel: live('hotel'),
+    ticket: live('ticket'),
+    car: live('car'),
     mail: async () => Object.keys(await call<object>('GET', '/mails')).length,
   },
 });

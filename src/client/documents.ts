@@ -11,15 +11,16 @@ export const completeOrder = (order: Order): Order =>
     attention: order.status === 'needs_attention' ? ['compensation-stuck'] : [],
     // Such an API does not report returns. It rejects a second restock itself.
     returnable: order.status === 'confirmed' ? order.items : [],
-    ...{
-      tenant: '',
-      reference: null,
-      description: null,
-      metadata: {},
-      amountRefunded: 0,
-      dispute: null,
-    },
-    ...{ paymentId: null, nextAction: null, failure: null, cancelRequest: null },
+    tenant: '',
+    reference: null,
+    description: null,
+    metadata: {},
+    amountRefunded: 0,
+    dispute: null,
+    paymentId: null,
+    nextAction: null,
+    failure: null,
+    cancelRequest: null,
   });
 
 export const completeRefund = (refund: Refund): Refund =>

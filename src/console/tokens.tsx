@@ -80,8 +80,10 @@ async function callerOf(token: string, kind: Caller['kind']): Promise<Caller | u
 
 /** The API still enforces the token's limits. */
 const unchecked = (kind: Caller['kind']): Caller => ({
-  ...{ kind, name: '(not checked)' },
-  ...{ tenant: kind === 'operator' ? null : '', readOnly: false },
+  kind,
+  name: '(not checked)',
+  tenant: kind === 'operator' ? null : '',
+  readOnly: false,
 });
 
 /** Such as "Operator ana · only shop · read-only". */

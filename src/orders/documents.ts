@@ -112,18 +112,23 @@ export function documentOfReported(order: OrderRow, reported: ReportedRefund): R
   const isOwn = ownId !== undefined && refundKey === refundKeyOf(ownId);
   return {
     refundId: isOwn ? ownId : `REF-${digestOf(`${orderId}:${id}`).slice(0, 32)}`,
-    ...{ orderId, amount, currency, status },
+    orderId,
+    amount,
+    currency,
+    status,
     origin: isOwn || isCompensation ? 'api' : 'provider',
     ...providerFieldsOf(reported, currency, isCompensation),
     needsAttention: false,
     failureCode: failureCodeOf(reported),
     reason: isCompensation ? order.reason : null,
-    ...{ restock: false, items: [], operator: null, who: null, steps: [] },
-    ...{
-      createdAt,
-      updatedAt: order.payment?.seenAt[`${id}:${status}`] ?? createdAt,
-      temporalUi: null,
-    },
+    restock: false,
+    items: [],
+    operator: null,
+    who: null,
+    steps: [],
+    createdAt,
+    updatedAt: order.payment?.seenAt[`${id}:${status}`] ?? createdAt,
+    temporalUi: null,
   };
 }
 

@@ -536,7 +536,10 @@ describe('step activities', () => {
         currentAttemptScheduledTimestampMs: now,
       });
     const sagaStep: StepContext = {
-      ...{ saga: 'placeOrder', tenant: 'demo', id: 'ORD-1', workflowId: 'order-1' },
+      saga: 'placeOrder',
+      tenant: 'demo',
+      id: 'ORD-1',
+      workflowId: 'order-1',
       step: name === 'reserveInventory' ? 'inventory' : 'payment',
       direction: name === 'refundPayment' ? 'compensation' : 'forward',
       timeoutMs: options.timeoutMs ?? 50_000,

@@ -14,9 +14,12 @@ import type { ApiResponse, ApiStack } from './stack.js';
 const MARK = 'zq-private';
 
 const personal = (change: object = {}) => ({
-  ...{ amount: 1000, userId: `${MARK}@example.com`, reference: `${MARK}-reference` },
+  amount: 1000,
+  userId: `${MARK}@example.com`,
+  reference: `${MARK}-reference`,
   metadata: { [`${MARK}-name`]: `${MARK}-value` },
-  ...{ paymentMethod: `pm_${MARK}`, paymentCustomer: `cus_${MARK}` },
+  paymentMethod: `pm_${MARK}`,
+  paymentCustomer: `cus_${MARK}`,
   returnUrl: `https://shop.example/${MARK}`,
   description: `${MARK}-description`,
   ...change,
@@ -60,7 +63,9 @@ describe('redaction', () => {
     const placed = await api.post(order);
     const orderId = String(placed.json['orderId']);
     const refund = {
-      ...{ key: `${MARK}-refund`, url: `/orders/${orderId}/refunds`, token: 'token-ops' },
+      key: `${MARK}-refund`,
+      url: `/orders/${orderId}/refunds`,
+      token: 'token-ops',
       body: { amount: REFUND_AMOUNTS.stuck, reason: `${MARK}-reason`, who: ACTOR.who },
     };
     const { headers, json } = await api.post({ ...refund, headers: { prefer: 'respond-async' } });

@@ -18,7 +18,11 @@ const RESOLVE = {
 } as const;
 
 const step = (name: string, fields: Partial<StepRecord>): StepRecord => ({
-  ...{ name, key: name, state: 'done', compensationKey: `undo-${name}`, compensationState: 'none' },
+  name,
+  key: name,
+  state: 'done',
+  compensationKey: `undo-${name}`,
+  compensationState: 'none',
   ...fields,
 });
 
@@ -39,14 +43,12 @@ function refundWith(fields: Partial<StepRecord>): RefundEvidence {
       restock: false,
     },
     steps: [step('refund', fields)],
-    ...{
-      key: 'REF-1:refund',
-      request: {},
-      items: [],
-      hasFailedLater: false,
-      failedLaterCode: null,
-      workflow: undefined,
-    },
+    key: 'REF-1:refund',
+    request: {},
+    items: [],
+    hasFailedLater: false,
+    failedLaterCode: null,
+    workflow: undefined,
   };
 }
 

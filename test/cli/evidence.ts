@@ -48,10 +48,16 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
   const response = responseOf(outcome, orderId, WORKFLOW, ORDER);
   return {
     order: {
-      ...{ input: ORDER, id: orderId, tenant: ORDER.tenant, plan: PLAN },
+      input: ORDER,
+      id: orderId,
+      tenant: ORDER.tenant,
+      plan: PLAN,
       workflowId: WORKFLOW,
       userId: 'u',
-      ...{ reference: null, metadata: {}, cancelledBy: {}, stepNotes: null },
+      reference: null,
+      metadata: {},
+      cancelledBy: {},
+      stepNotes: null,
       attention: [],
       payment: null,
       returnable: [],

@@ -67,17 +67,15 @@ function refund(
   const plan = ['refund', 'restock'].slice(0, states.length);
   return {
     ...confirmedOrder.order,
-    ...{
-      id,
-      key: `${id}:refund`,
-      status,
-      plan,
-      workflow: undefined,
-      request: {},
-      items: [],
-      hasFailedLater: false,
-      failedLaterCode: null,
-    },
+    id,
+    key: `${id}:refund`,
+    status,
+    plan,
+    workflow: undefined,
+    request: {},
+    items: [],
+    hasFailedLater: false,
+    failedLaterCode: null,
     input: { refundId: id, orderId, amountMinor, currency, restock: states.length > 1 },
     steps: pendingSteps(refundSaga, id, plan).map((step, at) => ({ ...step, state: states[at]! })),
   };

@@ -20,11 +20,15 @@ const KINDS = {
   paid: { fields: {}, status: 'confirmed', payment: ['charge'], inventory: ['reserve'] },
   'payment-declined': {
     fields: { paymentMethod: 'pm_declined' },
-    ...{ status: 'cancelled', payment: [], inventory: [] },
+    status: 'cancelled',
+    payment: [],
+    inventory: [],
   },
   'out-of-stock': {
     fields: { items: [{ sku: 'SOLD-OUT', quantity: 1 }] },
-    ...{ status: 'cancelled', payment: ['charge', 'refund'], inventory: [] },
+    status: 'cancelled',
+    payment: ['charge', 'refund'],
+    inventory: [],
   },
 } as const;
 

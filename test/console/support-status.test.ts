@@ -3,8 +3,14 @@ import { supportStatus } from '../../src/console/support-status.js';
 import type { OrderDocument } from '../../src/orders/documents.js';
 
 const PAID = {
-  ...{ status: 'confirmed', reason: null, amount: 4500, amountRefunded: 0 },
-  ...{ attention: [], dispute: null, cancelRequest: null, steps: [] },
+  status: 'confirmed',
+  reason: null,
+  amount: 4500,
+  amountRefunded: 0,
+  attention: [],
+  dispute: null,
+  cancelRequest: null,
+  steps: [],
 };
 const WAITING = [{ name: 'payment', state: 'running', waitingSince: '2020-01-01T00:00:00Z' }];
 const NO_STOCK = [{ name: 'inventory', state: 'refused' }];

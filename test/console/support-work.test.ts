@@ -47,8 +47,10 @@ describe('support work in the console, with 80 orders in three tenants', () => {
       await Promise.all(
         numbers.map((n) =>
           place(TENANTS[n % 3]!, {
-            ...{ userId: `customer${n}@example.com`, reference: `#${1000 + n}` },
-            ...{ amount: 990 + 1375 * n, ...VARIANTS[n % VARIANTS.length] },
+            userId: `customer${n}@example.com`,
+            reference: `#${1000 + n}`,
+            amount: 990 + 1375 * n,
+            ...VARIANTS[n % VARIANTS.length],
           }),
         ),
       );

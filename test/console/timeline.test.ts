@@ -71,13 +71,25 @@ describe('the console’s timeline', () => {
       step('capture', { endedAt: at(9) }),
     ];
     const refund = {
-      ...{ amount: 1000, currency: 'USD', status: 'failed', createdAt: at(20), updatedAt: at(30) },
+      amount: 1000,
+      currency: 'USD',
+      status: 'failed',
+      createdAt: at(20),
+      updatedAt: at(30),
       steps: [step('refund', { endedAt: at(21) })] as RefundDocument['steps'],
     } as RefundDocument;
     const delivery = {
-      ...{ type: 'order.requires_action', url: 'https://shop.example/hook', attempts: 1 },
-      ...{ lastStatusCode: 204, lastError: null, createdAt: at(1), lastAttemptAt: at(2) },
-      ...{ id: 'del_1', orderId: 'ORD-1', lastResponse: null, nextAttemptAt: null },
+      type: 'order.requires_action',
+      url: 'https://shop.example/hook',
+      attempts: 1,
+      lastStatusCode: 204,
+      lastError: null,
+      createdAt: at(1),
+      lastAttemptAt: at(2),
+      id: 'del_1',
+      orderId: 'ORD-1',
+      lastResponse: null,
+      nextAttemptAt: null,
       status: 'succeeded',
     } as const;
 

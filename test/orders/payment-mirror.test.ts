@@ -30,23 +30,33 @@ const LOGGER = createLogger('test', 'silent');
 const BY = { who: 'ada', operator: 'ops', why: 'bank transfer' };
 
 const cancelled = (payment: object, status = 'cancelled') => ({
-  ...{ status, decision: 'undo', reason: 'out-of-stock' },
+  status,
+  decision: 'undo',
+  reason: 'out-of-stock',
   steps: [{ name: 'payment', state: 'done', ...payment }],
 });
 const REFUNDED = { compensationState: 'done', details: { outcome: 'refunded' } };
 const resolved = (state: string) => ({
-  ...{ state, compensationState: 'resolved' },
+  state,
+  compensationState: 'resolved',
   interventions: [{ action: 'resolve', ...BY, at: new Date().toISOString() }],
 });
 const refundIn = (state: string, status = 'confirmed') => ({
-  ...{ status, decision: { confirmed: 'keep', cancelled: 'undo' }[status] },
+  status,
+  decision: { confirmed: 'keep', cancelled: 'undo' }[status],
   steps: [{ name: 'refund', state }],
 });
 
 const reported = (amount: number, fields: Partial<ReportedRefund> = {}): ReportedRefund => ({
-  ...{ id: `re_${randomUUID()}`, refundKey: null, isCompensation: false, amount },
-  ...{ status: 'succeeded', pendingReason: null, failureCode: null },
-  ...{ createdAt: new Date().toISOString(), ...fields },
+  id: `re_${randomUUID()}`,
+  refundKey: null,
+  isCompensation: false,
+  amount,
+  status: 'succeeded',
+  pendingReason: null,
+  failureCode: null,
+  createdAt: new Date().toISOString(),
+  ...fields,
 });
 const FAILED = { status: 'failed', failureCode: 'expired_or_canceled_card' } as const;
 const failedCompensation = () => reported(1_000, { isCompensation: true, ...FAILED });
@@ -61,8 +71,12 @@ describe('the payment mirror of an order of ¥1,000', () => {
   const refund = (id: string, columns: object) => insertRefund(database.pool, 'demo', id, columns);
   const stateOf = async (id: string) => (await mirror.store.read(id))!;
   const viewOf = (fields: Partial<PaymentView>): PaymentView => ({
-    ...{ version: (version += 1), state: 'charged', amountCharged: 1_000 },
-    ...{ providerRefunds: [], dispute: null, ...fields },
+    version: (version += 1),
+    state: 'charged',
+    amountCharged: 1_000,
+    providerRefunds: [],
+    dispute: null,
+    ...fields,
   });
   const show = async (id: string, providerRefunds: ReportedRefund[], fields = {}) =>
     mirror.add(await stateOf(id), viewOf({ providerRefunds, ...fields }));
@@ -469,8 +483,12 @@ describe('the payment mirror of an order of ¥1,000', () => {
       });
       const payment = { url: server.url };
       const updates = createPaymentUpdates({
-        ...{ payment, mirror, refundStore: createRefundStore(database.pool), hasChanges: true },
-        ...{ logger: LOGGER, orders: { wake, definition: { idField: 'orderId' } } },
+        payment,
+        mirror,
+        refundStore: createRefundStore(database.pool),
+        hasChanges: true,
+        logger: LOGGER,
+        orders: { wake, definition: { idField: 'orderId' } },
       } as unknown as PaymentUpdateDependencies);
       const given = { payment, store: mirror.store, updates } as unknown as PaymentSweep;
       await mirror.store.requestRead(id);

@@ -73,9 +73,14 @@ describe('an order whose money changes at Stripe', () => {
     this.timeout(180_000);
     [stripe, receiver] = await Promise.all([startFakeStripe(), startReceiver()]);
     stack = await startStack({
-      ...{ PAYMENT_PROVIDER: 'stripe', STRIPE_SECRET_KEY: stripe.secretKey, SPLIT_ROLES: 'off' },
-      ...{ STRIPE_API_URL: stripe.url, STRIPE_WEBHOOK_SECRET: SECRET },
-      ...{ ATTENTION_AFTER_SECONDS: '3', STEP_TIMEOUT_MS: '3000', RECONCILE_INTERVAL_SECONDS: '1' },
+      PAYMENT_PROVIDER: 'stripe',
+      STRIPE_SECRET_KEY: stripe.secretKey,
+      SPLIT_ROLES: 'off',
+      STRIPE_API_URL: stripe.url,
+      STRIPE_WEBHOOK_SECRET: SECRET,
+      ATTENTION_AFTER_SECONDS: '3',
+      STEP_TIMEOUT_MS: '3000',
+      RECONCILE_INTERVAL_SECONDS: '1',
     });
     await stack.send('/webhook-endpoints', { body: { url: receiver.url } });
   });

@@ -20,7 +20,10 @@ describe('the lease of a stuck compensation', () => {
     const planned = pendingSteps(orderSaga, order.id, PLAN);
     const lease = (token: string) =>
       store.stuckCalls.takeLease(order, 'payment', {
-        ...{ token, seconds, isInDoubt: false, wasCalled: false },
+        token,
+        seconds,
+        isInDoubt: false,
+        wasCalled: false,
       });
     await store.restore(order, order.record);
     assert.equal(await lease('first'), true);

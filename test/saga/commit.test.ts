@@ -17,7 +17,9 @@ async function ownTable(pool: pg.Pool) {
     alter table tours drop workflow; alter table tours rename id to tour_id;
     alter table tours alter updated_at type timestamptz(0)`);
   const store = sagaStore<Tour>(pool, tourSaga, {
-    ...{ name: 'tours', id: 'tour_id', columns: ['input'] },
+    name: 'tours',
+    id: 'tour_id',
+    columns: ['input'],
     toColumns: (tour) => ({ input: JSON.stringify(tour) }),
     fromRow: (row) => JSON.parse(row['input'] as string) as Tour,
   });

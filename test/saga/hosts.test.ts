@@ -33,8 +33,12 @@ describe('a saga on any server', () => {
       .post(route, express.json(), async (req, res) => {
         const { status, headers, body } = await tours.submit(
           {
-            ...{ tenant, key: req.get('idempotency-key'), prefer: req.get('prefer') },
-            ...{ route, query: { ...req.query, ...req.params }, body: req.body },
+            tenant,
+            key: req.get('idempotency-key'),
+            prefer: req.get('prefer'),
+            route,
+            query: { ...req.query, ...req.params },
+            body: req.body,
           },
           (id) => ({ id, ...(req.body as Body) }),
         );
@@ -46,13 +50,13 @@ describe('a saga on any server', () => {
       const tour = await req.json<Body>();
       const { body, ...init } = await tours.submit(
         {
-          ...{ tenant, key: req.header('idempotency-key'), prefer: req.header('prefer') },
-          ...{
-            route,
-            query: { ...req.query(), ...req.param() },
-            body: tour,
-            signal: req.raw.signal,
-          },
+          tenant,
+          key: req.header('idempotency-key'),
+          prefer: req.header('prefer'),
+          route,
+          query: { ...req.query(), ...req.param() },
+          body: tour,
+          signal: req.raw.signal,
         },
         (id) => ({ id, ...tour }),
       );

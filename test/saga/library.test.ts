@@ -111,7 +111,7 @@ describe('the library with its defaults', () => {
       status: response.statusCode,
       body: response.body,
       headers: response.headers,
-      ...{ json },
+      json,
     };
   }
 

@@ -23,7 +23,9 @@ const SILENT = { logger: new DefaultLogger('ERROR', () => undefined) };
 
 /** An error as the gRPC client throws it. */
 const DATA_LOSS = Object.assign(new Error('15 DATA_LOSS'), {
-  ...{ code: 15, details: 'corrupted history event batch', metadata: {} },
+  code: 15,
+  details: 'corrupted history event batch',
+  metadata: {},
 });
 
 describe('rows that Postgres has lost', () => {

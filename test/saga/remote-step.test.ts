@@ -37,12 +37,17 @@ describe('remoteStep', () => {
     };
     const step = remoteStep(database.pool, party);
     const attempt = (more?: Partial<StepAttempt>): StepAttempt => ({
-      ...{ signal: new AbortController().signal, retryDelayMs: (ms) => ms, ...more },
+      signal: new AbortController().signal,
+      retryDelayMs: (ms) => ms,
+      ...more,
     });
     const run = (what = 'room', more?: Partial<StepAttempt>) =>
       step.run({ key, what }, attempt(more));
     return {
-      ...{ vendor, key, faults, run },
+      vendor,
+      key,
+      faults,
+      run,
       compensate: (more?: Partial<StepAttempt>) =>
         step.compensate({ key: `comp:${key}`, stepKey: key }, attempt(more)),
       /** Makes a call that gets no response. */

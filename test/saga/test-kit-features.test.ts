@@ -83,16 +83,19 @@ describe('the test kit, with a third party,', function () {
       ({ id }: Tour) =>
         vendor.live(`${id}:${step}`);
     return {
-      ...{ environment, activities, workflowBundle: await tripBundle(), input: tourOf },
+      environment,
+      activities,
+      workflowBundle: await tripBundle(),
+      input: tourOf,
       events: { approval: ({ id }: Tour) => approved.add(id) },
       effects: {
-        ...{
-          flight: live('flight'),
-          hotel: live('hotel'),
-          ticket: live('ticket'),
-          car: live('car'),
-        },
-        ...{ voucher: live('voucher'), taxi: live('taxi'), mail: () => mails.size },
+        flight: live('flight'),
+        hotel: live('hotel'),
+        ticket: live('ticket'),
+        car: live('car'),
+        voucher: live('voucher'),
+        taxi: live('taxi'),
+        mail: () => mails.size,
       },
     };
   }

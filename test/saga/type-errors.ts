@@ -67,7 +67,9 @@ export async function calls(start: SagaStart<Tour>): Promise<string[]> {
 
 export function results(client: Client, pool: pg.Pool): BoundSaga<Tour> {
   return bindSaga(tourSaga, {
-    ...{ client, pool, taskQueue: '' },
+    client,
+    pool,
+    taskQueue: '',
     response: (outcome) => ({
       status: 200,
       body: outcome.status === 'confirmed' && outcome.result?.flight,

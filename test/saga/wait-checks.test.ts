@@ -45,7 +45,8 @@ describe('sagas that wait', () => {
 
   async function withWorker(visas: BoundSaga<Trip>, use: () => Promise<void>): Promise<void> {
     const worker = await Worker.create({
-      ...{ connection: native, taskQueue: visas.options.taskQueue },
+      connection: native,
+      taskQueue: visas.options.taskQueue,
       workflowBundle: await tripBundle(),
       activities: { apply: ({ id }: Trip) => Promise.resolve(granted.has(id) ? {} : pending()) },
       plugins: [sagaPlugin({ sagas: [visas], schedules: false, log })],

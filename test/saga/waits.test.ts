@@ -25,7 +25,9 @@ describe('a user’s saga that waits for an outside event', () => {
     const visas = bindSaga(visaSaga, { client, pool: database.pool, taskQueue });
     let isGranted = false;
     const worker = await Worker.create({
-      ...{ connection: native, taskQueue, workflowBundle: await tripBundle() },
+      connection: native,
+      taskQueue,
+      workflowBundle: await tripBundle(),
       activities: {
         apply: () => Promise.resolve(isGranted ? {} : pending({ office: 'Oslo\0', other: 1 })),
       },

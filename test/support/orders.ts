@@ -44,13 +44,11 @@ export function anInput(order: Order = anOrder(), limits: Partial<Limits> = {}):
   const { tenant, orderId: id } = order;
   return {
     inputVersion: 2,
-    ...{
-      tenant,
-      id,
-      workflowId: workflowIdOf(order),
-      input: order,
-      plan: planFor(orderSaga, order),
-    },
+    tenant,
+    id,
+    workflowId: workflowIdOf(order),
+    input: order,
+    plan: planFor(orderSaga, order),
     record: {
       tenant,
       scope: 'POST:/orders',

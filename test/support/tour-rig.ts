@@ -62,7 +62,10 @@ export async function startTourRig(
     mail: ({ key }) => serve(key).then(() => undefined),
   };
   const worker = await Worker.create({
-    ...{ connection: native, taskQueue, activities, workflowBundle: await tripBundle() },
+    connection: native,
+    taskQueue,
+    activities,
+    workflowBundle: await tripBundle(),
     plugins: [sagaPlugin({ sagas: [tours, stays], schedules: false })],
   });
   const running = worker.run();
@@ -83,7 +86,10 @@ export async function startTourRig(
       return { ...(JSON.parse(text) as { reason?: string; result?: References }), status, text };
     };
     return {
-      ...{ id, calls, view, response },
+      id,
+      calls,
+      view,
+      response,
       handle: client.workflow.getHandle((await view()).workflowId),
       after: client.workflow.getHandle(`after-${id}`),
       untilCalled: (call: string) => until(() => calls.includes(call)),
@@ -93,7 +99,11 @@ export async function startTourRig(
   }
 
   return {
-    ...{ pool, client, tours, bind, start },
+    pool,
+    client,
+    tours,
+    bind,
+    start,
     reconcile: () => reconcileOnce([tours], QUIET),
     stop: async () => {
       worker.shutdown();

@@ -86,7 +86,11 @@ export async function startTripRig() {
     const view = async () => (await trips.read('me', id))!;
     const step = async (name = 'flight') => (await view()).steps.find((one) => one.name === name)!;
     return {
-      ...{ id, workflowId, calls, view, step },
+      id,
+      workflowId,
+      calls,
+      view,
+      step,
       handle: client.workflow.getHandle(workflowId),
       repair: client.workflow.getHandle(`repair-${id}`),
       act: (action: 'retry' | 'resolve', why = 'by phone', on = trips) =>
@@ -137,7 +141,14 @@ export async function startTripRig() {
   }
 
   return {
-    ...{ pool, client, trips, bind, start, stuck, stuckAndHolding, withoutTemporal },
+    pool,
+    client,
+    trips,
+    bind,
+    start,
+    stuck,
+    stuckAndHolding,
+    withoutTemporal,
     reconcile: () => reconcileOnce([trips], QUIET),
     stop: async () => {
       worker.shutdown();

@@ -52,9 +52,16 @@ export async function insertOrder(
 ): Promise<string> {
   const { orderId } = anOrder();
   await insert(pool, 'orders', {
-    ...{ order_id: orderId, tenant, workflow_id: `order-${orderId.slice(4)}`, user_id: 'u1' },
-    ...{ amount_minor: 1_000, currency: 'JPY', items: [], payment_method: 'pm_ok' },
-    ...{ status: 'confirmed', decision: 'keep' },
+    order_id: orderId,
+    tenant,
+    workflow_id: `order-${orderId.slice(4)}`,
+    user_id: 'u1',
+    amount_minor: 1_000,
+    currency: 'JPY',
+    items: [],
+    payment_method: 'pm_ok',
+    status: 'confirmed',
+    decision: 'keep',
     ...columns,
   });
   return orderId;
@@ -69,8 +76,14 @@ export async function insertRefund(
 ): Promise<string> {
   const refundId = anOrder().orderId.replace('ORD', 'REF');
   await insert(pool, 'order_refunds', {
-    ...{ refund_id: refundId, order_id: orderId, tenant, workflow_id: refundId, plan: ['refund'] },
-    ...{ amount_minor: 300, currency: 'JPY', restock: false },
+    refund_id: refundId,
+    order_id: orderId,
+    tenant,
+    workflow_id: refundId,
+    plan: ['refund'],
+    amount_minor: 300,
+    currency: 'JPY',
+    restock: false,
     ...columns,
   });
   return refundId;

@@ -71,7 +71,9 @@ describe('local steps', () => {
 
     // The response carries the first task, and nobody runs it.
     const { eagerWorkflowTask } = await runs.client.workflowService.startWorkflowExecution({
-      ...{ namespace: 'default', workflowId: input.workflowId, requestId: randomUUID() },
+      namespace: 'default',
+      workflowId: input.workflowId,
+      requestId: randomUUID(),
       workflowType: { name: 'placeOrder' },
       taskQueue: { name: runs.taskQueue },
       input: { payloads: [defaultPayloadConverter.toPayload(input)] },
@@ -165,7 +167,8 @@ describe('local steps', () => {
     const limits = { ...input.limits, stepTimeoutMs: 20_000, stepDeadlineMs: 60_000 };
     const seen = await runs.world.prepare(input, { ...DONE, onCall });
     await runs.client.workflow.start('placeOrder', {
-      ...{ taskQueue: runs.taskQueue, workflowId: input.workflowId },
+      taskQueue: runs.taskQueue,
+      workflowId: input.workflowId,
       args: [{ ...input, limits }],
       workflowTaskTimeout: '1s',
     });

@@ -85,7 +85,10 @@ function problemsOf({ method, url, schema }: RouteOptions, policy: RoutePolicy):
   const when = (condition: boolean, ...slugs: string[]): string[] => (condition ? slugs : []);
   const { access, limitBy, requiresKey, writes } = policy;
   return [
-    ...['malformed-request', 'request-timeout', 'header-too-large', 'internal-error'],
+    'malformed-request',
+    'request-timeout',
+    'header-too-large',
+    'internal-error',
     ...when(limitBy !== 'none', 'rate-limited'),
     ...when(!PROBES.has(url), 'overloaded'),
     ...when(schema?.querystring !== undefined || schema?.body !== undefined, 'validation-failed'),

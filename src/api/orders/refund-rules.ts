@@ -34,7 +34,11 @@ export function refundOf(refundId: string, asked: RefundAsked, order: OrderRow):
   const isRest = restock && !areSameUnits(order.returnable, order.input.items);
   const items = asked.items ?? (isRest ? order.returnable : undefined);
   return {
-    ...{ refundId, orderId, amountMinor: amount, currency, restock },
+    refundId,
+    orderId,
+    amountMinor: amount,
+    currency,
+    restock,
     ...(items && { items: inFieldOrder(items) }),
   };
 }

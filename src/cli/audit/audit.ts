@@ -51,7 +51,9 @@ export async function audit(
     orders: createAuditedOrders(pool, limitsOf(config), scope),
     payment: createPatientReader('payment', config.payment, note, signal),
     inventory: createPatientReader('inventory', config.inventory, note, signal),
-    ...{ rate: options.rate, signal, onRead: () => void (seen.orders += 1) },
+    rate: options.rate,
+    signal,
+    onRead: () => void (seen.orders += 1),
   };
   const report = createReport(terminal, scope);
   let csv: CsvFile | undefined;

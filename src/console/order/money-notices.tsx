@@ -25,8 +25,13 @@ export function keptMoney({ orderId, amountKept, currency }: OrderDocument): Stu
   return [
     {
       name: `Return of ${formatMoney(amountKept, currency)}`,
-      ...{ isMoney: true, isKept: true, path: `/orders/${orderId}/undo`, step: 'payment' },
-      ...{ lastError: undefined, lastAction: undefined, advice: undefined },
+      isMoney: true,
+      isKept: true,
+      path: `/orders/${orderId}/undo`,
+      step: 'payment',
+      lastError: undefined,
+      lastAction: undefined,
+      advice: undefined,
     },
   ];
 }

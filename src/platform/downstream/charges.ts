@@ -83,16 +83,23 @@ export function paymentViewOf(body: Body): PaymentView | undefined {
   if (body['providerRefunds'] === undefined) return undefined;
   const { version, state, amountCharged, providerRefunds, dispute } = parse(View, body, 'a charge');
   return {
-    ...{ version, state, amountCharged },
+    version,
+    state,
+    amountCharged,
     providerRefunds: providerRefunds.map((one) => ({
-      ...{ id: one.id, refundKey: one.refundKey ?? null, isCompensation: one.isCompensation },
-      ...{ amount: one.amount, status: one.status },
+      id: one.id,
+      refundKey: one.refundKey ?? null,
+      isCompensation: one.isCompensation,
+      amount: one.amount,
+      status: one.status,
       pendingReason: (one.status === 'pending' && one.pendingReason) || null,
       failureCode: one.failureCode ?? null,
       createdAt: new Date(one.createdAt).toISOString(),
     })),
     dispute: dispute && {
-      ...{ id: dispute.id, status: dispute.status, amount: dispute.amount },
+      id: dispute.id,
+      status: dispute.status,
+      amount: dispute.amount,
       reason: dispute.reason ?? null,
     },
   };

@@ -19,7 +19,11 @@ export function bindAfterCommit<Input>(
   if (definition === undefined) return undefined;
   const store = sagaStore(own.pool, definition, undefined, own.afterCommitListener);
   const options = sagaOptionsOf(definition, {
-    ...{ client, store, taskQueue, limits, ...(retentionSeconds && { retentionSeconds }) },
+    client,
+    store,
+    taskQueue,
+    limits,
+    ...(retentionSeconds && { retentionSeconds }),
     // No worker that takes no leases has this workflow.
     isUpgraded: () => true,
   });

@@ -117,22 +117,34 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
 }
 
 const SAGA_OPTIONS = fieldsOf<SagaOptions<never> & { pool: never }>({
-  ...{ client: 1, pool: 1, store: 1, taskQueue: 1, limits: 1, workflowIdPrefix: 1, mintId: 1 },
-  ...{ deriveId: 1, response: 1, pending: 1, stepExecution: 1, describe: 1, searchAttributes: 1 },
-  ...{
-    isUpgraded: 1,
-    retentionSeconds: 1,
-    sweep: 1,
-    legacy: 1,
-    eagerClient: 1,
-    onRequest: 1,
-    aroundRecord: 1,
-  },
+  client: 1,
+  pool: 1,
+  store: 1,
+  taskQueue: 1,
+  limits: 1,
+  workflowIdPrefix: 1,
+  mintId: 1,
+  deriveId: 1,
+  response: 1,
+  pending: 1,
+  stepExecution: 1,
+  describe: 1,
+  searchAttributes: 1,
+  isUpgraded: 1,
+  retentionSeconds: 1,
+  sweep: 1,
+  legacy: 1,
+  eagerClient: 1,
+  onRequest: 1,
+  aroundRecord: 1,
 });
 
 const LIMITS = fieldsOf<Limits>({
-  ...{ stepTimeoutMs: 1, stepDeadlineMs: 1, attentionAfterSeconds: 1 },
-  ...{ waitDeadlineSeconds: 1, recordTtlSeconds: 1 },
+  stepTimeoutMs: 1,
+  stepDeadlineMs: 1,
+  attentionAfterSeconds: 1,
+  waitDeadlineSeconds: 1,
+  recordTtlSeconds: 1,
 });
 
 /** Fills in the defaults. @throws TypeError for an option that is missing or invalid. */

@@ -77,7 +77,12 @@ export function createViews<Input, Result>(saga: Rows<Input>, after: Rows<unknow
           ])
         : [];
     return {
-      ...{ id, tenant, workflowId, input, reason, createdAt: row.createdAt.toISOString() },
+      id,
+      tenant,
+      workflowId,
+      input,
+      reason,
+      createdAt: row.createdAt.toISOString(),
       ...runViewOf(saga.definition, row),
       ...(result !== undefined && { result: result as Result }),
       ...(after && afterRow && { afterCommit: runViewOf(after.definition, afterRow) }),

@@ -6,16 +6,45 @@ import type { AfterCommitStep, SagaDefinition, StepDefinition } from './definiti
 export const fieldsOf = <Of>(fields: Record<keyof Of, 1>): string[] => Object.keys(fields);
 
 const SAGA = fieldsOf<SagaDefinition>({
-  ...{ workflow: 1, repair: 1, steps: 1, afterCommit: 1, isForwardOnly: 1, cancelReason: 1 },
-  ...{ progressQuery: 1, idField: 1, searchAttributes: 1, atStake: 1, describe: 1 },
+  workflow: 1,
+  repair: 1,
+  steps: 1,
+  afterCommit: 1,
+  isForwardOnly: 1,
+  cancelReason: 1,
+  progressQuery: 1,
+  idField: 1,
+  searchAttributes: 1,
+  atStake: 1,
+  describe: 1,
 });
 const STEP = fieldsOf<StepDefinition<never>>({
-  ...{ key: 1, run: 1, compensate: 1, hasNoEffect: 1, compensationInput: 1, compensatedBy: 1 },
-  ...{ compensateRejected: 1, input: 1, when: 1, each: 1, optional: 1, limits: 1, wait: 1 },
-  ...{ details: 1, rejections: 1, labels: 1, labelsFor: 1, subject: 1 },
+  key: 1,
+  run: 1,
+  compensate: 1,
+  hasNoEffect: 1,
+  compensationInput: 1,
+  compensatedBy: 1,
+  compensateRejected: 1,
+  input: 1,
+  when: 1,
+  each: 1,
+  optional: 1,
+  limits: 1,
+  wait: 1,
+  details: 1,
+  rejections: 1,
+  labels: 1,
+  labelsFor: 1,
+  subject: 1,
 });
 const AFTER_COMMIT_STEP = fieldsOf<AfterCommitStep<never>>({
-  ...{ key: 1, run: 1, input: 1, when: 1, limits: 1, labels: 1 },
+  key: 1,
+  run: 1,
+  input: 1,
+  when: 1,
+  limits: 1,
+  labels: 1,
 });
 const NESTED = {
   wait: ['deadlineSeconds', 'pollSeconds'],

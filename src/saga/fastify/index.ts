@@ -97,7 +97,9 @@ export const idempotentStart = fastifyPlugin(
       if (this.raw.destroyed) onClose();
       this.raw.once('close', onClose);
       const answer = await answerOnce(saga, request, inputOf, given, {
-        ...{ prefer: this.request.headers['prefer'], waitSeconds, signal: disconnected.signal },
+        prefer: this.request.headers['prefer'],
+        waitSeconds,
+        signal: disconnected.signal,
         feed: () => options.outcomes ?? feedOf(saga.options.store.pool),
         untilStored,
         onResultError: (err) => this.log.warn({ err }, 'could not store a workflow result'),

@@ -44,7 +44,11 @@ export interface RemoteStep<Input, Result> {
 }
 
 const OPTIONS = fieldsOf<RemoteParty<never, never>>({
-  ...{ run: 1, compensate: 1, find: 1, keyTtlSeconds: 1, settleSeconds: 1 },
+  run: 1,
+  compensate: 1,
+  find: 1,
+  keyTtlSeconds: 1,
+  settleSeconds: 1,
 });
 
 /** While a call settles, `find` may show its booking at any time. */

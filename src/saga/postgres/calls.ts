@@ -62,7 +62,10 @@ export function createCalls(tables: Required<SupportTables>, saga: string) {
     async read(db: Db, ref: Ref): Promise<CallFacts> {
       const [row] = (await run<CallFacts>(db, sql.read, ref)).rows;
       const actions = (row?.actions ?? []).map((one) => ({
-        ...{ actionId: one.actionId, isSignalled: one.isSignalled, step: one.step, nth: one.nth },
+        actionId: one.actionId,
+        isSignalled: one.isSignalled,
+        step: one.step,
+        nth: one.nth,
         ...interventionOf({ ...one, at: new Date(one.at).toISOString() }),
       }));
       return { calls: row?.calls ?? [], actions };

@@ -185,7 +185,10 @@ const keyOf = ({ tenant, scope, keyDigest }: KeyedRequest): unknown[] => [tenant
 
 const valuesOf = (request: KeyedRequest, resourceId: string): unknown[] => [
   ...keyOf(request),
-  ...[request.key, request.requestHash, resourceId, request.workflowId],
+  request.key,
+  request.requestHash,
+  resourceId,
+  request.workflowId,
 ];
 
 const statementsOn = (table: string) => ({

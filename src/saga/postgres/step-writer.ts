@@ -61,8 +61,11 @@ export const stepsForRun = (
 
 /** Stands in for a row that a restore has lost. The facts in the other tables still count. */
 const NO_ROW: RowState = {
-  ...{ status: 'processing', decision: null, reason: null },
-  ...{ steps: null, stepNotes: null },
+  status: 'processing',
+  decision: null,
+  reason: null,
+  steps: null,
+  stepNotes: null,
 };
 
 export function createStepWriter(definition: StoredSaga, sql: Statements, calls: Calls) {

@@ -87,7 +87,10 @@ export async function measure<Input>(
   function run<Own>(definition: SagaDefinition<Own>, sagaId: string, own: Own): Promise<Ending> {
     const start: SagaStart<Own> = {
       inputVersion: 2,
-      ...{ tenant: 'test', id: sagaId, workflowId: `${definition.workflow}-${sagaId}`, input: own },
+      tenant: 'test',
+      id: sagaId,
+      workflowId: `${definition.workflow}-${sagaId}`,
+      input: own,
       plan: planFor(definition, own),
       record: { tenant: 'test', scope: 'test', keyDigest: sagaId, requestHash: sagaId },
       limits: limitsWith({ ...LIMITS, ...rig.limits }),

@@ -130,7 +130,9 @@ function attemptEndOf(
 export function retryIfInFlight(error: unknown): never {
   if (!(error instanceof CallInFlight)) throw error;
   throw ApplicationFailure.create({
-    ...{ type: SAGA_FAILURES.stepUnknown, message: error.message },
-    ...{ category: 'BENIGN', nextRetryDelay: 500 },
+    type: SAGA_FAILURES.stepUnknown,
+    message: error.message,
+    category: 'BENIGN',
+    nextRetryDelay: 500,
   });
 }

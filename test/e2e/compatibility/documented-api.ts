@@ -163,8 +163,13 @@ for (const stuck of await trips.needingAttention()) {
 }
 
 const ledger = participant({
-  ...{ effects: 'charges', appliedKind: 'charge', compensations: 'refunds', key: 'charge_key' },
-  ...{ owner: 'order_id', compensationKey: 'refund_key', columns: { amount: 0 } },
+  effects: 'charges',
+  appliedKind: 'charge',
+  compensations: 'refunds',
+  key: 'charge_key',
+  owner: 'order_id',
+  compensationKey: 'refund_key',
+  columns: { amount: 0 },
 });
 use(ledger.applyOnce, ledger.compensateOnce);
 

@@ -83,7 +83,13 @@ export async function startSubject(
     [id],
   );
   return {
-    ...{ stack, services, type, id, orderId, path, workflowId: rows[0]!.workflowId },
+    stack,
+    services,
+    type,
+    id,
+    orderId,
+    path,
+    workflowId: rows[0]!.workflowId,
     debts: debtsOf(stack, orderId, kind, STEPS[type]),
     log: [`${kind} ${id}: the refund call ${start.refund}, the release call ${start.release}`],
     read: () => readView(stack, path, type),
@@ -134,7 +140,9 @@ function debtsOf(
   [moneyStep, stockStep]: readonly [string, string],
 ): Subject['debts'] {
   const money: Debt = {
-    ...{ step: moneyStep, operation: 'refund', service: payment },
+    step: moneyStep,
+    operation: 'refund',
+    service: payment,
     balance: async () => ({
       owed: kind === 'partial refund' ? PARTIAL_REFUND : CHARGE,
       returned: (await payment.ledger(orderId))
@@ -143,7 +151,9 @@ function debtsOf(
     }),
   };
   const stock: Debt = {
-    ...{ step: stockStep, operation: 'release', service: inventory },
+    step: stockStep,
+    operation: 'release',
+    service: inventory,
     balance: async () => {
       const kinds = await inventory.kinds(orderId);
       const count = (wanted: string): number => kinds.filter((one) => one === wanted).length;

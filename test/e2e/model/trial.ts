@@ -62,7 +62,9 @@ export async function runTrial(
   const runs = runsOf(subject);
   let checks = 0;
   const trial: Trial = {
-    ...{ subject, operator, runs },
+    subject,
+    operator,
+    runs,
     checks: () => checks,
     backUp: () => takeBackup(subject),
     async restore(backup = beforeStart) {

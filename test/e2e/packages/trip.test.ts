@@ -45,8 +45,11 @@ describe('@order-saga/core, installed in the trip example,', function () {
     connection = await Connection.connect({ address });
     client = new Client({ connection });
     env = {
-      ...{ DATABASE_URL: database.url, TEMPORAL_ADDRESS: address, OPERATOR_TOKEN: 'secret' },
-      ...{ PORT: String(await freePort()), VENDOR_PORT: String(await freePort()) },
+      DATABASE_URL: database.url,
+      TEMPORAL_ADDRESS: address,
+      OPERATOR_TOKEN: 'secret',
+      PORT: String(await freePort()),
+      VENDOR_PORT: String(await freePort()),
     };
     await installExample(project, 'trip');
   });

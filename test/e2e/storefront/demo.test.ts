@@ -183,7 +183,8 @@ describe('the storefront on the demo provider', function () {
     it('packs nothing for a webhook with a wrong signature', async () => {
       const data = { orderId: 'ORD-unsigned' };
       const headers = {
-        ...{ 'webhook-id': 'evt_1', 'webhook-signature': 'v1,AAAA' },
+        'webhook-id': 'evt_1',
+        'webhook-signature': 'v1,AAAA',
         'webhook-timestamp': String(Math.floor(Date.now() / 1000)),
       };
 

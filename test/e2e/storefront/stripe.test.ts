@@ -34,8 +34,10 @@ describe('the storefront with Stripe keys, on stand-ins for Stripe and Stripe.js
   before(async () => {
     stripe = await startFakeStripe();
     shop = await startShop({
-      ...{ STRIPE_SECRET_KEY: stripe.secretKey, STRIPE_API_URL: stripe.url },
-      ...{ STRIPE_PUBLISHABLE_KEY: 'pk_test_1', PAYMENT_CAPTURE: 'manual' },
+      STRIPE_SECRET_KEY: stripe.secretKey,
+      STRIPE_API_URL: stripe.url,
+      STRIPE_PUBLISHABLE_KEY: 'pk_test_1',
+      PAYMENT_CAPTURE: 'manual',
     });
     browser = await startBrowser();
   });

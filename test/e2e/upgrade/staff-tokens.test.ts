@@ -37,9 +37,13 @@ for (const release of RELEASES.filter(({ level }) => level < 3)) {
       const [port, nowhere] = [await freePort(), `http://127.0.0.1:${await freePort()}`];
       const api = startProcess(process.execPath, [join(dist, 'api/server.js')], {
         env: {
-          ...{ DATABASE_URL: database.url, TEMPORAL_ADDRESS: (await sharedTemporal()).address },
-          ...{ PORT: String(port), API_KEYS: `acme:${randomUUID()}`, TASK_QUEUE: randomUUID() },
-          ...{ PAYMENT_URL: nowhere, INVENTORY_URL: nowhere },
+          DATABASE_URL: database.url,
+          TEMPORAL_ADDRESS: (await sharedTemporal()).address,
+          PORT: String(port),
+          API_KEYS: `acme:${randomUUID()}`,
+          TASK_QUEUE: randomUUID(),
+          PAYMENT_URL: nowhere,
+          INVENTORY_URL: nowhere,
         },
       });
       const statusFor = async (token: string): Promise<number> => {

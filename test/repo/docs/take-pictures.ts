@@ -84,8 +84,11 @@ async function takeConsole(page: Page): Promise<void> {
     token: 'ops-token',
     headers: { 'idempotency-key': 'one-came-back' },
     body: {
-      ...{ amount: 1_500, restock: true, items: [{ sku: 'DEFAULT', quantity: 1 }] },
-      ...{ reason: 'Wrong size', who: 'Grace' },
+      amount: 1_500,
+      restock: true,
+      items: [{ sku: 'DEFAULT', quantity: 1 }],
+      reason: 'Wrong size',
+      who: 'Grace',
     },
   });
   await page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/`);

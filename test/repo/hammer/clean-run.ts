@@ -123,20 +123,16 @@ export function event(
   subject = id,
 ): Extract<Entry, { type: 'webhook' }> {
   return {
-    ...{
-      type: 'webhook',
-      tenant: 'north',
-      eventId: `evt_${subject}_${eventType}`,
-      eventType,
-      orderId: id,
-      subject,
-    },
-    ...{
-      status: eventType.split('.')[1] ?? '',
-      bodyDigest: 'digest',
-      isVerified: true,
-      isAccepted: true,
-    },
+    type: 'webhook',
+    tenant: 'north',
+    eventId: `evt_${subject}_${eventType}`,
+    eventType,
+    orderId: id,
+    subject,
+    status: eventType.split('.')[1] ?? '',
+    bodyDigest: 'digest',
+    isVerified: true,
+    isAccepted: true,
   };
 }
 

@@ -99,7 +99,11 @@ const COMMON = { currency: 'jpy', created: Date.parse('2026-01-01T00:00:13Z') / 
 
 function intent(id: string, orderId: string, amount: number, status: string): IntentRecord {
   return {
-    ...{ ...COMMON, id, status, amount, capture_method: 'manual' },
+    ...COMMON,
+    id,
+    status,
+    amount,
+    capture_method: 'manual',
     amount_received: status === 'succeeded' ? amount : 0,
     metadata: { order_id: orderId, charge_key: `${orderId}:pay` },
   };

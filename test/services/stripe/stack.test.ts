@@ -53,12 +53,12 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
     this.timeout(180_000);
     stripe = await startFakeStripe();
     stack = await startStack({
-      ...{
-        PAYMENT_PROVIDER: 'stripe',
-        STRIPE_SECRET_KEY: stripe.secretKey,
-        STRIPE_API_URL: stripe.url,
-      },
-      ...{ STRIPE_WEBHOOK_SECRET: SECRET, PAYMENT_CAPTURE: 'manual', SPLIT_ROLES: 'off' },
+      PAYMENT_PROVIDER: 'stripe',
+      STRIPE_SECRET_KEY: stripe.secretKey,
+      STRIPE_API_URL: stripe.url,
+      STRIPE_WEBHOOK_SECRET: SECRET,
+      PAYMENT_CAPTURE: 'manual',
+      SPLIT_ROLES: 'off',
     });
   });
   beforeEach(() => {

@@ -31,7 +31,9 @@ export interface Submitted extends StoredResponse {
 }
 
 const OVERLOADED = {
-  ...{ statusCode: 503, code: 'overloaded', headers: { 'retry-after': '1' } },
+  statusCode: 503,
+  code: 'overloaded',
+  headers: { 'retry-after': '1' },
   message: 'The server is busy. Repeat the request with the same key.',
 };
 

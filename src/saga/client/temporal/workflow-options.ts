@@ -27,8 +27,15 @@ export function workflowOptions<Input>(
   const record = { tenant, scope, keyDigest, requestHash };
   const start: SagaStart<Input> = {
     inputVersion: 2,
-    ...{ tenant, id, workflowId, input, plan: plan ?? [] },
-    ...{ record, limits, isFirstStart, isCancelled },
+    tenant,
+    id,
+    workflowId,
+    input,
+    plan: plan ?? [],
+    record,
+    limits,
+    isFirstStart,
+    isCancelled,
     ...(isLocal && { stepExecution }),
     ...(isSwept && { isSwept }),
   };

@@ -123,8 +123,14 @@ export async function savePayment<Row extends PaymentRow>(
      where charge_key = $1 and payment_id is not distinct from $2 and state = $3 and is_compensated = $4
      returning ${COLUMNS}`,
     [
-      ...[row.chargeKey, row.paymentId, row.state, row.isCompensated],
-      ...[paymentId, state, declineCode, attempt],
+      row.chargeKey,
+      row.paymentId,
+      row.state,
+      row.isCompensated,
+      paymentId,
+      state,
+      declineCode,
+      attempt,
     ],
   );
   if (rows[0] === undefined) throw new StaleRow();

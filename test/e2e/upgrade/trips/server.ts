@@ -30,7 +30,9 @@ for (const [kind, url] of Object.entries(JSON.parse(DATABASES) as Record<string,
   const pool = new pg.Pool({ connectionString: url });
   const taskQueue = `${QUEUE}-${kind}`;
   const trips = bindSaga(tripSaga, {
-    ...{ client, taskQueue, workflowIdPrefix: `${taskQueue}-` },
+    client,
+    taskQueue,
+    workflowIdPrefix: `${taskQueue}-`,
     store: await openStore(kind, pool),
     limits: { stepDeadlineMs: 3_600_000 },
   });
