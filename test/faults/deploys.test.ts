@@ -18,7 +18,7 @@ const { PendingActivityState, TaskQueueType } = proto.temporal.api.enums.v1;
 const { TASK_QUEUE_TYPE_WORKFLOW: WORKFLOW, TASK_QUEUE_TYPE_ACTIVITY: ACTIVITY } = TaskQueueType;
 const DEPLOYMENT = 'order-saga';
 const HISTORY = new URL(
-  '../workflows/histories/version-2/confirmed-after-retries.json',
+  '../workflows/histories/dd6131c/confirmed-after-retries.json',
   import.meta.url,
 );
 
