@@ -5,6 +5,7 @@ const MODULES = [
   'services/payment/adapter/index',
   'services/payment/adapter/provider',
   'domain/payment',
+  'util/moment',
 ];
 
 /** Writes their declaration files. The rest of the app is not a library, and has none. */

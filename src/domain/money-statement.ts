@@ -1,8 +1,8 @@
 import type { SagaStatus, StepRecord } from '../saga/model/index.js';
+import { rulesOutRefunds } from './dispute.js';
 import { formatMoney } from './money.js';
 import type { Order } from './order.js';
-import { rulesOutRefunds } from './dispute.js';
-import type { OrderDispute } from './payment.js';
+import type { OrderDispute } from './payment-contract.js';
 import type { RefundStatus } from './refund.js';
 
 type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown'>;
@@ -43,7 +43,7 @@ const UNKNOWN = 'outcome unknown: check the provider';
 /**
  * Says where an order's money is, such as "Charged $45.00, refunded $10.00" or "Never charged".
  *
- * @param refunds the order's refunds. If given, they replace `amountRefunded`, which may have been read at another time.
+ * @param refunds the order's refunds. They say why money is pending, and whether its outcome is unknown.
  */
 export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[] = []): string {
   const { status, dispute, currency } = order;
@@ -167,14 +167,6 @@ export function sagaMoneyStatement(
 export const compensationOutcomeOf = ({ details }: StepRecord): string | undefined =>
   (details?.['outcome'] as string | undefined)?.replace(/^already-/, '');
 
-/** The amount that the refunds have returned, by the same rule as `amountRefunded`. */
-export const paidAmount = (refunds: readonly RefundMoney[]): number =>
-  totalOf(refunds.filter(isPaid));
-
-/** The amount that the refunds have reserved and not yet returned. */
-export const pendingAmount = (refunds: readonly RefundMoney[]): number =>
-  totalOf(refunds.filter((refund) => refund.status === 'pending' && !isPaid(refund)));
-
 /** Whether the payment is a hold that no capture can have turned into a charge. */
 export const isOnlyHeld = (steps: readonly Call[]): boolean =>
   steps.some(
@@ -214,16 +206,29 @@ function isInDoubt(refund: RefundMoney): boolean {
 
 function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]): string {
   const money = (amount: number): string => formatMoney(amount, order.currency);
-  const inDoubt = totalOf(refunds.filter(isInDoubt));
-  const refunded = refunds.length > 0 ? paidAmount(refunds) - inDoubt : (order.amountRefunded ?? 0);
+  const { amountRefunded = 0, amountPending: pending = 0 } = amountsOf(order, refunds);
+  // The refunds may have been read later than the order.
+  const inDoubt = Math.min(amountRefunded, totalOf(refunds.filter(isInDoubt)));
+  const refunded = amountRefunded - inDoubt;
   if (refunded >= order.amount) return `Refunded ${money(order.amount)}`;
-  const pending = refunds.length > 0 ? pendingAmount(refunds) : (order.amountPending ?? 0);
   return [
     `Charged ${money(order.amount)}`,
     ...(refunded > 0 ? [`refunded ${money(refunded)}`] : []),
     ...(pending > 0 ? [`refund of ${money(pending)} pending${reasonsOf(refunds)}`] : []),
     ...(inDoubt > 0 ? [`refund of ${money(inDoubt)} with ${UNKNOWN}`] : []),
   ].join(', ');
+}
+
+/** The order has its amounts from `moneyOf`. An API of 0.1.0 sends neither `dispute` nor `amountPending`, so its refunds are added up. */
+function amountsOf(
+  order: OrderMoney,
+  refunds: readonly RefundMoney[],
+): Pick<OrderMoney, 'amountRefunded' | 'amountPending'> {
+  if (order.dispute !== undefined || refunds.length === 0) return order;
+  return {
+    amountRefunded: totalOf(refunds.filter(isPaid)),
+    amountPending: totalOf(refunds.filter((one) => one.status === 'pending' && !isPaid(one))),
+  };
 }
 
 /** With manual capture, the step `payment` only authorizes, and the step `capture` charges. */

@@ -1,9 +1,9 @@
 /** Where an order's money is. Documents, the refund rules, events and `explain` all take it from `moneyOf`. */
 import type { Intervention, SagaStatus, StepRecord } from '../saga/model/index.js';
+import { rulesOutRefunds } from './dispute.js';
 import { compensationOutcomeOf, isKnownCharged } from './money-statement.js';
 import type { Order } from './order.js';
-import { rulesOutRefunds } from './dispute.js';
-import type { OrderDispute, PaymentView, ReportedRefund } from './payment.js';
+import type { OrderDispute, PaymentView, ReportedRefund } from './payment-contract.js';
 import type { RefundStatus } from './refund.js';
 
 /** An operator's resolve of `money-kept`. */

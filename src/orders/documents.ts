@@ -6,18 +6,18 @@ import {
 } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import type { Settlement } from '../domain/order-money.js';
-import type { ReportedRefund } from '../domain/payment.js';
+import type { ReportedRefund } from '../domain/payment-contract.js';
 import { digestOf } from '../saga/client/index.js';
 import { pendingSteps, withNotes } from '../saga/model/index.js';
 import type { StepRecord } from '../saga/model/index.js';
-import { withPayment } from './store/order-rows.js';
-import type { OrderRow } from './store/order-rows.js';
-import { refundKeyOf, refundStatusOf } from './store/refund-rows.js';
-import type { RefundRow } from './store/refund-rows.js';
 import { refundSaga } from '../workflows/refund-saga.js';
 import type { OrderSchema, RefundSchema, StepSchema } from './document-schemas.js';
 import type { DocumentOf } from './schema-parts.js';
 import { detailsOf, stepsOf } from './steps.js';
+import { withPayment } from './store/order-rows.js';
+import type { OrderRow } from './store/order-rows.js';
+import { refundKeyOf, refundStatusOf } from './store/refund-rows.js';
+import type { RefundRow } from './store/refund-rows.js';
 
 export interface TemporalUi {
   readonly namespace: string;

@@ -1,8 +1,4 @@
 import assert from 'node:assert/strict';
-import type { PaymentView } from '../../src/domain/payment.js';
-import { responseOf } from '../../src/orders/responses.js';
-import { pendingSteps } from '../../src/saga/common/index.js';
-import type { SagaOutcome, StepRecord } from '../../src/saga/common/index.js';
 import { contradictionsIn } from '../../src/cli/explain/contradictions.js';
 import type {
   Evidence,
@@ -10,6 +6,10 @@ import type {
   RefundEvidence,
   ReportedRefund,
 } from '../../src/cli/explain/evidence.js';
+import type { PaymentView } from '../../src/domain/payment-contract.js';
+import { responseOf } from '../../src/orders/responses.js';
+import { pendingSteps } from '../../src/saga/common/index.js';
+import type { SagaOutcome, StepRecord } from '../../src/saga/common/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { refundSaga } from '../../src/workflows/refund-saga.js';
 import {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { moneyStatement, paidAmount, pendingAmount } from '../../src/domain/money-statement.js';
+import { moneyStatement } from '../../src/domain/money-statement.js';
 import type { OrderMoney } from '../../src/domain/money-statement.js';
 import type { CompensationState, SagaStatus, StepState } from '../../src/saga/common/index.js';
 
@@ -100,8 +100,10 @@ describe('the money statement', () => {
         { status: 'pending', amount: 4500, steps: [{ name: 'refund', state }] },
       ] as const;
 
-      assert.deepEqual([paidAmount(refunds), pendingAmount(refunds)], [4500, 0]);
-      assert.equal(paidAmount([{ ...refunds[0], status: 'failed' }]), 0);
+      assert.equal(
+        moneyStatement(CONFIRMED, [{ ...refunds[0], status: 'failed' }]),
+        'Charged $45.00',
+      );
       // The order may have been read before the money left, or after.
       for (const amountRefunded of [0, 4500]) {
         assert.equal(moneyStatement({ ...CONFIRMED, amountRefunded }, refunds), 'Refunded $45.00');
@@ -125,7 +127,7 @@ describe('the money statement', () => {
     }
   });
 
-  it('adds up the pending refunds, and leaves out those that failed', () => {
+  it('adds up the pending refunds for an API of 0.1.0, and leaves out those that failed', () => {
     const refunds = [
       { status: 'succeeded', amount: 1000 },
       { status: 'pending', amount: 200 },

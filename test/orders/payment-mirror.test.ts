@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { moneyStatement } from '../../src/domain/money-statement.js';
-import type { PaymentView, ReportedRefund } from '../../src/domain/payment.js';
+import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.js';
 import { documentOfRow, refundDocuments } from '../../src/orders/documents.js';
 import { sweepOnce } from '../../src/orders/mirror/change-feed.js';
 import type { PaymentSweep } from '../../src/orders/mirror/change-feed.js';
@@ -142,6 +142,19 @@ describe('the payment mirror of an order of ¥1,000', () => {
       [1_000, 2],
     );
   });
+
+  for (const state of ['running', 'stuck']) {
+    it(`states that a ${state} refund is paid once the provider says so`, async () => {
+      const id = await order();
+      const status = state === 'stuck' ? 'needs_attention' : 'processing';
+      const refundKey = `${await refund(id, refundIn(state, status))}:refund`;
+      assert.equal((await read(id)).statement, 'Charged ¥1,000, refund of ¥300 pending');
+
+      await show(id, [reported(300, { refundKey })]);
+
+      assert.equal((await read(id)).statement, 'Charged ¥1,000, refunded ¥300');
+    });
+  }
 
   it('ignores a read that finishes after a later one', async () => {
     const id = await order();
@@ -385,6 +398,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
     async function sweep(
       pages: readonly (readonly string[])[],
       unreadable = '',
+      cursorLength = 1,
     ): Promise<string[]> {
       await update('payment_feed', 'cursor = null');
       const server = await startServer((request, response) => {
@@ -392,7 +406,11 @@ describe('the payment mirror of an order of ¥1,000', () => {
         const changes = (pages[at] ?? []).map((orderId) => ({ orderId }));
         response.setHeader('content-type', 'application/json');
         response.end(
-          JSON.stringify({ changes, cursor: String(at + 1), hasMore: at + 1 < pages.length }),
+          JSON.stringify({
+            changes,
+            cursor: String(at + 1).padStart(cursorLength, '0'),
+            hasMore: at + 1 < pages.length,
+          }),
         );
       });
       const tried: string[] = [];
@@ -419,6 +437,14 @@ describe('the payment mirror of an order of ¥1,000', () => {
       await makeDue();
       assert.deepEqual(await sweep([]), []);
     });
+
+    for (const length of [300, 4_000]) {
+      it(`follows a cursor of ${length} characters`, async () => {
+        const ids = [await order(), await order()].sort();
+
+        assert.deepEqual(await sweep([[ids[0]!], [ids[1]!]], '', length), ids);
+      });
+    }
 
     it('waits for an order that a restore has lost', async () => {
       const { orderId } = anOrder();
@@ -515,6 +541,20 @@ describe('the payment mirror of an order of ¥1,000', () => {
 
       assert.deepEqual([await sweep([]), await sweep([])], [[id], []]);
     });
+  });
+
+  it('stores long IDs and reasons whole', async () => {
+    const id = await order();
+    const long = Array.from({ length: 200 }, () => randomUUID()).join();
+    const view = viewOf({
+      providerRefunds: [reported(200, { id: long, status: 'failed', failureCode: long })],
+      dispute: { ...dispute('needs_response'), id: long, reason: long },
+    });
+
+    await mirror.add(await stateOf(id), paymentViewOf({ ...view })!);
+
+    assert.deepEqual((await stateOf(id)).order.payment?.view, view);
+    assert.equal((await events('refund.failed', 'order.disputed')).length, 2);
   });
 
   it('stores only the known fields of a view, and names a malformed one', () => {

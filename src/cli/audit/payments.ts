@@ -1,9 +1,10 @@
 /** The provider's payments of a period. One call lists a hundred, where a read of one charge costs two calls. */
-import { Type } from 'typebox';
 import type { Static } from 'typebox';
 import { Compile } from 'typebox/compile';
 import { rulesOutRefunds } from '../../domain/dispute.js';
 import { formatMoney } from '../../domain/money.js';
+import { TotalsPageSchema } from '../../domain/payment-contract.js';
+import type { TotalsSchema } from '../../domain/payment-contract.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { unreadable } from '../read-from.js';
 import { netOf } from './finding.js';
@@ -11,26 +12,9 @@ import type { Finding } from './finding.js';
 import type { Read } from './patient-reader.js';
 import type { Period } from './period.js';
 
-const TextOrNull = Type.Union([Type.String(), Type.Null()]);
+export type Payment = Static<typeof TotalsSchema>;
 
-const Payment = Type.Object({
-  paymentId: Type.String(),
-  orderId: TextOrNull,
-  /** Null unless it is the payment that the service has on record for a charge. */
-  chargeKey: TextOrNull,
-  currency: Type.String({ pattern: '^[A-Z]{3}$' }),
-  createdAt: Type.String({ format: 'date-time' }),
-  amountCharged: Type.Integer(),
-  amountRefunded: Type.Integer(),
-  amountPending: Type.Integer(),
-  dispute: Type.Union([
-    Type.Null(),
-    Type.Object({ status: Type.String(), amount: Type.Integer() }),
-  ]),
-});
-export type Payment = Static<typeof Payment>;
-
-const Page = Compile(Type.Object({ payments: Type.Array(Payment), cursor: TextOrNull }));
+const Page = Compile(TotalsPageSchema);
 
 /** @returns false if the service offers no such list. */
 export async function listPayments(

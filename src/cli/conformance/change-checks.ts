@@ -1,9 +1,10 @@
 /** The clauses of the capability `changes`. The check cannot cause a dispute or an outside refund, so it tries neither. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Type } from 'typebox';
 import type { Static, TSchema } from 'typebox';
 import { Value } from 'typebox/value';
+import { ChangesSchema, MoneySchema } from '../../domain/payment-contract.js';
+import { paymentViewOf } from '../../platform/downstream/charges.js';
 import type { PaymentCapability } from '../../platform/payment-config.js';
 import { assertFields, assertOutcome } from './payment-calls.js';
 import type { Calls } from './payment-calls.js';
@@ -13,38 +14,6 @@ import type { ServiceUnderCheck, TestOrder } from './service.js';
 
 const POLL_MS = 250;
 
-const Text = Type.String({ minLength: 1 });
-const TextOrNull = Type.Union([Text, Type.Null()]);
-const Amount = Type.Integer({ minimum: 0 });
-
-const Money = Type.Object({
-  version: Type.Integer({ maximum: Number.MAX_SAFE_INTEGER }),
-  amountCharged: Amount,
-  providerRefunds: Type.Array(
-    Type.Object({
-      id: Text,
-      refundKey: TextOrNull,
-      origin: Type.Enum(['api', 'provider']),
-      isCompensation: Type.Boolean(),
-      amount: Amount,
-      status: Type.Enum(['pending', 'succeeded', 'failed']),
-      pendingReason: TextOrNull,
-      failureCode: TextOrNull,
-      createdAt: Type.String({ format: 'date-time' }),
-    }),
-  ),
-  dispute: Type.Union([
-    Type.Null(),
-    Type.Object({ id: Text, status: Text, amount: Amount, reason: Text }),
-  ]),
-});
-
-const Page = Type.Object({
-  changes: Type.Array(Type.Object({ chargeKey: Text, orderId: Text })),
-  cursor: Text,
-  hasMore: Type.Boolean(),
-});
-
 export function changeChecks(
   service: ServiceUnderCheck,
   calls: Calls,
@@ -52,8 +21,13 @@ export function changeChecks(
 ): Check[] {
   const check = checksOn(service);
   const { amount } = calls;
-  const read = async (order: TestOrder): Promise<Static<typeof Money>> =>
-    shaped(Money, await calls.read(order), 'the charge');
+  const read = async (order: TestOrder): Promise<Static<typeof MoneySchema>> => {
+    const body = await calls.read(order);
+    const money = shaped(MoneySchema, body, 'the charge');
+    // Throws if a worker would reject the charge.
+    paymentViewOf(body);
+    return money;
+  };
   const compensate = async (order: TestOrder): Promise<void> =>
     assertOutcome(await service.compensate(order), 'refunded');
   return [
@@ -128,7 +102,7 @@ async function readFeed(
     const query = cursor === undefined ? '' : `?cursor=${encodeURIComponent(cursor)}`;
     const response = await service.call({ method: 'GET', path: `/changes${query}` });
     assert.equal(response.status, 200, `GET /changes failed: ${textOf(response)}`);
-    const page = shaped(Page, response.body, 'the page of changes');
+    const page = shaped(ChangesSchema, response.body, 'the page of changes');
     isListed ||= page.changes.some((one) => one.chargeKey === key && one.orderId === orderId);
     if (!page.hasMore) return { cursor: page.cursor, isListed };
     assert.notEqual(page.cursor, cursor, 'GET /changes has more, and returned the same cursor');

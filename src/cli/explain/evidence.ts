@@ -1,12 +1,12 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import type { OrderItem } from '../../domain/order.js';
-import type { PaymentView } from '../../domain/payment.js';
-import type { Service } from '../../platform/config.js';
-import { withinTimeLimit } from '../../saga/client/index.js';
+import type { PaymentView } from '../../domain/payment-contract.js';
 import type { RecordEvidence } from '../../orders/store/order-evidence.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
+import type { Service } from '../../platform/config.js';
+import { withinTimeLimit } from '../../saga/client/index.js';
 import { CALL_TIMEOUT_MS, callForJson } from '../service-json.js';
 
 /** What Temporal knows of a workflow. */

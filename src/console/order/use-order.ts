@@ -15,7 +15,8 @@ export interface OrderDetails {
   readonly deliveries: readonly DeliveryDocument[];
 }
 
-const isBusy = ({ refunds, deliveries }: OrderDetails): boolean =>
+const isBusy = ({ order, refunds, deliveries }: OrderDetails): boolean =>
+  (order.status === 'confirmed' && order.amountPending !== undefined) ||
   refunds.some(({ status }) => status === 'pending') ||
   deliveries.some(({ status, nextAttemptAt }) => status === 'pending' && nextAttemptAt === null);
 

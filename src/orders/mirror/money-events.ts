@@ -1,6 +1,6 @@
 /** The events that follow from the payment service's view. Triggers write those that follow from a saga's own state. */
 import { moneyOf } from '../../domain/order-money.js';
-import type { ReportedRefund } from '../../domain/payment.js';
+import type { ReportedRefund } from '../../domain/payment-contract.js';
 import { documentOfReported, documentOfRow } from '../documents.js';
 import type { OrderDocument, RefundDocument, TemporalUi } from '../documents.js';
 import type { OrderRow } from '../store/order-rows.js';

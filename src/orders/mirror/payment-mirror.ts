@@ -3,7 +3,7 @@ import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import { hasCompensationEnded, withView } from '../../domain/order-money.js';
 import type { PaymentRecord } from '../../domain/order-money.js';
-import type { PaymentView } from '../../domain/payment.js';
+import type { PaymentView } from '../../domain/payment-contract.js';
 import type { Intervention, Limits } from '../../saga/model/index.js';
 import { inTransaction } from '../../saga/postgres/index.js';
 import type { TemporalUi } from '../documents.js';

@@ -1,6 +1,6 @@
 import type { OwnRefund } from '../../domain/order-money.js';
 import type { OrderItem } from '../../domain/order.js';
-import type { PaymentView, ReportedRefund } from '../../domain/payment.js';
+import type { PaymentView, ReportedRefund } from '../../domain/payment-contract.js';
 import type { Refund, RefundStatus } from '../../domain/refund.js';
 import { stepKeys } from '../../saga/model/index.js';
 import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';

@@ -2,8 +2,16 @@
 import { Type } from 'typebox';
 import type { Static, TSchema } from 'typebox';
 import { Value } from 'typebox/value';
-import type { NextAction, PaymentView } from '../../domain/payment.js';
-import { REFUND_STATUSES } from '../../domain/refund.js';
+import {
+  ChangesSchema,
+  DisputeSchema,
+  MoneySchema,
+  RefundSchema,
+  Text,
+  TextOrNull,
+} from '../../domain/payment-contract.js';
+import type { PaymentView } from '../../domain/payment-contract.js';
+import type { NextAction } from '../../domain/payment.js';
 import { callService } from './client.js';
 import { factsOf, summaryOf } from './meaning.js';
 import type { Body } from './response.js';
@@ -12,37 +20,31 @@ import type { Service } from './service.js';
 /** A client waits for the response, and the service may ask its provider. */
 const TIMEOUT_MS = 5_000;
 
-/** Postgres stores no NUL and no half of a surrogate pair. */
-const Text = Type.String({ minLength: 1, maxLength: 255, pattern: '^[^\\0\\p{Cs}]*$' });
-const MaybeText = Type.Optional(Type.Union([Text, Type.Null()]));
-const Amount = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
+const MaybeText = Type.Optional(TextOrNull);
 
+/** More lenient than the contract: a field may be absent if it can be null, or if no order uses it. */
 const View = Type.Object({
+  ...MoneySchema.properties,
   version: Type.Integer(),
   state: Text,
-  amountCharged: Amount,
   providerRefunds: Type.Array(
     Type.Object({
-      id: Text,
+      ...RefundSchema.properties,
+      origin: Type.Optional(Type.Unknown()),
       refundKey: MaybeText,
-      isCompensation: Type.Boolean(),
-      amount: Amount,
-      status: Type.Enum(REFUND_STATUSES),
       pendingReason: MaybeText,
       failureCode: MaybeText,
-      createdAt: Type.String({ format: 'date-time' }),
     }),
   ),
   dispute: Type.Union([
-    Type.Object({ id: Text, status: Text, amount: Amount, reason: MaybeText }),
+    Type.Object({ ...DisputeSchema.properties, reason: MaybeText }),
     Type.Null(),
   ]),
 });
 
 const Changes = Type.Object({
+  ...ChangesSchema.properties,
   changes: Type.Array(Type.Object({ orderId: Type.String() })),
-  cursor: Text,
-  hasMore: Type.Boolean(),
 });
 
 export interface ChargeStatus {

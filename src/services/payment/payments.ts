@@ -2,7 +2,17 @@
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
+import type {
+  ChangesSchema,
+  Derived,
+  DisputeSchema,
+  MoneySchema,
+  RefundSchema,
+  TotalsPageSchema,
+  TotalsSchema,
+} from '../../domain/payment-contract.js';
 import type { NextAction } from '../../domain/payment.js';
+import type { Period } from '../../util/moment.js';
 import { closed, OrderId } from '../schemas.js';
 
 /** Minor units by ISO 4217. */
@@ -45,74 +55,21 @@ export interface Refund {
   readonly failureCode?: string;
 }
 
-/** A refund that the provider has, whoever made it. */
-export interface ListedRefund {
-  readonly id: string;
-  /** Null for the compensation's refund, and for one that was made at the provider. */
-  readonly refundKey: string | null;
-  readonly origin: 'api' | 'provider';
-  readonly isCompensation: boolean;
-  readonly amount: number;
-  readonly status: Refund['status'];
-  readonly pendingReason: string | null;
-  readonly failureCode: string | null;
-  readonly createdAt: Date;
-}
+export type ListedRefund = Derived<typeof RefundSchema, { createdAt: Date }>;
 
-export interface Dispute {
-  readonly id: string;
-  /** One of Stripe's statuses, such as `needs_response`, `won` or `lost`. */
-  readonly status: string;
-  readonly amount: number;
-  readonly reason: string;
-}
+export type Dispute = Readonly<Static<typeof DisputeSchema>>;
 
-/** What the capability `changes` adds to a charge. */
-export interface ChargeMoney {
-  /** Of two reads of one charge, the one with the higher version is newer. */
-  readonly version: number;
-  /** What the provider took from the customer, before refunds. */
-  readonly amountCharged: number;
-  /** Oldest first. */
-  readonly providerRefunds: readonly ListedRefund[];
-  readonly dispute: Dispute | null;
-}
+/** The refunds are oldest first. */
+export type ChargeMoney = Derived<typeof MoneySchema, { providerRefunds: readonly ListedRefund[] }>;
 
-export interface ChangePage {
-  readonly changes: readonly ChargeRef[];
-  /** Where the next call continues, also after an empty page. */
-  readonly cursor: string;
-  readonly hasMore: boolean;
-}
+export type ChangePage = Derived<typeof ChangesSchema, { changes: readonly ChargeRef[] }>;
 
-/** The current totals of one of the provider's payments. */
-export interface PaymentTotals {
-  readonly paymentId: string;
-  /** Null for a payment that another program made. */
-  readonly orderId: string | null;
-  /** Null unless this is the payment that the service has on record for a charge. */
-  readonly chargeKey: string | null;
-  readonly currency: string;
-  readonly createdAt: Date;
-  readonly amountCharged: number;
-  /** The refunds that have succeeded. */
-  readonly amountRefunded: number;
-  /** The refunds that are pending. */
-  readonly amountPending: number;
-  readonly dispute: Dispute | null;
-}
+export type PaymentTotals = Derived<
+  typeof TotalsSchema,
+  { createdAt: Date; dispute: Dispute | null }
+>;
 
-export interface Period {
-  readonly from: Date;
-  /** Exclusive. */
-  readonly to: Date;
-}
-
-export interface TotalsPage {
-  readonly payments: readonly PaymentTotals[];
-  /** Null on the last page. */
-  readonly cursor: string | null;
-}
+export type TotalsPage = Derived<typeof TotalsPageSchema, { payments: readonly PaymentTotals[] }>;
 
 export interface ChargeDetails extends Charge, Partial<ChargeMoney> {
   /** `refunded` means compensated. A charge with partial refunds stays `charged`. */

@@ -141,6 +141,23 @@ const FLAWS: readonly (readonly [string, string, Flaw, RegExp])[] = [
     })),
     /providerRefunds\/0.*createdAt/,
   ],
+  [
+    'money',
+    'leaves out the state, which a worker needs,',
+    reading(() => ({ state: undefined })),
+    /state/,
+  ],
+  [
+    'all-refunds',
+    'gives a refund a time that a worker cannot read',
+    reading(({ providerRefunds }) => ({
+      providerRefunds: providerRefunds?.map((one) => ({
+        ...one,
+        createdAt: '2016-12-31T23:59:60Z',
+      })),
+    })),
+    /providerRefunds\/0\/createdAt/,
+  ],
   ['version', 'keeps its version', reading(() => ({ version: 1 })), /did not grow/],
   [
     'feed',
@@ -153,6 +170,12 @@ const FLAWS: readonly (readonly [string, string, Flaw, RegExp])[] = [
     'has more changes for ever',
     () => ({ changes: () => Promise.resolve({ changes: [], cursor: '0', hasMore: true }) }),
     /same cursor/,
+  ],
+  [
+    'feed',
+    'has a cursor that a worker cannot store',
+    () => ({ changes: () => Promise.resolve({ changes: [], cursor: '\0', hasMore: false }) }),
+    /changes\/cursor/,
   ],
 ];
 

@@ -1,7 +1,8 @@
 /** What the provider has taken, refunded and withdrawn: for one charge, and for a period. */
 import type pg from 'pg';
 import { inTransaction } from '../../../saga/postgres/index.js';
-import type { ChargeMoney, ChargeRef, ListedRefund, Period, TotalsPage } from '../payments.js';
+import type { Period } from '../../../util/moment.js';
+import type { ChargeMoney, ChargeRef, ListedRefund, TotalsPage } from '../payments.js';
 import { CLOCK_MICROSECONDS } from './change-rows.js';
 import type { Context } from './context.js';
 import { findByPaymentIds, StaleRow } from './payment-rows.js';

@@ -1,8 +1,8 @@
 /** What the adapter needs of a payment provider. Amounts are in minor units by ISO 4217, currencies in upper case. */
 import type { NextAction } from '../../../domain/payment.js';
-import type { Dispute, PaymentTotals, Period } from '../payments.js';
+import type { Period } from '../../../util/moment.js';
 
-export type { Dispute, NextAction, Period };
+export type { NextAction, Period };
 
 export interface NewPayment {
   readonly chargeKey: string;
@@ -61,6 +61,14 @@ export interface ProviderRefund {
   readonly createdAt?: Date | undefined;
 }
 
+export interface Dispute {
+  readonly id: string;
+  /** One of Stripe's statuses, such as `needs_response`, `won` or `lost`. */
+  readonly status: string;
+  readonly amount: number;
+  readonly reason: string;
+}
+
 /** Says that a payment's refunds or dispute have changed, or that it has settled. */
 export interface ProviderEvent {
   readonly id: string;
@@ -80,7 +88,20 @@ export interface EventPage {
   readonly next?: string | undefined;
 }
 
-export type ProviderTotals = Omit<PaymentTotals, 'chargeKey'>;
+/** The current totals of one of the provider's payments. */
+export type ProviderTotals = {
+  readonly paymentId: string;
+  /** Null for a payment that another program made. */
+  readonly orderId: string | null;
+  readonly currency: string;
+  readonly createdAt: Date;
+  readonly amountCharged: number;
+  /** The refunds that have succeeded. */
+  readonly amountRefunded: number;
+  /** The refunds that are pending. */
+  readonly amountPending: number;
+  readonly dispute: Dispute | null;
+};
 
 export interface ProviderTotalsPage {
   readonly payments: readonly ProviderTotals[];

@@ -1,8 +1,18 @@
 /** The demo ledger's reads. migrations/payment describes the tables. */
 import type pg from 'pg';
 import { inTransaction, prepared } from '../../../saga/postgres/index.js';
-import type { ChangePage, Charge, ChargeDetails, ChargeMoney, ChargeRef } from '../payments.js';
-import type { LedgerEntry, PaymentTotals, Period, Refund, TotalsPage } from '../payments.js';
+import type { Period } from '../../../util/moment.js';
+import type {
+  ChangePage,
+  Charge,
+  ChargeDetails,
+  ChargeMoney,
+  ChargeRef,
+  LedgerEntry,
+  PaymentTotals,
+  Refund,
+  TotalsPage,
+} from '../payments.js';
 
 /** About 20 MB: more than any test run leaves, so that a test can add them all up. */
 const MAX_ENTRIES = 100_000;
