@@ -13,10 +13,10 @@ import type { Receiver } from './receiver.js';
 import { readRefunds } from './refund-operator.js';
 import { tryUntil } from './until.js';
 
-/** The sweep runs every few seconds, and a delivery whose worker died waits for 30 s. */
+/** The change feed is read every few seconds, and a delivery whose worker died waits for 30 s. */
 const TIMEOUT_MS = 120_000;
 
-/** Only reads, so that it does nothing for the product's own sweep. The checker names what is still wrong afterwards. */
+/** Only reads, so that it does none of the change feed's work. The checker names what is still wrong afterwards. */
 export async function untilMirrored(product: Product, receiver: Receiver): Promise<void> {
   const isMirrored = async (): Promise<boolean> => {
     const { lines, changes } = await readPayments(product);

@@ -35,7 +35,7 @@ const REFUND_KEY_LIFETIME_MS = 1_500;
 /** How often a refund's response is lost twice, which the SDK's one repeat does not cover. */
 const LOSS_INTERVAL_MS = 15_000;
 
-/** A run must lose one of each of these, so that only the sweep can tell the order. */
+/** A run must lose one of each of these, so that only the change feed can tell the order. */
 const LOST_EVENTS = ['refund.created', 'refund.failed', 'charge.dispute'];
 
 export type Stripe = Awaited<ReturnType<typeof startStripe>>;

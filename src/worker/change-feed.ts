@@ -2,7 +2,7 @@ import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import type { Orders } from '../orders/bind-orders.js';
 import type { Refunds } from '../orders/bind-refunds.js';
-import { keepSweeping, SWEEP_SECONDS } from '../orders/mirror/change-feed.js';
+import { followChanges, FEED_SECONDS } from '../orders/mirror/change-feed.js';
 import { createPaymentMirror } from '../orders/mirror/payment-mirror.js';
 import { createPaymentUpdates } from '../orders/mirror/payment-updates.js';
 import { createRefundStore } from '../orders/store/refunds.js';
@@ -37,9 +37,9 @@ export async function runPaymentSweep(
     hasChanges,
     logger,
   });
-  const everySeconds = Math.min(SWEEP_SECONDS, reconcileIntervalSeconds);
+  const everySeconds = Math.min(FEED_SECONDS, reconcileIntervalSeconds);
   const { leases } = orders.options.store;
-  await keepSweeping(
+  await followChanges(
     { payment, store: mirror.store, updates, leases, everySeconds, logger },
     signal,
   );

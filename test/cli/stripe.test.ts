@@ -142,7 +142,7 @@ describe('the command line, with Stripe and manual capture', () => {
     const refund = ['refund', orderId, '-k', 'k1', '-w', '60'];
     assert.equal((await run(...refund)).exitCode, 0);
 
-    // The order's lock keeps the sweep from storing the failure.
+    // The order's lock keeps the change feed from storing the failure.
     const lock = await stack.ordersPool.connect();
     try {
       await lock.query('begin');

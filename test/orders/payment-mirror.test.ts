@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { moneyStatement } from '../../src/domain/money-statement.js';
 import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.js';
 import { documentOfRow, refundDocuments } from '../../src/orders/documents.js';
-import { sweepOnce } from '../../src/orders/mirror/change-feed.js';
-import type { PaymentSweep } from '../../src/orders/mirror/change-feed.js';
+import { readChangesOnce } from '../../src/orders/mirror/change-feed.js';
+import type { ChangeFeed } from '../../src/orders/mirror/change-feed.js';
 import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
 import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
 import { createPaymentUpdates } from '../../src/orders/mirror/payment-updates.js';
@@ -393,9 +393,9 @@ describe('the payment mirror of an order of ¥1,000', () => {
     }
   });
 
-  describe('the sweep', () => {
+  describe('the change feed', () => {
     /** @returns the orders that it has tried to read. */
-    async function sweep(
+    async function follow(
       pages: readonly (readonly string[])[],
       unreadable = '',
       cursorLength = 1,
@@ -420,7 +420,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
       };
       const given = { payment: { url: server.url }, store: mirror.store, updates: { refresh } };
       try {
-        await sweepOnce(given as unknown as PaymentSweep, new AbortController().signal);
+        await readChangesOnce(given as unknown as ChangeFeed, new AbortController().signal);
       } finally {
         server.close();
       }
@@ -431,29 +431,29 @@ describe('the payment mirror of an order of ¥1,000', () => {
     it('reads every page, and comes back to a payment that it could not read', async () => {
       const ids = [await order(), await order(), await order()].sort();
 
-      assert.deepEqual(await sweep([[ids[0]!, 'not an order', ids[1]!], [ids[2]!]], ids[0]), ids);
+      assert.deepEqual(await follow([[ids[0]!, 'not an order', ids[1]!], [ids[2]!]], ids[0]), ids);
       await makeDue();
-      assert.deepEqual(await sweep([]), [ids[0]]);
+      assert.deepEqual(await follow([]), [ids[0]]);
       await makeDue();
-      assert.deepEqual(await sweep([]), []);
+      assert.deepEqual(await follow([]), []);
     });
 
     for (const length of [300, 4_000]) {
       it(`follows a cursor of ${length} characters`, async () => {
         const ids = [await order(), await order()].sort();
 
-        assert.deepEqual(await sweep([[ids[0]!], [ids[1]!]], '', length), ids);
+        assert.deepEqual(await follow([[ids[0]!], [ids[1]!]], '', length), ids);
       });
     }
 
     it('waits for an order that a restore has lost', async () => {
       const { orderId } = anOrder();
-      assert.deepEqual(await sweep([[orderId]]), []);
+      assert.deepEqual(await follow([[orderId]]), []);
 
       await order({ order_id: orderId });
       await makeDue();
 
-      assert.deepEqual(await sweep([]), [orderId]);
+      assert.deepEqual(await follow([]), [orderId]);
     });
 
     it('reads a view again once a refund that a restore has lost is rebuilt', async () => {
@@ -463,7 +463,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
 
       await refund(id, { ...refundIn('done'), refund_id: refundId });
 
-      assert.deepEqual([await sweep([]), await sweep([])], [[id], []]);
+      assert.deepEqual([await follow([]), await follow([])], [[id], []]);
     });
 
     it('reads again if an older replica of the payment service has answered', async () => {
@@ -481,13 +481,13 @@ describe('the payment mirror of an order of ¥1,000', () => {
       const refundStore = createRefundStore(database.pool);
       const dependencies = { payment, mirror, refundStore, hasChanges: true, logger: LOGGER };
       const updates = createPaymentUpdates(dependencies as unknown as PaymentUpdateDependencies);
-      const given = { payment, store: mirror.store, updates } as unknown as PaymentSweep;
+      const given = { payment, store: mirror.store, updates } as unknown as ChangeFeed;
       await mirror.store.requestRead(id);
 
       try {
-        await sweepOnce(given, new AbortController().signal);
+        await readChangesOnce(given, new AbortController().signal);
         await makeDue();
-        await sweepOnce(given, new AbortController().signal);
+        await readChangesOnce(given, new AbortController().signal);
       } finally {
         server.close();
       }
@@ -516,12 +516,12 @@ describe('the payment mirror of an order of ¥1,000', () => {
         logger: LOGGER,
         orders: { wake, definition: { idField: 'orderId' } },
       } as unknown as PaymentUpdateDependencies);
-      const given = { payment, store: mirror.store, updates } as unknown as PaymentSweep;
+      const given = { payment, store: mirror.store, updates } as unknown as ChangeFeed;
       await mirror.store.requestRead(id);
 
       try {
         for (let round = 0; round < 3; round += 1) {
-          await sweepOnce(given, new AbortController().signal);
+          await readChangesOnce(given, new AbortController().signal);
           await makeDue();
         }
       } finally {
@@ -535,11 +535,11 @@ describe('the payment mirror of an order of ¥1,000', () => {
       const id = await order();
       await refund(id, refundIn('running', 'processing'));
       await show(id, [reported(1)]);
-      assert.deepEqual(await sweep([]), []);
+      assert.deepEqual(await follow([]), []);
 
       await update('order_refunds', `status = 'confirmed', decision = 'keep'`);
 
-      assert.deepEqual([await sweep([]), await sweep([])], [[id], []]);
+      assert.deepEqual([await follow([]), await follow([])], [[id], []]);
     });
   });
 

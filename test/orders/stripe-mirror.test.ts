@@ -117,7 +117,7 @@ describe('an order whose money changes at Stripe', () => {
   for (const [how, options] of [
     ['a snapshot event', {}],
     ['a thin event', { isThin: () => true }],
-    ['the sweep, if the webhook is lost', { copies: () => 0 }],
+    ['the change feed, if the webhook is lost', { copies: () => 0 }],
   ] as const) {
     it(`learns of a refund in the Dashboard from ${how}`, async () => {
       sendWebhooks(options);

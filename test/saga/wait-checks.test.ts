@@ -6,7 +6,7 @@ import { bindSaga, pending, reconcileOnce } from '../../src/saga/client/index.js
 import type { BoundSaga, WaitSweep } from '../../src/saga/client/index.js';
 import { migrate } from '../../src/saga/postgres/index.js';
 import { sagaPlugin } from '../../src/saga/worker/index.js';
-import { sweepWaits } from '../../src/saga/worker/wait-checks.js';
+import { checkWaits } from '../../src/saga/worker/wait-checks.js';
 import { eventsOf } from '../support/order-runs.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
@@ -75,7 +75,7 @@ describe('sagas that wait', () => {
     );
   }
 
-  describe('with a sweep', () => {
+  describe('with wait checks', () => {
     /** @returns the ids that one round has checked, and those that it has woken. */
     async function round(sweep: WaitSweep<Trip>) {
       const [checked, woken]: [string[], string[]] = [[], []];
@@ -84,7 +84,7 @@ describe('sagas that wait', () => {
         isPending: (saga) => (checked.push(saga.id), sweep.isPending(saga)),
       });
       const wake = (_tenant: string, id: string) => Promise.resolve(void woken.push(id));
-      await sweepWaits({ ...visas, wake }, { log });
+      await checkWaits({ ...visas, wake }, { log });
       return { checked: checked.sort(), woken: woken.sort() };
     }
 
@@ -141,7 +141,7 @@ describe('sagas that wait', () => {
       assert.deepEqual((await round(sweep)).woken, ['v1', 'v2']);
     });
 
-    it('keep polling while older workers may run, and without a sweep', async () => {
+    it('keep polling while older workers may run, and without wait checks', async () => {
       const isSwept = async (visas: BoundSaga<Trip>): Promise<boolean> => {
         const request = { tenant: 'me', route: '/visas', key: randomUUID(), body: {} };
         const { body } = await visas.submit({ ...request, waitSeconds: 0 }, (id) => ({ id }));
@@ -218,7 +218,7 @@ describe('sagas that wait', () => {
       assert.deepEqual(['quiet', 'late', 'cancelled'].map(countOf), [5, 10, 10]);
     });
 
-    it('describes each one in turn without a sweep, because nothing else would notice a lost workflow', async () => {
+    it('describes each one in turn without wait checks, because nothing else would notice a lost workflow', async () => {
       await addRows('polling', 100, '1 min');
       const visas = bind(undefined, { taskQueue: randomUUID() });
 

@@ -64,8 +64,8 @@ describe('an order', () => {
       });
     });
 
-    describe('that a sweeper checks', () => {
-      const swept = () => ({
+    describe('with wait checks', () => {
+      const checked = () => ({
         ...anInput(anOrder(), { waitDeadlineSeconds: 1_800 }),
         isSwept: true,
       });
@@ -73,7 +73,7 @@ describe('an order', () => {
       it('polls once early and once at its deadline', async () => {
         const scenario = { ...DONE, instead: pendingFor(Infinity) };
 
-        const { ends, seen, handle } = await runs.run(scenario, swept());
+        const { ends, seen, handle } = await runs.run(scenario, checked());
 
         assert.deepEqual([ends, countOf(seen, 'charge')], ['payment-expired', 3]);
         assert.ok((await waitedSeconds(handle)) >= 1_800);
@@ -85,7 +85,7 @@ describe('an order', () => {
           pendingFor(1)(call) ??
           (call.operation === 'charge' && call.nth < 30 ? 'down' : undefined);
 
-        const { ends, handle } = await runs.run({ ...DONE, instead }, swept());
+        const { ends, handle } = await runs.run({ ...DONE, instead }, checked());
 
         assert.equal(ends, 'confirmed');
         assert.ok((await waitedSeconds(handle)) < 1_800);

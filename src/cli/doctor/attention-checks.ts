@@ -8,7 +8,7 @@ import { check, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
 
 /** As in the alert PaymentSweepBehind. */
-const MAX_SWEEP_LAG_SECONDS = 900;
+const MAX_FEED_LAG_SECONDS = 900;
 
 const NONE = ok('none needs an operator');
 
@@ -27,14 +27,14 @@ export function attentionChecks(config: Config): readonly Promise<Check>[] {
     ),
   );
   if (databaseUrl === undefined || !config.payments.capabilities.includes('changes')) return checks;
-  const sweep = check('payment sweep', 'See "schema of orders".', async () =>
-    ofSweep((await withReader(databaseUrl, config, (reader) => reader.mirrorHealth())).lagSeconds),
+  const feed = check('payment sweep', 'See "schema of orders".', async () =>
+    ofFeed((await withReader(databaseUrl, config, (reader) => reader.mirrorHealth())).lagSeconds),
   );
-  return [...checks, sweep];
+  return [...checks, feed];
 }
 
-const ofSweep = (lagSeconds: number): Result =>
-  lagSeconds <= MAX_SWEEP_LAG_SECONDS
+const ofFeed = (lagSeconds: number): Result =>
+  lagSeconds <= MAX_FEED_LAG_SECONDS
     ? ok('orders follow the changes at the payment service')
     : warn(
         `${Math.round(lagSeconds / 60)} minutes behind, so orders may miss refunds and disputes`,

@@ -9,7 +9,7 @@ import type { DueRead, PaymentStore } from '../store/payments.js';
 import type { PaymentUpdates } from './payment-updates.js';
 
 /** The service answers from its own database, and limits how often it asks its provider. */
-export const SWEEP_SECONDS = 5;
+export const FEED_SECONDS = 5;
 
 /** Reads at a time. Each holds one of the worker's connections briefly, and costs calls at the provider. */
 const BATCH = 3;
@@ -17,7 +17,7 @@ const BATCH = 3;
 /** After a restore, the reconciler may rebuild an order later. One that stays unknown is another deployment's. */
 const UNKNOWN_ORDER_SECONDS = 86_400;
 
-export interface PaymentSweep {
+export interface ChangeFeed {
   readonly payment: Service;
   readonly store: PaymentStore;
   readonly updates: Pick<PaymentUpdates, 'refresh'>;
@@ -27,13 +27,13 @@ export interface PaymentSweep {
 }
 
 /** Runs a round at each interval in one of the workers, until the signal aborts. It never rejects. */
-export function keepSweeping(sweep: PaymentSweep, signal: AbortSignal): Promise<void> {
-  const { leases, everySeconds, logger } = sweep;
+export function followChanges(feed: ChangeFeed, signal: AbortSignal): Promise<void> {
+  const { leases, everySeconds, logger } = feed;
   const intervalMs = everySeconds * 1_000;
   return keepDoing(
     async () => {
       const { isTaken } = await leases.take('payment-sweep', everySeconds);
-      if (isTaken) await sweepOnce(sweep, signal);
+      if (isTaken) await readChangesOnce(feed, signal);
     },
     { intervalMs, retryMs: intervalMs },
     (err) => logger.warn({ err }, 'cannot read the changes of payments now'),
@@ -42,21 +42,21 @@ export function keepSweeping(sweep: PaymentSweep, signal: AbortSignal): Promise<
 }
 
 /** Rounds are safe to overlap. A payment that cannot be read holds up neither the cursor nor the other payments. */
-export async function sweepOnce(sweep: PaymentSweep, signal: AbortSignal): Promise<void> {
+export async function readChangesOnce(feed: ChangeFeed, signal: AbortSignal): Promise<void> {
   try {
-    await followFeed(sweep, signal);
+    await readPages(feed, signal);
   } finally {
-    await sweep.store.requestOutdated();
+    await feed.store.requestOutdated();
     while (!signal.aborted) {
-      const due = await sweep.store.takeDue(BATCH);
-      const results = await Promise.all(due.map((one) => read(sweep, one)));
+      const due = await feed.store.takeDue(BATCH);
+      const results = await Promise.all(due.map((one) => read(feed, one)));
       // If all have failed, the service is probably down.
       if (!results.includes(true)) break;
     }
   }
 }
 
-async function followFeed({ payment, store }: PaymentSweep, signal: AbortSignal): Promise<void> {
+async function readPages({ payment, store }: ChangeFeed, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     const from = await store.cursor();
     const { changes, cursor, hasMore } = await readChanges(payment, from);
@@ -66,7 +66,7 @@ async function followFeed({ payment, store }: PaymentSweep, signal: AbortSignal)
 }
 
 /** @returns false if the payment could not be read, or its order not be woken. */
-async function read({ store, updates }: PaymentSweep, due: DueRead): Promise<boolean> {
+async function read({ store, updates }: ChangeFeed, due: DueRead): Promise<boolean> {
   const order = (await store.read(due.orderId))?.order;
   if (order !== undefined && !(await updates.refresh(order, true, { isStrict: true })))
     return false;

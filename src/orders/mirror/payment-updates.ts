@@ -76,7 +76,7 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
       }
     },
 
-    /** The order with a fresh view, before a refund or a resolve. Neither depends on the read, so the sweep repeats it. */
+    /** The order with a fresh view, before a refund or a resolve. Neither depends on the read, so a worker repeats one that fails. */
     async current(order: OrderRow): Promise<OrderRow> {
       if (!hasChanges || order.decision === null) return order;
       try {

@@ -25,7 +25,7 @@ export interface AttentionCount {
 export interface MirrorHealth {
   /** What cancelled orders keep, in minor units by currency. */
   readonly kept: Readonly<Record<string, number>>;
-  /** How far the sweep is behind: since it last read the feed, or since the oldest read of a known order was requested. */
+  /** How far the change feed is behind: since it was last read, or since the oldest read of a known order was requested. */
   readonly lagSeconds: number;
 }
 

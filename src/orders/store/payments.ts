@@ -1,4 +1,4 @@
-/** The SQL of the payment mirror: the stored views, and the reads that the sweep owes. */
+/** The SQL of the payment mirror: the stored views, and the reads that are due. */
 import type pg from 'pg';
 import type { PaymentRecord } from '../../domain/order-money.js';
 import type { Limits } from '../../saga/model/index.js';
@@ -67,7 +67,7 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
       await tx.query(ADD_EVENT, [tenant, event.type, id, event.source, event.body]);
     },
 
-    /** Makes the sweep read this payment. */
+    /** Makes a worker read this payment, as if the change feed had listed it. */
     async requestRead(orderId: string): Promise<void> {
       await pool.query('insert into payment_reads (order_id) values ($1)', [orderId]);
     },
@@ -76,7 +76,7 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
       (await pool.query<{ cursor: string | null }>('select cursor from payment_feed')).rows[0]
         ?.cursor ?? null,
 
-    /** Moves the cursor, and requests the page's reads in the same statement. @returns false if another sweep did. */
+    /** Moves the cursor, and requests the page's reads in the same statement. @returns false if another worker did. */
     async advance(from: string | null, to: string, orderIds: readonly string[]): Promise<boolean> {
       return (await pool.query(ADVANCE, [from, to, orderIds])).rowCount === 1;
     },
@@ -123,7 +123,7 @@ const REQUEST_OUTDATED = `
   where p.open_state is not null and p.open_state is distinct from ${OPEN_STATE}
     and not exists (select from payment_reads d where d.order_id = o.order_id)`;
 
-/** The shortest delay outlasts a read, so that two sweeps do not make the same one. */
+/** The shortest delay outlasts a read, so that two workers do not make the same one. */
 const TAKE_DUE = `
   with taken as (
     update payment_reads set due_at = now() + least(greatest((now() - created_at) / 4, '6 seconds'), '10 minutes')

@@ -104,7 +104,7 @@ export type SagaRuntime<Input = AnyInput> = Internals<Input> & {
   /**
    * Makes a waiting step repeat its call now. Call it from a webhook. It does nothing unless the saga waits.
    *
-   * @throws EngineUnavailable if the signal did not arrive. The next poll or sweep makes up for it.
+   * @throws EngineUnavailable if the signal did not arrive. The next poll or wait check makes up for it.
    */
   wake(tenant: string, id: string): Promise<void>;
 

@@ -166,11 +166,11 @@ export function sagaOptionsOf<Input>(
       'retentionSeconds cannot be used with deriveId: a reused key would take over the steps of a deleted saga.',
     );
   }
-  if (given.sweep !== undefined) requireSweep(definition.workflow, given.sweep);
+  if (given.sweep !== undefined) requireWaitChecks(definition.workflow, given.sweep);
   return { response: defaultResponse, ...startOptionsOf<Input>(definition, given) };
 }
 
-function requireSweep(workflow: string, sweep: WaitSweep<never>): void {
+function requireWaitChecks(workflow: string, sweep: WaitSweep<never>): void {
   const numbers = ['everySeconds', 'maxPerSecond'] as const;
   warnOfUnknown(`\`sweep\` of ${workflow}`, sweep, ['isPending', ...numbers]);
   if (typeof sweep.isPending !== 'function') {

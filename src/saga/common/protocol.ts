@@ -42,7 +42,7 @@ export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
   readonly isCancelled: boolean;
   /** Default `regular`. */
   readonly stepExecution?: StepExecution;
-  /** True if a sweeper checks the saga's waits, so that the workflow hardly polls. Only the timers' durations differ. */
+  /** True if the workers check the saga's waits, so that the workflow hardly polls. Only the timers' durations differ. */
   readonly isSwept?: boolean;
   /** Set by the test kit, whose faults take time: the deadlines in `limits` also apply to steps that have their own. */
   readonly hasFixedDeadlines?: boolean;

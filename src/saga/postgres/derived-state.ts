@@ -1,4 +1,7 @@
-/** Derives the state in a saga's row from what runs have reported, and from the stored calls and operator actions. */
+/**
+ * Derives the state in a saga's row from what runs have reported, and from the stored calls and operator actions.
+ * "A step's state" in docs/architecture.md has the table of which source wins, and why.
+ */
 import {
   END_FIELDS,
   ERROR_FIELDS,
@@ -67,7 +70,7 @@ function reportedSteps(row: RowState, report: Report, field: StateField): StepRe
     steps.map((step) => (step[field] === 'resolved' ? { ...step, [field]: 'stuck' } : step));
   const live = unconfirmed(report.steps);
   const known = mergeSteps(mergeSteps(row.steps ?? [], live, true), unconfirmed(report.recalled));
-  // A row that a repeated request wrote after a restore may have had another plan.
+  // At the end, drop the steps that the run lacks. After a restore, a repeated request may have stored another plan.
   const planned = known.filter(
     ({ name }) => !report.isEnding || live.some((one) => one.name === name),
   );

@@ -162,14 +162,14 @@ type Upkeep<Input> = {
   /**
    * Takes the open sagas that were checked longest ago, and marks them. Concurrent callers get different ones.
    *
-   * @param isSwept leaves out those that wait for an outside event.
+   * @param hasWaitChecks leaves out those that wait for an outside event.
    * @internal
    */
   takeUntouched: (
     forSeconds: number,
     limit: number,
     onUnreadable?: OnUnreadable,
-    isSwept?: boolean,
+    hasWaitChecks?: boolean,
   ) => Rows<Input>;
   /**
    * Takes the waiting sagas whose check is due, and marks them. Concurrent callers get different ones.

@@ -21,7 +21,7 @@ export function statementsFor(table: SagaTable<unknown>) {
     from jsonb_populate_record(null::${name}, $${first + 3}) as given`;
 
   /**
-   * Open sagas that have not changed recently, in index order. It skips those in a swept wait, and those with a
+   * Open sagas that have not changed recently, in index order. It skips those that the wait checks cover, and those with a
    * recent check since their last change.
    * A timestamp in the future counts as old: the clock was ahead when it was written.
    */
@@ -93,6 +93,12 @@ export function statementsFor(table: SagaTable<unknown>) {
      * A saga whose key replays another saga's response is not kept, because its client would never see it. That
      * happens if a slow request hands the key back to an old saga just as Temporal forgets it. The record is locked
      * first, as everywhere else.
+     *
+     * - The saga: $1 tenant, $2 id, $3 workflow ID, $4 columns.
+     * - Its outcome: $5 steps, $6 reason, $7 status.
+     * - Its record: $8 scope, $9 key digest, $10 request hash.
+     * - Its response: $11 status, $12 headers, $13 body, $14 seconds until it expires.
+     * - $15 is true if an open run is writing, which can still compensate. $16 is the reason if it has to.
      */
     saveOutcome: `
       with claim as (

@@ -101,10 +101,10 @@ export function sagaStore<Input>(
       return rows[0]?.status;
     },
 
-    takeUntouched: (forSeconds, limit, onUnreadable, isSwept = false) =>
+    takeUntouched: (forSeconds, limit, onUnreadable, hasWaitChecks = false) =>
       readAll(
         sql.takeUntouched,
-        [forSeconds, ATTENTION_INTERVAL_SECONDS, limit, isSwept],
+        [forSeconds, ATTENTION_INTERVAL_SECONDS, limit, hasWaitChecks],
         onUnreadable,
       ),
 

@@ -32,8 +32,8 @@ export function waitStatements(
       ${selectFrom('taken')}`,
 
     /**
-     * It marks none, because `checked_at` of a waiting saga belongs to the sweeper. On a user's table, a trigger may move
-     * `updated_at` with each of those marks.
+     * Selects the waiting sagas that are cancelled or overdue, and a sample of the others. It does not set `checked_at`,
+     * which times the wait checks. The age also uses `created_at`, because a user's trigger may move `updated_at` at each check.
      */
     suspect: `
       with idle as (

@@ -21,7 +21,7 @@ import {
 import { stepInterceptor } from './step-interceptor.js';
 import type { AttemptListener, AttemptReport } from './step-interceptor.js';
 import { createStoreActivities } from './store-activities.js';
-import { SWEEP_ROUND_SECONDS, sweepWaits } from './wait-checks.js';
+import { WAIT_ROUND_SECONDS, checkWaits } from './wait-checks.js';
 
 export type { AttemptReport };
 export { pending } from '../common/index.js';
@@ -113,7 +113,7 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
           keepSchedules(client, taskQueue, schedules, isRunning, stopped.signal),
           keepReconciling(options, stopped.signal),
         ]);
-      const sweeping = keepSweeping(options, stopped.signal);
+      const waitChecks = keepCheckingWaits(options, stopped.signal);
       const types = sagas.flatMap(({ definition }) => [definition.workflow, definition.repair]);
       const scheduled = Object.keys(schedules ? schedules.everySeconds : {});
       const running = next(worker);
@@ -132,7 +132,7 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
         stopped.abort();
         await Promise.all([
           keeping,
-          ...sweeping,
+          ...waitChecks,
           ...[...notes.values()].map(({ close }) => close()),
         ]);
       }
@@ -152,7 +152,7 @@ function keepReconciling(options: SagaPluginOptions, signal: AbortSignal): Promi
 }
 
 /** It also runs with `schedules: false`, because the workflows rely on it. */
-function keepSweeping(options: SagaPluginOptions, signal: AbortSignal): Promise<void>[] {
+function keepCheckingWaits(options: SagaPluginOptions, signal: AbortSignal): Promise<void>[] {
   const { sagas, log = console } = options;
   const checkIn = (): void => signal.throwIfAborted();
   return sagas
@@ -160,9 +160,9 @@ function keepSweeping(options: SagaPluginOptions, signal: AbortSignal): Promise<
     .map((saga) =>
       keepRounds(saga, signal, {
         name: `sweep/${saga.definition.workflow}`,
-        everySeconds: SWEEP_ROUND_SECONDS,
-        round: () => sweepWaits(saga, { log, checkIn }),
-        onError: (error) => log.warn('a round of the sweeper failed', { error }),
+        everySeconds: WAIT_ROUND_SECONDS,
+        round: () => checkWaits(saga, { log, checkIn }),
+        onError: (error) => log.warn('a round of wait checks failed', { error }),
       }),
     );
 }

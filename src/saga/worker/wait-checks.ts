@@ -6,7 +6,7 @@ import type { MaintenanceOptions } from '../client/recovery/reconciler.js';
 import { isWaiting } from '../common/index.js';
 import type { OpenSaga } from '../postgres/saga-store.js';
 
-export const SWEEP_ROUND_SECONDS = 2;
+export const WAIT_ROUND_SECONDS = 2;
 
 const IN_FLIGHT = 10;
 
@@ -14,7 +14,7 @@ const IN_FLIGHT = 10;
  * Checks the waiting sagas that are due, as many as the rate allows in one round. A saga stays due for as long as its
  * row shows the wait, so a round that is interrupted loses nothing.
  */
-export async function sweepWaits<Input>(
+export async function checkWaits<Input>(
   saga: SagaRuntime<Input>,
   { log = console, checkIn }: MaintenanceOptions = {},
 ): Promise<void> {
@@ -23,7 +23,7 @@ export async function sweepWaits<Input>(
   const { sweep, store, limits } = options;
   const { everySeconds = 45, maxPerSecond = 50 } = sweep;
   const errors: unknown[] = [];
-  const rows = await store.takeWaiting(everySeconds, Math.ceil(maxPerSecond * SWEEP_ROUND_SECONDS));
+  const rows = await store.takeWaiting(everySeconds, Math.ceil(maxPerSecond * WAIT_ROUND_SECONDS));
   await pLimit(IN_FLIGHT).map(rows, async (row) => {
     checkIn?.();
     // If the check cannot tell, the step's own call can.

@@ -90,7 +90,7 @@ const CASES: readonly Case[] = [
     fired: { 9: [], 14: ['OrderDisputed'] },
   },
   {
-    what: 'the sweep cannot read the payment service',
+    what: 'the change feed cannot be read',
     samples: { order_saga_payment_sweep_lag_seconds: counter([0, 10], [60, 50]) },
     fired: { 24: [], 30: ['PaymentSweepBehind'] },
   },

@@ -61,7 +61,7 @@ async function record({
   ...scenario
 }: Recording) {
   const order = anOrder({ responseVersion: 2, ...(isManual && { capture: 'manual' }) });
-  // A wait that is not swept polls often, which would make a long history.
+  // A wait without checks polls often, which would make a long history.
   const input = anInput(order, { waitDeadlineSeconds: isSwept ? 1_800 : 30 });
   const refundId = input.id.replace('ORD', 'REF');
   const refund = {

@@ -98,21 +98,21 @@ const PAYMENTS = {
   },
 } satisfies Record<string, Recording>;
 
-const SWEPT = { ...DONE, isSwept: true } as const;
+const CHECKED = { ...DONE, isSwept: true } as const;
 
-const SWEPT_WAITS = {
-  'swept-confirmed-at-the-first-poll': { ...SWEPT, instead: atFirst(1, 'pending') },
-  'swept-confirmed-after-a-wake': { ...SWEPT, instead: atFirst(2, 'pending'), isWoken: true },
-  'swept-confirmed-at-the-deadline': { ...SWEPT, instead: atFirst(2, 'pending') },
+const CHECKED_WAITS = {
+  'swept-confirmed-at-the-first-poll': { ...CHECKED, instead: atFirst(1, 'pending') },
+  'swept-confirmed-after-a-wake': { ...CHECKED, instead: atFirst(2, 'pending'), isWoken: true },
+  'swept-confirmed-at-the-deadline': { ...CHECKED, instead: atFirst(2, 'pending') },
   'swept-confirmed-after-an-outage': {
-    ...SWEPT,
+    ...CHECKED,
     instead: (call) => atFirst(1, 'pending')(call) ?? atFirst(30, 'down')(call),
   },
-  'swept-declined': { ...SWEPT, payment: 'refused', instead: atFirst(2, 'pending') },
-  'swept-expired': { ...PAYMENTS['payment-expired'], ...SWEPT },
-  'swept-cancelled': { ...PAYMENTS['cancelled-in-a-wait'], ...SWEPT },
-  'swept-local': { ...SWEPT, instead: atFirst(2, 'pending'), stepExecution: 'local' },
-  'swept-refund': { ...PAYMENTS['refund-after-a-wait'], ...SWEPT },
+  'swept-declined': { ...CHECKED, payment: 'refused', instead: atFirst(2, 'pending') },
+  'swept-expired': { ...PAYMENTS['payment-expired'], ...CHECKED },
+  'swept-cancelled': { ...PAYMENTS['cancelled-in-a-wait'], ...CHECKED },
+  'swept-local': { ...CHECKED, instead: atFirst(2, 'pending'), stepExecution: 'local' },
+  'swept-refund': { ...PAYMENTS['refund-after-a-wait'], ...CHECKED },
 } satisfies Record<string, Recording>;
 
 const ONE_UNIT = [{ sku: 'DEFAULT', quantity: 1 }];
@@ -216,7 +216,7 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
   ...ORDERS,
   ...LOCAL,
   ...PAYMENTS,
-  ...SWEPT_WAITS,
+  ...CHECKED_WAITS,
   ...RETURNS,
   ...OPERATORS,
   ...WEBHOOKS,

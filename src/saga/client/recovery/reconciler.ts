@@ -51,13 +51,18 @@ export async function reconcileOnce(
       log.error('cannot decode the row of a saga', { [saga.definition.idField]: id, error });
       count('failed');
     };
-    const isSwept = 'restoreRows' in saga && saga.options.sweep !== undefined;
-    const rows = await store.takeUntouched(untouchedSeconds, MAX_SAGAS, onUnreadable, isSwept);
+    const hasWaitChecks = 'restoreRows' in saga && saga.options.sweep !== undefined;
+    const rows = await store.takeUntouched(
+      untouchedSeconds,
+      MAX_SAGAS,
+      onUnreadable,
+      hasWaitChecks,
+    );
     await recoverAll(saga, rows);
     if (!('restoreRows' in saga)) continue;
-    // Thousands of sagas may wait. If the sweeper would notice a lost workflow, only those are described that give a reason.
+    // Thousands of sagas may wait. Wait checks notice a lost workflow, so Temporal is asked only about suspects.
     const seconds = shortestWaitSeconds(saga);
-    const suspects = isSwept
+    const suspects = hasWaitChecks
       ? await store.suspectWaiting(untouchedSeconds, seconds, MAX_SAGAS, onUnreadable)
       : [];
     await recoverAll(saga, suspects);
@@ -73,7 +78,7 @@ export async function reconcileOnce(
       },
       async (closed) => {
         const others = closed.filter((id) => !suspects.some((row) => row.id === id));
-        return !isSwept || recoverAll(saga, await store.waitingAmong(others, onUnreadable));
+        return !hasWaitChecks || recoverAll(saga, await store.waitingAmong(others, onUnreadable));
       },
     );
     await releaseEnded(saga, open);
@@ -114,7 +119,7 @@ export async function reconcileOnce(
   /** A reset can take the workflow of an ended saga back to where it waits for an operator, who can no longer act. */
   async function releaseEnded(saga: SagaRuntime, open: readonly SagaRef[]): Promise<void> {
     if (open.length === 0) return;
-    // A committed saga has had no stuck call, and its workflow may have more to do. But it may have had a swept wait.
+    // A committed saga has had no stuck call, and its workflow may have more to do. But it may have had a wait that relies on checks.
     const mayWait = saga.definition.isForwardOnly === true || saga.options.sweep !== undefined;
     const statuses: SagaStatus[] = mayWait ? ['confirmed', 'cancelled'] : ['cancelled'];
     const ended = await saga.options.store.withStatus(open, statuses);

@@ -11,7 +11,7 @@ import type { SagaOptions } from '../options.js';
 import { callEngine, lookUp, startWorkflow } from '../temporal/calls.js';
 import type { LookUp } from '../temporal/calls.js';
 import type { Signals } from '../temporal/signals.js';
-import { canSweep, workflowOptions } from '../temporal/workflow-options.js';
+import { canCheckWaits, workflowOptions } from '../temporal/workflow-options.js';
 import type { Outcomes } from './outcomes.js';
 import { isStuck, MAX_PATIENT_TASK_ATTEMPTS } from './stuck-workflow.js';
 import type { HistorySync } from './sync-from-history.js';
@@ -100,7 +100,7 @@ export function createRecovery<Input>(
     const isRepaired = (await lookUp(client, repairWorkflowId(saga.id))).kind !== 'unknown';
     if (saga.decision === 'undo' || isRepaired) return repair(saga, saga.record);
     const isCancelled = saga.cancelRequestedAt !== null;
-    const flags = { isCancelled, isSwept: await canSweep(options) };
+    const flags = { isCancelled, isSwept: await canCheckWaits(options) };
     const workflow = workflowOptions(definition, options, saga, saga.record, flags);
     const run = await startWorkflow(client, saga.workflowId, workflow);
     // The process that started the workflow first may not have seen a cancel.
@@ -122,7 +122,7 @@ export function createRecovery<Input>(
     await histories.syncResolves(saga);
     const { workflowType, memo, ...start } = workflowOptions(definition, options, saga, record, {
       isRepair: true,
-      isSwept: await canSweep(options),
+      isSwept: await canCheckWaits(options),
     });
     await callEngine(client, () =>
       client.workflow.start(workflowType, {

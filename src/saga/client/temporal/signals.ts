@@ -46,7 +46,7 @@ export function createSignals<Input>(
 
     /**
      * Makes a workflow read the row if it waits for an operator at a call that needs none, as it can after a reset.
-     * It also wakes a swept workflow from a wait that the row no longer shows, which the sweeper cannot see.
+     * It also wakes a workflow from a wait that the row no longer shows, which the wait checks cannot see.
      *
      * @param settled the names of those calls. Default: all, for a saga that has ended.
      * @returns whether it was waiting.
@@ -78,7 +78,7 @@ export function createSignals<Input>(
     for (const step of steps) await send(workflowIds, { ...NO_ACTION, step, at });
   }
 
-  /** A later saga under the same idempotency key has the same workflow ID. */
+  /** The IDs of the saga's workflow and repair, if they run. It checks the memo, because a reused key has the same workflow ID. */
   async function openWorkflows({ id, workflowId }: SagaRef): Promise<string[]> {
     const workflowIds = [workflowId, repairWorkflowId(id)];
     const runs = await Promise.all(workflowIds.map((one) => lookUp(client, one)));

@@ -7,8 +7,8 @@ import type { WorkflowStart } from './calls.js';
 /** Local steps run inside one workflow task. If it times out on a busy worker, its calls are all made again. */
 const LOCAL_TASK_TIMEOUT = '15s';
 
-/** Whether a new workflow can rely on the sweeper. The reconciler of dd6131c marks rows so that they never come due. */
-export const canSweep = async <Input>({
+/** Whether a new workflow can rely on wait checks. The reconciler of dd6131c marks rows so that they never come due. */
+export const canCheckWaits = async <Input>({
   sweep,
   isUpgraded,
 }: SagaOptions<Input>): Promise<boolean> => sweep !== undefined && ((await isUpgraded?.()) ?? true);

@@ -13,7 +13,7 @@ import { observe } from './transitions.js';
 /** Covers payments that reach the provider's list late. */
 const OVERLAP_MS = 120_000;
 /** How far back a database without a checkpoint looks. */
-const FIRST_SWEEP_MS = 7 * 86_400_000;
+const FIRST_ADOPTION_MS = 7 * 86_400_000;
 
 export interface Adoption {
   listAndAdopt(): Promise<void>;
@@ -33,7 +33,7 @@ export function createAdoption(context: Context, signal: AbortSignal): Adoption 
 
   async function listAndAdopt(): Promise<void> {
     const checkpoint = await readCheckpoint();
-    const since = new Date((checkpoint?.getTime() ?? Date.now() - FIRST_SWEEP_MS) - OVERLAP_MS);
+    const since = new Date((checkpoint?.getTime() ?? Date.now() - FIRST_ADOPTION_MS) - OVERLAP_MS);
     const unconfirmed: ProviderPayment[] = [];
     let newest: Date | undefined;
     for await (const page of pagesOf((cursor) => provider.list(since, cursor), signal)) {
@@ -100,7 +100,7 @@ export function createAdoption(context: Context, signal: AbortSignal): Adoption 
           [to, from],
         ));
     if (from === undefined || rowCount === 1) return;
-    unknownOutcome(new Error('The database was restored during a sweep.'));
+    unknownOutcome(new Error('The database was restored during payment adoption.'));
   }
 
   const hasCheckpoint = async (): Promise<boolean> => (await readCheckpoint()) !== undefined;

@@ -23,7 +23,7 @@ export async function compensate(
   let before = await markCompensated(pool, ref, key);
   if (!isCreated(before) && isUnsettled(before)) {
     // Without an id nothing was confirmed, unless a restore has lost the id.
-    await recovery.sweep();
+    await recovery.adoptLost();
     before = await markCompensated(pool, ref, key);
   }
   if (!isCreated(before)) {

@@ -1,5 +1,5 @@
 /**
- * Finds the payments that a database restore has lost. Nothing announces a restore, so a sweep lists the provider's
+ * Finds the payments that a database restore has lost. Nothing announces a restore, so payment adoption lists the provider's
  * payments at the start, when a row that this process knows is gone, before a compensation reports that nothing was
  * charged, and on a schedule.
  */
@@ -14,19 +14,19 @@ import { takeTurn } from './schedule.js';
 
 /** How often a process looks for a restore. That reads only the database. */
 const PACE = { intervalMs: 10_000, retryMs: 5_000 };
-/** How long a request waits for a sweep, which continues after this timeout. */
+/** How long a request waits for an adoption, which continues after this timeout. */
 const WAIT_MS = 5_000;
-/** How long a sweep may hold up charges. */
+/** How long an adoption may hold up charges. */
 const HEAD_START_MS = 3_000;
 
 export interface Recovery {
-  /** Sweeps until the signal aborts. */
+  /** Adopts payments until the signal aborts. */
   run(): Promise<void>;
-  /** Waits for a sweep that starts after this call. @throws Problem 503. */
-  sweep(): Promise<void>;
-  /** Sweeps only if rows may be missing. @returns whether it did. @throws Problem 503. */
+  /** Waits for an adoption that starts after this call. @throws Problem 503. */
+  adoptLost(): Promise<void>;
+  /** Adopts payments only if rows may be missing. @returns whether it did. @throws Problem 503. */
   catchUp(): Promise<boolean>;
-  /** Like `catchUp`, for a charge that is about to be created. It does not wait for a long sweep. */
+  /** Like `catchUp`, for a charge that is about to be created. It does not wait for a long adoption. */
   catchUpOn(chargeKey: string): Promise<boolean>;
   /** Names a payment whose id has just been committed. If its row disappears, the database was restored. */
   remember(paymentId: string): void;
@@ -40,20 +40,20 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
   /** The start counts as one possible loss. */
   let losses = 1;
   let recoveredLosses = 0;
-  let sweepingSince: number | undefined;
+  let adoptingSince: number | undefined;
 
-  const sweepOnce = (): Promise<unknown> =>
+  const adoptOnce = (): Promise<unknown> =>
     queue('', '', async () => {
       const knownLosses = losses;
-      sweepingSince = performance.now();
-      await adoption.listAndAdopt().finally(() => (sweepingSince = undefined));
+      adoptingSince = performance.now();
+      await adoption.listAndAdopt().finally(() => (adoptingSince = undefined));
       await watchNewest();
       recoveredLosses = knownLosses;
       return undefined;
     });
 
-  async function sweep(): Promise<void> {
-    if (await finishesWithin(sweepOnce(), WAIT_MS)) return;
+  async function adoptLost(): Promise<void> {
+    if (await finishesWithin(adoptOnce(), WAIT_MS)) return;
     const detail = "The service is still listing the provider's payments. Repeat the call.";
     throw providerUnavailable({ detail });
   }
@@ -78,32 +78,32 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
 
   async function catchUp(): Promise<boolean> {
     if (!(await isBehind())) return false;
-    await sweep();
+    await adoptLost();
     return true;
   }
 
   /** A search misses only payments so new that the provider still replays their create. */
   async function catchUpOn(chargeKey: string): Promise<boolean> {
     if (!(await isBehind())) return false;
-    const spentMs = sweepingSince === undefined ? 0 : performance.now() - sweepingSince;
-    if (await finishesWithin(sweepOnce(), HEAD_START_MS - spentMs)) return true;
+    const spentMs = adoptingSince === undefined ? 0 : performance.now() - adoptingSince;
+    if (await finishesWithin(adoptOnce(), HEAD_START_MS - spentMs)) return true;
     if (await adoption.searchAndAdopt(chargeKey)) return true;
     const isNewInstall = losses === 1 && !(await adoption.hasCheckpoint());
-    if (!isNewInstall) await sweep();
+    if (!isNewInstall) await adoptLost();
     return true;
   }
 
-  async function sweepIfDue(): Promise<void> {
+  async function adoptIfDue(): Promise<void> {
     await watchNewest();
-    if (recoveredLosses !== losses || (await takeTurn(pool, 'payments'))) await sweepOnce();
+    if (recoveredLosses !== losses || (await takeTurn(pool, 'payments'))) await adoptOnce();
   }
 
   const onError = (err: unknown): void => {
     if (!signal.aborted) logger.warn({ err }, "Could not list the provider's payments.");
   };
   return {
-    run: () => keepDoing(sweepIfDue, PACE, onError, signal),
-    sweep,
+    run: () => keepDoing(adoptIfDue, PACE, onError, signal),
+    adoptLost,
     catchUp,
     catchUpOn,
     remember: (paymentId) => void (lastPaymentId = paymentId),

@@ -60,7 +60,7 @@ export async function currentPayment(
 ): Promise<PaymentRow | undefined> {
   let row = await findPayment(context.pool, ref);
   if (row === undefined || (!isCreated(row) && isUnsettled(row))) {
-    await recovery.sweep();
+    await recovery.adoptLost();
     row = await findPayment(context.pool, ref);
   }
   if (row === undefined || !isCreated(row) || !isUnsettled(row)) return row;
