@@ -10,6 +10,7 @@ import { bindOrders } from '../orders/bind-orders.js';
 import { bindRefunds } from '../orders/bind-refunds.js';
 import { version1Activities, version1Steps } from '../orders/legacy/activities.js';
 import { healedOrders } from '../orders/metrics.js';
+import { bindMirror } from '../orders/mirror/bind-mirror.js';
 import { processEnvironment, required, serviceOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
@@ -28,7 +29,6 @@ import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.js';
 import type { StepExecution } from '../saga/model/index.js';
 import { sagaPlugin } from '../saga/worker/index.js';
 import { createWebhookWorker } from '../webhooks/worker.js';
-import { runPaymentSweep } from './change-feed.js';
 import { eagerClientOn } from './eager-start.js';
 import { measureAttempt } from './step-metrics.js';
 
@@ -116,6 +116,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   const webhooks = createWebhookWorker(config, logger, pool, client);
   const orders = bindOrders(config, logger, pool, client);
   const refunds = bindRefunds(config, logger, pool, client);
+  const payments = bindMirror({ config, logger, pool, namespace, orders, refunds });
   /** Undefined until Temporal is reached. A stop may come before that. */
   let worker: Worker | undefined;
   let eagerClient: OrderWorker['eagerClient'] | undefined;
@@ -169,7 +170,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
       keepRegistering(client.connection, namespace, logger, signal),
       watchRetention(client, namespace, config.idempotencyTtlSeconds, logger, signal),
       webhooks.run(signal),
-      runPaymentSweep({ config, logger, pool, namespace, orders, refunds }, signal),
+      payments.follow(signal),
     ]);
     logger.info({ taskQueue, namespace }, 'worker is running');
     await Promise.all([running, upkeep]);

@@ -3,8 +3,7 @@ import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import { bindOrders } from '../../orders/bind-orders.js';
 import { bindRefunds } from '../../orders/bind-refunds.js';
-import { createPaymentMirror } from '../../orders/mirror/payment-mirror.js';
-import { createPaymentUpdates } from '../../orders/mirror/payment-updates.js';
+import { bindMirror } from '../../orders/mirror/bind-mirror.js';
 import { createOrderReader } from '../../orders/store/orders.js';
 import { createRefundStore } from '../../orders/store/refunds.js';
 import { createClientStore } from '../../platform/client-store.js';
@@ -41,7 +40,7 @@ export type RouteContext = Readonly<ReturnType<typeof createRouteContext>>;
 /** Builds what several route files share. A route file builds for itself what only it uses. */
 export function createRouteContext(dependencies: ApiDependencies) {
   const { config, logger, pool, client, eagerClient, namespace } = dependencies;
-  const { apiKeys, operatorKeys, payment, temporalUiUrl } = config;
+  const { apiKeys, operatorKeys, temporalUiUrl } = config;
   const limits = createRateLimits(config.rateLimitPerMinute);
   const storedTokens = createStoredTokens(createClientStore(pool));
   const authentication = createAuthentication({ apiKeys, operatorKeys, storedTokens, limits });
@@ -50,8 +49,7 @@ export function createRouteContext(dependencies: ApiDependencies) {
   const refunds = bindRefunds(config, logger, pool, client);
   const refundStore = createRefundStore(pool);
   const documents = { namespace, temporalUiUrl };
-  const mirror = createPaymentMirror(pool, limitsOf(config), documents, logger);
-  const hasChanges = config.payments.capabilities.includes('changes');
+  const { mirror, updates } = bindMirror({ config, logger, pool, namespace, orders, refunds });
   return {
     ...dependencies,
     isOn: featureCheck(pool),
@@ -63,15 +61,7 @@ export function createRouteContext(dependencies: ApiDependencies) {
     refunds,
     refundStore,
     mirror,
-    payments: createPaymentUpdates({
-      payment,
-      orders,
-      refunds,
-      refundStore,
-      mirror,
-      hasChanges,
-      logger,
-    }),
+    payments: updates,
     documents,
     addressOf: publicAddresses(config),
   };

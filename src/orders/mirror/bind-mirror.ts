@@ -1,0 +1,58 @@
+import type { FastifyBaseLogger } from 'fastify';
+import type pg from 'pg';
+import { limitsOf } from '../../platform/config.js';
+import type { Config } from '../../platform/config.js';
+import type { Orders } from '../bind-orders.js';
+import type { Refunds } from '../bind-refunds.js';
+import { createRefundStore } from '../store/refunds.js';
+import { FEED_SECONDS, followChanges } from './change-feed.js';
+import { createPaymentMirror } from './payment-mirror.js';
+import type { PaymentMirror } from './payment-mirror.js';
+import { createPaymentUpdates } from './payment-updates.js';
+import type { PaymentUpdates } from './payment-updates.js';
+
+interface MirrorDependencies {
+  readonly config: Config;
+  readonly logger: FastifyBaseLogger;
+  readonly pool: pg.Pool;
+  readonly namespace: string;
+  readonly orders: Orders;
+  readonly refunds: Refunds;
+}
+
+export interface BoundMirror {
+  readonly mirror: PaymentMirror;
+  readonly updates: PaymentUpdates;
+  /** Follows the change feed until the signal aborts, if the service has one. It never rejects. */
+  readonly follow: (signal: AbortSignal) => Promise<void>;
+}
+
+/** Connects the payment mirror to a process's pool and sagas. */
+export function bindMirror(dependencies: MirrorDependencies): BoundMirror {
+  const { config, logger, pool, namespace, orders, refunds } = dependencies;
+  const { payment, temporalUiUrl, reconcileIntervalSeconds } = config;
+  const hasChanges = config.payments.capabilities.includes('changes');
+  const mirror = createPaymentMirror(pool, limitsOf(config), { namespace, temporalUiUrl }, logger);
+  const updates = createPaymentUpdates({
+    payment,
+    orders,
+    refunds,
+    refundStore: createRefundStore(pool),
+    mirror,
+    hasChanges,
+    logger,
+  });
+  const feed = {
+    payment,
+    store: mirror.store,
+    updates,
+    leases: orders.options.store.leases,
+    everySeconds: Math.min(FEED_SECONDS, reconcileIntervalSeconds),
+    logger,
+  };
+  return {
+    mirror,
+    updates,
+    follow: (signal) => (hasChanges ? followChanges(feed, signal) : Promise.resolve()),
+  };
+}
