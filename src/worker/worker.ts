@@ -1,22 +1,17 @@
-import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import type { Client } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
-import type { WorkerOptions } from '@temporalio/worker';
 import type { FastifyBaseLogger } from 'fastify';
 import { createActivities } from '../activities/index.js';
 import { bindOrders } from '../orders/bind-orders.js';
 import { bindRefunds } from '../orders/bind-refunds.js';
-import { version1Activities, version1Steps } from '../orders/legacy/activities.js';
-import { healedOrders } from '../orders/metrics.js';
 import { bindMirror } from '../orders/mirror/bind-mirror.js';
 import { processEnvironment, required, serviceOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
 import { sdkMetrics } from '../platform/metrics/temporal.js';
 import { watchLevel } from '../platform/postgres/level-guard.js';
-import { createPool, isDatabaseUnavailable } from '../platform/postgres/pool.js';
+import { createPool } from '../platform/postgres/pool.js';
 import { createStartupCheck } from '../platform/postgres/startup.js';
 import type { StartupCheck } from '../platform/postgres/startup.js';
 import { connectionName } from '../platform/postgres/upgrade-level.js';
@@ -24,49 +19,16 @@ import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js
 import { watchRetention } from '../platform/temporal/retention.js';
 import { installRuntime } from '../platform/temporal/runtime.js';
 import { keepRegistering } from '../platform/temporal/search-attributes.js';
-import { currentTracing } from '../platform/tracing/tracing.js';
 import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.js';
-import type { StepExecution } from '../saga/model/index.js';
-import { sagaPlugin } from '../saga/worker/index.js';
 import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
-import { measureAttempt } from './step-metrics.js';
+import { workerOptions } from './options.js';
 
 /** Lets a running call end during a shutdown, so that it is not aborted and sent again. */
 const GRACE_MARGIN_MS = ATTEMPT_OVERHEAD_MS + 1_000;
 
 /** An order reads its row before each call and writes it once or twice, for a few milliseconds each. */
 const POOL_SIZE = 10;
-
-/** The Schedule also proves that workers take tasks. The alert NoWorker expects a run in every five minutes. */
-const BACKSTOP_SECONDS = 240;
-
-/**
- * A saturated worker must finish all tasks that it holds within their timeout, or it only repeats them. A task that
- * replays its workflow takes about 30 ms. A local step holds its task during the call, and has a longer timeout.
- */
-const WORKFLOW_TASK_SLOTS = { regular: 40, local: 200 } satisfies Record<StepExecution, number>;
-
-const TUNING = {
-  // About 300 kB each. An open order that is not cached is replayed for each of its tasks.
-  maxCachedWorkflows: 500,
-  // A hanging service holds each slot for the whole step timeout.
-  maxConcurrentActivityTaskExecutions: 300,
-  maxConcurrentLocalActivityExecutions: 200,
-  // Each poll fetches one task per round trip, and Temporal may be far away.
-  maxConcurrentWorkflowTaskPolls: 10,
-  maxConcurrentActivityTaskPolls: 10,
-  nonStickyToStickyPollRatio: 0.4,
-  // A second thread costs 40 MB. Run more workers instead.
-  workflowThreadPoolSize: 1,
-} satisfies Partial<WorkerOptions>;
-
-/**
- * Raises the timeout of one call into workflow code from 5 s to 10 minutes. A paused machine can exceed 5 s. Node then
- * aborts the code, later workflows inherit its cancellation scope, and they miss their cancels. An endless loop still
- * ends. SDK 1.28 reads this option, but `WorkerOptions` does not declare it.
- */
-export const ISOLATE_TIMEOUT: object = { isolateExecutionTimeout: 600_000 };
 
 /**
  * How long a stop waits for the SDK after the worker's state is STOPPED. SDK 1.28 then still awaits its ShutdownWorker
@@ -108,7 +70,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   const levelGuard = watchLevel(pool, logger, stopping.signal, stopWorking);
   const checkStartup = createStartupCheck(pool, 'orders', logger, levelGuard);
   const graceMs = config.stepTimeoutMs + GRACE_MARGIN_MS;
-  const { taskQueue, maxActivitiesPerSecond } = config;
+  const { taskQueue } = config;
   const activities = createActivities(
     (name) => serviceOf(config, name),
     config.payments.capabilities,
@@ -157,7 +119,16 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
 
   /** Takes work until `stopWorking`. */
   async function work(connection: NativeConnection): Promise<void> {
-    worker = await createWorker(connection);
+    worker = await Worker.create({
+      ...workerOptions(config, logger, {
+        orders,
+        refunds,
+        activities: { ...activities, ...webhooks.activities },
+      }),
+      connection,
+      namespace,
+      shutdownGraceTime: graceMs,
+    });
     // The level may have risen while Temporal was down.
     await untilUsable();
     if (stopping.signal.aborted) return;
@@ -181,48 +152,6 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     if (worker?.getState() === 'RUNNING') worker.shutdown();
   }
 
-  function createWorker(connection: NativeConnection): Promise<Worker> {
-    const sagas = sagaPlugin({
-      sagas: [orders, refunds],
-      reconcileSeconds: config.reconcileIntervalSeconds,
-      schedules: {
-        everySeconds: {
-          reconcileOrders: Math.max(BACKSTOP_SECONDS, config.reconcileIntervalSeconds),
-          purgeClaims: config.purgeIntervalSeconds,
-        },
-        onError: (err) => logger.warn({ err }, 'no schedules yet'),
-      },
-      untouchedSeconds: config.reconcileIntervalSeconds,
-      isStoreDown: isDatabaseUnavailable,
-      onAttempt: measureAttempt,
-      log: {
-        warn: (message, { error, ...fields }) => logger.warn({ ...fields, err: error }, message),
-        error: (message, { error, ...fields }) => logger.error({ ...fields, err: error }, message),
-      },
-      onRecovered: (what) => healedOrders.inc({ what }),
-    });
-    const { interceptors, ...code } = workflows();
-    return Worker.create({
-      connection,
-      namespace,
-      taskQueue,
-      dataConverter: client.options.dataConverter,
-      ...code,
-      activities: { ...activities, ...webhooks.activities, ...version1Activities(orders) },
-      interceptors: {
-        ...interceptors,
-        activity: [...(interceptors?.activity ?? []), version1Steps],
-      },
-      plugins: [sagas],
-      ...versioning(config),
-      ...TUNING,
-      maxConcurrentWorkflowTaskExecutions: WORKFLOW_TASK_SLOTS[config.stepExecution],
-      ...(maxActivitiesPerSecond && { maxTaskQueueActivitiesPerSecond: maxActivitiesPerSecond }),
-      ...ISOLATE_TIMEOUT,
-      shutdownGraceTime: graceMs,
-    });
-  }
-
   /** Retries until it connects, because the worker may start before Temporal. */
   async function connect(): Promise<NativeConnection> {
     for (;;) {
@@ -239,33 +168,6 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     }
   }
 }
-
-/** Auto-upgrade: an order that waits for an operator for weeks must not keep an old build alive. */
-function versioning({ workerVersion }: Config): Pick<WorkerOptions, 'workerDeploymentOptions'> {
-  if (workerVersion === undefined) return {};
-  return {
-    workerDeploymentOptions: {
-      version: workerVersion,
-      useWorkerVersioning: true,
-      defaultVersioningBehavior: 'AUTO_UPGRADE',
-    },
-  };
-}
-
-/** Uses the prebuilt bundle, with or without tracing. If there is none, the SDK bundles the sources. */
-function workflows(): Partial<WorkerOptions> {
-  const traced = currentTracing()?.temporal.worker;
-  const bundle = traced === undefined ? '../workflow-bundle.js' : '../traced-workflow-bundle.js';
-  const codePath = pathOf(bundle);
-  if (existsSync(codePath)) return { workflowBundle: { codePath }, ...traced };
-  const workflowsPath = pathOf('../workflows/index.ts');
-  if (traced === undefined) return { workflowsPath };
-  const workflowModules = [pathOf('../workflows/traced.ts')];
-  const { interceptors, sinks } = traced;
-  return { workflowsPath, interceptors: { ...interceptors, workflowModules }, sinks };
-}
-
-const pathOf = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
 
 /** Resolves shortly after the worker has stopped. It never resolves without a worker. */
 async function stopped(worker: Worker | undefined): Promise<void> {

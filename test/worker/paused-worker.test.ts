@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { ISOLATE_TIMEOUT } from '../../src/worker/worker.js';
+import { ISOLATE_TIMEOUT } from '../../src/worker/options.js';
 import { withOwnWorkflows } from '../support/own-workflows.js';
 import { listen, standStill } from '../support/stander.js';
 

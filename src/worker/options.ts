@@ -1,0 +1,124 @@
+/** What the worker runs, and how it is tuned. */
+import { existsSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import type { WorkerOptions } from '@temporalio/worker';
+import type { FastifyBaseLogger } from 'fastify';
+import type { Orders } from '../orders/bind-orders.js';
+import type { Refunds } from '../orders/bind-refunds.js';
+import { version1Activities, version1Steps } from '../orders/legacy/activities.js';
+import { healedOrders } from '../orders/metrics.js';
+import type { Config } from '../platform/config.js';
+import { isDatabaseUnavailable } from '../platform/postgres/pool.js';
+import { currentTracing } from '../platform/tracing/tracing.js';
+import type { StepExecution } from '../saga/model/index.js';
+import { sagaPlugin } from '../saga/worker/index.js';
+import { measureAttempt } from './step-metrics.js';
+
+/** The Schedule also proves that workers take tasks. The alert NoWorker expects a run in every five minutes. */
+const BACKSTOP_SECONDS = 240;
+
+/**
+ * A saturated worker must finish all tasks that it holds within their timeout, or it only repeats them. A task that
+ * replays its workflow takes about 30 ms. A local step holds its task during the call, and has a longer timeout.
+ */
+const WORKFLOW_TASK_SLOTS = { regular: 40, local: 200 } satisfies Record<StepExecution, number>;
+
+const TUNING = {
+  // About 300 kB each. An open order that is not cached is replayed for each of its tasks.
+  maxCachedWorkflows: 500,
+  // A hanging service holds each slot for the whole step timeout.
+  maxConcurrentActivityTaskExecutions: 300,
+  maxConcurrentLocalActivityExecutions: 200,
+  // Each poll fetches one task per round trip, and Temporal may be far away.
+  maxConcurrentWorkflowTaskPolls: 10,
+  maxConcurrentActivityTaskPolls: 10,
+  nonStickyToStickyPollRatio: 0.4,
+  // A second thread costs 40 MB. Run more workers instead.
+  workflowThreadPoolSize: 1,
+} satisfies Partial<WorkerOptions>;
+
+/**
+ * Raises the timeout of one call into workflow code from 5 s to 10 minutes. A paused machine can exceed 5 s. Node then
+ * aborts the code, later workflows inherit its cancellation scope, and they miss their cancels. An endless loop still
+ * ends. SDK 1.28 reads this option, but `WorkerOptions` does not declare it.
+ */
+export const ISOLATE_TIMEOUT: object = { isolateExecutionTimeout: 600_000 };
+
+interface Work {
+  readonly orders: Orders;
+  readonly refunds: Refunds;
+  readonly activities: object;
+}
+
+/** Each worker needs its own result, because the plugin in it keeps state. */
+export function workerOptions(
+  config: Config,
+  logger: FastifyBaseLogger,
+  { orders, refunds, activities }: Work,
+): WorkerOptions {
+  const { taskQueue, maxActivitiesPerSecond } = config;
+  const { client } = orders.options;
+  const sagas = sagaPlugin({
+    sagas: [orders, refunds],
+    reconcileSeconds: config.reconcileIntervalSeconds,
+    schedules: {
+      everySeconds: {
+        reconcileOrders: Math.max(BACKSTOP_SECONDS, config.reconcileIntervalSeconds),
+        purgeClaims: config.purgeIntervalSeconds,
+      },
+      onError: (err) => logger.warn({ err }, 'no schedules yet'),
+    },
+    untouchedSeconds: config.reconcileIntervalSeconds,
+    isStoreDown: isDatabaseUnavailable,
+    onAttempt: measureAttempt,
+    log: {
+      warn: (message, { error, ...fields }) => logger.warn({ ...fields, err: error }, message),
+      error: (message, { error, ...fields }) => logger.error({ ...fields, err: error }, message),
+    },
+    onRecovered: (what) => healedOrders.inc({ what }),
+  });
+  const { interceptors, ...code } = workflows();
+  return {
+    taskQueue,
+    dataConverter: client.options.dataConverter,
+    ...code,
+    activities: { ...activities, ...version1Activities(orders) },
+    interceptors: {
+      ...interceptors,
+      activity: [...(interceptors?.activity ?? []), version1Steps],
+    },
+    plugins: [sagas],
+    ...versioning(config),
+    ...TUNING,
+    maxConcurrentWorkflowTaskExecutions: WORKFLOW_TASK_SLOTS[config.stepExecution],
+    ...(maxActivitiesPerSecond && { maxTaskQueueActivitiesPerSecond: maxActivitiesPerSecond }),
+    ...ISOLATE_TIMEOUT,
+  };
+}
+
+/** Auto-upgrade: an order that waits for an operator for weeks must not keep an old build alive. */
+function versioning({ workerVersion }: Config): Pick<WorkerOptions, 'workerDeploymentOptions'> {
+  if (workerVersion === undefined) return {};
+  return {
+    workerDeploymentOptions: {
+      version: workerVersion,
+      useWorkerVersioning: true,
+      defaultVersioningBehavior: 'AUTO_UPGRADE',
+    },
+  };
+}
+
+/** Uses the prebuilt bundle, with or without tracing. If there is none, the SDK bundles the sources. */
+function workflows(): Partial<WorkerOptions> {
+  const traced = currentTracing()?.temporal.worker;
+  const bundle = traced === undefined ? '../workflow-bundle.js' : '../traced-workflow-bundle.js';
+  const codePath = pathOf(bundle);
+  if (existsSync(codePath)) return { workflowBundle: { codePath }, ...traced };
+  const workflowsPath = pathOf('../workflows/index.ts');
+  if (traced === undefined) return { workflowsPath };
+  const workflowModules = [pathOf('../workflows/traced.ts')];
+  const { interceptors, sinks } = traced;
+  return { workflowsPath, interceptors: { ...interceptors, workflowModules }, sinks };
+}
+
+const pathOf = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
