@@ -1,6 +1,6 @@
 import type pg from 'pg';
 import { required } from '../platform/config.js';
-import { createPool, isNotMigrated } from '../platform/postgres/pool.js';
+import { commandPool, isNotMigrated } from '../platform/postgres/pool.js';
 import {
   levelOf,
   NEWEST_LEVEL,
@@ -10,9 +10,9 @@ import {
 } from '../platform/postgres/upgrade-level.js';
 import { reasonOf } from '../util/reason-of.js';
 import type { Context } from './command.js';
+import { findDeployment } from './deployment.js';
 import { CommandFailure, EXIT } from './exit-codes.js';
 import type { ExitCode } from './exit-codes.js';
-import { findDeployment } from './deployment.js';
 import { USES } from './used-settings.js';
 
 export interface UpgradeOptions {
@@ -25,12 +25,7 @@ export async function upgrade(
   { force = false }: UpgradeOptions,
 ): Promise<ExitCode> {
   const { config } = await findDeployment(env, USES.database);
-  const pool = createPool({
-    connectionString: required('DATABASE_URL', config.databaseUrl),
-    max: 1,
-    applicationName: 'order-saga upgrade',
-    onIdleError: () => undefined,
-  });
+  const pool = commandPool('upgrade', required('DATABASE_URL', config.databaseUrl));
   try {
     const before = await levelOf(pool);
     if (before < NEWEST_LEVEL && !force) await requireNoOlderProcess(pool, before);

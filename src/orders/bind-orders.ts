@@ -13,7 +13,6 @@ import { bindSaga } from '../saga/client/index.js';
 import type { BoundSaga } from '../saga/client/index.js';
 import { sagaStore } from '../saga/postgres/index.js';
 import type { StoreListener } from '../saga/postgres/index.js';
-import { ORDERS_TABLE } from './store/order-rows.js';
 import { orderSaga } from '../workflows/order-saga.js';
 import { version1Workflows } from './legacy/input.js';
 import {
@@ -25,6 +24,8 @@ import {
 } from './metrics.js';
 import { paymentCheck } from './payment-check.js';
 import { pendingResponse, responseOf } from './responses.js';
+import { ORDERS_TABLE } from './store/order-rows.js';
+import { ORDER_WORKFLOW_PREFIX } from './workflow-id.js';
 
 export type Orders = BoundSaga<Order>;
 
@@ -43,7 +44,7 @@ export function bindOrders(
     taskQueue: config.taskQueue,
     limits: limitsOf(config),
     stepExecution: config.stepExecution,
-    workflowIdPrefix: 'order-',
+    workflowIdPrefix: ORDER_WORKFLOW_PREFIX,
     mintId: mintOrderId,
     response: (outcome, { id, workflowId, input }, steps) =>
       responseOf(outcome, id, workflowId, input, steps),

@@ -1,3 +1,4 @@
+import { retryAfterMs } from '../platform/http/retry-after.js';
 import { MAX_RETRY_DELAY_MS } from '../workflows/deliver-webhook.js';
 
 const FIRST_DELAY_MS = 5_000;
@@ -8,8 +9,8 @@ export const withJitter = (ms: number): number => Math.round(ms * (1 - Math.rand
 /** The delay after a round's nth failed attempt. The receiver's `Retry-After` can only lengthen it. */
 export function retryDelayMs(failures: number, retryAfter = ''): number {
   const backoffMs = withJitter(Math.min(FIRST_DELAY_MS * 2 ** (failures - 1), MAX_RETRY_DELAY_MS));
-  const askedMs = /^\d+$/.test(retryAfter)
-    ? Number(retryAfter) * 1_000
-    : Date.parse(retryAfter) - Date.now();
+  const standardMs = retryAfterMs(retryAfter);
+  // A receiver may also send a date in another form, such as ISO 8601.
+  const askedMs = Number.isNaN(standardMs) ? Date.parse(retryAfter) - Date.now() : standardMs;
   return askedMs > backoffMs ? Math.min(askedMs, MAX_RETRY_DELAY_MS) : backoffMs;
 }

@@ -1,5 +1,6 @@
 /** The workers' statements on deliveries. They serve all tenants, and any number of workers may run them at once. */
 import type pg from 'pg';
+import type { Queryable } from '../util/queryable.js';
 import type { DeliveryRef } from '../workflows/deliver-webhook.js';
 import { EVENT_TYPES } from './endpoints.js';
 import type { Attempt } from './send.js';
@@ -11,7 +12,7 @@ export type Query = <Row extends pg.QueryResultRow>(
 ) => Promise<Row[]>;
 
 export const queryOf =
-  (db: Pick<pg.Pool, 'query'>): Query =>
+  (db: Queryable): Query =>
   async <Row extends pg.QueryResultRow>(sql: string, values?: unknown[]) =>
     (await db.query<Row>(sql, values)).rows;
 

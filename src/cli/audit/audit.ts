@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { limitsOf, required } from '../../platform/config.js';
-import { createPool } from '../../platform/postgres/pool.js';
+import { commandPool } from '../../platform/postgres/pool.js';
 import type { Context } from '../command.js';
 import { findDeployment } from '../deployment.js';
 import { CommandFailure, EXIT } from '../exit-codes.js';
@@ -36,11 +36,7 @@ export async function audit(
   const { config, stackFolder } = deployment;
   requireNamed(unnamedServers(deployment).filter((name) => name !== 'TEMPORAL_ADDRESS'));
   if (stackFolder !== undefined) note(`Using the stack on ${stackFolder}.`);
-  const pool = createPool({
-    connectionString: required('DATABASE_URL', config.databaseUrl),
-    max: 1,
-    applicationName: 'order-saga audit',
-    onIdleError: () => undefined,
+  const pool = commandPool('audit', required('DATABASE_URL', config.databaseUrl), {
     connectTimeoutMs: CALL_TIMEOUT_MS,
   });
   const ended = new AbortController();

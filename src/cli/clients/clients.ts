@@ -3,7 +3,7 @@ import { findStack } from '../../launcher/stack-file.js';
 import { createClientStore, TOKEN_ID_DIGITS } from '../../platform/client-store.js';
 import type { Client, ClientToken } from '../../platform/client-store.js';
 import type { Config } from '../../platform/config.js';
-import { createPool, isDatabaseUnavailable, isNotMigrated } from '../../platform/postgres/pool.js';
+import { commandPool, isDatabaseUnavailable, isNotMigrated } from '../../platform/postgres/pool.js';
 import { levelOf, LEVELS } from '../../platform/postgres/upgrade-level.js';
 import { digestOfToken, mintToken } from '../../platform/tokens.js';
 import { reasonOf } from '../../util/reason-of.js';
@@ -28,12 +28,7 @@ export async function clients(
 ): Promise<ExitCode> {
   const config = standaloneConfig(env, USES.database);
   try {
-    const pool = createPool({
-      connectionString: await databaseUrl(config),
-      max: 1,
-      applicationName: 'order-saga clients',
-      onIdleError: () => undefined,
-    });
+    const pool = commandPool('clients', await databaseUrl(config));
     await execute(terminal, pool, request).finally(() => pool.end());
     return EXIT.done;
   } catch (error) {

@@ -1,8 +1,8 @@
-import { limitsOf } from '../../platform/config.js';
-import type { Config } from '../../platform/config.js';
-import { createPool } from '../../platform/postgres/pool.js';
 import { createOrderReader } from '../../orders/store/orders.js';
 import type { AttentionCount, OrderReader } from '../../orders/store/orders.js';
+import { limitsOf } from '../../platform/config.js';
+import type { Config } from '../../platform/config.js';
+import { commandPool } from '../../platform/postgres/pool.js';
 import { TIMEOUT_MS } from './api-checks.js';
 import { check, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
@@ -64,13 +64,7 @@ async function withReader<T>(
   config: Config,
   read: (reader: OrderReader) => Promise<T>,
 ): Promise<T> {
-  const pool = createPool({
-    connectionString: url,
-    max: 1,
-    applicationName: 'order-saga doctor',
-    onIdleError: () => undefined,
-    connectTimeoutMs: TIMEOUT_MS,
-  });
+  const pool = commandPool('doctor', url, { connectTimeoutMs: TIMEOUT_MS });
   try {
     return await read(createOrderReader(pool, limitsOf(config)));
   } finally {

@@ -1,21 +1,22 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isOrderId } from '../../domain/order-id.js';
-import { limitsOf, required } from '../../platform/config.js';
-import { createPool } from '../../platform/postgres/pool.js';
-import { connectTemporal, temporalConfig } from '../../platform/temporal/connect.js';
-import { digestOf, workflowIdFor } from '../../saga/client/index.js';
-import { createClientStore } from '../../platform/client-store.js';
 import { createOrderEvidence } from '../../orders/store/order-evidence.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { createOrderReader } from '../../orders/store/orders.js';
 import { createRefundStore } from '../../orders/store/refunds.js';
+import { orderWorkflowId } from '../../orders/workflow-id.js';
+import { createClientStore } from '../../platform/client-store.js';
+import { limitsOf, required } from '../../platform/config.js';
+import { commandPool } from '../../platform/postgres/pool.js';
+import { connectTemporal, temporalConfig } from '../../platform/temporal/connect.js';
 import { digestOfToken } from '../../platform/tokens.js';
+import { digestOf } from '../../saga/client/index.js';
 import { repairWorkflowId } from '../../saga/model/index.js';
 import type { Context } from '../command.js';
-import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
 import { credentialOf, findDeployment } from '../deployment.js';
 import type { Deployment } from '../deployment.js';
+import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
+import type { ExitCode } from '../exit-codes.js';
 import { readFrom } from '../read-from.js';
 import { CALL_TIMEOUT_MS } from '../service-json.js';
 import { plain } from '../terminal.js';
@@ -27,9 +28,6 @@ import { countsInWords, countsOf } from './counts.js';
 import { readService, readWorkflow } from './evidence.js';
 import type { Evidence, RefundEvidence } from './evidence.js';
 import { evidenceLines } from './show.js';
-
-/** The idempotency scope of order keys. */
-const SCOPE = 'POST:/orders';
 
 export interface ExplainOptions {
   /** The tenant that used the key. Default: the token's tenant. */
@@ -97,11 +95,8 @@ export async function investigate(
 ): Promise<Explanation> {
   const { config, env } = deployment;
   requireNamed(unnamedServers(deployment));
-  const pool = createPool({
-    connectionString: required('DATABASE_URL', config.databaseUrl),
+  const pool = commandPool('explain', required('DATABASE_URL', config.databaseUrl), {
     max: 2,
-    applicationName: 'order-saga explain',
-    onIdleError: () => undefined,
     connectTimeoutMs: CALL_TIMEOUT_MS,
   });
   const store = createOrderEvidence(pool, limitsOf(config));
@@ -164,7 +159,7 @@ export async function investigate(
       if (order !== undefined) return order;
     }
     const tenant = options.tenant ?? (await tenantOfToken());
-    const workflowId = workflowIdFor('order-', { tenant, scope: SCOPE, key: orderOrKey });
+    const workflowId = orderWorkflowId(tenant, orderOrKey);
     const [newest] = await store.ordersOf(tenant, workflowId);
     if (newest !== undefined) return newest;
     throw new CommandFailure(

@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { createPool } from '../../platform/postgres/pool.js';
+import { commandPool } from '../../platform/postgres/pool.js';
 import { levelOf, raiseLevel, refusalAt } from '../../platform/postgres/upgrade-level.js';
 import { seedStock } from '../../services/inventory/stock.js';
 
@@ -22,14 +22,8 @@ async function withPool(
   connectionString: string,
   act: (pool: pg.Pool) => Promise<unknown>,
 ): Promise<void> {
-  const pool = createPool({
-    connectionString,
-    max: 1,
-    applicationName: 'order-saga start',
-    onIdleError: () => undefined,
-    // Generous, because a timeout here fails the start, and the machine is busy starting everything else.
-    connectTimeoutMs: 30_000,
-  });
+  // Generous, because a timeout here fails the start, and the machine is busy starting everything else.
+  const pool = commandPool('start', connectionString, { connectTimeoutMs: 30_000 });
   try {
     await act(pool);
   } finally {

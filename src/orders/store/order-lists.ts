@@ -1,8 +1,8 @@
 import type pg from 'pg';
-import { workflowIdFor } from '../../saga/client/index.js';
 import { parseIdempotencyKey } from '../../saga/model/index.js';
 import type { Limits, SagaStatus } from '../../saga/model/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
+import { orderWorkflowId } from '../workflow-id.js';
 import { attentionCases } from './attention.js';
 import { orderColumns, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
@@ -55,11 +55,7 @@ export function createOrderLists(pool: pg.Pool, limits: Limits) {
     if (keys.length === 0) return [];
     const tenants =
       tenant === undefined ? (await pool.query<{ tenant: string }>(TENANTS)).rows : [{ tenant }];
-    return tenants.flatMap((row) =>
-      keys.map((key) =>
-        workflowIdFor('order-', { tenant: row.tenant, scope: 'POST:/orders', key }),
-      ),
-    );
+    return tenants.flatMap((row) => keys.map((key) => orderWorkflowId(row.tenant, key)));
   }
 
   async function rowsOf({ q, search, tenant }: ListFilter, values: readonly unknown[]) {

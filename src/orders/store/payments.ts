@@ -3,10 +3,9 @@ import type pg from 'pg';
 import type { PaymentRecord } from '../../domain/order-money.js';
 import type { Limits } from '../../saga/model/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
+import type { Queryable } from '../../util/queryable.js';
 import { orderColumns, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
-
-type Db = Pick<pg.ClientBase, 'query'>;
 
 /** By subject, the states that events have reported, oldest first. */
 export type Announced = Readonly<Record<string, readonly string[]>>;
@@ -40,7 +39,7 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
     select ${orderColumns(limits)}, ${OPEN_STATE} as open_state, clock_timestamp() as now
     from orders o where o.order_id = $1`;
   return {
-    async read(orderId: string, db: Db = pool): Promise<MirrorState | undefined> {
+    async read(orderId: string, db: Queryable = pool): Promise<MirrorState | undefined> {
       const [row] = (await db.query<Columns>(readState, [orderId])).rows;
       if (row === undefined) return undefined;
       return {
@@ -53,7 +52,7 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
 
     /** The caller holds the order's lock. @param order with the record to store, and the money that follows from it. */
     async save(
-      tx: Db,
+      tx: Queryable,
       { id, payment, money }: OrderRow & { readonly payment: PaymentRecord },
       announced: Announced,
       openState: string | null,
@@ -63,7 +62,7 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
       await tx.query(SAVE, [id, ...json, followsCompensation, money.owed, openState]);
     },
 
-    async addEvent(tx: Db, { tenant, id }: OrderRow, event: NewEvent): Promise<void> {
+    async addEvent(tx: Queryable, { tenant, id }: OrderRow, event: NewEvent): Promise<void> {
       await tx.query(ADD_EVENT, [tenant, event.type, id, event.source, event.body]);
     },
 

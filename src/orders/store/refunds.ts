@@ -1,5 +1,6 @@
 import type pg from 'pg';
 import type { Columns } from '../../saga/postgres/index.js';
+import type { Queryable } from '../../util/queryable.js';
 import { PAYMENT_COLUMN, REFUND_COLUMNS, toRefundRow } from './refund-rows.js';
 import type { RefundRow } from './refund-rows.js';
 
@@ -10,11 +11,8 @@ export type RefundStore = ReturnType<typeof createRefundStore>;
 
 /** The refund queries that the saga's store does not provide. */
 export function createRefundStore(pool: pg.Pool) {
-  const list = async (
-    db: Pick<pg.Pool, 'query'>,
-    sql: string,
-    values: unknown[],
-  ): Promise<RefundRow[]> => (await db.query<Columns>(sql, values)).rows.map(toRefundRow);
+  const list = async (db: Queryable, sql: string, values: unknown[]): Promise<RefundRow[]> =>
+    (await db.query<Columns>(sql, values)).rows.map(toRefundRow);
   return {
     /** Oldest first. */
     ofOrder: (tenant: string, orderId: string) => list(pool, OF_ORDER, [tenant, orderId]),
@@ -35,7 +33,7 @@ export function createRefundStore(pool: pg.Pool) {
       tenant: string,
       refundId: string,
       code: string | undefined,
-      db: Pick<pg.Pool, 'query'> = pool,
+      db: Queryable = pool,
     ): Promise<boolean> {
       return (await db.query(MARK_FAILED_LATER, [tenant, refundId, code])).rowCount === 1;
     },

@@ -3,6 +3,7 @@ import { isDeepStrictEqual, promisify } from 'node:util';
 import { brotliDecompress, gunzip, inflate, inflateRaw } from 'node:zlib';
 import { getNodeValue, parseTree } from 'jsonc-parser';
 import type { Dispatcher } from 'undici';
+import { parseHttpDate, retryAfterMs } from '../http/retry-after.js';
 import { decodeText } from '../http/text.js';
 import { withoutSecrets } from './service.js';
 import type { Service } from './service.js';
@@ -126,13 +127,3 @@ function problemOf(body: Body | undefined, status: number, url: URL): string | u
 
 const resolve = (reference: string, base: URL): URL | undefined =>
   reference !== '' && URL.canParse(reference, base.href) ? new URL(reference, base) : undefined;
-
-/** Seconds or a date (RFC 9110, 10.2.3). A date counts by the sender's clock, which may differ from ours. */
-function retryAfterMs(value: string, dateMs: number): number {
-  if (/^[0-9]+$/.test(value)) return Number(value) * 1_000;
-  return parseHttpDate(value) - (Number.isNaN(dateMs) ? Date.now() : dateMs);
-}
-
-/** The asctime form names no zone, and `Date.parse` would take it for local time. */
-const parseHttpDate = (value: string): number =>
-  /^[a-z]{3}/i.test(value) ? Date.parse(value.replace(/ \d{4}$/, '$& GMT')) : NaN;

@@ -9,8 +9,6 @@ import { raiseLevel } from './upgrade-level.js';
 export const DATABASES = ['orders', 'payment', 'inventory'] as const;
 export type DatabaseName = (typeof DATABASES)[number];
 
-type Queryable = pg.Pool | pg.ClientBase;
-
 /** A table that each schema has had since its first version. */
 export const FIRST_TABLES = { orders: 'claims', payment: 'charges', inventory: 'reservations' };
 
@@ -63,7 +61,7 @@ const newestVersions: Partial<Record<DatabaseName, number>> = {};
 /** Reads a database's schema version, and the newest version that this release has. */
 export async function schemaVersions(
   database: DatabaseName,
-  client: Queryable,
+  client: pg.Pool | pg.ClientBase,
 ): Promise<{ readonly has: number; readonly newest: number }> {
   const migrations = await migrationsOf(database, client);
   const migrator = migratorOf(client, migrations);
@@ -75,7 +73,10 @@ export async function schemaVersions(
 }
 
 /** Several schemas may share a database. The first one has `schema_versions`, and each later one a table of its own. */
-async function migrationsOf(database: DatabaseName, client: Queryable): Promise<Migrations> {
+async function migrationsOf(
+  database: DatabaseName,
+  client: pg.Pool | pg.ClientBase,
+): Promise<Migrations> {
   const own = `schema_versions_${database}`;
   const { rows } = await client.query<{ is_later: boolean }>(
     `select to_regclass($1) is not null

@@ -1,6 +1,7 @@
 import type { EventLoopUtilization } from 'node:perf_hooks';
 import pg from 'pg';
 import { isTransientPgError, Overloaded } from '../../saga/postgres/index.js';
+import type { Queryable } from '../../util/queryable.js';
 import { PooledClient, STATEMENT_TIMEOUT_MS } from './pooled-client.js';
 
 /** A request that gets no connection must fail with 503 instead of hanging. */
@@ -47,6 +48,21 @@ export function createPool(options: PoolOptions): pg.Pool {
   return pool;
 }
 
+/** The pool of a command such as `audit`. It has one connection by default, and reports only the errors of queries. */
+export function commandPool(
+  command: string,
+  connectionString: string,
+  options: Partial<Pick<PoolOptions, 'max' | 'connectTimeoutMs'>> = {},
+): pg.Pool {
+  return createPool({
+    connectionString,
+    max: 1,
+    applicationName: `order-saga ${command}`,
+    onIdleError: () => undefined,
+    ...options,
+  });
+}
+
 /**
  * The errors that prevented or ended a connection, such as a closed port, a failed login or a bad certificate.
  * Node, `pg` and Postgres have too many of them to list.
@@ -66,7 +82,7 @@ export const isNotMigrated = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && (error.code === '42P01' || error.code === '42703');
 
 /** Runs a statement only for the error that it may raise. A missing table or column does not count. */
-export async function probe(client: pg.Pool | pg.ClientBase, statement: string): Promise<void> {
+export async function probe(client: Queryable, statement: string): Promise<void> {
   await client.query(statement).catch((error: unknown) => {
     if (!isNotMigrated(error)) throw error;
   });

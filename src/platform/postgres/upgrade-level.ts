@@ -1,5 +1,5 @@
 /** `order-saga upgrade` raises a deployment's level, which turns on what older processes cannot handle. */
-import type pg from 'pg';
+import type { Queryable } from '../../util/queryable.js';
 
 /** The level from which each feature is on. de654b5 handles level 1, dd6131c level 2, and 0.2.0 level 3. */
 export const LEVELS = {
@@ -31,8 +31,6 @@ export const refusalAt = (level: number): string | undefined =>
 /** The workflow input version that new orders start with. */
 export const workflowVersionAt = (level: number): number =>
   level >= LEVELS.workflowVersion2 ? 2 : 1;
-
-type Queryable = pg.Pool | pg.Client;
 
 /** The column has its name from level 2, and released processes read it. */
 export async function levelOf(db: Queryable): Promise<number> {

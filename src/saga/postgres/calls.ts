@@ -1,11 +1,10 @@
 /** The SQL of operator actions, and of the leases and results of the calls that they are about. */
-import type pg from 'pg';
+import type { Queryable } from '../../util/queryable.js';
 import { interventionOf, isTime } from '../common/index.js';
 import type { OperatorAction, SagaRef, StepRecord } from '../common/index.js';
 import { prepared } from './prepared.js';
 import type { SupportTables } from './table.js';
 
-type Db = Pick<pg.ClientBase, 'query'>;
 export type Ref = Pick<SagaRef, 'tenant' | 'id'>;
 
 /** What is stored of a compensation, or of a forward-only saga's step. */
@@ -55,11 +54,11 @@ export type Calls = ReturnType<typeof createCalls>;
 /** @param saga the workflow type. */
 export function createCalls(tables: Required<SupportTables>, saga: string) {
   const sql = statementsOn(tables);
-  const run = <Row extends object>(db: Db, text: string, ref: Ref, ...values: unknown[]) =>
+  const run = <Row extends object>(db: Queryable, text: string, ref: Ref, ...values: unknown[]) =>
     db.query<Row>(prepared(text, [saga, ref.tenant, ref.id, ...values]));
 
   return {
-    async read(db: Db, ref: Ref): Promise<CallFacts> {
+    async read(db: Queryable, ref: Ref): Promise<CallFacts> {
       const [row] = (await run<CallFacts>(db, sql.read, ref)).rows;
       const actions = (row?.actions ?? []).map((one) => ({
         actionId: one.actionId,
@@ -72,29 +71,39 @@ export function createCalls(tables: Required<SupportTables>, saga: string) {
     },
 
     /** The caller holds the lock of the saga's row, and has checked that the action is new. */
-    async addAction(tx: Db, ref: Ref, added: Omit<OperatorAction, 'nth'>, isSignalled: boolean) {
+    async addAction(
+      tx: Queryable,
+      ref: Ref,
+      added: Omit<OperatorAction, 'nth'>,
+      isSignalled: boolean,
+    ) {
       const { step, action, who, operator = null, why, at } = added;
       const values = [step, action, who, operator, why, isTime(at) ? at : null, isSignalled];
       await run(tx, sql.addAction, ref, ...values);
     },
 
-    async markSignalled(db: Db, ref: Ref, { actionId }: StoredAction): Promise<void> {
+    async markSignalled(db: Queryable, ref: Ref, { actionId }: StoredAction): Promise<void> {
       await run(db, sql.markSignalled, ref, actionId);
     },
 
     /** Sets either flag. A call that has no row yet was made without a lease, and is in doubt. */
-    async flag(tx: Db, ref: Ref, step: string, isBlocked: boolean, isInDoubt: boolean) {
+    async flag(tx: Queryable, ref: Ref, step: string, isBlocked: boolean, isInDoubt: boolean) {
       await run(tx, sql.flag, ref, step, isBlocked, isInDoubt);
     },
 
     /** Several attempts may hold a lease at once. @returns false if the call is settled or blocked. */
-    async takeLease(db: Db, ref: Ref, step: string, request: LeaseRequest): Promise<boolean> {
+    async takeLease(
+      db: Queryable,
+      ref: Ref,
+      step: string,
+      request: LeaseRequest,
+    ): Promise<boolean> {
       const { token, seconds, isInDoubt, wasCalled } = request;
       const values = [step, token, seconds, isInDoubt, wasCalled];
       return (await run(db, sql.takeLease, ref, ...values)).rowCount === 1;
     },
 
-    async releaseLease(tx: Db, ref: Ref, step: string, end: AttemptEnd): Promise<void> {
+    async releaseLease(tx: Queryable, ref: Ref, step: string, end: AttemptEnd): Promise<void> {
       const { token, isInDoubt, result = null, error = null } = end;
       const values = [step, token, isInDoubt, result, error];
       await run(tx, sql.releaseLease, ref, ...values);

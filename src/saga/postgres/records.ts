@@ -1,4 +1,5 @@
 import type pg from 'pg';
+import type { Queryable } from '../../util/queryable.js';
 import type { RecordRef } from '../common/index.js';
 import { batchedRead } from './batched-read.js';
 import { inTransaction } from './borrow.js';
@@ -160,8 +161,6 @@ export function createRecords(pool: pg.Pool, table: string): Records {
     return (await db.query(prepared(`${sql} select from claim`, values))).rowCount === 1;
   }
 }
-
-type Queryable = Pick<pg.ClientBase, 'query'>;
 
 interface RecordRow {
   readonly request_hash: string;

@@ -1,5 +1,6 @@
 /** What `sagaStore` returns. A member that is added here is public for ever. */
 import type pg from 'pg';
+import type { Queryable } from '../../util/queryable.js';
 import type {
   Committed,
   Decision,
@@ -119,11 +120,7 @@ type Writes<Input> = {
    * Writes whichever is lost of an open saga's row and idempotency record.
    * @internal
    */
-  restore(
-    saga: SagaInstance<Input>,
-    record: RecordRef,
-    db?: Pick<pg.ClientBase, 'query'>,
-  ): Promise<void>;
+  restore(saga: SagaInstance<Input>, record: RecordRef, db?: Queryable): Promise<void>;
   /**
    * Removes a saga that never ran, because its key's workflow belongs to another one.
    * @internal

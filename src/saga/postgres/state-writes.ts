@@ -1,5 +1,6 @@
 /** The store's writes that move a saga on: its decision, its waits, its stuck calls and its end. */
 import type pg from 'pg';
+import type { Queryable } from '../../util/queryable.js';
 import { isFinal, persistentFieldOf, withLatestActions } from '../common/index.js';
 import type {
   Decision,
@@ -211,7 +212,7 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
     });
   }
 
-  async function end(db: Pick<pg.Pool, 'query'>, saga: SagaInstance<Input>, write: OutcomeWrite) {
+  async function end(db: Queryable, saga: SagaInstance<Input>, write: OutcomeWrite) {
     const { outcome, record, response, runId } = write;
     const { rows } = await db.query<EndedRow>(
       prepared(sql.saveOutcome, [

@@ -1,6 +1,7 @@
 /** The SQL for `provider_refunds`. Its migration describes the columns. */
 import type pg from 'pg';
 import { inTransaction } from '../../../saga/postgres/index.js';
+import type { Queryable } from '../../../util/queryable.js';
 import type { ChargeRef } from '../payments.js';
 import type { ProviderRefund } from './provider.js';
 
@@ -46,14 +47,12 @@ function reservedOf(oldestFirst: readonly RefundRow[]): number {
   return total;
 }
 
-type Db = pg.Pool | pg.ClientBase;
-
-export async function findRefund(db: Db, refundKey: string): Promise<RefundRow | undefined> {
+export async function findRefund(db: Queryable, refundKey: string): Promise<RefundRow | undefined> {
   const sql = `select ${COLUMNS} from provider_refunds where refund_key = $1`;
   return (await db.query<RefundRow>(sql, [refundKey])).rows[0];
 }
 
-export async function refundsOf(db: Db, chargeKey: string): Promise<readonly RefundRow[]> {
+export async function refundsOf(db: Queryable, chargeKey: string): Promise<readonly RefundRow[]> {
   const sql = `select ${COLUMNS} from provider_refunds where charge_key = $1 order by created_at`;
   return (await db.query<RefundRow>(sql, [chargeKey])).rows;
 }

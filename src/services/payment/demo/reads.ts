@@ -2,6 +2,7 @@
 import type pg from 'pg';
 import { inTransaction, prepared } from '../../../saga/postgres/index.js';
 import type { Period } from '../../../util/moment.js';
+import type { Queryable } from '../../../util/queryable.js';
 import type {
   ChangePage,
   Charge,
@@ -20,7 +21,6 @@ const MAX_ENTRIES = 100_000;
 /** As in Stripe's lists. */
 const PAGE_SIZE = 100;
 
-type Db = pg.Pool | pg.ClientBase;
 export type Capture = 'automatic' | 'manual';
 
 export interface StoredCharge extends Charge, ChargeMoney {
@@ -34,7 +34,10 @@ export interface StoredCharge extends Charge, ChargeMoney {
   readonly refunds: readonly Refund[];
 }
 
-export async function readCharge(db: Db, chargeKey: string): Promise<StoredCharge | undefined> {
+export async function readCharge(
+  db: Queryable,
+  chargeKey: string,
+): Promise<StoredCharge | undefined> {
   const [row] = (await db.query<StoredCharge>(prepared(READ, [chargeKey]))).rows;
   // In JSON, a time arrives as text.
   const refunds = row?.providerRefunds.map((one) => ({
@@ -44,18 +47,24 @@ export async function readCharge(db: Db, chargeKey: string): Promise<StoredCharg
   return row && { ...row, providerRefunds: refunds ?? [] };
 }
 
-export async function chargeKeyOfToken(db: Db, token: string): Promise<string | undefined> {
+export async function chargeKeyOfToken(db: Queryable, token: string): Promise<string | undefined> {
   const sql = 'select charge_key as key from deferred_charges where approval_token = $1';
   return (await db.query<{ key: string }>(sql, [token])).rows[0]?.key;
 }
 
-export async function chargeKeyOfOrder(db: Db, orderId: string): Promise<string | undefined> {
+export async function chargeKeyOfOrder(
+  db: Queryable,
+  orderId: string,
+): Promise<string | undefined> {
   const sql = `select charge_key as key from charges where order_id = $1
     union all select charge_key from deferred_charges where order_id = $1 limit 1`;
   return (await db.query<{ key: string }>(sql, [orderId])).rows[0]?.key;
 }
 
-export async function readEntries(db: Db, orderId: string | undefined): Promise<LedgerEntry[]> {
+export async function readEntries(
+  db: Queryable,
+  orderId: string | undefined,
+): Promise<LedgerEntry[]> {
   return (await db.query<LedgerEntry>(ENTRIES, [orderId ?? null, MAX_ENTRIES])).rows.reverse();
 }
 
@@ -73,7 +82,7 @@ export function readChanges(pool: pg.Pool, cursor = '0'): Promise<ChangePage> {
 
 /** @param cursor the key of the previous page's last charge. */
 export async function readTotals(
-  db: Db,
+  db: Queryable,
   { from, to }: Period,
   cursor?: string,
 ): Promise<TotalsPage> {
