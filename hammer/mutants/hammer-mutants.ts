@@ -226,7 +226,7 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
     minutes: 1,
     edits: [
       {
-        file: 'src/saga/client/temporal/calls.ts',
+        file: 'src/saga/client/temporal/runs.ts',
         find: `workflowIdReusePolicy: 'REJECT_DUPLICATE',`,
         replace: `workflowIdReusePolicy: 'ALLOW_DUPLICATE',`,
       },

@@ -3,7 +3,6 @@ import { render } from 'preact';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { AttentionCount, AttentionPage, useAttention } from './attention.js';
-import { DemoBadge } from './demo-badge.js';
 import { Failure } from './labels.js';
 import { OrderList } from './order-list.js';
 import { OrderPage } from './order/order-page.js';
@@ -107,3 +106,17 @@ function usePlayground(): boolean | undefined {
 
 const root = document.getElementById('console-root');
 if (root !== null) render(<Console />, root);
+
+/** Shown if the payment service is the demo ledger, whose orders look paid. */
+function DemoBadge({ token }: { readonly token: string }) {
+  const [isDemo, setDemo] = useState(false);
+  useEffect(() => {
+    shopOf(token)
+      .request<{ readonly demo: boolean | null }>('/desk/payments')
+      .then(
+        ({ demo }) => setDemo(demo === true),
+        () => setDemo(false),
+      );
+  }, [token]);
+  return isDemo ? <span class="badge busy">demo: no money moves</span> : null;
+}

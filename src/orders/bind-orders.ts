@@ -7,13 +7,14 @@ import { mintOrderId } from '../domain/order-id.js';
 import type { Order } from '../domain/order.js';
 import { limitsOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
+import { readCharge } from '../platform/downstream/charges.js';
 import { levelCheck, LEVELS } from '../platform/postgres/upgrade-level.js';
 import { addAttributes, inSpan, ORDER_ID_SPAN_ATTRIBUTE } from '../platform/tracing/tracing.js';
 import { bindSaga } from '../saga/client/index.js';
-import type { BoundSaga } from '../saga/client/index.js';
+import type { BoundSaga, WaitSweep } from '../saga/client/index.js';
 import { sagaStore } from '../saga/postgres/index.js';
 import type { StoreListener } from '../saga/postgres/index.js';
-import { orderSaga } from '../workflows/order-saga.js';
+import { keyOf, orderSaga } from '../workflows/order-saga.js';
 import { version1Workflows } from './legacy/input.js';
 import {
   attentionOrders,
@@ -22,10 +23,12 @@ import {
   ordersEnded,
   requestLabel,
 } from './metrics.js';
-import { paymentCheck } from './payment-check.js';
 import { pendingResponse, responseOf } from './responses.js';
 import { ORDERS_TABLE } from './store/order-rows.js';
 import { ORDER_WORKFLOW_PREFIX } from './workflow-id.js';
+
+/** The feed of changes wakes the orders. These reads cover a feed that is incomplete, as with a key that cannot read events. */
+const BESIDE_FEED = { maxPerSecond: 5 };
 
 export type Orders = BoundSaga<Order>;
 
@@ -121,4 +124,14 @@ function shownSku(sku: string): string {
   const characters = Array.from(sku.replaceAll(/[`\s]/g, ' '));
   const more = characters.length > MAX_SHOWN_SKU_LENGTH ? '…' : '';
   return characters.slice(0, MAX_SHOWN_SKU_LENGTH).join('') + more;
+}
+
+/** Reads pending payments in place of their workflows. If the service cannot find a charge, the workflow asks. */
+function paymentCheck({ payment, payments }: Config): WaitSweep<Order> | undefined {
+  if (!payments.capabilities.includes('pending')) return undefined;
+  return {
+    isPending: async ({ tenant, id }) =>
+      (await readCharge({ ...payment, tenant }, keyOf(id, 'payment')))?.isPending === true,
+    ...(payments.capabilities.includes('changes') && BESIDE_FEED),
+  };
 }

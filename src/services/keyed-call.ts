@@ -1,14 +1,23 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { Counter } from 'prom-client';
 import { RETRY_AFTER_SECONDS } from '../platform/http/app.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { readIdempotencyKey } from '../platform/http/idempotency-key.js';
 import { Problem } from '../platform/http/problem.js';
-import { serviceCalls } from '../platform/metrics/services.js';
+import { registry } from '../platform/metrics/registry.js';
 import { addAttributes, inSpan, ORDER_ID_SPAN_ATTRIBUTE } from '../platform/tracing/tracing.js';
 import type { SpanOptions } from '../platform/tracing/tracing.js';
 import type { Call, CallLog } from './call-log.js';
 import type { AppliedFault, Faults, Operation } from './faults.js';
 import { INJECTED_FAULT } from './problems.js';
+
+/** The label `effect` shows that a repeated call changes nothing. */
+const serviceCalls = new Counter({
+  name: 'order_saga_service_calls_total',
+  help: 'Keyed calls that a service received, by whether the call wrote a ledger entry.',
+  labelNames: ['operation', 'effect', 'status'],
+  registers: [registry],
+});
 
 /** A call's result and response. A rejection is thrown as a `Problem` instead, and has no effect. */
 interface Effect {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createGate } from '../../src/saga/client/temporal/gate.js';
+import { createGate } from '../../src/saga/client/temporal/calls.js';
 import { Overloaded } from '../../src/saga/postgres/index.js';
 
 const LONG_WAIT_MS = 1_000_000;

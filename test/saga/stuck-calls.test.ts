@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { isIdle, lookUp } from '../../src/saga/client/temporal/calls.js';
+import { isIdle, lookUp } from '../../src/saga/client/temporal/runs.js';
 import type { SagaProgress } from '../../src/saga/common/index.js';
 import { resetTo, resetToStart } from '../support/reset.js';
 import { actionsOn, fail, reject, rejectFlight, startTripRig } from '../support/trip-rig.js';

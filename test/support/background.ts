@@ -2,7 +2,7 @@
 import { ScheduleNotFoundError } from '@temporalio/client';
 import type { Client, ScheduleDescription } from '@temporalio/client';
 import { deleteWorkflow } from '../../hammer/faults/workflows.js';
-import { isIdle, lookUp } from '../../src/saga/client/temporal/calls.js';
+import { isIdle, lookUp } from '../../src/saga/client/temporal/runs.js';
 import { until } from './until.js';
 
 /** Waits until no run of the workflow is open. A saga's final response leaves before its workflow closes. */

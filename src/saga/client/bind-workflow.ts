@@ -10,9 +10,10 @@ import type { Recovered } from './recovery/recovery.js';
 import { createStart } from './start/idempotent-start.js';
 import type { StartResult } from './start/idempotent-start.js';
 import { createSubmit } from './start/submit.js';
-import { callEngine, lookUp, startWorkflow } from './temporal/calls.js';
-import type { Found, WorkflowStart } from './temporal/calls.js';
+import { callEngine } from './temporal/calls.js';
 import { inputOf as inputOfRun } from './temporal/history.js';
+import { lookUp, startWorkflow } from './temporal/runs.js';
+import type { Found, WorkflowStart } from './temporal/runs.js';
 
 export interface WorkflowOptions<Input, Result> extends StartOptions<Input> {
   /** Default: 201 `{id, result}`. */

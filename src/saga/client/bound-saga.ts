@@ -23,7 +23,7 @@ import type { Recovered } from './recovery/recovery.js';
 import type { HistoryFacts, HistoryOptions } from './recovery/sync-from-history.js';
 import type { RowOptions, StartResult } from './start/idempotent-start.js';
 import type { Submission, Submitted } from './start/submit.js';
-import type { CompletedRun } from './temporal/calls.js';
+import type { CompletedRun } from './temporal/runs.js';
 import type { SagaView } from './views.js';
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the types are invariant in Input, so a list of different sagas needs any

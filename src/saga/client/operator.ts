@@ -14,8 +14,9 @@ import type { SagaRow } from '../postgres/table.js';
 import type { SagaOptions } from './options.js';
 import type { Recovered } from './recovery/recovery.js';
 import type { HistorySync } from './recovery/sync-from-history.js';
-import { callEngine, lookUp } from './temporal/calls.js';
+import { callEngine } from './temporal/calls.js';
 import { isEngineUnavailable } from './temporal/errors.js';
+import { lookUp } from './temporal/runs.js';
 import type { Signals } from './temporal/signals.js';
 
 /** An operator's action does not depend on Temporal, so it does not wait long for it. */

@@ -16,7 +16,7 @@ import type {
 import type { StoredResponse } from '../postgres/records.js';
 import type { SagaStore } from '../postgres/saga-store.js';
 import { sagaStore } from '../postgres/store.js';
-import type { Found } from './temporal/calls.js';
+import type { Found } from './temporal/runs.js';
 
 export type Ids = Omit<SagaRef, 'tenant'>;
 

@@ -4,7 +4,7 @@ import type { SagaRef } from '../common/index.js';
 import { withAfterCommit } from './bind.js';
 import type { BoundSaga, BoundWorkflow, SagaRuntime } from './bound-saga.js';
 import type { MaintenanceOptions } from './recovery/reconciler.js';
-import { lookUp } from './temporal/calls.js';
+import { lookUp } from './temporal/runs.js';
 
 /** Small enough not to hold up requests, which write the same table. */
 const RECORD_BATCH = 1_000;

@@ -10,7 +10,7 @@ import { createRecovery } from './recovery/recovery.js';
 import { createHistorySync } from './recovery/sync-from-history.js';
 import { createStart } from './start/idempotent-start.js';
 import type { Operation, RowOptions, StartResult } from './start/idempotent-start.js';
-import { lookUp } from './temporal/calls.js';
+import { lookUp } from './temporal/runs.js';
 import { createSignals } from './temporal/signals.js';
 import { canCheckWaits, workflowOptions } from './temporal/workflow-options.js';
 

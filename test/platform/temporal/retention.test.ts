@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
-import { historyRetention } from '../../../src/platform/metrics/retention.js';
-import { watchRetention } from '../../../src/platform/temporal/retention.js';
+import { historyRetention, watchRetention } from '../../../src/platform/temporal/retention.js';
 import { until } from '../../support/until.js';
 
 const DAY_SECONDS = 86_400;

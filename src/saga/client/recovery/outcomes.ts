@@ -25,9 +25,9 @@ import type { StoredResponse } from '../../postgres/records.js';
 import type { OpenSaga } from '../../postgres/saga-store.js';
 import { toStored } from '../options.js';
 import type { SagaOptions } from '../options.js';
-import { completedRun, lookUp } from '../temporal/calls.js';
-import type { CompletedRun } from '../temporal/calls.js';
 import { inputOf } from '../temporal/history.js';
+import { completedRun, lookUp } from '../temporal/runs.js';
+import type { CompletedRun } from '../temporal/runs.js';
 import type { HistoryFacts, HistorySync } from './sync-from-history.js';
 
 export interface Ending {

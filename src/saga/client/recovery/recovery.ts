@@ -8,8 +8,9 @@ import {
 import type { RecordRef, SagaDefinition, SagaOutcome } from '../../common/index.js';
 import type { OpenSaga } from '../../postgres/saga-store.js';
 import type { SagaOptions } from '../options.js';
-import { callEngine, lookUp, startWorkflow } from '../temporal/calls.js';
-import type { LookUp } from '../temporal/calls.js';
+import { callEngine } from '../temporal/calls.js';
+import { lookUp, startWorkflow } from '../temporal/runs.js';
+import type { LookUp } from '../temporal/runs.js';
 import type { Signals } from '../temporal/signals.js';
 import { canCheckWaits, workflowOptions } from '../temporal/workflow-options.js';
 import type { Outcomes } from './outcomes.js';

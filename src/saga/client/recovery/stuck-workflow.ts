@@ -1,8 +1,8 @@
 import type { Client } from '@temporalio/client';
 import { errorText, SAGA_FAILURES } from '../../common/index.js';
 import { callEngine } from '../temporal/calls.js';
-import type { RunningRun } from '../temporal/calls.js';
 import { isDamaged } from '../temporal/errors.js';
+import type { RunningRun } from '../temporal/runs.js';
 
 /** After this many failed attempts at one workflow task, about 15 s, no worker can continue the workflow. */
 const MAX_TASK_ATTEMPTS = 3;

@@ -3,8 +3,8 @@ import { isSettled, isWaiting, persistentFieldOf, WORKFLOW_NOTE } from '../../co
 import type { SagaDefinition, StepRecord } from '../../common/index.js';
 import type { SagaRow } from '../../postgres/table.js';
 import type { SagaOptions } from '../options.js';
-import { isIdle } from '../temporal/calls.js';
-import type { RunningRun } from '../temporal/calls.js';
+import { isIdle } from '../temporal/runs.js';
+import type { RunningRun } from '../temporal/runs.js';
 import type { Signals } from '../temporal/signals.js';
 import { workflowErrorOf } from './stuck-workflow.js';
 import type { HistorySync } from './sync-from-history.js';

@@ -12,9 +12,9 @@ import type { OpenSaga } from '../../postgres/saga-store.js';
 import type { Columns } from '../../postgres/table.js';
 import type { RequestKind, StartHooks, StartOptions } from '../options.js';
 import type { Recovered } from '../recovery/recovery.js';
-import { lookUp, startWorkflow } from '../temporal/calls.js';
-import type { CompletedRun, Found, LookUp, Started, WorkflowStart } from '../temporal/calls.js';
 import { EngineUnavailable, isEngineUnavailable } from '../temporal/errors.js';
+import { lookUp, startWorkflow } from '../temporal/runs.js';
+import type { CompletedRun, Found, LookUp, Started, WorkflowStart } from '../temporal/runs.js';
 
 export interface RowOptions {
   /** Values for the saga's row that stay out of the workflow. */

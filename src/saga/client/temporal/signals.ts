@@ -12,7 +12,8 @@ import {
 } from '../../common/index.js';
 import type { OperatorAction, SagaDefinition, SagaProgress, SagaRef } from '../../common/index.js';
 import type { SagaOptions } from '../options.js';
-import { callEngine, isIdle, lookUp } from './calls.js';
+import { callEngine } from './calls.js';
+import { isIdle, lookUp } from './runs.js';
 
 export type Signals = ReturnType<typeof createSignals>;
 

@@ -2,7 +2,7 @@ import { defineSearchAttributeKey } from '@temporalio/common';
 import { allowsLocalSteps } from '../../common/index.js';
 import type { RecordRef, SagaDefinition, SagaInstance, SagaStart } from '../../common/index.js';
 import type { SagaOptions } from '../options.js';
-import type { WorkflowStart } from './calls.js';
+import type { WorkflowStart } from './runs.js';
 
 /** Local steps run inside one workflow task. If it times out on a busy worker, its calls are all made again. */
 const LOCAL_TASK_TIMEOUT = '15s';

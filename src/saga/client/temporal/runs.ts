@@ -1,0 +1,175 @@
+/** Starts workflows, and looks up their runs. */
+import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client';
+import type { Client, WorkflowExecutionDescription, WorkflowOptions } from '@temporalio/client';
+import type { RecordRef } from '../../common/index.js';
+import { callEngine } from './calls.js';
+import { EngineUnavailable } from './errors.js';
+
+/** Half of Temporal's default, so that a killed worker is noticed while the client still waits. */
+const WORKFLOW_TASK_TIMEOUT = '5s';
+
+/** A round is lost only if the workflow is deleted between the start and the describe. */
+const MAX_ROUNDS = 3;
+
+const OUTCOME_WRITES = ['commitSaga', 'finishSaga'];
+
+/** A workflow's copy of its idempotency record. It takes precedence over the row, which a restore can lose. */
+export interface Memo extends RecordRef {
+  readonly resourceId: string;
+  /** True if a repeated request started the workflow. That request counts as the first one. */
+  readonly isRepeated?: boolean;
+}
+
+export interface WorkflowStart extends Omit<WorkflowOptions, 'workflowId' | 'memo'> {
+  readonly workflowType: string;
+  readonly args: unknown[];
+  readonly memo: Memo;
+}
+
+export interface Started {
+  readonly kind: 'started';
+  readonly runId: string;
+}
+
+/** A run that Temporal knows. Its ID differs from `firstRunId` after a reset. */
+export type Found = {
+  readonly memo: Memo;
+  readonly taskQueue: string;
+  readonly runId: string;
+  readonly firstRunId: string;
+} & (
+  | {
+      readonly kind: 'running';
+      /** 0 if no workflow task is pending. */
+      readonly taskAttempt: number;
+      /** One entry per pending activity. Only the activity of a stuck call has no deadline. */
+      readonly activities?: readonly { readonly hasDeadline: boolean }[];
+      /** Why the write of the saga's outcome keeps failing. */
+      readonly writeError?: string | undefined;
+      readonly searchAttributes?: Readonly<Record<string, unknown>>;
+    }
+  | { readonly kind: 'completed'; readonly result: unknown }
+  /** Failed, terminated, timed out or cancelled. */
+  | { readonly kind: 'closed-without-result' }
+);
+
+export type CompletedRun = Extract<Found, { readonly kind: 'completed' }>;
+export type RunningRun = Extract<Found, { readonly kind: 'running' }>;
+export type LookUp = Found | { readonly kind: 'unknown' };
+
+/** Whether a run waits only for a timer or a signal. */
+export const isIdle = ({ taskAttempt, activities = [] }: RunningRun): boolean =>
+  taskAttempt === 0 && activities.length === 0;
+
+/**
+ * Starts a workflow unless Temporal remembers one with this ID.
+ * It has no execution or run timeout, which would close it without compensation.
+ *
+ * @throws EngineUnavailable if it is unknown whether the workflow has started.
+ */
+export async function startWorkflow(
+  client: Client,
+  workflowId: string,
+  { workflowType, memo, ...options }: WorkflowStart,
+  eagerClient?: Client,
+): Promise<Started | Found> {
+  const starter = eagerClient ?? client;
+  for (let round = 1; round <= MAX_ROUNDS; round += 1) {
+    try {
+      const { firstExecutionRunId: runId } = await callEngine(starter, () =>
+        starter.workflow.start(workflowType, {
+          workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
+          ...options,
+          workflowId,
+          memo: { ...memo },
+          workflowIdReusePolicy: 'REJECT_DUPLICATE',
+          workflowIdConflictPolicy: 'FAIL',
+          requestEagerStart: eagerClient !== undefined,
+        }),
+      );
+      return { kind: 'started', runId };
+    } catch (error) {
+      if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error;
+    }
+    const found = await lookUp(client, workflowId);
+    if (found.kind !== 'unknown') return found;
+  }
+  throw new EngineUnavailable(new Error('the workflow keeps being deleted'));
+}
+
+/**
+ * Returns a workflow's latest run. If that one was closed without a result after a reset, a run that completed
+ * before the reset counts instead.
+ *
+ * @throws EngineUnavailable
+ */
+export async function lookUp(client: Client, workflowId: string): Promise<LookUp> {
+  const latest = await describeRun(client, workflowId);
+  if (latest.kind !== 'closed-without-result') return latest;
+  return (await completedRun(client, workflowId, latest)) ?? latest;
+}
+
+/** Finds a completed run among a workflow's latest run and the runs that it was reset from. */
+export async function completedRun(
+  client: Client,
+  workflowId: string,
+  known?: Found,
+): Promise<CompletedRun | undefined> {
+  const latest = known ?? (await describeRun(client, workflowId));
+  if (latest.kind === 'completed') return latest;
+  if (latest.kind === 'unknown' || latest.runId === latest.firstRunId) return undefined;
+  // Visibility lags, so the first run is always checked.
+  const runIds = new Set([latest.firstRunId]);
+  const query = `WorkflowId = ${JSON.stringify(workflowId)} and ExecutionStatus = 'Completed'`;
+  await callEngine(client, async () => {
+    for await (const { runId } of client.workflow.list({ query })) runIds.add(runId);
+  });
+  for (const runId of runIds) {
+    const run = await describeRun(client, workflowId, runId);
+    if (run.kind === 'completed' && run.memo.resourceId === latest.memo.resourceId) return run;
+  }
+  return undefined;
+}
+
+function describeRun(client: Client, workflowId: string, wanted?: string): Promise<LookUp> {
+  return callEngine(client, async () => {
+    try {
+      const description = await client.workflow.getHandle(workflowId, wanted).describe();
+      const { runId, status, taskQueue, raw } = description;
+      const firstRunId = raw.workflowExecutionInfo?.firstRunId ?? '';
+      const run = { memo: memoOf(description), taskQueue, runId, firstRunId: firstRunId || runId };
+      if (status.name === 'RUNNING' || status.name === 'PAUSED') {
+        return { kind: 'running', ...run, ...workOf(description) };
+      }
+      if (status.name !== 'COMPLETED') return { kind: 'closed-without-result', ...run };
+      const result: unknown = await client.workflow.result(workflowId, runId);
+      return { kind: 'completed', ...run, result };
+    } catch (error) {
+      if (error instanceof WorkflowNotFoundError) return { kind: 'unknown' };
+      throw error;
+    }
+  });
+}
+
+function workOf({ raw, typedSearchAttributes }: WorkflowExecutionDescription) {
+  const attributes = typedSearchAttributes.getAll().map(({ key, value }) => [key.name, value]);
+  return {
+    taskAttempt: raw.pendingWorkflowTask?.attempt ?? 0,
+    activities: (raw.pendingActivities ?? []).map(({ expirationTime }) => ({
+      hasDeadline: Number(expirationTime?.seconds ?? 0) > 0,
+    })),
+    writeError:
+      raw.pendingActivities?.find(({ activityType }) =>
+        OUTCOME_WRITES.includes(activityType?.name ?? ''),
+      )?.lastFailure?.message ?? undefined,
+    searchAttributes: Object.fromEntries(attributes) as Record<string, unknown>,
+  };
+}
+
+function memoOf({ memo, workflowId }: WorkflowExecutionDescription): Memo {
+  const { tenant, scope, keyDigest, requestHash, resourceId } = memo ?? {};
+  const parts = { tenant, scope, keyDigest, requestHash, resourceId };
+  if (Object.values(parts).every((part) => typeof part === 'string'))
+    return { ...parts, isRepeated: memo?.['isRepeated'] === true } as unknown as Memo;
+  throw new Error(`The memo of the workflow ${workflowId} names no idempotency record.`);
+}
