@@ -24,7 +24,7 @@ import type {
   StepRecord,
   StepResult,
 } from '../../common/index.js';
-import { decodePayload, eventsOf, timeOf } from '../temporal/history.js';
+import { decodePayload, eventsOf, localActivityOf, timeOf } from '../temporal/history.js';
 import type { HistoryEvent } from '../temporal/history.js';
 
 export interface RunFacts {
@@ -168,17 +168,18 @@ export async function readRunFacts(
 
   /** The result of a local activity. */
   async function onMarker(event: HistoryEvent): Promise<void> {
+    const activity = localActivityOf(event);
+    if (activity === undefined) return;
     const { details: marker, failure } = event.markerRecordedEventAttributes ?? {};
-    const text = Buffer.from(marker?.['data']?.payloads?.[0]?.data ?? []).toString();
-    const [, id] = /"activity_id":"([^"]*)"/.exec(text) ?? [];
-    const isOf = (activity?: string): boolean =>
-      text.includes(`"activity_type":"${activity ?? ''}"`);
     const decodeLocal = (payload?: Payload): Promise<unknown> =>
-      decodePayload(client, run.workflowId, payload, id, true);
-    if (ABORTS.some(isOf)) onAborted(await decodeLocal(marker?.['result']?.payloads?.[0]));
+      decodePayload(client, run.workflowId, payload, activity.id, true);
+    if (ABORTS.includes(activity.type))
+      onAborted(await decodeLocal(marker?.['result']?.payloads?.[0]));
 
     // A response may have a rejection's details. The marker has no key, so only the activity identifies the step.
-    const [record, other] = planned.filter(({ name }) => isOf(findStep(definition, name)?.run));
+    const [record, other] = planned.filter(
+      ({ name }) => findStep(definition, name)?.run === activity.type,
+    );
     const step = record && !other ? findStep(definition, record.name) : undefined;
     const thrown = failure?.applicationFailureInfo ?? failure?.cause?.applicationFailureInfo;
     if (!record || step?.rejections?.[thrown?.type ?? ''] === undefined) return;

@@ -72,3 +72,24 @@ export async function* eventsOf(
 
 export const timeOf = ({ eventTime }: HistoryEvent): Date =>
   new Date(Number(eventTime?.seconds ?? 0) * 1_000 + (eventTime?.nanos ?? 0) / 1e6);
+
+/**
+ * The local activity whose result an event records. The SDK writes these fields as plain JSON, past the data converter.
+ *
+ * @returns undefined for any other event.
+ */
+export function localActivityOf(
+  event: HistoryEvent,
+): { readonly id: string; readonly type: string } | undefined {
+  const { markerName, details } = event.markerRecordedEventAttributes ?? {};
+  const data = details?.['data']?.payloads?.[0]?.data;
+  if (markerName !== 'core_local_activity' || !data) return undefined;
+  try {
+    const fields = JSON.parse(Buffer.from(data).toString()) as Record<string, unknown>;
+    const { activity_id: id, activity_type: type } = fields;
+    return typeof id === 'string' && typeof type === 'string' ? { id, type } : undefined;
+  } catch {
+    // A marker only adds details, so one in an unknown format must not hold up a repair.
+    return undefined;
+  }
+}
