@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import type { Order } from '../../src/domain/order.js';
@@ -405,29 +405,11 @@ describe('every statement on idempotency records and orders', () => {
 
 describe('statements on idempotency records and orders', () => {
   it('are in the stores only, where the tests above find them', () => {
-    assert.deepEqual([...new Set(statementsInSources().map(({ file }) => file))].sort(), [
-      'orders/store/attention.ts',
-      'orders/store/order-changes.ts',
-      'orders/store/order-evidence.ts',
-      'orders/store/order-lists.ts',
-      'orders/store/order-notes.ts',
-      'orders/store/order-periods.ts',
-      'orders/store/orders.ts',
-      'orders/store/payments.ts',
-      'orders/store/redaction.ts',
-      'orders/store/refund-rows.ts',
-      'orders/store/refunds.ts',
-      'saga/postgres/lists.ts',
-      'saga/postgres/records.ts',
-      'saga/postgres/statements.ts',
-      'saga/postgres/store.ts',
-      'saga/postgres/waits.ts',
-    ]);
+    const folders = statementsInSources().map(({ file }) => dirname(file));
+
+    assert.deepEqual([...new Set(folders)].sort(), ['orders/store', 'saga/postgres']);
   });
 });
-
-/** This file only checks that the tables exist. */
-const READS_NO_ROW = 'api/routes/health.ts';
 
 const NO_ROW_WRITES: RowWrites = {
   insert: () => ({ sql: () => 'select from claim', values: [] }),
@@ -530,7 +512,7 @@ function statementsInSources(): readonly { readonly file: string; readonly text:
   const root = fileURLToPath(new URL('../../src', import.meta.url));
   const files = readdirSync(root, { recursive: true, encoding: 'utf8' });
   return files
-    .filter((file) => file.endsWith('.ts') && file !== READS_NO_ROW)
+    .filter((file) => file.endsWith('.ts'))
     .flatMap((file) =>
       [
         ...readFileSync(join(root, file), 'utf8')
