@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { historyFromJSON } from '@temporalio/common/lib/proto-utils.js';
+import { historyFromJSON } from '@temporalio/common/proto-utils';
 import { localActivityOf } from '../../src/saga/client/temporal/history.js';
 import { loadHistory } from '../support/history-files.js';
 
