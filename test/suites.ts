@@ -109,6 +109,7 @@ const SUITES = {
       'cli/audit/audit',
       'cli/clients/run-command',
       'cli/stock-files',
+      'e2e/compatibility/export-list',
       'e2e/compatibility/rules',
       'launcher/orphans',
       'launcher/postgres-lock',

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import ts from 'typescript';
+import { exportsOf } from './exports.js';
 
 const PACKAGES = ['@order-saga/core', '@order-saga/client', 'order-saga'];
 
@@ -10,13 +11,16 @@ const OPTIONS: ts.CompilerOptions = {
   target: ts.ScriptTarget.ES2023,
   types: ['node'],
   strict: true,
-  skipLibCheck: true,
   noEmit: true,
 };
 
 export interface LibraryTypes {
   /** Facts such as "@order-saga/core/postgres exports the value migrate". */
   readonly exports: readonly string[];
+  /** The names that an editor strikes out. */
+  readonly deprecated: readonly string[];
+  /** The compile errors in the packages' declaration files, where an unresolved type silently becomes `any`. */
+  readonly packageErrors: readonly string[];
   /** The compile errors in the project's own files. */
   readonly errors: readonly string[];
 }
@@ -31,18 +35,30 @@ export function libraryTypes(folder: string): LibraryTypes {
     ...OPTIONS,
     typeRoots: [join(dirname(folder), 'node_modules/@types')],
   });
-  const errors = own.flatMap((file) =>
+  const errorsIn = (file: string): string[] =>
     ts
       .getPreEmitDiagnostics(program, program.getSourceFile(file))
       .map(
         ({ messageText }) =>
           `${relative(folder, file)}: ${ts.flattenDiagnosticMessageText(messageText, ' ')}`,
-      ),
-  );
+      );
+  const packed = program
+    .getSourceFiles()
+    .map(({ fileName }) => fileName)
+    .filter((file) => PACKAGES.some((name) => file.includes(`/node_modules/${name}/dist/`)));
+  const deprecated = entries
+    .flatMap(({ file }) => exportsOf(program, file))
+    .filter(({ tags }) => tags.includes('deprecated'))
+    .map(({ name }) => name);
   const exports = entries.flatMap(({ specifier, file }) =>
-    exportsOf(program, file).map((what) => `${specifier} exports ${what}`),
+    exportsOf(program, file).map(({ kind, name }) => `${specifier} exports the ${kind} ${name}`),
   );
-  return { exports, errors };
+  return {
+    exports,
+    deprecated,
+    packageErrors: packed.flatMap(errorsIn),
+    errors: own.flatMap(errorsIn),
+  };
 }
 
 function entryPointsOf(folder: string, name: string): { specifier: string; file: string }[] {
@@ -60,19 +76,4 @@ function entryPointsOf(folder: string, name: string): { specifier: string; file:
           },
         ],
   );
-}
-
-function exportsOf(program: ts.Program, file: string): string[] {
-  const checker = program.getTypeChecker();
-  const source = program.getSourceFile(file);
-  const module = source && checker.getSymbolAtLocation(source);
-  return (module ? checker.getExportsOfModule(module) : []).flatMap((symbol) => {
-    const target = symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
-    if (checker.isUnknownSymbol(target)) return [];
-    const isTypeOnly = symbol.declarations?.some(ts.isTypeOnlyImportOrExportDeclaration) === true;
-    return [
-      ...(target.flags & ts.SymbolFlags.Value && !isTypeOnly ? [`the value ${symbol.name}`] : []),
-      ...(target.flags & ts.SymbolFlags.Type ? [`the type ${symbol.name}`] : []),
-    ];
-  });
 }

@@ -46,7 +46,7 @@ for (const release of LIBRARY_RELEASES) {
     });
     after(() => Promise.all(projects.map(({ remove }) => remove())));
 
-    it('keeps every value and type of every entry point', () => {
+    it('keeps every value, type and member of every entry point', () => {
       assert.ok(released.exports.includes('order-saga/payment-adapter exports the type Provider'));
       assert.deepEqual(lostFacts(released.exports, current.exports), []);
     });
@@ -54,6 +54,19 @@ for (const release of LIBRARY_RELEASES) {
     it('compiles the programs that compiled against the release', () => {
       assert.deepEqual(released.errors, []);
       assert.deepEqual(current.errors, []);
+    });
+
+    it('ships every declaration that its types need', () => {
+      assert.deepEqual(current.packageErrors, []);
+    });
+
+    it('has an editor strike out the internal names only', () => {
+      const names = ['bindSaga', 'BoundSaga.submit', 'borrow', 'BoundSaga.restoreRows'];
+
+      assert.deepEqual(
+        names.filter((name) => current.deprecated.includes(name)),
+        ['borrow', 'BoundSaga.restoreRows'],
+      );
     });
 
     it('notices a removed value, type, entry point and option', async () => {
@@ -79,6 +92,7 @@ for (const release of LIBRARY_RELEASES) {
         '@order-saga/core exports the value fingerprint',
         '@order-saga/core/postgres exports the type OutcomeFeed',
         '@order-saga/core/testing exports the value createTestKit',
+        '@order-saga/core/worker exports the member SagaPluginOptions.reconcileSeconds',
       ])
         assert.ok(lost.includes(fact), fact);
       assert.match(broken.errors.join('\n'), /^documented-api\.ts: .*'reconcileSeconds'/m);
