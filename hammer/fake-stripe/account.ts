@@ -1,8 +1,8 @@
 /** The state of the fake Stripe account: PaymentIntents, refunds, disputes, and the money that moved. */
-import { randomBytes } from 'node:crypto';
 import { createDisputes } from './disputes.js';
 import type { Dispute, DisputeStatus } from './disputes.js';
 import type { Subject } from './events.js';
+import { newId } from './ids.js';
 import { METHODS } from './methods.js';
 
 export type Params = Readonly<Record<string, string | undefined>>;
@@ -329,8 +329,6 @@ export function createAccount(world: {
     },
   };
 }
-
-export const newId = (prefix: string): string => `${prefix}_${randomBytes(12).toString('hex')}`;
 
 const invalid = (param: string, code?: string): ApiError =>
   new ApiError(400, `Invalid ${param}.`, { param, code });

@@ -44,12 +44,13 @@ import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ApiError, createAccount, newId } from './account.js';
+import { ApiError, createAccount } from './account.js';
 import type { Intent, Params, Refund } from './account.js';
 import { createEvents } from './events.js';
 import type { Subject } from './events.js';
 import { createFaults, READS } from './faults.js';
 import type { Fault, Operation, RandomFaults } from './faults.js';
+import { newId } from './ids.js';
 import { routeOf } from './routes.js';
 import type { Route } from './routes.js';
 
