@@ -20,7 +20,7 @@ const LAYERS = {
   'saga/participant': ['saga/common', 'saga/postgres'],
   'saga/client': ['saga/common', 'saga/postgres'],
   'saga/fastify': ['saga/common', 'saga/postgres', 'saga/client'],
-  'saga/http': ['saga/common', 'saga/client'],
+  'saga/http': ['saga/common', 'saga/postgres', 'saga/client'],
   'saga/worker': ['saga/common', 'saga/postgres', 'saga/client'],
   'saga/testing': ['saga/common', 'saga/participant', 'saga/worker'],
   domain: ['saga/model'],
