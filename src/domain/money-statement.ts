@@ -209,7 +209,9 @@ function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]):
   const { amountRefunded = 0, amountPending: pending = 0 } = amountsOf(order, refunds);
   // The refunds may have been read later than the order.
   const inDoubt = Math.min(amountRefunded, totalOf(refunds.filter(isInDoubt)));
-  const refunded = amountRefunded - inDoubt;
+  const certain = totalOf(refunds.filter((one) => isPaid(one) && !isInDoubt(one)));
+  // `amountRefunded` is capped at the charge, so it may not include all that is in doubt.
+  const refunded = Math.max(amountRefunded - inDoubt, Math.min(amountRefunded, certain));
   if (refunded >= order.amount) return `Refunded ${money(order.amount)}`;
   return [
     `Charged ${money(order.amount)}`,

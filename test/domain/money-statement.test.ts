@@ -127,6 +127,32 @@ describe('the money statement', () => {
     }
   });
 
+  for (const [amount, statement] of [
+    [
+      1000,
+      'Charged $45.00, refunded $10.00, refund of $15.00 with outcome unknown: check the provider',
+    ],
+    [
+      4000,
+      'Charged $45.00, refunded $40.00, refund of $15.00 with outcome unknown: check the provider',
+    ],
+    [4500, 'Refunded $45.00'],
+  ] as const) {
+    it(`counts all of an outside refund of ${amount} beside one with an unknown outcome`, () => {
+      const steps = [{ name: 'refund', state: 'resolved', outcomeUnknown: true }] as const;
+      const refunds = [
+        { status: 'succeeded', amount: 1500, steps },
+        { status: 'succeeded', amount },
+      ] as const;
+      const amountRefunded = Math.min(4500, 1500 + amount);
+
+      assert.equal(
+        moneyStatement({ ...CONFIRMED, dispute: null, amountRefunded }, refunds),
+        statement,
+      );
+    });
+  }
+
   it('adds up the pending refunds for an API of 0.1.0, and leaves out those that failed', () => {
     const refunds = [
       { status: 'succeeded', amount: 1000 },
