@@ -221,16 +221,15 @@ function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]):
   ].join(', ');
 }
 
-/** The order has its amounts from `moneyOf`. An API of 0.1.0 sends neither `dispute` nor `amountPending`, so its refunds are added up. */
+/** The order has its amounts from `moneyOf`. An API of 0.1.0 sends no `amountPending`, so the refunds supply what the order does not count. */
 function amountsOf(
   order: OrderMoney,
   refunds: readonly RefundMoney[],
 ): Pick<OrderMoney, 'amountRefunded' | 'amountPending'> {
-  if (order.dispute !== undefined || refunds.length === 0) return order;
-  return {
-    amountRefunded: totalOf(refunds.filter(isPaid)),
-    amountPending: totalOf(refunds.filter((one) => one.status === 'pending' && !isPaid(one))),
-  };
+  if (order.amountPending !== undefined) return order;
+  const amountRefunded = Math.max(order.amountRefunded ?? 0, totalOf(refunds.filter(isPaid)));
+  const requested = totalOf(refunds.filter(({ status }) => status !== 'failed'));
+  return { amountRefunded, amountPending: Math.max(0, requested - amountRefunded) };
 }
 
 /** With manual capture, the step `payment` only authorizes, and the step `capture` charges. */

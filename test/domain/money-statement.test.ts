@@ -23,7 +23,8 @@ function order(
   return { status, amount: 4500, currency: 'USD', steps: [payment, ...(captures ?? [])] };
 }
 
-const CONFIRMED = order('confirmed', 'done');
+/** The client fills in `dispute` if an older API leaves it out. */
+const CONFIRMED = { ...order('confirmed', 'done'), dispute: null };
 const REFUNDED = { compensationOutcome: 'refunded' };
 const VOIDED = { compensationOutcome: 'voided' };
 
@@ -146,10 +147,7 @@ describe('the money statement', () => {
       ] as const;
       const amountRefunded = Math.min(4500, 1500 + amount);
 
-      assert.equal(
-        moneyStatement({ ...CONFIRMED, dispute: null, amountRefunded }, refunds),
-        statement,
-      );
+      assert.equal(moneyStatement({ ...CONFIRMED, amountRefunded }, refunds), statement);
     });
   }
 
