@@ -83,12 +83,19 @@ export async function leaseCall(
   };
 }
 
-/** Postgres may come from a backup, while another run's history has a resolve. @returns the row with what they say. */
+/**
+ * Postgres may come from a backup, while a history has a resolve. That can be this run's own history: the attempt of a
+ * stuck call may start before its workflow has handled the signal.
+ *
+ * @returns the row with what the histories say.
+ */
 export async function recallRow(saga: SagaRuntime, context: StepContext, row: Row): Promise<Row> {
   const { workflowId, runId } = execution();
+  // Only the activity of a stuck call has no deadline.
+  const needsAllRuns = isLaterRun(context) || activityInfo().scheduleToCloseTimeoutMs === 0;
   if (row === undefined) await saga.restoreRows(workflowId);
-  else if (isLaterRun(context) || !context.isFirstStart) {
-    const options = { runId, repairOnly: !isLaterRun(context) };
+  else if (needsAllRuns || !context.isFirstStart) {
+    const options = { runId, repairOnly: !needsAllRuns };
     const changed = await saga.recall({ ...context, plan: null, ...row }, options);
     return { ...row, ...changed };
   }
