@@ -84,6 +84,8 @@ export function createRuntime<Input>(
         return workflowOptions(definition, options, row ?? requested(id), request, flags);
       },
       saveResult: (run) => outcomes.saveResult(request.workflowId, run),
+      followRun: async ({ runId }) =>
+        store.rewriteInput(await outcomes.sagaOfRun(request.workflowId, runId)),
       rowsOfRun: async ({ runId }) => {
         const saga = await outcomes.sagaOfRun(request.workflowId, runId);
         return store.rowWrites(request, () => saga, columns);

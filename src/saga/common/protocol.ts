@@ -14,6 +14,11 @@ export interface SagaInstance<Input = unknown> extends SagaRef {
   readonly input: Input;
   /** The step names at the time of the request. Null for a saga that runs on legacy workflow code. */
   readonly plan: readonly string[] | null;
+  /**
+   * ISO 8601. The date that its row gets if it has to be written again.
+   * @internal
+   */
+  readonly requestedAt?: string | undefined;
 }
 
 /** Identifies an idempotency record without the client's raw key. It is enough to rebuild a lost record. */

@@ -11,14 +11,18 @@ export function statementsFor(table: SagaTable<unknown>) {
   const { name, id, only = 'true' } = table;
   const { records, comparisons } = supportOf(table);
   const own = ['plan', ...table.columns].join(', ');
+  const hasOwnDate = table.columns.includes('created_at');
   const withRecord = `${columnsOf(table)}, c.scope, c.key_digest, c.request_hash, c.status as record_status`;
   const joinRecord = `left join ${records} c on c.tenant = o.tenant and c.resource_id = o.${id}`;
 
   /** Inserts a saga from four parameters, `$first` and the next three: tenant, id, workflow ID, and columns as JSON. */
-  const insertRow = (first: number, state: Readonly<Record<string, string>> = {}): string => `
-    insert into ${name} as o (tenant, ${id}, workflow_id, ${[own, ...Object.keys(state)].join(', ')})
-    select $${first}, $${first + 1}, $${first + 2}, ${[own, ...Object.values(state)].join(', ')}
-    from jsonb_populate_record(null::${name}, $${first + 3}) as given`;
+  const insertRow = (first: number, state: Readonly<Record<string, string>> = {}): string => {
+    const more = hasOwnDate ? state : { ...state, created_at: 'least(given.created_at, now())' };
+    return `
+      insert into ${name} as o (tenant, ${id}, workflow_id, ${[own, ...Object.keys(more)].join(', ')})
+      select $${first}, $${first + 1}, $${first + 2}, ${[own, ...Object.values(more)].join(', ')}
+      from jsonb_populate_record(null::${name}, $${first + 3}) as given`;
+  };
 
   /**
    * Open sagas that have not changed recently, in index order. It skips those that the wait checks cover, and those with a
@@ -84,6 +88,7 @@ export function statementsFor(table: SagaTable<unknown>) {
 
     rewriteInput: `
       update ${name} o set (${own}) = (select ${own} from jsonb_populate_record(o, $3))
+        ${hasOwnDate ? '' : `, created_at = least(created_at, ($3::jsonb ->> 'created_at')::timestamptz)`}
       where tenant = $1 and ${id} = $2 and decision is null`,
 
     /**

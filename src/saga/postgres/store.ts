@@ -38,7 +38,12 @@ export function sagaStore<Input>(
   const { records, leases } = supportOf(table);
   const readRow = batchedRead<'tenant' | 'id', JoinedRow>(pool, ['tenant', 'id'], sql.read);
   const valuesOf = (saga: SagaInstance<Input>, extra?: Columns): unknown[] => {
-    const columns = { ...table.toColumns(saga.input), ...extra, plan: saga.plan };
+    const columns = {
+      created_at: saga.requestedAt,
+      ...table.toColumns(saga.input),
+      ...extra,
+      plan: saga.plan,
+    };
     return [saga.tenant, saga.id, saga.workflowId, JSON.stringify(columns)];
   };
 

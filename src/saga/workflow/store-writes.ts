@@ -3,6 +3,7 @@ import {
   proxyActivities,
   proxyLocalActivities,
   TemporalFailure,
+  workflowInfo,
 } from '@temporalio/workflow';
 import { FIRST_BACKOFF_MS, maxBackoffMs, withLatestActions } from '../common/index.js';
 import type {
@@ -18,9 +19,10 @@ import type { Progress } from './progress.js';
 
 /** Schedules the library's own activities, which write a run's state to Postgres. */
 export function storeWrites(context: RunContext, start: SagaStart, progress: Progress) {
+  const { requestedAt = workflowInfo().startTime.toISOString() } = start;
   const state = (): SagaWrite => ({
     ...context,
-    start,
+    start: { ...start, requestedAt },
     steps: progress.steps().map(withLatestActions),
   });
 

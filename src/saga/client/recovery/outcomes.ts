@@ -25,7 +25,7 @@ import type { StoredResponse } from '../../postgres/records.js';
 import type { OpenSaga } from '../../postgres/saga-store.js';
 import { toStored } from '../options.js';
 import type { SagaOptions } from '../options.js';
-import { inputOf } from '../temporal/history.js';
+import { startOf } from '../temporal/history.js';
 import { completedRun, lookUp } from '../temporal/runs.js';
 import type { CompletedRun } from '../temporal/runs.js';
 import type { HistoryFacts, HistorySync } from './sync-from-history.js';
@@ -115,8 +115,9 @@ export function createOutcomes<Input>(
     const saga = row ?? (await sagaOfRun(workflowId, run.runId));
     const ending = { outcome, record: run.memo };
     const isCommit = outcome.status === 'confirmed' && !definition.isForwardOnly;
-    // A committed saga's steps follow from its outcome alone, unless it could go on without one.
-    if (isCommit && !hasOptionalSteps(definition)) return saveOutcome(saga, ending);
+    // A committed saga's steps follow from its outcome alone, unless they have details or are optional.
+    const hasDetails = Object.values(definition.steps).some(({ details }) => details?.length);
+    if (isCommit && !hasDetails && !hasOptionalSteps(definition)) return saveOutcome(saga, ending);
     const report = await readHistories(saga);
     const derived = stepsOfEnded(saga, outcome, report);
     const steps = isCommit ? mergeSteps(derived, report.recalled) : derived;
@@ -165,8 +166,9 @@ export function createOutcomes<Input>(
 
   /** The saga as a run's input has it, with the plan that it was started with. */
   async function sagaOfRun(workflowId: string, runId: string): Promise<SagaInstance<Input>> {
-    const input = await inputOf(client, workflowId, runId);
-    return legacy?.decode(input, workflowId) ?? (input as SagaStart<Input>);
+    const { input, at } = await startOf(client, workflowId, runId);
+    const saga = legacy?.decode(input, workflowId) ?? (input as SagaStart<Input>);
+    return { requestedAt: at.toISOString(), ...saga };
   }
 
   /** Writes the lost rows of a saga's workflow or repair. If it needs a repair, the reconciler's next round finds the row. */

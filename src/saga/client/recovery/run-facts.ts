@@ -176,14 +176,18 @@ export async function readRunFacts(
     if (ABORTS.includes(activity.type))
       onAborted(await decodeLocal(marker?.['result']?.payloads?.[0]));
 
-    // A response may have a rejection's details. The marker has no key, so only the activity identifies the step.
+    // The marker has no key, so only the activity identifies the step.
     const [record, other] = planned.filter(
       ({ name }) => findStep(definition, name)?.run === activity.type,
     );
     const step = record && !other ? findStep(definition, record.name) : undefined;
     const thrown = failure?.applicationFailureInfo ?? failure?.cause?.applicationFailureInfo;
-    if (!record || step?.rejections?.[thrown?.type ?? ''] === undefined) return;
-    const details = detailsOf(await decodeLocal(thrown?.details?.payloads?.[1]), step.details);
+    if (!record || !step || (failure && step.rejections?.[thrown?.type ?? ''] === undefined))
+      return;
+    const reported = failure
+      ? await decodeLocal(thrown?.details?.payloads?.[1])
+      : (Object(await decodeLocal(marker?.['result']?.payloads?.[0])) as StepResult).result;
+    const details = detailsOf(reported, step.details);
     if (details) update(record.name, { details });
   }
 

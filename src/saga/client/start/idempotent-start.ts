@@ -31,6 +31,8 @@ export interface Operation {
   readonly rows: RowWrites;
   /** The rows of a workflow that exists already, built from its input. */
   readonly rowsOfRun: (run: Found) => Promise<RowWrites>;
+  /** Gives a new row the input and the date of the workflow that its derived id has already. */
+  readonly followRun?: (run: Found) => Promise<void>;
   /** @returns undefined if the resource's outcome is decided, so that it needs a repair instead. */
   readonly workflowOf: (resourceId: string, isNew: boolean) => Promise<WorkflowStart | undefined>;
   /** Stores the response of a workflow whose record has lost it. */
@@ -135,6 +137,8 @@ export function createIdempotentStart(records: Records, client: Client, hooks: S
       const run =
         seen.kind === 'unknown' ? await start(request, operation, isNew, resourceId) : seen;
       if (!('memo' in run)) return { ...run, resourceId };
+      if (isNew && operation.isIdDerived && run.memo.requestHash === request.requestHash)
+        await operation.followRun?.(run);
       // The reconciler or a repeated request has started this request's own workflow.
       const isOld =
         operation.isIdDerived &&

@@ -34,7 +34,11 @@ export async function decodePayload(
   return decoded && loadedDataConverter.payloadConverter.fromPayload<unknown>(decoded, context);
 }
 
-export async function inputOf(client: Client, workflowId: string, runId: string): Promise<unknown> {
+export async function startOf(
+  client: Client,
+  workflowId: string,
+  runId: string,
+): Promise<{ readonly input: unknown; readonly at: Date }> {
   const { history } = await callEngine(client, () =>
     client.workflowService.getWorkflowExecutionHistory({
       namespace: client.options.namespace,
@@ -42,9 +46,10 @@ export async function inputOf(client: Client, workflowId: string, runId: string)
       maximumPageSize: 1,
     }),
   );
-  const { input } = history?.events?.[0]?.workflowExecutionStartedEventAttributes ?? {};
+  const [event = {}] = history?.events ?? [];
+  const { input } = event.workflowExecutionStartedEventAttributes ?? {};
   if (input?.payloads?.[0] === undefined) throw new Error(`${workflowId} has no input.`);
-  return decodePayload(client, workflowId, input.payloads[0]);
+  return { input: await decodePayload(client, workflowId, input.payloads[0]), at: timeOf(event) };
 }
 
 /** A run's events, page by page. The last one is undefined if Temporal has lost the rest. */

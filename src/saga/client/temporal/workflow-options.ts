@@ -17,7 +17,14 @@ export const canCheckWaits = async <Input>({
 export function workflowOptions<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
-  { tenant, id, workflowId, input, plan }: SagaInstance<Input>,
+  {
+    tenant,
+    id,
+    workflowId,
+    input,
+    plan,
+    createdAt,
+  }: SagaInstance<Input> & { readonly createdAt?: Date },
   { scope, keyDigest, requestHash }: RecordRef,
   { isRepair = false, isFirstStart = false, isCancelled = false, isSwept = false },
 ): WorkflowStart {
@@ -38,6 +45,7 @@ export function workflowOptions<Input>(
     isCancelled,
     ...(isLocal && { stepExecution }),
     ...(isSwept && { isSwept }),
+    ...(createdAt && { requestedAt: new Date(createdAt).toISOString() }),
   };
   const names = definition.searchAttributes;
   const attributes = {
