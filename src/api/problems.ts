@@ -90,6 +90,12 @@ export const API_PROBLEMS = problemTypes({
     detail:
       'Only a step whose state is "stuck" can be retried or resolved, and only until an operator has resolved it. To resolve the next step with the same "why", name it in "step".',
   },
+  'paid-outside-refused': {
+    status: 409,
+    title: 'This money cannot be paid outside the provider',
+    detail:
+      'Nothing was stored, so do not pay. paidOutside needs money that is owed, and that is neither pending nor disputed.',
+  },
   'signature-invalid': {
     status: 400,
     title: 'The Stripe-Signature header is missing, wrong or too old',

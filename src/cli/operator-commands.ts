@@ -10,7 +10,7 @@ import { EXIT_CODES_HELP } from './exit-codes.js';
 import type { ExplainOptions } from './explain/explain.js';
 import { retry, settle } from './orders/ops.js';
 import type { RetryOptions } from './orders/ops.js';
-import { addStuckRefundCommands } from './orders/refund-commands.js';
+import { addStuckRefundCommands, paidOutsideOption } from './orders/refund-commands.js';
 import type { OperatorAction } from './orders/shop.js';
 import { addStockCommands } from './stock/command.js';
 import type { UpgradeOptions } from './upgrade.js';
@@ -120,8 +120,9 @@ After ctrl-c, run the same command to retry those that are still stuck.`,
     `${AFTER_RESOLVE}
 
 Example:
-  npx order-saga ops resolve ORD-0190… payment --who ada --why "to be refunded by bank transfer"`,
+  npx order-saga ops resolve ORD-0190… payment --who ada --paid-outside --why "bank transfer"`,
   )
+    .addOption(paidOutsideOption())
     .argument('<order>', 'an order id, ORD-…')
     .addArgument(
       new Argument('<step>', 'the step whose compensation is stuck').choices(

@@ -19,8 +19,13 @@ export const attentionLabel = (value: string): string => ATTENTION_LABELS[value]
 export const overdueAdvice = (subject: 'order' | 'refund'): string =>
   `${subject === 'order' ? 'The order' : 'A refund'} is open past all its deadlines. Check that a worker is running, and look for a failing workflow task in the Temporal Web UI. Do not pay by hand: the workflow resumes once the cause is fixed.`;
 
-export const AFTER_RESOLVE =
-  'Wait until the step is no longer stuck. If it is done, the service has settled it. If it is resolved, settle it by hand, but check the provider first if its outcome is unknown or if nothing may have been charged.';
+const WHO_PAYS =
+  'Pay only when the step is resolved, and only money that the provider still holds. Never pay money that is pending or disputed: if it comes back, the order shows the debt again.';
+
+export const AFTER_RESOLVE = `Wait until the step is no longer stuck. If it is done, the service has settled it. ${WHO_PAYS} If the outcome is unknown, check the provider first.`;
+
+export const AFTER_STOCK_RESOLVE =
+  'Wait until the step is no longer stuck. If it is done, the service has settled it. If it is resolved, settle it by hand, but check the service first if its outcome is unknown.';
 
 export const keptAdvice = (amountKept: number, currency: string): string =>
   `The order is cancelled, but the provider holds ${formatMoney(amountKept, currency)} of the customer's money. Unless someone has returned it by hand, refund it. If that fails too, resolve the payment and return it by other means.`;
@@ -69,9 +74,11 @@ export function compensationAdvice(
 /** As `adviceFor`, for a step of a refund. The provider may have a refund that makes a payment by hand a second one. */
 export function refundAdvice(
   step: StepRecord,
-  { warning, providerRefundId, failureCode }: RefundAtProvider,
+  { status, warning, providerRefundId, failureCode }: RefundAtProvider,
 ): string | undefined {
   if (step.name !== 'refund') return adviceFor(step, 'state');
+  if (step.state === 'resolved' && status === 'failed')
+    return 'The customer did not get this money, and it is owed again. Start a new refund, or resolve this one as paid outside the provider.';
   const isMade = step.state === 'resolved' && providerRefundId !== undefined && !failureCode;
   return (
     warning ??
@@ -82,6 +89,7 @@ export function refundAdvice(
 }
 
 interface RefundAtProvider {
+  readonly status?: string;
   readonly warning?: string;
   readonly providerRefundId?: string;
   readonly failureCode?: string | null;

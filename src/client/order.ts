@@ -21,6 +21,10 @@ export const money = (amountMinor: number, currency: string): string =>
 export const actorOf = ({ who, operator = who }: Pick<Intervention, 'who' | 'operator'>): string =>
   operator === who ? who : `${who} (token ${operator})`;
 
+/** An operator's action, with which way the money goes if they said so. */
+export const actionOf = (one: Intervention & { readonly paidOutside?: boolean }): string =>
+  one.paidOutside ? `${one.action} (paid outside)` : one.action;
+
 /** A step's state, or `waiting` while it waits for an outside event. */
 export const stateOf = (step: StepRecord | undefined): string =>
   step?.state === 'running' && isWaiting(step) ? 'waiting' : (step?.state ?? 'pending');

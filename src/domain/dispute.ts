@@ -15,3 +15,8 @@ export const DISPUTE_STATUSES = [
 /** Whether the cardholder's bank has taken the disputed money back, for now or permanently. A refund would pay twice. */
 export const rulesOutRefunds = (dispute: { readonly status: string } | null | undefined): boolean =>
   !!dispute && !/^(?:won|prevented|warning_.*)$/.test(dispute.status);
+
+/** What an open or lost dispute has taken back. */
+export const amountDisputed = (
+  dispute: { readonly status: string; readonly amount: number } | null | undefined,
+): number => (dispute && rulesOutRefunds(dispute) ? dispute.amount : 0);

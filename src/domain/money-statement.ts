@@ -1,5 +1,6 @@
 import type { SagaStatus, StepRecord } from '../saga/model/index.js';
 import { rulesOutRefunds } from './dispute.js';
+import { totalOf } from './money-facts.js';
 import { formatMoney } from './money.js';
 import type { Order } from './order.js';
 import type { OrderDispute } from './payment-contract.js';
@@ -63,10 +64,10 @@ export function paymentWarning(
 ): string | undefined {
   const pending = refunds.filter(({ status }) => status === 'pending');
   if (pending.length > 0) {
-    return `A refund of ${formatMoney(totalOf(pending), currency)} is pending at the provider${reasonsOf(pending)}. A resolve does not stop it. Do not pay by other means unless it fails or you cancel it there.`;
+    return `A refund of ${formatMoney(totalOf(pending), currency)} is pending at the provider${reasonsOf(pending)}. A resolve does not stop it. Do not pay it by other means while it is pending.`;
   }
   return dispute && rulesOutRefunds(dispute)
-    ? `The payment is disputed (${dispute.status}), so the customer's bank has taken back ${formatMoney(dispute.amount, currency)}. Do not pay that amount by other means unless you win the dispute.`
+    ? `The payment is disputed (${dispute.status}), so the customer's bank has taken back ${formatMoney(dispute.amount, currency)}. Do not pay that amount by other means while the dispute stands.`
     : undefined;
 }
 
@@ -183,9 +184,6 @@ export function isHold(steps: readonly Step[]): boolean {
 
 export const isKnownCharged = (steps: readonly Step[]): boolean => paymentOf(steps) === 'charged';
 
-const totalOf = (refunds: readonly RefundMoney[]): number =>
-  refunds.reduce((sum, { amount }) => sum + amount, 0);
-
 const callOf = ({ steps }: RefundMoney): Call | undefined =>
   steps?.find(({ name }) => name === 'refund');
 
@@ -207,8 +205,11 @@ function isInDoubt(refund: RefundMoney): boolean {
 function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]): string {
   const money = (amount: number): string => formatMoney(amount, order.currency);
   const { amountRefunded = 0, amountPending: pending = 0 } = amountsOf(order, refunds);
+  const doubtful = refunds.filter(isInDoubt);
+  // A resolve that follows a pending refund counts in `amountPending`.
+  const followed = Math.min(pending, totalOf(doubtful.filter(({ warning }) => warning)));
   // The refunds may have been read later than the order.
-  const inDoubt = Math.min(amountRefunded, totalOf(refunds.filter(isInDoubt)));
+  const inDoubt = Math.min(amountRefunded, totalOf(doubtful) - followed);
   const certain = totalOf(refunds.filter((one) => isPaid(one) && !isInDoubt(one)));
   // `amountRefunded` is capped at the charge, so it may not include all that is in doubt.
   const refunded = Math.max(amountRefunded - inDoubt, Math.min(amountRefunded, certain));

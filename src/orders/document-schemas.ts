@@ -28,6 +28,11 @@ const intervention = Type.Object({
   ),
   why: Type.String(),
   at: time('When the action was received.'),
+  paidOutside: Type.Optional(
+    Type.Boolean({
+      description: 'True on a resolve whose money the operator returns outside the provider.',
+    }),
+  ),
 });
 
 export const StepSchema = Type.Object({
@@ -129,7 +134,7 @@ export const OrderSchema = Type.Object({
     minimum: 0,
     format: 'int64',
     description:
-      'What the provider has paid back, whoever made the refund, plus the refunds of a confirmed order that an operator has resolved.',
+      'What the provider has paid back, whoever made the refund, plus the refunds of a confirmed order that an operator returns by other means.',
   }),
   amountPending: amountIfAny('The sum of the pending refunds.'),
   amountKept: amountIfAny('What a cancelled order still owes its customer.'),
@@ -197,7 +202,7 @@ export const PlacedRefundSchema = Type.Object({
 });
 
 export const Warning = Type.String({
-  description: 'Why paying by other means could return the money twice.',
+  description: 'Why a retry, or paying by other means, could return the money twice.',
 });
 
 export const RefundSchema = Type.Object({

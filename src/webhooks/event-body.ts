@@ -1,9 +1,10 @@
-import { documentOfRefund, documentOfRow } from '../orders/documents.js';
+import { documentOfRow } from '../orders/documents.js';
 import type { TemporalUi } from '../orders/documents.js';
-import type { Columns } from '../saga/postgres/index.js';
+import { documentOfRefund } from '../orders/refund-documents.js';
 import { snapshotColumns, toOrderRow } from '../orders/store/order-rows.js';
 import { REFUND_COLUMNS, toRefundRow } from '../orders/store/refund-rows.js';
 import type { Limits } from '../saga/model/index.js';
+import type { Columns } from '../saga/postgres/index.js';
 import type { PendingDelivery, Query } from './queue.js';
 
 const readSnapshot = (table: string, columns: string): string => `

@@ -22,6 +22,7 @@ import { keepRegistering } from '../platform/temporal/search-attributes.js';
 import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.js';
 import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
+import { withGuardedRefund } from './guarded-refund.js';
 import { workerOptions } from './options.js';
 
 /** Lets a running call end during a shutdown, so that it is not aborted and sent again. */
@@ -123,7 +124,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
       ...workerOptions(config, logger, {
         orders,
         refunds,
-        activities: { ...activities, ...webhooks.activities },
+        activities: { ...withGuardedRefund(activities, payments.guard), ...webhooks.activities },
       }),
       connection,
       namespace,

@@ -57,6 +57,7 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
       reference: null,
       metadata: {},
       cancelledBy: {},
+      settledRefunds: [],
       stepNotes: null,
       attention: [],
       payment: null,

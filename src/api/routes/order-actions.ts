@@ -1,18 +1,20 @@
 import type { FastifyReply } from 'fastify';
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
+import { paymentStepOf, resolveOf } from '../../domain/money-facts.js';
 import type { Orders } from '../../orders/bind-orders.js';
 import { Warning } from '../../orders/document-schemas.js';
-import { resolveWarning } from '../../orders/documents.js';
 import { pendingResponse } from '../../orders/responses.js';
 import { oneOf, orderId, sagaId } from '../../orders/schema-parts.js';
 import { createOrderNotes } from '../../orders/store/order-notes.js';
+import type { OrderRow } from '../../orders/store/order-rows.js';
 import { RETRY_AFTER_SECONDS } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { allowEmptyBody } from '../../platform/http/no-body.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { isEngineUnavailable } from '../../saga/client/index.js';
+import type { Intervention } from '../../saga/model/index.js';
 import type { SagaRow } from '../../saga/postgres/index.js';
 import { STEPS_WITH_COMPENSATION } from '../../workflows/order-saga.js';
 import type { StepName } from '../../workflows/order-saga.js';
@@ -20,6 +22,14 @@ import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';
 import { REQUEST_HEADERS } from '../openapi/headers.js';
 import { orderResponse } from '../openapi/responses.js';
+import {
+  compensationWarning,
+  isAsStored,
+  NO_MONEY,
+  refusePaidOutside,
+  termsFor,
+  whyNotCompensation,
+} from '../orders/resolve-rules.js';
 import { API_PROBLEMS } from '../problems.js';
 import { closed, NoQuery, OrderParams, Who } from '../schemas/common.js';
 import {
@@ -27,6 +37,7 @@ import {
   ACTION_STORED,
   AFTER_RESOLVE,
   OperatorBody,
+  RESOLVE_FIELDS,
 } from '../schemas/operator-actions.js';
 import type { RouteContext } from './context.js';
 
@@ -40,13 +51,15 @@ const CancelBody = Type.Unsafe<null | undefined | { readonly who?: string }>({
   additionalProperties: false,
 });
 
-const CompensationBody = Type.Object(
+const RetryBody = Type.Object(
   {
     step: Type.Unsafe<StepName>({ type: 'string', enum: STEPS_WITH_COMPENSATION }),
     ...OperatorBody.properties,
   },
   closed,
 );
+
+const ResolveBody = Type.Object({ ...RetryBody.properties, ...RESOLVE_FIELDS }, closed);
 
 const AcceptedRequest = component(
   'AcceptedRequest',
@@ -77,7 +90,7 @@ const ACTIONS = {
 
 /** `POST /orders/{orderId}/cancel`, and for operators `…/undo/retry` and `…/undo/resolve`. */
 export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void {
-  const { authentication, orders, readOrder, pool, payments, mirror } = context;
+  const { authentication, orders, readOrder, pool } = context;
   const notes = createOrderNotes(pool);
 
   app.post(
@@ -117,41 +130,83 @@ export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void 
     },
   );
 
-  for (const action of ['retry', 'resolve'] as const) {
-    app.post(
-      `/orders/:orderId/undo/${action}`,
-      {
-        config: { access: 'operator' },
-        schema: {
-          ...ACTIONS[action],
-          tags: ['operators'],
-          params: OrderParams,
-          querystring: NoQuery,
-          body: CompensationBody,
-          response: { 202: orderResponse(ACTION_STORED, AcceptedRequest, 'processing') },
-          problems: [...ACTION_PROBLEMS, 'undo-not-stuck'],
-        },
-        preValidation: rejectCardData(),
+  const schema = {
+    tags: ['operators'],
+    params: OrderParams,
+    querystring: NoQuery,
+    response: { 202: orderResponse(ACTION_STORED, AcceptedRequest, 'processing') },
+  };
+  const problems = [...ACTION_PROBLEMS, 'undo-not-stuck'];
+
+  app.post(
+    '/orders/:orderId/undo/retry',
+    {
+      config: { access: 'operator' },
+      schema: { ...ACTIONS.retry, ...schema, body: RetryBody, problems },
+      preValidation: rejectCardData(),
+    },
+    async (request, reply) => {
+      const order = await readOrder(request, request.params.orderId);
+      const operator = authentication.operatorOf(request) ?? '';
+      const { step, why, who = operator } = request.body;
+      if (!(await orders.signalOperator(order, 'retry', { step, who, operator, why })))
+        throw notStuck(order);
+      return reply.code(202).send(stateOf(order));
+    },
+  );
+
+  app.post(
+    '/orders/:orderId/undo/resolve',
+    {
+      config: { access: 'operator' },
+      schema: {
+        ...ACTIONS.resolve,
+        ...schema,
+        body: ResolveBody,
+        problems: [...problems, 'paid-outside-refused'],
       },
-      async (request, reply) => {
-        const { orderId } = request.params;
-        const stored = await readOrder(request, orderId);
-        const operator = authentication.operatorOf(request) ?? '';
-        const { step, why, who = operator } = request.body;
-        const settlesMoney = action === 'resolve' && step === 'payment';
-        // A resolve covers only the money that the provider is known to hold by now.
-        const row = settlesMoney ? await payments.current(stored) : stored;
-        const isAccepted =
-          row.status === 'cancelled'
-            ? settlesMoney && (await mirror.settle(row, { who, operator, why }))
-            : await orders.signalOperator(row, action, { step, who, operator, why });
-        if (!isAccepted) throw new Problem(API_PROBLEMS['undo-not-stuck'], { fields: { orderId } });
-        const warning = settlesMoney && resolveWarning(row);
-        return reply.code(202).send({ ...stateOf(row), ...(warning && { warning }) });
-      },
-    );
-  }
+      preValidation: rejectCardData(),
+    },
+    async (request, reply) => {
+      const order = await readOrder(request, request.params.orderId);
+      const operator = authentication.operatorOf(request) ?? '';
+      const { step, why, who = operator, paidOutside = false } = request.body;
+      const by = { who, operator, why };
+      if (step === 'payment')
+        return reply.code(202).send(await resolvePayment(context, order, by, paidOutside));
+      if (paidOutside) refusePaidOutside(order, NO_MONEY);
+      if (!(await orders.signalOperator(order, 'resolve', { step, ...by }))) throw notStuck(order);
+      return reply.code(202).send(stateOf(order));
+    },
+  );
 }
+
+/** Resolves the payment's stuck compensation, or settles `money-kept`. */
+async function resolvePayment(
+  { orders, payments, mirror, isOn }: RouteContext,
+  stored: OrderRow,
+  by: Pick<Intervention, 'who' | 'operator' | 'why'>,
+  paidOutside: boolean,
+): Promise<Static<typeof AcceptedRequest>> {
+  // A resolve covers only the money that the provider is known to hold by now.
+  const order = await payments.current(stored);
+  const command = { ...by, ...termsFor(order, paidOutside, await isOn('resolveTerms')) };
+  if (order.status === 'cancelled') {
+    if (!(await mirror.settle(order, command))) throw notStuck(order);
+  } else {
+    const isRepeat = resolveOf(paymentStepOf(order)) !== undefined;
+    if (paidOutside && !isRepeat) refusePaidOutside(order, whyNotCompensation(order));
+    if (!(await orders.signalOperator(order, 'resolve', { step: 'payment', ...command })))
+      throw notStuck(order);
+    const after = await orders.options.store.read(order.tenant, order.id);
+    if (!isAsStored(resolveOf(after && paymentStepOf(after)), paidOutside)) throw notStuck(order);
+  }
+  const warning = compensationWarning(order);
+  return { ...stateOf(order), ...(warning && { warning }) };
+}
+
+const notStuck = ({ id: orderId }: SagaRow): Problem =>
+  new Problem(API_PROBLEMS['undo-not-stuck'], { fields: { orderId } });
 
 /** Stores the request first, so that the reconciler sends the cancel again if it gets lost. */
 async function cancel(

@@ -1,10 +1,24 @@
 import { Type } from 'typebox';
-import { resolveWarning } from '../../orders/documents.js';
+import { resolveOf } from '../../domain/money-facts.js';
+import type { Refunds } from '../../orders/bind-refunds.js';
+import type { RefundDocument } from '../../orders/documents.js';
+import type { OrderRow } from '../../orders/store/order-rows.js';
+import { moneyStepOf } from '../../orders/store/refund-rows.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
+import { isFinal, isSettled } from '../../saga/model/index.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { jsonResponse } from '../openapi/responses.js';
+import {
+  isAsStored,
+  NO_MONEY,
+  refundWarning,
+  refusePaidOutside,
+  termsFor,
+  whyNotFailedRefund,
+  whyNotStuckRefund,
+} from '../orders/resolve-rules.js';
 import { API_PROBLEMS } from '../problems.js';
 import { closed, NoQuery, optional } from '../schemas/common.js';
 import { RefundResponse } from '../schemas/documents.js';
@@ -13,11 +27,12 @@ import {
   ACTION_STORED,
   AFTER_RESOLVE,
   OperatorBody,
+  RESOLVE_FIELDS,
 } from '../schemas/operator-actions.js';
 import type { RouteContext } from './context.js';
 import { readRefund, RefundParams } from './refund-reads.js';
 
-const RefundActionBody = Type.Object(
+const RetryBody = Type.Object(
   {
     step: optional(
       Type.Unsafe<string>({
@@ -32,58 +47,122 @@ const RefundActionBody = Type.Object(
   closed,
 );
 
+const ResolveBody = Type.Object({ ...RetryBody.properties, ...RESOLVE_FIELDS }, closed);
+
 const DEFAULT_STEP = 'Without `step`, it acts on the stuck step.';
 
 const ACTIONS = {
   retry: {
     operationId: 'retryRefund',
     summary: 'Retry a stuck refund now',
-    description: `The call has the same key, so it cannot refund twice. ${DEFAULT_STEP}`,
+    description: `The call has the same key, so it cannot refund twice. If the refund’s \`warning\` names a refund that was made at the provider, a retry pays the customer both. ${DEFAULT_STEP}`,
   },
   resolve: {
     operationId: 'resolveRefund',
     summary: 'Stop the stuck step of a refund, to settle it by other means',
-    description: `${AFTER_RESOLVE} A repeat with the same token and \`why\` never acts on another step. ${DEFAULT_STEP}`,
+    description: `${AFTER_RESOLVE} A repeat with the same token and \`why\` never acts on another step. ${DEFAULT_STEP} With \`paidOutside\`, it also settles a refund that has failed.`,
   },
 };
 
 /** Lets an operator retry or resolve a stuck refund. */
 export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void {
   const { authentication, refunds, readOrder, payments } = context;
+  const schema = {
+    tags: ['operators'],
+    params: RefundParams,
+    querystring: NoQuery,
+    response: {
+      202: jsonResponse(`${ACTION_STORED} Read the refund for its outcome.`, RefundResponse),
+    },
+  };
+  const problems = [...ACTION_PROBLEMS, 'refund-not-stuck'];
 
-  for (const action of ['retry', 'resolve'] as const) {
-    app.post(
-      `/orders/:orderId/refunds/:refundId/${action}`,
-      {
-        config: { access: 'operator' },
-        schema: {
-          ...ACTIONS[action],
-          tags: ['operators'],
-          params: RefundParams,
-          querystring: NoQuery,
-          body: RefundActionBody,
-          response: {
-            202: jsonResponse(`${ACTION_STORED} Read the refund for its outcome.`, RefundResponse),
-          },
-          problems: [...ACTION_PROBLEMS, 'refund-not-stuck'],
-        },
-        preValidation: rejectCardData(),
+  app.post(
+    '/orders/:orderId/refunds/:refundId/retry',
+    {
+      config: { access: 'operator' },
+      schema: { ...ACTIONS.retry, ...schema, body: RetryBody, problems },
+      preValidation: rejectCardData(),
+    },
+    async (request, reply) => {
+      const { tenant } = await readOrder(request, request.params.orderId);
+      const refund = await readRefund(context, request);
+      const operator = authentication.operatorOf(request) ?? '';
+      const { step, why, who = operator } = request.body;
+      const command = { step, who, operator, why };
+      if (!(await refunds.signalOperator({ tenant, id: refund.refundId }, 'retry', command)))
+        throw notStuck();
+      return reply.code(202).send(refund);
+    },
+  );
+
+  app.post(
+    '/orders/:orderId/refunds/:refundId/resolve',
+    {
+      config: { access: 'operator' },
+      schema: {
+        ...ACTIONS.resolve,
+        ...schema,
+        body: ResolveBody,
+        problems: [...problems, 'paid-outside-refused'],
       },
-      async (request, reply) => {
-        const stored = await readOrder(request, request.params.orderId);
-        const order = action === 'resolve' ? await payments.current(stored) : stored;
-        const refund = await readRefund(context, request);
-        const row = { tenant: order.tenant, id: refund.refundId };
-        const operator = authentication.operatorOf(request) ?? '';
-        const { step, why, who = operator } = request.body;
-        const isStuck = await refunds.signalOperator(row, action, { step, who, operator, why });
-        if (!isStuck) throw new Problem(API_PROBLEMS['refund-not-stuck']);
-        const isMoney = refund.steps.some(
-          ({ name, state }) => name === 'refund' && state === 'stuck',
-        );
-        const warning = action === 'resolve' && isMoney && resolveWarning(order);
-        return reply.code(202).send({ ...refund, ...(warning && { warning }) });
-      },
-    );
-  }
+      preValidation: rejectCardData(),
+    },
+    async (request, reply) => {
+      const order = await payments.current(await readOrder(request, request.params.orderId));
+      const refund = await readRefund(context, request);
+      const operator = authentication.operatorOf(request) ?? '';
+      const { step, why, who = operator, paidOutside = false } = request.body;
+      if (paidOutside && (step === 'restock' || refund.amount === 0))
+        refusePaidOutside(order, NO_MONEY);
+      const by = {
+        who,
+        operator,
+        why,
+        ...termsFor(order, paidOutside, await context.isOn('resolveTerms')),
+      };
+      const resolved =
+        paidOutside && refund.status === 'failed'
+          ? await context.mirror.settleRefund(order, refund, by, requireSettleable)
+          : await resolveStuck(context, order, refund, { ...by, step }, paidOutside);
+      return reply.code(202).send(resolved);
+    },
+  );
 }
+
+function requireSettleable(order: OrderRow, refund: RefundDocument): void {
+  if (refund.status !== 'failed') throw notStuck();
+  refusePaidOutside(order, whyNotFailedRefund(order, refund));
+}
+
+async function resolveStuck(
+  { refunds, refundStore }: RouteContext,
+  order: OrderRow,
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the resolve has a warning of its own
+  { warning: outdated, ...refund }: RefundDocument,
+  command: Parameters<Refunds['signalOperator']>[2],
+  paidOutside: boolean,
+): Promise<RefundDocument> {
+  const { tenant } = order;
+  const { refundId: id } = refund;
+  const before = (await refundStore.ofOrder(tenant, order.id)).find((one) => one.id === id);
+  if (before === undefined) throw notStuck();
+  const money = moneyStepOf(before);
+  const isMoney = refund.amount > 0 && (money === undefined || !isSettled(money, 'state'));
+  if (paidOutside && resolveOf(money) === undefined) {
+    if (isFinal(before.status)) throw notStuck();
+    refusePaidOutside(order, isMoney ? whyNotStuckRefund(order, before) : NO_MONEY);
+  }
+  const step = paidOutside ? 'refund' : command.step;
+  if (!(await refunds.signalOperator({ tenant, id }, 'resolve', { ...command, step })))
+    throw notStuck();
+  if (!isMoney || step === 'restock') return refund;
+
+  const rows = await refundStore.ofOrder(tenant, order.id);
+  const after = rows.find((one) => one.id === id);
+  if (!isAsStored(resolveOf(after && moneyStepOf(after)), paidOutside)) throw notStuck();
+  const warning = refundWarning(order, rows, id);
+  return { ...refund, ...(warning && { warning }) };
+}
+
+const notStuck = (): Problem => new Problem(API_PROBLEMS['refund-not-stuck']);

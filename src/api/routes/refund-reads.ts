@@ -1,8 +1,8 @@
 import type { FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
-import { documentOfRefund, refundDocuments } from '../../orders/documents.js';
 import type { RefundDocument } from '../../orders/documents.js';
+import { documentOfRefund, refundDocuments } from '../../orders/refund-documents.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';

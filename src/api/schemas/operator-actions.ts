@@ -1,7 +1,7 @@
 /** What the routes that retry or resolve a stuck call have in common. */
 import { Type } from 'typebox';
 import { ORDER_LIMITS } from '../../domain/limits.js';
-import { closed, text, Who } from './common.js';
+import { closed, optional, text, Who } from './common.js';
 
 export const OperatorBody = Type.Object(
   {
@@ -13,10 +13,20 @@ export const OperatorBody = Type.Object(
   closed,
 );
 
+/** What a resolve's body has besides a retry's. */
+export const RESOLVE_FIELDS = {
+  paidOutside: optional(
+    Type.Boolean({
+      description:
+        'True if you return this money outside the provider, such as by bank transfer. It then counts as returned, whatever happens at the provider.',
+    }),
+  ),
+};
+
 export const ACTION_STORED =
   'The action is stored, also while Temporal is down, and takes effect when a worker runs it.';
 export const AFTER_RESOLVE =
-  'No new call is made. Wait until the step is no longer `stuck`. If it is `done`, the service has paid. If it is `resolved`, pay by other means, but check the provider first if it has `outcomeUnknown`. Any further retry or resolve of the step returns 409.';
+  'No new call is made. Wait until the step is no longer `stuck`. If it is `done`, the service has paid. If it is `resolved`, pay what the provider still holds, but no money that is pending or disputed: the order shows that debt again if it comes back. Check the provider first if the step has `outcomeUnknown`. Any further retry or resolve of the step returns 409.';
 
 export const ACTION_PROBLEMS = [
   'card-data-refused',

@@ -1,4 +1,4 @@
-import { hasCompensationEnded, withView } from '../../domain/order-money.js';
+import { hasCompensationEnded, withView } from '../../domain/money-facts.js';
 import type { Money } from '../../domain/order-money.js';
 import { withPayment } from '../../orders/store/order-rows.js';
 import { isFinal } from '../../saga/model/index.js';

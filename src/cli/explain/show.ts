@@ -1,10 +1,12 @@
 import { compensationAdvice, moneyAdvice, refundAdvice } from '../../client/advice.js';
-import { actorOf, money, stateOf, verbsOf } from '../../client/order.js';
+import { actionOf, actorOf, money, stateOf, verbsOf } from '../../client/order.js';
 import { unitsInWords } from '../../domain/items.js';
 import { moneyStatement } from '../../domain/money-statement.js';
 import { returnsGoods } from '../../domain/refund.js';
-import { documentOfRow, documentOfStep, refundDocuments } from '../../orders/documents.js';
+import { documentOfRow, documentOfStep } from '../../orders/documents.js';
 import type { RefundDocument } from '../../orders/documents.js';
+import { documentOfAction } from '../../orders/documents.js';
+import { refundDocuments } from '../../orders/refund-documents.js';
 import { stepsOf } from '../../orders/steps.js';
 import { refundStatusOf } from '../../orders/store/refund-rows.js';
 import { stepKeys } from '../../saga/model/index.js';
@@ -134,7 +136,7 @@ const callRow = (
 function operatorLines(step: StepRecord, advice: string | undefined): readonly string[] {
   return [
     ...(step.interventions ?? []).map(
-      (one) => `${one.action} at ${one.at} by ${actorOf(one)}: ${one.why}`,
+      (one) => `${actionOf(documentOfAction(one))} at ${one.at} by ${actorOf(one)}: ${one.why}`,
     ),
     ...(advice === undefined ? [] : [`${step.name}: ${advice}`]),
   ];

@@ -1,4 +1,4 @@
-import { AFTER_RESOLVE } from '../../client/advice.js';
+import { AFTER_RESOLVE, AFTER_STOCK_RESOLVE } from '../../client/advice.js';
 import { slugOf } from '../../client/errors.js';
 import type { ApiResponse } from '../../client/index.js';
 import { orderPath } from '../../client/paths.js';
@@ -49,12 +49,13 @@ export async function settle(
   if (terminal.json) terminal.out(JSON.stringify(accepted));
   else {
     const { status, warning } = accepted;
+    const afterResolve = step === 'payment' ? AFTER_RESOLVE : AFTER_STOCK_RESOLVE;
     const advice =
       typeof warning === 'string'
         ? plain(warning)
         : status === 'cancelled'
           ? 'Return the money by other means.'
-          : AFTER_RESOLVE;
+          : afterResolve;
     terminal.out(
       action === 'retry'
         ? `${orderId}: the ${step} compensation is retried now.`
@@ -110,7 +111,7 @@ const sendAction = (
   action: 'retry' | 'resolve',
   orderId: string,
   step: StepName,
-  { who, why }: OperatorAction,
+  { who, why, paidOutside }: OperatorAction,
   how?: AskOptions,
 ): Promise<ApiResponse['json']> =>
   ask(
@@ -119,7 +120,7 @@ const sendAction = (
       shop.request(`${orderPath(orderId)}/undo/${action}`, {
         ...options,
         method: 'POST',
-        body: { step, why, who },
+        body: { step, why, who, paidOutside },
       }),
     how,
   );

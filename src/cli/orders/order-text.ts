@@ -1,5 +1,5 @@
 import { compensationAdvice, moneyAdvice, overdueAdvice } from '../../client/advice.js';
-import { actorOf, isOverdue, money, stateOf, STATUS_WORDS } from '../../client/order.js';
+import { actionOf, actorOf, isOverdue, money, stateOf, STATUS_WORDS } from '../../client/order.js';
 import { moneyStatement } from '../../domain/money-statement.js';
 import type { NextAction } from '../../domain/payment.js';
 import type { RefundDocument, StepDocument } from '../../orders/documents.js';
@@ -95,7 +95,7 @@ function stepRows(step: StepDocument): readonly (readonly string[])[] {
       : []),
     ...(step.interventions ?? []).map((one) => [
       '',
-      one.action,
+      actionOf(one),
       `${actorOf(one)}: ${one.why}`,
       one.at,
     ]),

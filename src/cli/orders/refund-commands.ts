@@ -56,6 +56,12 @@ ${EXIT_CODES_HELP}`,
     );
 }
 
+export const paidOutsideOption = (): Option =>
+  new Option(
+    '--paid-outside',
+    'you return the money outside the provider, such as by bank transfer',
+  );
+
 /** The subcommands of `ops`. */
 export function addStuckRefundCommands(ops: Command, run: Run): void {
   withJson(ops.command('list-refunds'))
@@ -63,15 +69,21 @@ export function addStuckRefundCommands(ops: Command, run: Run): void {
     .action((options: object) => run(options, listStuckRefunds));
 
   const actions = [
-    ['retry', 'Repeat a stuck refund now, under the same key.', 'the payment service is repaired'],
+    [
+      'retry',
+      'Repeat a stuck refund now, under the same key.',
+      '--why "the payment service is repaired"',
+    ],
     [
       'resolve',
-      `Stop retrying a stuck refund or restock, to settle it by other means. ${AFTER_RESOLVE}`,
-      'to be refunded by bank transfer',
+      `Stop retrying a stuck refund or restock, to settle it by other means. With --paid-outside, it also settles a refund that has failed. ${AFTER_RESOLVE}`,
+      '--paid-outside --why "bank transfer"',
     ],
   ] as const;
-  for (const [action, description, why] of actions) {
-    withJson(ops.command(`${action}-refund`))
+  for (const [action, description, example] of actions) {
+    const command = withJson(ops.command(`${action}-refund`));
+    if (action === 'resolve') command.addOption(paidOutsideOption());
+    command
       .description(description)
       .argument('<order>', 'an order id, ORD-…')
       .argument('<refund>', 'a refund id, REF-…')
@@ -84,7 +96,7 @@ export function addStuckRefundCommands(ops: Command, run: Run): void {
       .option('--who <name>', 'stored beside the name of the token')
       .addHelpText(
         'after',
-        `\nExample:\n  npx order-saga ops ${action}-refund ORD-0190… REF-5c1e… --step refund --who ada --why "${why}"`,
+        `\nExample:\n  npx order-saga ops ${action}-refund ORD-0190… REF-5c1e… --step refund --who ada ${example}`,
       )
       .action((orderId: string, refundId: string, options: RefundActionOptions) =>
         run(options, (context) => settleRefund(context, action, { orderId, refundId }, options)),

@@ -1,5 +1,5 @@
 import { hasResolve, refundAdvice } from '../../client/advice.js';
-import { actorOf, money } from '../../client/order.js';
+import { actionOf, actorOf, money } from '../../client/order.js';
 import { unitsInWords } from '../../domain/items.js';
 import type { RefundDocument, StepDocument } from '../../orders/documents.js';
 import { plain, table } from '../terminal.js';
@@ -57,16 +57,22 @@ function stepDetailsOf(step: StepDocument, refund: RefundDocument): (string | un
   return [
     isNotable ? `${name}: ${state}` : undefined,
     lastError && `last error of ${name}: ${lastError}`,
-    ...interventions.map((one) => `${one.action} at ${one.at} by ${actorOf(one)}: ${one.why}`),
-    advice,
+    ...interventions.map((one) => `${actionOf(one)} at ${one.at} by ${actorOf(one)}: ${one.why}`),
+    advice === lastError ? undefined : advice,
   ];
 }
 
 /** The command that an operator runs next, if the refund has a stuck step that can be retried. */
-export const retryRefundHints = ({ orderId, refundId, steps }: RefundDocument): string[] =>
+export const retryRefundHints = ({
+  orderId,
+  refundId,
+  steps,
+  warning,
+  providerRefundId,
+}: RefundDocument): string[] =>
   steps
     .filter((step) => step.state === 'stuck' && !hasResolve(step))
     .map(
       ({ name }) =>
-        `Once the cause is fixed: npx order-saga ops retry-refund ${orderId} ${refundId} --step ${name} --why "…"`,
+        `${warning && !providerRefundId ? 'Only if the customer is owed both refunds' : 'Once the cause is fixed'}: npx order-saga ops retry-refund ${orderId} ${refundId} --step ${name} --why "…"`,
     );

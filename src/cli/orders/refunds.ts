@@ -1,4 +1,4 @@
-import { AFTER_RESOLVE } from '../../client/advice.js';
+import { AFTER_RESOLVE, AFTER_STOCK_RESOLVE } from '../../client/advice.js';
 import type { RefundResult } from '../../client/index.js';
 import { money } from '../../client/order.js';
 import { refundPath } from '../../client/paths.js';
@@ -150,11 +150,11 @@ export async function settleRefund(
   context: Context,
   action: 'retry' | 'resolve',
   { orderId, refundId }: Pick<RefundDocument, 'orderId' | 'refundId'>,
-  { who, why, step }: RefundActionOptions,
+  { who, why, step, paidOutside }: RefundActionOptions,
 ): Promise<ExitCode> {
   const { terminal } = context;
   const api = await apiFor(context, 'operator');
-  const request = { method: 'POST', body: { who, why, step } };
+  const request = { method: 'POST', body: { who, why, step, paidOutside } };
   const accepted = await ask(
     api,
     (shop, options) =>
@@ -165,13 +165,18 @@ export async function settleRefund(
     terminal.out(JSON.stringify(accepted));
     return EXIT.done;
   }
-  const { warning } = accepted;
-  const advice = typeof warning === 'string' ? plain(warning) : AFTER_RESOLVE;
   terminal.out(
     action === 'retry'
       ? `${refundId}: the stuck call is repeated now, under the same key.`
-      : `${refundId}: the resolve is stored. ${advice}`,
+      : `${refundId}: the resolve is stored. ${adviceAfterResolve(accepted)}`,
   );
   terminal.note(`Next: npx order-saga list-refunds ${orderId} --operator`);
   return EXIT.done;
+}
+
+function adviceAfterResolve({ status, warning, steps = [] }: Partial<RefundDocument>): string {
+  if (typeof warning === 'string') return plain(warning);
+  if (status === 'succeeded') return 'Return the money by other means.';
+  const isRestock = steps.some(({ name, state }) => name === 'restock' && state === 'stuck');
+  return isRestock ? AFTER_STOCK_RESOLVE : AFTER_RESOLVE;
 }

@@ -153,4 +153,5 @@ export async function requireOperator(api: Api): Promise<void> {
 export interface OperatorAction {
   readonly who?: string;
   readonly why: string;
+  readonly paidOutside?: true;
 }

@@ -2,7 +2,7 @@
 import { disputeAdvice, keptAdvice } from '../../client/advice.js';
 import { rulesOutRefunds } from '../../domain/dispute.js';
 import { formatMoney } from '../../domain/money.js';
-import type { OrderDocument } from '../documents.js';
+import type { OrderDocument, RefundDocument } from '../documents.js';
 import { Folded } from '../labels.js';
 import type { Stuck } from './stuck.js';
 import { reasonText } from './timeline.js';
@@ -61,3 +61,40 @@ export function KeptNotice({ order, canOperate, onResolve }: KeptNoticeProps) {
     </div>
   );
 }
+
+interface FailedRefundNoticeProps {
+  readonly refund: RefundDocument;
+  readonly onResolve: (stuck: Stuck) => void;
+}
+
+export function FailedRefundNotice({ refund, onResolve }: FailedRefundNoticeProps) {
+  const { orderId, refundId, amount, currency } = refund;
+  const failed: Stuck = {
+    name: `Refund of ${formatMoney(amount, currency)}`,
+    isMoney: true,
+    hasFailed: true,
+    path: `/orders/${orderId}/refunds/${refundId}`,
+    step: 'refund',
+    lastError: undefined,
+    lastAction: undefined,
+    advice: undefined,
+  };
+  return (
+    <div class="card">
+      <h2>{failed.name} did not reach the customer</h2>
+      <p>If it is still owed, make a new refund, or pay it outside the provider.</p>
+      <div class="buttons">
+        <button type="button" onClick={() => onResolve(failed)}>
+          Pay outside
+        </button>
+      </div>
+    </div>
+  );
+}
+
+/** The failed refunds that no later refund of the same amount has replaced. */
+export const unreplacedRefunds = (oldestFirst: readonly RefundDocument[]): RefundDocument[] =>
+  oldestFirst.filter(
+    ({ status, amount }, index) =>
+      status === 'failed' && !oldestFirst.slice(index + 1).some((later) => later.amount === amount),
+  );

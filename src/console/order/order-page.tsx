@@ -11,17 +11,17 @@ import type { Tokens } from '../tokens.js';
 import { CancelDialog } from './cancel-dialog.js';
 import type { DialogProps } from './confirm-dialog.js';
 import { FailedDelivery } from './failed-delivery.js';
-import { DisputeNotice, KeptNotice } from './money-notices.js';
+import {
+  DisputeNotice,
+  FailedRefundNotice,
+  KeptNotice,
+  unreplacedRefunds,
+} from './money-notices.js';
 import { Customer, Items, Metadata, Timeline } from './order-sections.js';
 import { RedactDialog } from './redact-dialog.js';
 import { RefundDialog } from './refund-dialog.js';
-import {
-  OverdueNotice,
-  stuckCompensations,
-  StuckDialog,
-  StuckNotice,
-  stuckRefundSteps,
-} from './stuck.js';
+import { StuckDialog } from './stuck-dialog.js';
+import { OverdueNotice, stuckCompensations, StuckNotice, stuckRefundSteps } from './stuck.js';
 import { timelineOf } from './timeline.js';
 import { useOrder } from './use-order.js';
 
@@ -60,7 +60,15 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
     isFinal(order.status) &&
     order.attention.length === 0 &&
     refunds.every(({ status }) => status !== 'pending');
-  const allStuck = [...stuckCompensations(order, refunds), ...refunds.flatMap(stuckRefundSteps)];
+  const allStuck = [
+    ...stuckCompensations(order, refunds),
+    ...refunds.flatMap((one) => stuckRefundSteps(one, order)),
+  ];
+  // A cancelled order shows its failed refunds as `money-kept`.
+  const failed =
+    order.status === 'confirmed' && canOperate(tokens)
+      ? unreplacedRefunds(refunds).filter((one) => one.amount <= refundable)
+      : [];
   const props: DialogProps = {
     token,
     onClose: (done) => {
@@ -114,6 +122,15 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
         canOperate={canOperate(tokens)}
         onResolve={(stuck) => setDialog(<StuckDialog stuck={stuck} action="resolve" {...props} />)}
       />
+      {failed.map((refund) => (
+        <FailedRefundNotice
+          key={refund.refundId}
+          refund={refund}
+          onResolve={(stuck) =>
+            setDialog(<StuckDialog stuck={stuck} action="resolve" {...props} />)
+          }
+        />
+      ))}
       {allStuck.map((stuck) => (
         <StuckNotice
           key={`${stuck.path} ${stuck.name}`}

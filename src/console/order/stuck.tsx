@@ -1,23 +1,14 @@
 /** What needs an operator on an order's page, and what they can do about it. */
-import {
-  adviceFor,
-  compensationAdvice,
-  AFTER_RESOLVE,
-  overdueAdvice,
-} from '../../client/advice.js';
-import { ORDER_LIMITS } from '../../domain/limits.js';
+import { adviceFor, compensationAdvice, overdueAdvice } from '../../client/advice.js';
 import { paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
 import { isFinal } from '../../saga/model/index.js';
 import type { Intervention } from '../../saga/model/index.js';
 import type { OrderDocument, RefundDocument } from '../documents.js';
 import { Folded, Time } from '../labels.js';
-import { shopOf } from '../shop.js';
-import { ConfirmDialog, WhoField } from './confirm-dialog.js';
-import type { DialogProps, Field } from './confirm-dialog.js';
 import { compensationName } from './timeline.js';
 
-type Action = Intervention['action'];
+export type Action = Intervention['action'];
 
 export interface Stuck {
   /** Such as "Refund of $45.00". */
@@ -25,6 +16,8 @@ export interface Stuck {
   readonly isMoney: boolean;
   /** Set for `money-kept`, where no call is left to stop. */
   readonly isKept?: true;
+  /** Set for a refund that has failed. Only a payment outside the provider settles it. */
+  readonly hasFailed?: true;
   readonly lastError: string | undefined;
   readonly lastAction: Intervention | undefined;
   /** The path that takes `/retry` and `/resolve`. */
@@ -32,7 +25,7 @@ export interface Stuck {
   readonly step: string;
   /** Set if a resolve is stored, after which the step takes no other action. */
   readonly advice: string | undefined;
-  /** Why paying by other means could return the money twice. */
+  /** Why a retry, or paying by other means, could return the money twice. */
   readonly warning?: string | undefined;
 }
 
@@ -57,7 +50,10 @@ export function stuckCompensations(
   });
 }
 
-export function stuckRefundSteps(refund: RefundDocument): Stuck[] {
+export function stuckRefundSteps(
+  refund: RefundDocument,
+  { dispute }: Partial<OrderDocument> = {},
+): Stuck[] {
   const { orderId, refundId, amount, currency } = refund;
   const steps = refund.steps.filter(({ state }) => state === 'stuck');
   return steps.map((step) => {
@@ -73,7 +69,7 @@ export function stuckRefundSteps(refund: RefundDocument): Stuck[] {
       path: `/orders/${orderId}/refunds/${refundId}`,
       step: step.name,
       advice: adviceFor(step, 'state'),
-      warning: isMoney ? refund.warning : undefined,
+      warning: isMoney ? (refund.warning ?? paymentWarning([], dispute, currency)) : undefined,
     };
   });
 }
@@ -142,55 +138,4 @@ export function OverdueNotice({ order, refunds }: OverdueNoticeProps) {
       )}
     </div>
   );
-}
-
-interface StuckDialogProps extends DialogProps {
-  readonly stuck: Stuck;
-  readonly action: Action;
-}
-
-export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps) {
-  const verb = action === 'retry' ? 'Retry' : 'Resolve';
-  const send = async (field: Field): Promise<string> => {
-    const body = { step: stuck.step, why: field('why'), who: field('who') };
-    const path = `${stuck.path}/${action}`;
-    const { warning } = await shopOf(token).request<Pick<Stuck, 'warning'>>(path, {
-      method: 'POST',
-      body,
-    });
-    // The API has read the payment again, so it may know more than this page did.
-    return `The ${action} was requested.${warning === undefined ? '' : ` ${warning}`}`;
-  };
-  return (
-    <ConfirmDialog title={`${verb}: ${stuck.name}`} confirm={verb} send={send} onClose={onClose}>
-      <p>{consequenceOf(stuck, action)}</p>
-      {action === 'resolve' && stuck.warning !== undefined && (
-        <p>
-          <strong>{stuck.warning}</strong>
-        </p>
-      )}
-      <label>
-        Reason
-        <input
-          name="why"
-          required
-          pattern=".*\S.*"
-          maxLength={ORDER_LIMITS.whyLength}
-          autocomplete="off"
-        />
-      </label>
-      <WhoField />
-    </ConfirmDialog>
-  );
-}
-
-function consequenceOf({ isMoney, isKept, step }: Stuck, action: Action): string {
-  if (isKept)
-    return 'This moves no money, and you cannot reverse it. The amount can then no longer be refunded here, so return it by other means.';
-  if (action === 'retry') {
-    return 'This repeats the call under the same idempotency key, so it cannot take effect twice. Fix the cause first.';
-  }
-  const counts = step === 'refund' ? ' The amount then counts as refunded.' : '';
-  const effect = isMoney ? ` It moves no money.${counts}` : '';
-  return `This stops all further attempts, and you cannot reverse it.${effect} ${AFTER_RESOLVE}`;
 }

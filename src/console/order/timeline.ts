@@ -192,7 +192,11 @@ function withActions(
     at: one.at,
     title: `Operator chose to ${one.action}: ${name}`,
     tone: 'calm',
-    facts: { ...actorOf(one, 'No token on record'), Reason: one.why },
+    facts: {
+      ...actorOf(one, 'No token on record'),
+      Reason: one.why,
+      ...(one.paidOutside && { Paid: 'Outside the provider' }),
+    },
   }));
   if (isStuck) return [...entries, ...actions];
   return [...entries.slice(0, -1), ...actions, ...entries.slice(-1)];

@@ -6,6 +6,8 @@ import type { Orders } from '../bind-orders.js';
 import type { Refunds } from '../bind-refunds.js';
 import { createRefundStore } from '../store/refunds.js';
 import { FEED_SECONDS, followChanges } from './change-feed.js';
+import { createDuplicateGuard } from './duplicate-guard.js';
+import type { DuplicateGuard } from './duplicate-guard.js';
 import { createPaymentMirror } from './payment-mirror.js';
 import type { PaymentMirror } from './payment-mirror.js';
 import { createPaymentUpdates } from './payment-updates.js';
@@ -23,6 +25,8 @@ interface MirrorDependencies {
 export interface BoundMirror {
   readonly mirror: PaymentMirror;
   readonly updates: PaymentUpdates;
+  /** Undefined without the capability `changes`. */
+  readonly guard: DuplicateGuard | undefined;
   /** Follows the change feed until the signal aborts, if the service has one. It never rejects. */
   readonly follow: (signal: AbortSignal) => Promise<void>;
 }
@@ -33,11 +37,12 @@ export function bindMirror(dependencies: MirrorDependencies): BoundMirror {
   const { payment, temporalUiUrl, reconcileIntervalSeconds } = config;
   const hasChanges = config.payments.capabilities.includes('changes');
   const mirror = createPaymentMirror(pool, limitsOf(config), { namespace, temporalUiUrl }, logger);
+  const refundStore = createRefundStore(pool);
   const updates = createPaymentUpdates({
     payment,
     orders,
     refunds,
-    refundStore: createRefundStore(pool),
+    refundStore,
     mirror,
     hasChanges,
     logger,
@@ -53,6 +58,7 @@ export function bindMirror(dependencies: MirrorDependencies): BoundMirror {
   return {
     mirror,
     updates,
+    guard: hasChanges ? createDuplicateGuard(mirror.store, refundStore, updates) : undefined,
     follow: (signal) => (hasChanges ? followChanges(feed, signal) : Promise.resolve()),
   };
 }

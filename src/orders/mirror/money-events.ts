@@ -1,8 +1,10 @@
 /** The events that follow from the payment service's view. Triggers write those that follow from a saga's own state. */
+import { isEnded } from '../../domain/money-facts.js';
 import { moneyOf } from '../../domain/order-money.js';
 import type { ReportedRefund } from '../../domain/payment-contract.js';
-import { documentOfReported, documentOfRow } from '../documents.js';
+import { documentOfRow } from '../documents.js';
 import type { OrderDocument, RefundDocument, TemporalUi } from '../documents.js';
+import { documentOfReported } from '../refund-documents.js';
 import type { OrderRow } from '../store/order-rows.js';
 import type { Announced, NewEvent } from '../store/payments.js';
 import { toOwnRefund } from '../store/refund-rows.js';
@@ -43,6 +45,16 @@ export function moneyEvents(
   return { events, announced };
 }
 
+/** A failed refund that an operator settles succeeds after all. An earlier success keeps its own event. */
+export function settledEvent(data: RefundDocument, now: Date): NewEvent {
+  const type = 'refund.succeeded';
+  return {
+    type,
+    source: `${data.refundId}:${type}:settled`,
+    body: JSON.stringify({ type, timestamp: now, data }),
+  };
+}
+
 function topicsOf(ui: TemporalUi, order: OrderRow, refunds: readonly RefundRow[]): Topic[] {
   const { dispute, amountKept } = order.money;
   const data = documentOfRow(ui, order);
@@ -68,13 +80,15 @@ function topicsOf(ui: TemporalUi, order: OrderRow, refunds: readonly RefundRow[]
   return [...topics, { subject: 'money-kept', state: String(failures.length), event }];
 }
 
-/** Leaves out a refund that a resolve would join to a stuck one. Otherwise two events would report the same money. */
+/** Leaves out a refund that a resolve would join to an open one. Otherwise two events would report the same money. */
 function separateRefunds(
   order: OrderRow,
   refunds: readonly RefundRow[],
 ): readonly ReportedRefund[] {
   const asIfResolved = refunds
     .map(toOwnRefund)
-    .map((one) => (one.state === 'stuck' ? { ...one, state: 'resolved' } : one));
+    .map((one) =>
+      one.status === 'pending' && !isEnded(one) ? { ...one, state: 'resolved' } : one,
+    );
   return moneyOf(order, asIfResolved, order.payment).others;
 }

@@ -1,20 +1,25 @@
 /** Stores the payment service's view with an order, together with everything that follows from it. */
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { hasCompensationEnded, withView } from '../../domain/order-money.js';
-import type { PaymentRecord } from '../../domain/order-money.js';
+import { hasCompensationEnded, withView } from '../../domain/money-facts.js';
+import type { PaymentRecord, Settlement } from '../../domain/money-facts.js';
 import type { PaymentView } from '../../domain/payment-contract.js';
+import { whyOwedAgain } from '../../domain/resolve-covers.js';
 import type { Intervention, Limits } from '../../saga/model/index.js';
 import { inTransaction } from '../../saga/postgres/index.js';
-import type { TemporalUi } from '../documents.js';
+import type { RefundDocument, TemporalUi } from '../documents.js';
 import { moneyChanges, refundsEnded } from '../metrics.js';
+import { refundDocuments } from '../refund-documents.js';
 import { withoutRefund, withPayment } from '../store/order-rows.js';
 import type { OrderRow } from '../store/order-rows.js';
 import { createPaymentStore } from '../store/payments.js';
 import type { MirrorState, NewEvent } from '../store/payments.js';
 import type { RefundRow } from '../store/refund-rows.js';
+import { moneyStepOf } from '../store/refund-rows.js';
 import { createRefundStore } from '../store/refunds.js';
-import { moneyEvents } from './money-events.js';
+import { moneyEvents, settledEvent } from './money-events.js';
+
+type Resolver = Omit<Intervention, 'action' | 'at'>;
 
 export type PaymentMirror = ReturnType<typeof createPaymentMirror>;
 
@@ -41,15 +46,14 @@ export function createPaymentMirror(
         const refunds = await refundStore.lockOfOrder(tx, tenant, orderId);
         const state = (await store.read(orderId, tx)) ?? before;
         const record = withView(state.order.payment, read, state.now);
+        const { matched, covers } = withPayment(state.order, refunds, record).money;
         for (const refund of refunds) {
-          const same = record.view.providerRefunds.find(
-            ({ refundKey }) => refundKey === refund.key,
-          );
-          const code = same?.failureCode ?? undefined;
-          if (
-            same?.status === 'failed' &&
-            (await refundStore.markFailedLater(tenant, refund.id, code, tx))
-          )
+          const [same, cover] = [matched.get(refund.id), covers.refunds.get(refund.id)];
+          const owedAgain = cover && whyOwedAgain(cover);
+          const hasFailed = moneyStepOf(refund)?.state === 'done' && same?.status === 'failed';
+          if (!hasFailed && owedAgain === undefined) continue;
+          const code = owedAgain ?? same?.failureCode ?? undefined;
+          if (await refundStore.markFailedLater(tenant, refund.id, code, tx))
             failedLater.push(refund);
         }
         const current = refunds.map((one) =>
@@ -75,19 +79,70 @@ export function createPaymentMirror(
     },
 
     /** Records that an operator settles `money-kept` by other means. @returns false if the order keeps none. */
-    settle: ({ tenant, id }: OrderRow, by: Omit<Intervention, 'action' | 'at'>): Promise<boolean> =>
+    settle: ({ tenant, id }: OrderRow, by: Resolver): Promise<boolean> =>
       inTransaction(pool, async (tx) => {
         const refunds = await refundStore.lockOfOrder(tx, tenant, id);
         const state = await store.read(id, tx);
         const { payment, money } = state?.order ?? {};
         if (!state || !payment || !money?.amountKept) return false;
         const at = state.now.toISOString();
-        const settlement = { action: 'resolve', ...by, at, amount: money.amountKept } as const;
+        // The amount and the terms must come from the same view.
+        const terms = by.terms && { terms: { ...by.terms, view: payment.view } };
+        const settlement = {
+          action: 'resolve',
+          ...by,
+          ...terms,
+          at,
+          amount: money.amountKept,
+        } as const;
+        logSettlement(id, settlement);
         await save(tx, state, refunds, {
           ...payment,
           settlements: [...payment.settlements, settlement],
         });
         return true;
+      }),
+
+    /**
+     * Records that an operator returns a failed refund's money outside the provider.
+     *
+     * @param check gets the order and the refund under the lock, and throws if the refund cannot be settled.
+     */
+    settleRefund: (
+      { tenant, id }: OrderRow,
+      { refundId, amount }: RefundDocument,
+      by: Resolver,
+      check: (order: OrderRow, refund: RefundDocument) => void,
+    ): Promise<RefundDocument> =>
+      inTransaction(pool, async (tx) => {
+        const refunds = await refundStore.lockOfOrder(tx, tenant, id);
+        const state = await store.read(id, tx);
+        if (state === undefined) throw new Error(`The order ${id} is gone.`);
+        const documentIn = (order: OrderRow): RefundDocument => {
+          const found = refundDocuments(ui, order, refunds).find(
+            (one) => one.refundId === refundId,
+          );
+          if (found === undefined) throw new Error(`The refund ${refundId} is gone.`);
+          return found;
+        };
+        check(state.order, documentIn(state.order));
+
+        const { now } = state;
+        const settled = {
+          action: 'resolve',
+          ...by,
+          at: now.toISOString(),
+          refundId,
+          amount,
+        } as const;
+        await refundStore.addSettled(tx, tenant, id, settled);
+        // Read again, because a redacted order has not kept the operator's text.
+        const after = (await store.read(id, tx)) ?? state;
+        if (after.order.payment) await save(tx, after, refunds, after.order.payment);
+        const data = documentIn(after.order);
+        await store.addEvent(tx, after.order, settledEvent(data, now));
+        logSettlement(id, settled);
+        return data;
       }),
 
     /** Locks an order for the admission of a refund. @returns the order as its other refunds leave it. */
@@ -97,6 +152,14 @@ export function createPaymentMirror(
       return withoutRefund(order, all, refundId);
     },
   };
+
+  /** No history has a settlement, so after a restore the log is its only record. */
+  function logSettlement(orderId: string, { amount, operator }: Settlement): void {
+    logger.info(
+      { orderId, amountMinor: amount, operator },
+      'an operator settles money by other means',
+    );
+  }
 
   async function save(
     tx: pg.ClientBase,

@@ -1,6 +1,7 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { paymentStepOf } from '../../domain/order-money.js';
+import { paymentStepOf } from '../../domain/money-facts.js';
 import type { NextAction } from '../../domain/payment.js';
+import { termsOf } from '../../domain/resolve-terms.js';
 import type { Service } from '../../platform/config.js';
 import { readCharge } from '../../platform/downstream/charges.js';
 import { isSettled } from '../../saga/model/index.js';
@@ -9,6 +10,8 @@ import { keyOf } from '../../workflows/order-saga.js';
 import type { Orders } from '../bind-orders.js';
 import type { Refunds } from '../bind-refunds.js';
 import type { OrderRow } from '../store/order-rows.js';
+import { toOwnRefund } from '../store/refund-rows.js';
+import type { RefundRow } from '../store/refund-rows.js';
 import type { RefundStore } from '../store/refunds.js';
 import { reportFailedLater } from './payment-mirror.js';
 import type { PaymentMirror } from './payment-mirror.js';
@@ -87,6 +90,9 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
         return order;
       }
     },
+
+    /** The order with a fresh view. @throws Error if the payment cannot be read. */
+    fresh: async (order: OrderRow): Promise<OrderRow> => (await read(order)).current,
   };
 
   /** @returns the refunds that have failed, unless a stored view accounts for them. */
@@ -112,6 +118,7 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
       isDone &&=
         refund.steps?.some((step) => step.key === refund.key && isSettled(step, 'state')) ===
           true || refund.decision !== null;
+      if (!followsItsCall(refund)) continue;
       if (await refundStore.markFailedLater(tenant, refund.id, failed.get(refund.key)))
         reportFailedLater(logger, refund.input);
     }
@@ -142,4 +149,11 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
       return false;
     }
   }
+}
+
+/** Without a view, a refund under our key is all that a resolve can follow. */
+function followsItsCall(refund: RefundRow): boolean {
+  const { state, resolve } = toOwnRefund(refund);
+  const terms = state === 'resolved' ? termsOf(resolve) : undefined;
+  return state === 'done' || (terms?.view === null && !terms.paidOutside);
 }

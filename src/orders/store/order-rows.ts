@@ -1,7 +1,8 @@
 import type { Attention } from '../../domain/attention.js';
 import { withoutUnits } from '../../domain/items.js';
+import type { PaymentRecord, SettledRefund } from '../../domain/money-facts.js';
 import { moneyOf } from '../../domain/order-money.js';
-import type { Money, PaymentRecord } from '../../domain/order-money.js';
+import type { Money } from '../../domain/order-money.js';
 import type { Order, OrderItem } from '../../domain/order.js';
 import { amountColumns, amountOf } from '../../platform/amount-columns.js';
 import type { Limits } from '../../saga/model/index.js';
@@ -56,7 +57,7 @@ export const ORDERS_TABLE: SagaTable<Order> = {
   columns: [...PRIVATE_FIELDS.columns, ...INPUT.columns],
 };
 
-const OWN_COLUMNS = `${columnsOf(ORDERS_TABLE)}, o.cancelled_by, o.redacted_at`;
+const OWN_COLUMNS = `${columnsOf(ORDERS_TABLE)}, o.cancelled_by, o.redacted_at, o.settled_refunds`;
 
 const REFUNDS = `
   select jsonb_agg(r order by r.created_at, r.refund_id) from order_refunds r where r.order_id = o.order_id`;
@@ -72,6 +73,7 @@ export const snapshotColumns = (limits: Limits, at: string): string =>
 export interface OrderRow extends SagaRow<Order>, PrivateFields {
   /** Null unless the payment was read under the capability `changes`. */
   readonly payment: PaymentRecord | null;
+  readonly settledRefunds: readonly SettledRefund[];
   readonly money: Money;
   /** The units that are still out: no refund has returned them or is about to. */
   readonly returnable: readonly OrderItem[];
@@ -85,6 +87,7 @@ export function toOrderRow(row: Columns): OrderRow {
     ...toSagaRow(ORDERS_TABLE, row),
     ...PRIVATE_FIELDS.fromRow(row),
     attention: row['attention'] as readonly Attention[],
+    settledRefunds: (row['settled_refunds'] ?? []) as readonly SettledRefund[],
     cancelledBy: row['cancelled_by'] ?? {},
     redactedAt: (row['redacted_at'] ?? undefined) as Date | undefined,
   };

@@ -1,6 +1,6 @@
 /** The SQL of the payment mirror: the stored views, and the reads that are due. */
 import type pg from 'pg';
-import type { PaymentRecord } from '../../domain/order-money.js';
+import type { PaymentRecord } from '../../domain/money-facts.js';
 import type { Limits } from '../../saga/model/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import type { Queryable } from '../../util/queryable.js';

@@ -1,8 +1,10 @@
-import type { OwnRefund } from '../../domain/order-money.js';
+import type { OwnRefund } from '../../domain/money-facts.js';
+import { refundUnder, resolveOf } from '../../domain/money-facts.js';
 import type { OrderItem } from '../../domain/order.js';
 import type { PaymentView, ReportedRefund } from '../../domain/payment-contract.js';
 import type { Refund, RefundStatus } from '../../domain/refund.js';
 import { stepKeys } from '../../saga/model/index.js';
+import type { Intervention, StepRecord } from '../../saga/model/index.js';
 import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
@@ -43,11 +45,21 @@ export const REFUNDS_TABLE: SagaTable<Refund> = {
 };
 
 /** The select list of a `RefundRow`, for the alias `o`. Add the column `payment` for what the provider reports. */
-export const REFUND_COLUMNS = `${columnsOf(REFUNDS_TABLE)}, o.failed_later_at, o.failed_later_code,
+export const REFUND_COLUMNS = `${columnsOf(REFUNDS_TABLE)}, o.failed_later_at, o.failed_later_code, o.duplicate_warning,
   (select k.items from orders k where k.order_id = o.order_id and o.restock and o.items is null) as order_items`;
 
 /** The column `payment`, for an order or a refund with the alias `o`. */
 export const PAYMENT_COLUMN = `(select to_jsonb(p) from order_payments p where p.order_id = o.order_id) as payment`;
+
+/** The guard's last warning that someone may have made a refund at the provider already. */
+export interface DuplicateWarning {
+  /** The provider's ids of the outside refunds. */
+  readonly refundIds: readonly string[];
+  /** By Postgres's clock. */
+  readonly at: string;
+  /** How many retries operators had stored by then. */
+  readonly retries: number;
+}
 
 export interface RefundRow extends SagaRow<Refund>, PrivateRefundFields {
   /** The key of its call to the payment service. */
@@ -56,6 +68,7 @@ export interface RefundRow extends SagaRow<Refund>, PrivateRefundFields {
   readonly items: readonly OrderItem[];
   readonly hasFailedLater: boolean;
   readonly failedLaterCode: string | null;
+  readonly duplicateWarning?: DuplicateWarning | undefined;
   /** What the stored view of the payment has under that key. */
   readonly reported?: ReportedRefund | undefined;
 }
@@ -71,7 +84,8 @@ export function toRefundRow(row: Columns): RefundRow {
     items: saga.input.items ?? ((row['order_items'] ?? []) as readonly OrderItem[]),
     hasFailedLater: row['failed_later_at'] !== null,
     failedLaterCode: row['failed_later_code'] as string | null,
-    reported: payment?.view.providerRefunds.find(({ refundKey }) => refundKey === key),
+    duplicateWarning: (row['duplicate_warning'] ?? undefined) as DuplicateWarning | undefined,
+    reported: refundUnder(key, payment?.view),
   };
 }
 
@@ -83,11 +97,26 @@ export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundSta
   return status === 'confirmed' ? 'succeeded' : 'pending';
 }
 
+export const moneyStepOf = ({ steps }: Pick<RefundRow, 'steps'>): StepRecord | undefined =>
+  steps?.find(({ name }) => name === 'refund');
+
+export const retriesOf = (row: RefundRow): readonly Intervention[] =>
+  (moneyStepOf(row)?.interventions ?? []).filter(({ action }) => action === 'retry');
+
+/** The warning, unless an operator has retried the refund since. The count rules out a clock that is ahead, and the time a retry that a restore brings back. */
+export function openWarningOf(row: RefundRow): DuplicateWarning | undefined {
+  const warning = row.duplicateWarning;
+  if (warning === undefined) return undefined;
+  const later = retriesOf(row).slice(warning.retries);
+  return later.some(({ at }) => Date.parse(at) >= Date.parse(warning.at)) ? undefined : warning;
+}
+
 export const toOwnRefund = (row: RefundRow): OwnRefund => ({
   id: row.id,
   key: row.key,
   amount: row.input.amountMinor,
   status: refundStatusOf(row),
-  state: row.steps?.find(({ name }) => name === 'refund')?.state,
+  state: moneyStepOf(row)?.state,
+  resolve: resolveOf(moneyStepOf(row)),
   createdAt: new Date(row.createdAt),
 });

@@ -1,8 +1,9 @@
 import type pg from 'pg';
+import type { SettledRefund } from '../../domain/money-facts.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import type { Queryable } from '../../util/queryable.js';
 import { PAYMENT_COLUMN, REFUND_COLUMNS, toRefundRow } from './refund-rows.js';
-import type { RefundRow } from './refund-rows.js';
+import type { DuplicateWarning, RefundRow } from './refund-rows.js';
 
 /** An operator works through the oldest ones first. */
 const MAX_NEEDING_ATTENTION = 100;
@@ -28,7 +29,7 @@ export function createRefundStore(pool: pg.Pool) {
     needingAttention: (tenant: string | undefined) =>
       list(pool, NEEDING_ATTENTION, [tenant, MAX_NEEDING_ATTENTION]),
 
-    /** Notes that the provider reports a failure after a success. @returns false if nothing changed. */
+    /** Notes that a done or resolved refund has not reached the customer. @returns false if nothing changed. */
     async markFailedLater(
       tenant: string,
       refundId: string,
@@ -36,6 +37,23 @@ export function createRefundStore(pool: pg.Pool) {
       db: Queryable = pool,
     ): Promise<boolean> {
       return (await db.query(MARK_FAILED_LATER, [tenant, refundId, code])).rowCount === 1;
+    },
+
+    async storeWarning(
+      { tenant, id }: RefundRow,
+      warning: Omit<DuplicateWarning, 'at'>,
+    ): Promise<void> {
+      await pool.query(STORE_WARNING, [tenant, id, warning]);
+    },
+
+    /** The caller holds the order's lock. */
+    async addSettled(
+      tx: Queryable,
+      tenant: string,
+      orderId: string,
+      settled: SettledRefund,
+    ): Promise<void> {
+      await tx.query(ADD_SETTLED, [tenant, orderId, settled]);
     },
   };
 }
@@ -54,7 +72,13 @@ const NEEDING_ATTENTION = `
   where ${NEEDS_ATTENTION} and ($1::text is null or o.tenant = $1)
   order by o.created_at limit $2`;
 
-/** Only a refund that the service has made. An operator who resolved one has returned the money by other means. */
+const STORE_WARNING = `
+  update order_refunds set duplicate_warning = $3::jsonb || jsonb_build_object('at', clock_timestamp())
+  where tenant = $1 and refund_id = $2`;
+
+const ADD_SETTLED = `
+  update orders set settled_refunds = coalesce(settled_refunds, '[]') || $3::jsonb where tenant = $1 and order_id = $2`;
+
 const MARK_FAILED_LATER = `
   update order_refunds set failed_later_at = now(), failed_later_code = $3, updated_at = now()
-  where tenant = $1 and refund_id = $2 and failed_later_at is null and steps @> '[{"name": "refund", "state": "done"}]'`;
+  where tenant = $1 and refund_id = $2 and failed_later_at is null`;

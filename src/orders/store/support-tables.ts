@@ -5,4 +5,5 @@ export const SUPPORT_TABLES = {
   leases: 'leases',
   actions: 'operator_actions',
   calls: 'persistent_calls',
+  hasTerms: true,
 };

@@ -16,6 +16,8 @@ export const LEVELS = {
   webhookCredentials: 3,
   /** Every API and worker refuses to work if the level rises above its own. */
   levelGuard: 4,
+  /** A resolve records what it covered, and takes `paidOutside`. */
+  resolveTerms: 4,
 } as const;
 
 export type Feature = keyof typeof LEVELS;

@@ -71,7 +71,8 @@ export function createOperatorActions<Input>(
       if (row === undefined) return false;
       if (command.step !== undefined) stepOf(definition, command.step);
       if (isFinal(row.status)) return false;
-      const request = { ...readOperatorCommand(command), step: command.step, action };
+      const { step, terms } = command;
+      const request = { ...readOperatorCommand(command), step, action, ...(terms && { terms }) };
       const add = async (isVerified: boolean): Promise<boolean> =>
         store.stuckCalls.addAction(row, request, { leased: await leasedCalls(), isVerified });
       // The row may come from a backup. A retry is harmless, but a resolve must know of a call that has succeeded since.

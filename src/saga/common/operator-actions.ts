@@ -36,12 +36,20 @@ export const actionsIn = (steps: readonly StepRecord[]): OperatorAction[] =>
     })),
   );
 
-export const interventionOf = ({ action, who, operator, why, at }: Intervention): Intervention => ({
+export const interventionOf = ({
+  action,
+  who,
+  operator,
+  why,
+  at,
+  terms,
+}: Intervention): Intervention => ({
   action,
   who,
   ...(operator && { operator }),
   why,
   at,
+  ...(terms && { terms }),
 });
 
 /** Adds an action to those of its step, unless it is among them. */
@@ -70,9 +78,14 @@ export function actionOfSignal(
   if (!isStoredAction(payload)) {
     return { ...received, nth: countOf(received, knownOf(received.step)) + 1 };
   }
-  const { nth, at } = payload as OperatorAction;
-  return { ...received, nth, ...(isTime(at) && { at }) };
+  const { nth, at, terms } = payload as OperatorAction;
+  return { ...received, nth, ...(isTime(at) && { at }), ...(isStorable(terms) && { terms }) };
 }
+
+/** JSON escapes a NUL and half of a surrogate pair in this way, and Postgres rejects both. */
+const isStorable = (terms: unknown): terms is object =>
+  typeof terms === 'object' &&
+  !/\\u(?:0000|d[89a-f])/.test(JSON.stringify(terms).replaceAll('\\\\', ''));
 
 export const isTime = (value: unknown): boolean =>
   typeof value === 'string' && /^[1-9]\d{3}-/.test(value) && new Date(value).toJSON() === value;

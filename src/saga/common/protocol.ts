@@ -168,7 +168,7 @@ export const WAKE_SIGNAL = 'wake';
 export const OPERATOR_SIGNALS = { retry: 'retryUndo', resolve: 'resolveUndo' } as const;
 
 /** The payload of an operator's signal. */
-export interface OperatorCommand extends Pick<Intervention, 'who' | 'operator' | 'why'> {
+export interface OperatorCommand extends Pick<Intervention, 'who' | 'operator' | 'why' | 'terms'> {
   readonly step: string;
 }
 

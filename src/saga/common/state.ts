@@ -62,6 +62,11 @@ export interface Intervention {
   readonly why: string;
   /** ISO 8601. */
   readonly at: string;
+  /**
+   * What the application has recorded with the action. It travels in the signal, so a restore brings it back.
+   * @internal
+   */
+  readonly terms?: object;
 }
 
 export interface SagaProgress {

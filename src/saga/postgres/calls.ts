@@ -77,9 +77,24 @@ export function createCalls(tables: Required<SupportTables>, saga: string) {
       added: Omit<OperatorAction, 'nth'>,
       isSignalled: boolean,
     ) {
-      const { step, action, who, operator = null, why, at } = added;
+      const { step, action, who, operator = null, why, at, terms = null } = added;
       const values = [step, action, who, operator, why, isTime(at) ? at : null, isSignalled];
-      await run(tx, sql.addAction, ref, ...values);
+      await run(
+        tx,
+        sql.addAction,
+        ref,
+        ...values,
+        ...(tables.hasTerms ? [terms && JSON.stringify(terms)] : []),
+      );
+    },
+
+    async setTerms(
+      tx: Queryable,
+      ref: Ref,
+      { actionId }: StoredAction,
+      terms: object,
+    ): Promise<void> {
+      if (tables.hasTerms) await run(tx, sql.setTerms, ref, actionId, JSON.stringify(terms));
     },
 
     async markSignalled(db: Queryable, ref: Ref, { actionId }: StoredAction): Promise<void> {
@@ -118,7 +133,7 @@ const NOW = 'extract(epoch from clock_timestamp())';
 /** A lease that begins in the future was taken while the clock was ahead. */
 const IS_LIVE = `${NOW} between (value -> 0)::numeric and (value -> 1)::numeric`;
 
-const statementsOn = ({ actions, calls }: Required<SupportTables>) => ({
+const statementsOn = ({ actions, calls, hasTerms }: Required<SupportTables>) => ({
   read: `
     select (
       select json_agg(c) from (
@@ -129,13 +144,16 @@ const statementsOn = ({ actions, calls }: Required<SupportTables>) => ({
     ) as calls, (
       select json_agg(a order by "actionId") from (
         select action_id as "actionId", is_signalled as "isSignalled", step, action, who, operator, why, at,
+          ${hasTerms ? 'terms,' : ''}
           row_number() over (partition by step, action, who, operator, why order by action_id) as nth
         from ${actions} where ${OF_SAGA}) a
     ) as actions`,
 
   addAction: `
-    insert into ${actions} (saga, tenant, saga_id, step, action, who, operator, why, at, is_signalled)
-    values ($1, $2, $3, $4, $5, $6, $7, $8, coalesce($9, clock_timestamp()), $10)`,
+    insert into ${actions} (saga, tenant, saga_id, step, action, who, operator, why, at, is_signalled${hasTerms ? ', terms' : ''})
+    values ($1, $2, $3, $4, $5, $6, $7, $8, coalesce($9, clock_timestamp()), $10${hasTerms ? ', $11' : ''})`,
+
+  setTerms: `update ${actions} set terms = $5 where ${OF_SAGA} and action_id = $4`,
 
   markSignalled: `update ${actions} set is_signalled = true where ${OF_SAGA} and action_id = $4`,
 

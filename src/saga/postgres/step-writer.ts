@@ -98,7 +98,7 @@ export function createStepWriter(definition: StoredSaga, sql: Statements, calls:
     );
     const reported = [...listed, ...(report.actions ?? [])];
     // Without the row's lock, two writers could both add an action. The reconciler adds it with the row.
-    const missing = missingFrom(known, reported);
+    const missing = missingFrom(known, reported).map((one) => withTerms(one, report.actions));
     const added = row === undefined ? [] : missing;
     for (const action of added) await calls.addAction(tx, ref, action, true);
 
@@ -106,6 +106,12 @@ export function createStepWriter(definition: StoredSaga, sql: Statements, calls:
     const blocked = [...resolves.map(({ step }) => step), ...resolvedIn(report, field)];
     const { inDoubt = [] } = report;
     let isChanged = added.length > 0;
+    for (const stored of known.actions) {
+      const { terms } = withTerms(stored, report.actions);
+      if (!terms || isDeepStrictEqual(terms, stored.terms)) continue;
+      await calls.setTerms(tx, ref, stored, terms);
+      isChanged = true;
+    }
     for (const step of new Set([...blocked, ...inDoubt])) {
       const call = known.calls.find((one) => one.step === step);
       const blocks = blocked.includes(step) && call?.isBlocked !== true;
@@ -152,6 +158,22 @@ export function createStepWriter(definition: StoredSaga, sql: Statements, calls:
 
 const isUntouched = ({ state, compensationState }: StepRecord): boolean =>
   state === 'pending' && compensationState === 'none';
+
+/** Legacy workflow code copies an action without its terms. The signal has those that were first stored. */
+function withTerms(
+  action: OperatorAction,
+  signalled: readonly OperatorAction[] = [],
+): OperatorAction {
+  const { terms } =
+    signalled.find(
+      (one) =>
+        one.terms &&
+        one.step === action.step &&
+        one.nth === action.nth &&
+        countOf(action, [one]) > 0,
+    ) ?? {};
+  return terms ? { ...action, terms } : action;
+}
 
 function missingFrom(
   { actions }: CallFacts,

@@ -38,6 +38,11 @@ export interface SupportTables {
   /** Without these two, the store uses `saga_actions` and `saga_calls`, and runs `migrate` if they are missing. */
   readonly actions?: string;
   readonly calls?: string;
+  /**
+   * Whether `actions` also has the column `terms`.
+   * @internal
+   */
+  readonly hasTerms?: boolean;
 }
 
 export const supportOf = ({ support }: SagaTable<unknown>): Required<SupportTables> => ({
@@ -46,6 +51,7 @@ export const supportOf = ({ support }: SagaTable<unknown>): Required<SupportTabl
   leases: 'saga_leases',
   actions: 'saga_actions',
   calls: 'saga_calls',
+  hasTerms: false,
   ...support,
 });
 
@@ -87,7 +93,7 @@ const STATE_COLUMNS = {
   cancelRequestedAt: 'cancel_requested_at',
   createdAt: 'created_at',
   updatedAt: 'updated_at',
-} satisfies Record<Exclude<keyof SagaRow, 'id' | 'input'>, string>;
+} satisfies Record<Exclude<keyof SagaRow, 'id' | 'input' | 'requestedAt'>, string>;
 
 /**
  * The select list that `toSagaRow` needs, for a table with the alias `o`.

@@ -52,6 +52,12 @@ export async function startOf(
   return { input: await decodePayload(client, workflowId, input.payloads[0]), at: timeOf(event) };
 }
 
+export const inputOf = async (
+  client: Client,
+  workflowId: string,
+  runId: string,
+): Promise<unknown> => (await startOf(client, workflowId, runId)).input;
+
 /** A run's events, page by page. The last one is undefined if Temporal has lost the rest. */
 export async function* eventsOf(
   client: Client,

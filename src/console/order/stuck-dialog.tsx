@@ -1,0 +1,81 @@
+import { AFTER_RESOLVE, AFTER_STOCK_RESOLVE } from '../../client/advice.js';
+import { ORDER_LIMITS } from '../../domain/limits.js';
+import { shopOf } from '../shop.js';
+import { ConfirmDialog, WhoField } from './confirm-dialog.js';
+import type { DialogProps, Field } from './confirm-dialog.js';
+import type { Action, Stuck } from './stuck.js';
+
+interface StuckDialogProps extends DialogProps {
+  readonly stuck: Stuck;
+  readonly action: Action;
+}
+
+export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps) {
+  const verb = action === 'retry' ? 'Retry' : 'Resolve';
+  const send = async (field: Field): Promise<string> => {
+    const paidOutside = stuck.hasFailed ?? field('way') === 'outside';
+    const body = {
+      step: stuck.step,
+      why: field('why'),
+      who: field('who'),
+      ...(paidOutside && { paidOutside }),
+    };
+    const path = `${stuck.path}/${action}`;
+    const { warning } = await shopOf(token).request<Pick<Stuck, 'warning'>>(path, {
+      method: 'POST',
+      body,
+    });
+    // The API has read the payment again, so it may know more than this page did.
+    return `The ${action} was requested.${warning === undefined || action === 'retry' ? '' : ` ${warning}`}`;
+  };
+  return (
+    <ConfirmDialog title={`${verb}: ${stuck.name}`} confirm={verb} send={send} onClose={onClose}>
+      <p>{consequenceOf(stuck, action)}</p>
+      {stuck.warning !== undefined && (
+        <p>
+          <strong>{stuck.warning}</strong>
+        </p>
+      )}
+      {action === 'resolve' && stuck.isMoney && !stuck.hasFailed && <WayField />}
+      <label>
+        Reason
+        <input
+          name="why"
+          required
+          pattern=".*\S.*"
+          maxLength={ORDER_LIMITS.whyLength}
+          autocomplete="off"
+        />
+      </label>
+      <WhoField />
+    </ConfirmDialog>
+  );
+}
+
+function WayField() {
+  return (
+    <fieldset>
+      <legend>How does the customer get the money?</legend>
+      <label class="choice">
+        <input type="radio" name="way" value="provider" defaultChecked />
+        Through the provider: a refund there, or a dispute
+      </label>
+      <label class="choice">
+        <input type="radio" name="way" value="outside" />
+        Outside the provider, such as by bank transfer
+      </label>
+    </fieldset>
+  );
+}
+
+function consequenceOf({ isMoney, isKept, hasFailed }: Stuck, action: Action): string {
+  if (hasFailed)
+    return 'This moves no money, and you cannot reverse it. The amount then counts as refunded, so return it outside the provider, such as by bank transfer.';
+  if (isKept)
+    return 'This moves no money, and you cannot reverse it. The amount can then no longer be refunded here, so return it by other means.';
+  if (action === 'retry') {
+    return 'This repeats the call under the same idempotency key, so it cannot take effect twice. Fix the cause first.';
+  }
+  const next = isMoney ? `It moves no money. ${AFTER_RESOLVE}` : AFTER_STOCK_RESOLVE;
+  return `This stops all further attempts, and you cannot reverse it. ${next}`;
+}

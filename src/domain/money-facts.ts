@@ -1,0 +1,114 @@
+/** What is stored about an order's money. `moneyOf` derives the amounts from it. */
+import type { Intervention, SagaStatus, StepRecord } from '../saga/model/index.js';
+import type { Order } from './order.js';
+import type { PaymentView, ReportedRefund } from './payment-contract.js';
+import type { RefundStatus } from './refund.js';
+
+/** An operator's resolve of `money-kept`. */
+export interface Settlement extends Intervention {
+  readonly amount: number;
+}
+
+/** An operator returns a failed refund's money outside the provider. */
+export interface SettledRefund extends Settlement {
+  readonly refundId: string;
+}
+
+/** The payment service's latest view, as it is stored with an order. */
+export interface PaymentRecord {
+  readonly view: PaymentView;
+  /** When the view first showed the charge (`charge`), a refund (its id) and its status (`id:status`), by Postgres's clock. */
+  readonly seenAt: Readonly<Record<string, string>>;
+  /** Whether the view was read after the payment's compensation had ended. */
+  readonly followsCompensation: boolean;
+  readonly settlements: readonly Settlement[];
+}
+
+export interface OrderFacts {
+  readonly input: Pick<Order, 'amountMinor' | 'capture'>;
+  readonly status: SagaStatus;
+  readonly steps: readonly StepRecord[] | null;
+  readonly settledRefunds?: readonly SettledRefund[];
+}
+
+/** A refund that was requested through the API. */
+export interface OwnRefund {
+  readonly id: string;
+  /** The key of its call to the payment service. */
+  readonly key: string;
+  readonly amount: number;
+  readonly status: RefundStatus;
+  /** The state of its step `refund`. */
+  readonly state: string | undefined;
+  /** Of that step. It counts only once the state is `resolved`. */
+  readonly resolve?: Intervention | undefined;
+  readonly createdAt: Date;
+}
+
+/** The provider's clock may lag behind that of Postgres by this much. */
+const CLOCK_SKEW_MS = 60_000;
+
+/** Adds a read to what is stored. An older view changes nothing, except for what the time of its read proves. */
+export function withView(
+  stored: PaymentRecord | null,
+  read: Pick<PaymentRecord, 'view' | 'followsCompensation'>,
+  now: Date,
+): PaymentRecord {
+  const view = stored && stored.view.version > read.view.version ? stored.view : read.view;
+  const shown = [
+    ...(view.amountCharged > 0 ? ['charge'] : []),
+    ...view.providerRefunds.flatMap(({ id, status }) => [id, `${id}:${status}`]),
+  ];
+  return {
+    view,
+    seenAt: {
+      ...Object.fromEntries(shown.map((id) => [id, now.toISOString()])),
+      ...stored?.seenAt,
+    },
+    followsCompensation: read.followsCompensation || stored?.followsCompensation === true,
+    settlements: stored?.settlements ?? [],
+  };
+}
+
+/** Whether the payment's compensation will make no further call. A declined payment may have needed none. */
+export const hasCompensationEnded = (order: OrderFacts): boolean =>
+  order.status === 'cancelled' ||
+  ['done', 'resolved'].includes(paymentStepOf(order)?.compensationState ?? 'none');
+
+export const paymentStepOf = ({ steps }: Pick<OrderFacts, 'steps'>): StepRecord | undefined =>
+  steps?.find(({ name }) => name === 'payment');
+
+export const resolveOf = (
+  step: Pick<StepRecord, 'interventions'> | undefined,
+): Intervention | undefined => step?.interventions?.find(({ action }) => action === 'resolve');
+
+/** The refunds that someone has made at the provider since a moment, such as in Stripe's Dashboard. */
+export function outsideRefundsSince(record: PaymentRecord | null, since: Date): ReportedRefund[] {
+  return (record?.view.providerRefunds ?? []).filter(
+    ({ id, refundKey, isCompensation, createdAt }) =>
+      refundKey === null &&
+      !isCompensation &&
+      Date.parse(record?.seenAt[id] ?? createdAt) > since.getTime() &&
+      Date.parse(createdAt) > since.getTime() - CLOCK_SKEW_MS,
+  );
+}
+
+/** The outside refunds that may be the same money as an own one. */
+export const lookalikesOf = (own: OwnRefund, record: PaymentRecord | null): ReportedRefund[] =>
+  outsideRefundsSince(record, own.createdAt).filter(({ amount }) => amount === own.amount);
+
+export const refundUnder = (
+  key: string,
+  view: PaymentView | null | undefined,
+): ReportedRefund | undefined => view?.providerRefunds.find(({ refundKey }) => refundKey === key);
+
+/** Whether a refund has succeeded, or still may. */
+export const isLive = ({ status }: { readonly status: RefundStatus }): boolean =>
+  status !== 'failed';
+
+/** The money has left once the step `refund` is settled, even if the restock is still open. */
+export const isEnded = ({ status, state }: OwnRefund): boolean =>
+  status === 'succeeded' || state === 'done' || state === 'resolved';
+
+export const totalOf = (parts: readonly { readonly amount: number }[]): number =>
+  parts.reduce((sum, { amount }) => sum + amount, 0);

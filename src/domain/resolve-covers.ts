@@ -1,0 +1,149 @@
+/** Who returns the money of each resolve: the operator or the provider. docs/operations.md has the table. */
+import type { Intervention } from '../saga/model/index.js';
+import { amountDisputed, rulesOutRefunds } from './dispute.js';
+import { isEnded, isLive, lookalikesOf, paymentStepOf, resolveOf, totalOf } from './money-facts.js';
+import type { OrderFacts, OwnRefund, PaymentRecord, Settlement } from './money-facts.js';
+import { isKnownCharged } from './money-statement.js';
+import type { PaymentView, ReportedRefund } from './payment-contract.js';
+import { termsOf } from './resolve-terms.js';
+import type { ResolveTerms } from './resolve-terms.js';
+
+export interface Cover {
+  /** Undefined if a restore has lost it. */
+  readonly resolve: Intervention | undefined;
+  /** What counts as returned by the operator. The rest follows the provider. */
+  readonly byHand: number;
+  /** The provider's refund that is the same money. */
+  readonly linked?: ReportedRefund | undefined;
+  /** Set for a refund whose money a dispute had taken back. */
+  readonly dispute?: 'stands' | 'won';
+}
+
+export interface Covers {
+  /** By the id of an own refund. */
+  readonly refunds: ReadonlyMap<string, Cover>;
+  readonly compensation: Cover | undefined;
+  /** Of `money-kept`, and of failed refunds. */
+  readonly settlements: readonly Cover[];
+}
+
+export function coversOf(
+  order: OrderFacts,
+  refunds: readonly OwnRefund[],
+  record: PaymentRecord | null,
+): Covers {
+  const reported = record?.view.providerRefunds ?? [];
+  const taken = new Set<ReportedRefund>();
+  const payment = paymentStepOf(order);
+  return {
+    refunds: new Map(refunds.filter(isResolved).map((one) => [one.id, ofRefund(one)])),
+    compensation:
+      payment?.compensationState === 'resolved' ? ofCompensation(resolveOf(payment)) : undefined,
+    settlements: [...(record?.settlements ?? []), ...(order.settledRefunds ?? [])].map(
+      ofSettlement,
+    ),
+  };
+
+  /** Each of the provider's refunds is linked at most once. */
+  function link(candidates: readonly ReportedRefund[]): ReportedRefund | undefined {
+    const free = candidates.find((one) => !taken.has(one));
+    if (free !== undefined) taken.add(free);
+    return free;
+  }
+
+  function ofRefund(own: OwnRefund): Cover {
+    const { resolve, amount } = own;
+    const terms = own.state === 'resolved' ? termsOf(resolve) : undefined;
+    const sent = reported.filter(({ refundKey }) => refundKey === own.key);
+    const candidates = [...sent, ...lookalikesOf(own, record)];
+    if (terms === undefined) {
+      // The operator may have paid for a refund that failed, so a failure frees nothing.
+      const linked = link(candidates.filter(isLive));
+      return { resolve, linked, byHand: linked?.status === 'succeeded' ? 0 : amount };
+    }
+    if (terms.paidOutside) return { resolve, byHand: amount };
+
+    const { view } = terms;
+    const wasDisputed = rulesOutRefunds(view?.dispute);
+    const linked = link(
+      candidates.filter((one) => {
+        const then = sameIn(view, one);
+        // A refund that someone makes after the dispute is other money.
+        return then ? isLive(then) : !wasDisputed || sent.includes(one);
+      }),
+    );
+    if (linked !== undefined) return { resolve, linked, byHand: 0 };
+    if (!wasDisputed) return { resolve, byHand: amount };
+    // After a restore, the stored view can be older than the resolve.
+    const isCurrent = record !== null && record.view.version >= (view?.version ?? 0);
+    const isWon =
+      isCurrent && record.view.dispute !== null && !rulesOutRefunds(record.view.dispute);
+    return { resolve, byHand: 0, dispute: isWon ? 'won' : 'stands' };
+  }
+
+  function ofCompensation(resolve: Intervention | undefined): Cover {
+    const terms = termsOf(resolve) ?? { view: record && viewAt(record, resolve?.at ?? '') };
+    // Our own refund counts as pending at the resolve, even if it came to light later.
+    const late = reported.filter((one) => one.isCompensation && !sameIn(terms.view, one));
+    const amount = heldAt(order, terms) - (terms.paidOutside ? 0 : totalOf(late));
+    return withLaterRefund({ resolve, byHand: Math.max(0, amount) }, terms);
+  }
+
+  function ofSettlement(resolve: Settlement): Cover {
+    return withLaterRefund({ resolve, byHand: resolve.amount }, termsOf(resolve));
+  }
+
+  /** The operator may return a cancelled order's money with one refund at the provider. */
+  function withLaterRefund(cover: Cover, terms: ResolveTerms | undefined): Cover {
+    if (terms === undefined || terms.paidOutside) return cover;
+    const linked = link(
+      reported.filter(
+        (one) =>
+          one.refundKey === null &&
+          !one.isCompensation &&
+          one.amount === cover.byHand &&
+          !sameIn(terms.view, one),
+      ),
+    );
+    return linked ? { ...cover, linked, byHand: 0 } : cover;
+  }
+}
+
+/** What the provider held of a compensated payment at a resolve, without the money that was pending or disputed. */
+export function heldAt(order: OrderFacts, { view, paidOutside }: ResolveTerms): number {
+  const isCharged = isKnownCharged(order.steps ?? []) || (view === null && paidOutside);
+  const charged = Math.max(view?.amountCharged ?? 0, isCharged ? order.input.amountMinor : 0);
+  return Math.max(
+    0,
+    charged - totalOf(view?.providerRefunds.filter(isLive) ?? []) - amountDisputed(view?.dispute),
+  );
+}
+
+/** The failure code of a resolved refund whose money has come back to the shop. Undefined for any other. */
+export function whyOwedAgain({ linked, dispute }: Cover): string | undefined {
+  if (dispute === 'won') return 'charge_disputed';
+  return linked?.status === 'failed' ? (linked.failureCode ?? linked.status) : undefined;
+}
+
+export const sameIn = (
+  view: PaymentView | null,
+  { id }: ReportedRefund,
+): ReportedRefund | undefined => view?.providerRefunds.find((one) => one.id === id);
+
+/** Estimates an earlier view, for a resolve without terms. */
+export function viewAt({ view, seenAt }: PaymentRecord, at: string): PaymentView {
+  const wasSeen = (fact: string): boolean => Date.parse(seenAt[fact] ?? '') <= Date.parse(at);
+  const statuses = ['failed', 'succeeded', 'pending'] as const;
+  return {
+    ...view,
+    amountCharged: wasSeen('charge') ? view.amountCharged : 0,
+    providerRefunds: view.providerRefunds.flatMap((one) => {
+      const status = statuses.find((then) => wasSeen(`${one.id}:${then}`));
+      return status === undefined ? [] : { ...one, status };
+    }),
+  };
+}
+
+/** An operator may also have paid for a refund whose result is lost. */
+const isResolved = (own: OwnRefund): boolean =>
+  (own.state === 'resolved' || own.state === 'unknown') && isEnded(own);

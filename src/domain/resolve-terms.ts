@@ -1,0 +1,24 @@
+import type { Intervention } from '../saga/model/index.js';
+import type { PaymentView } from './payment-contract.js';
+
+/** What a resolve of money records. A resolve from before level 4 has none. */
+export interface ResolveTerms {
+  /** The payment as it was last read. Null if it never was, or had only its charge. */
+  readonly view: PaymentView | null;
+  /** The operator returns the money outside the provider. */
+  readonly paidOutside?: true;
+}
+
+/** Anyone with access to Temporal can send a signal, so terms in another form count as none. */
+export function termsOf(resolve: Intervention | undefined): ResolveTerms | undefined {
+  const { view } = Object(resolve?.terms) as { readonly view?: unknown };
+  const { amountCharged, providerRefunds } = Object(view) as Record<string, unknown>;
+  const isView =
+    Number.isSafeInteger(amountCharged) &&
+    Array.isArray(providerRefunds) &&
+    providerRefunds.every((one: { amount?: unknown } | null) => Number.isSafeInteger(one?.amount));
+  return view === null || isView ? (resolve?.terms as ResolveTerms) : undefined;
+}
+
+export const isPaidOutside = (resolve: Intervention | undefined): boolean =>
+  termsOf(resolve)?.paidOutside === true;
