@@ -44,9 +44,13 @@ create function complete_resolve() returns trigger language plpgsql as $$
 declare
   id text := coalesce((select order_id from order_refunds where refund_id = new.saga_id), new.saga_id);
 begin
-  -- A signal that was sent through Temporal alone has no terms, and gets the stored view.
+  -- A signal that was sent through Temporal alone has no terms, and gets what the stored view showed at its time.
   if new.terms is null and exists (select from settings where workflow_version >= 4 and level_4_since <= new.at) then
-    new.terms := jsonb_build_object('view', (select view from order_payments where order_id = id));
+    new.terms := jsonb_build_object('view', (
+      select jsonb_set(view, '{providerRefunds}', (
+        select coalesce(jsonb_agg(refund), '[]') from jsonb_array_elements(view -> 'providerRefunds') as refund
+        where (seen_at ->> concat(refund ->> 'id', ':', refund ->> 'status'))::timestamptz <= new.at))
+      from order_payments where order_id = id));
   end if;
   -- After a restore, the money that the resolve follows may have come back since.
   if jsonb_typeof(new.terms -> 'view') = 'object' then

@@ -18,3 +18,12 @@ export const unreadable = (source: string, reason: string): CommandFailure =>
   new CommandFailure(EXIT.unreachable, `Cannot read from ${source}: ${reason}`, {
     todo: 'See what is wrong with "npx order-saga doctor".',
   });
+
+/** The same for a response that cannot be parsed. */
+export function parsedFrom<T>(source: string, parse: () => T): T {
+  try {
+    return parse();
+  } catch (error) {
+    throw unreadable(source, reasonOf(error));
+  }
+}

@@ -169,8 +169,8 @@ const INTRUSIONS: {
       assert.ok((await periods.count({ ...period, tenant: OWNER })) > 0);
       assert.equal(await periods.count({ ...period, tenant: INTRUDER }), 0);
     },
-    refunded: async ({ periods }) => {
-      assert.deepEqual(await periods.refunded(fromNowOn(), undefined, PAGE), []);
+    changed: async ({ periods }) => {
+      assert.deepEqual(await periods.changed(fromNowOn(), undefined, PAGE), []);
     },
     // For all tenants: the audit.
     byIdsOfAnyTenant: () => Promise.resolve(),

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events';
+import type { PeriodFilter } from '../../orders/store/order-periods.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { limitsOf, required } from '../../platform/config.js';
 import { commandPool } from '../../platform/postgres/pool.js';
@@ -9,6 +10,7 @@ import type { ExitCode } from '../exit-codes.js';
 import { CALL_TIMEOUT_MS } from '../service-json.js';
 import { requireNamed, unnamedServers } from '../unnamed-servers.js';
 import { USES } from '../used-settings.js';
+import { createChargeReader } from './charges.js';
 import { createComparison } from './compare.js';
 import type { Sources } from './compare.js';
 import { openCsv } from './csv.js';
@@ -21,6 +23,8 @@ import { listPayments, strayFinding } from './payments.js';
 import type { Payment } from './payments.js';
 import { periodInWords, periodOf } from './period.js';
 import { createReport } from './report.js';
+import { shortPayments } from './short-payments.js';
+import { unheardChanges } from './unheard-changes.js';
 
 /** Often enough for a person, and rare enough for a log. */
 const PROGRESS_MS = 3_000;
@@ -31,7 +35,10 @@ export async function audit(
   options: AuditOptions,
 ): Promise<ExitCode> {
   const { note } = terminal;
-  const scope = { ...periodOf(options.from, options.to), tenant: options.tenant };
+  const scope = {
+    ...periodOf(options.from, options.to, new Date(), options.timeZone),
+    tenant: options.tenant,
+  };
   const deployment = await findDeployment(env, USES.audit);
   const { config, stackFolder } = deployment;
   requireNamed(unnamedServers(deployment).filter((name) => name !== 'TEMPORAL_ADDRESS'));
@@ -43,11 +50,12 @@ export async function audit(
   const signal = AbortSignal.any([interrupted, ended.signal]);
   setMaxListeners(0, signal);
   const seen = { orders: 0, payments: 0 };
+  const payment = createPatientReader('payment', config.payment, note, signal);
   const sources = {
     orders: createAuditedOrders(pool, limitsOf(config), scope),
-    payment: createPatientReader('payment', config.payment, note, signal),
+    payment,
     inventory: createPatientReader('inventory', config.inventory, note, signal),
-    rate: options.rate,
+    readCharge: createChargeReader(payment, options.rate),
     signal,
     onRead: () => void (seen.orders += 1),
   };
@@ -55,21 +63,27 @@ export async function audit(
   let csv: CsvFile | undefined;
   let progress: NodeJS.Timeout | undefined;
   try {
-    const count = await sources.orders.count();
+    const alsoChanged = await unheardChanges(sources, scope);
+    const count = await sources.orders.count(alsoChanged);
     if (options.csv !== undefined) csv = await openCsv(options.csv);
     const whose =
       scope.tenant === undefined ? 'all tenants' : `the tenant ${JSON.stringify(scope.tenant)}`;
     note(
-      `Auditing ${count} ${count === 1 ? 'order' : 'orders'} of ${whose} ${periodInWords(scope)} …`,
+      `Auditing ${count} ${count === 1 ? 'order' : 'orders'} of ${whose} ${periodInWords(scope, options.timeZone)} …`,
     );
     progress = setInterval(
       () => note(`${seen.orders} of ${count} orders and ${seen.payments} payments read …`),
       PROGRESS_MS,
     );
-    const hasListed = await auditPages(sources, scope.tenant, seen, async (findings) => {
-      for (const finding of findings) report.add(finding);
-      await csv?.write(findings);
-    });
+    const hasListed = await auditPages(
+      sources,
+      { ...scope, alsoChanged },
+      seen,
+      async (findings) => {
+        for (const finding of findings) report.add(finding);
+        await csv?.write(findings);
+      },
+    );
     await csv?.close();
     report.finish(hasListed);
     return report.isSound() ? EXIT.done : EXIT.checkFailed;
@@ -91,13 +105,13 @@ export async function audit(
 /** @returns false if the payment service cannot list the provider's payments. */
 async function auditPages(
   sources: Sources,
-  tenant: string | undefined,
-  seen: { payments: number },
+  { tenant, alsoChanged = [] }: PeriodFilter,
+  seen: { orders: number; payments: number },
   emit: (findings: readonly Finding[]) => Promise<void>,
 ): Promise<boolean> {
   const compare = createComparison(sources);
   let canList = true;
-  for await (const { orders, paidIn } of sources.orders.pages()) {
+  for await (const { orders, paidIn } of sources.orders.pages(alsoChanged)) {
     const inPage = new Map(orders.map((order) => [order.id, order]));
     const listed = new Map<string, Payment>();
     const onPayments = async (payments: readonly Payment[]): Promise<void> => {
@@ -121,7 +135,13 @@ async function auditPages(
     };
     if (canList && paidIn !== undefined)
       canList = await listPayments(sources.payment, paidIn, onPayments);
-    await emit(await compare(orders, listed));
+    const short = canList ? await shortPayments(sources.payment, orders, listed) : [];
+    seen.orders += short.length;
+    const others = orders.filter((one) => !short.some(({ order }) => order === one));
+    const findings = new Map(
+      [...short, ...(await compare(others, listed))].map((one) => [one.orderId, one]),
+    );
+    await emit(orders.flatMap(({ id }) => findings.get(id) ?? []));
   }
   return canList;
 }

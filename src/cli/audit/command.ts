@@ -5,11 +5,11 @@ import type { Run } from '../command.js';
 import { EXIT_CODES_HELP } from '../exit-codes.js';
 import { DEFAULT_RATE } from './options.js';
 import type { AuditOptions } from './options.js';
-import { dayOrTime } from './period.js';
+import { dayOrTime, timeZone } from './period.js';
 
 const HELP = `
-Compares each order that was placed or refunded in the period with both services, and with the provider's current
-state. It also finds the provider's payments that have no order. It prints each difference and the totals per currency,
+Compares each order that was placed, refunded, disputed or resolved in the period with both services and the
+provider. It also finds the provider's payments that have no order. It prints each difference and the totals per currency,
 and exits with 5 if there is a difference. It needs the worker's DATABASE_URL, PAYMENT_URL, PAYMENT_TOKEN, INVENTORY_URL
 and INVENTORY_TOKEN. By default it uses the stack on DATA_DIR.
 
@@ -24,10 +24,15 @@ export function addAuditCommand(program: Command, run: Run): void {
     .description('Check that the orders of a period agree with both services and the provider.')
     .option(
       '--from <date>',
-      'inclusive: 2026-01-31 (UTC) or 2026-01-31T09:30:00Z; default: today',
+      'inclusive: 2026-01-31 or 2026-01-31T09:30:00Z; default: today',
       dayOrTime,
     )
     .option('--to <date>', 'inclusive, in the same form; default: today', dayOrTime)
+    .option(
+      '--time-zone <name>',
+      'of the dates and of today, such as Asia/Tokyo; default: UTC',
+      timeZone,
+    )
     .option('-t, --tenant <name>', 'only orders of this tenant; default: all tenants')
     .option('--csv <file>', 'also write one row per order to this file')
     .option(

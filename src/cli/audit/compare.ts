@@ -1,11 +1,10 @@
 /** Runs `explain`'s comparison on a page of orders. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
-import { rulesOutRefunds } from '../../domain/dispute.js';
+import { amountDisputed } from '../../domain/dispute.js';
 import { formatMoney } from '../../domain/money.js';
+import { detailsOf } from '../../orders/steps.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
-import { reasonOf } from '../../util/reason-of.js';
-import { chargeEvidenceOf, chargePath } from '../explain/charge.js';
 import { contradictionsIn, MAX_READS, REREAD_AFTER_MS } from '../explain/contradictions.js';
 import { entriesOf, ledgerOf, totalOf } from '../explain/evidence.js';
 import type {
@@ -14,11 +13,13 @@ import type {
   Evidence,
   ServiceEvidence,
 } from '../explain/evidence.js';
-import { unreadable } from '../read-from.js';
+import { parsedFrom } from '../read-from.js';
+import type { ReadCharge } from './charges.js';
+import { findingFor } from './finding.js';
 import type { Amounts, Finding } from './finding.js';
-import { DEFAULT_RATE } from './options.js';
 import type { AuditedOrders } from './orders.js';
 import type { Read } from './patient-reader.js';
+import { amountsOfListed } from './payments.js';
 import type { Payment } from './payments.js';
 
 /** Leaves most of a service's 20 database connections to checkout. */
@@ -29,8 +30,7 @@ const UNREAD = { others: [], claims: [], workflow: undefined, repair: undefined 
 
 export interface Sources extends Readonly<Record<BundledStep, Read>> {
   readonly orders: AuditedOrders;
-  /** The most charges to read per second. Undefined limits only a service that has a provider. */
-  readonly rate: number | undefined;
+  readonly readCharge: ReadCharge;
   readonly signal: AbortSignal;
   /** Called once per order, after its first read. */
   readonly onRead: () => void;
@@ -44,23 +44,12 @@ export type Compare = (
 
 export function createComparison(sources: Sources): Compare {
   const limit = pLimit(CONCURRENCY);
-  let { rate } = sources;
-
-  async function readCharge({ id, tenant }: OrderRow): Promise<ChargeEvidence> {
-    const json = await sources.payment(
-      chargePath(id),
-      rate === undefined ? 0 : 1_000 / rate,
-      tenant,
-    );
-    const charge = parsed('payment', () => chargeEvidenceOf(json));
-    // Only a provider gives a payment an ID of its own.
-    if (charge.paymentId !== undefined) rate ??= DEFAULT_RATE;
-    return charge;
-  }
+  /** Their reads have been repeated for long enough. */
+  const unreadableIds = new Set<string>();
 
   async function readLedger(name: BundledStep, { id, tenant }: OrderRow): Promise<ServiceEvidence> {
     const json = await sources[name](`/ledger?orderId=${encodeURIComponent(id)}`, 0, tenant);
-    return { ledger: parsed(name, () => ledgerOf(json, name)), calls: undefined };
+    return { ledger: parsedFrom(name, () => ledgerOf(json, name)), calls: undefined };
   }
 
   /** Reads in the order that `explain` does, and for its reasons. */
@@ -71,7 +60,8 @@ export function createComparison(sources: Sources): Compare {
   ): Promise<Finding[]> {
     const records = await limit.map(orders, async (order) => {
       const untouched = isFirst ? untouchedCharge(order, listed.get(order.id)) : undefined;
-      const charge = untouched ?? (await readCharge(order));
+      const charge = untouched ?? (await sources.readCharge(order));
+      if (charge.error !== undefined) unreadableIds.add(order.id);
       const [payment, inventory] = await Promise.all([
         readLedger('payment', order),
         readLedger('inventory', order),
@@ -85,20 +75,25 @@ export function createComparison(sources: Sources): Compare {
         ...row,
         workflow: undefined,
       }));
-      return withListed(findingOf({ ...UNREAD, ...one, refunds }), listed.get(one.order.id));
+      return findingOf({ ...UNREAD, ...one, refunds }, listed.get(one.order.id));
     });
   }
 
   return async (orders, listed) => {
     const findings = new Map((await read(orders, listed, true)).map((one) => [one.orderId, one]));
     for (let reads = 1; reads < MAX_READS; reads += 1) {
-      const ids = orders.map(({ id }) => id).filter((id) => findings.get(id)?.differences.length);
+      const ids = orders
+        .map(({ id }) => id)
+        .filter((id) => !unreadableIds.has(id) && findings.get(id)?.differences.length);
       if (ids.length === 0) break;
       await sleep(REREAD_AFTER_MS, undefined, { signal: sources.signal });
       for (const one of await read(await sources.orders.byIds(ids), listed, false))
         findings.set(one.orderId, one);
     }
-    return [...findings.values()];
+    return orders.flatMap((order) => {
+      const finding = findings.get(order.id);
+      return finding ? withListedRefunds(finding, order, listed.get(order.id)) : [];
+    });
   };
 }
 
@@ -123,16 +118,35 @@ function untouchedCharge(
   };
 }
 
-function findingOf(evidence: Evidence): Finding {
+function findingOf(evidence: Evidence, listed: Payment | undefined): Finding {
   const { order, charge } = evidence;
+  if (charge.error !== undefined) {
+    const { paymentId } = detailsOf(order.steps ?? []);
+    return findingFor(order, paymentId, amountsOfListed(listed), [
+      `its payment cannot be read: ${charge.error}`,
+    ]);
+  }
+  return withListed(
+    findingFor(order, charge.paymentId, amountsOf(evidence), contradictionsIn(evidence)),
+    listed,
+  );
+}
+
+/** The service keeps a refund that the provider no longer lists. @param before the order as it was before the list was read. */
+function withListedRefunds(
+  finding: Finding,
+  before: OrderRow,
+  listed: Payment | undefined,
+): Finding {
+  const seen = before.payment?.view.providerRefunds.filter(({ status }) => status === 'succeeded');
+  const recorded = Math.min(finding.refunded, seen ? totalOf(seen) : before.money.amountRefunded);
+  if (listed === undefined || listed.amountRefunded + listed.amountPending >= recorded)
+    return finding;
+  const difference = `the order has refunds of ${recorded}, and the provider has refunded ${listed.amountRefunded}`;
   return {
-    order,
-    orderId: order.id,
-    paymentId: charge.paymentId ?? null,
-    currency: order.input.currency,
-    createdAt: order.createdAt,
-    ...amountsOf(evidence),
-    differences: contradictionsIn(evidence),
+    ...finding,
+    refunded: listed.amountRefunded,
+    differences: [...finding.differences, difference],
   };
 }
 
@@ -161,14 +175,6 @@ function amountsOf({ charge: { view }, payment }: Evidence): Amounts {
   return {
     charged: view.amountCharged,
     refunded: totalOf(view.providerRefunds.filter(({ status }) => status === 'succeeded')),
-    disputed: rulesOutRefunds(view.dispute) ? (view.dispute?.amount ?? 0) : 0,
+    disputed: amountDisputed(view.dispute),
   };
-}
-
-function parsed<T>(source: string, parse: () => T): T {
-  try {
-    return parse();
-  } catch (error) {
-    throw unreadable(source, reasonOf(error));
-  }
 }

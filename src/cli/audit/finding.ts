@@ -22,3 +22,18 @@ export interface Finding extends Amounts {
   readonly createdAt: Date;
   readonly differences: readonly string[];
 }
+
+export const findingFor = (
+  order: OrderRow,
+  paymentId: string | undefined,
+  amounts: Amounts,
+  differences: readonly string[],
+): Finding => ({
+  order,
+  orderId: order.id,
+  paymentId: paymentId ?? null,
+  currency: order.input.currency,
+  createdAt: order.createdAt,
+  ...amounts,
+  differences,
+});

@@ -3,6 +3,7 @@ import type { Period } from './period.js';
 export interface AuditOptions {
   readonly from?: Period;
   readonly to?: Period;
+  readonly timeZone?: string;
   readonly tenant?: string;
   readonly csv?: string;
   readonly rate?: number;

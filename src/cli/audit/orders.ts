@@ -3,7 +3,7 @@ import type pg from 'pg';
 import { createOrderLists } from '../../orders/store/order-lists.js';
 import type { ListPosition, OrderPage } from '../../orders/store/order-lists.js';
 import { createOrderPeriods } from '../../orders/store/order-periods.js';
-import type { PeriodFilter } from '../../orders/store/order-periods.js';
+import type { FeedPosition, PeriodFilter } from '../../orders/store/order-periods.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
 import { createRefundStore } from '../../orders/store/refunds.js';
@@ -48,9 +48,12 @@ export function createAuditedOrders(pool: pg.Pool, limits: Limits, scope: Period
     } while (after !== undefined);
   }
 
-  async function* refunded(): AsyncGenerator<Page> {
+  async function* changed(alsoChanged: readonly string[]): AsyncGenerator<Page> {
     for (let last: string | undefined; ;) {
-      const ids: string[] = await readFrom('Postgres', periods.refunded(scope, last, PAGE_SIZE));
+      const ids: string[] = await readFrom(
+        'Postgres',
+        periods.changed({ ...scope, alsoChanged }, last, PAGE_SIZE),
+      );
       yield { orders: await byIds(ids), paidIn: undefined };
       last = ids[PAGE_SIZE - 1];
       if (last === undefined) return;
@@ -61,12 +64,15 @@ export function createAuditedOrders(pool: pg.Pool, limits: Limits, scope: Period
     /** Of any tenant and time. */
     byIds,
 
-    count: (): Promise<number> => readFrom('Postgres', periods.count(scope)),
+    feedPosition: (): Promise<FeedPosition> => readFrom('Postgres', periods.feedPosition()),
 
-    /** The orders placed in the period, newest first, and then the earlier ones that were refunded in it. */
-    async *pages(): AsyncGenerator<Page> {
+    count: (alsoChanged: readonly string[]): Promise<number> =>
+      readFrom('Postgres', periods.count({ ...scope, alsoChanged })),
+
+    /** The orders placed in the period, newest first, and then the earlier ones whose money changed in it. */
+    async *pages(alsoChanged: readonly string[]): AsyncGenerator<Page> {
       yield* placed();
-      yield* refunded();
+      yield* changed(alsoChanged);
     },
 
     /** @returns by order ID, for the orders that have refunds. */

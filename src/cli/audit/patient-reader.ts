@@ -3,6 +3,7 @@ import { callService } from '../../platform/downstream/client.js';
 import { summaryOf } from '../../platform/downstream/meaning.js';
 import type { Service } from '../../platform/downstream/service.js';
 import { reasonOf } from '../../util/reason-of.js';
+import { CommandFailure } from '../exit-codes.js';
 import { unreadable } from '../read-from.js';
 
 /** The payment service paces its own reads, so one page of the provider's payments can take a minute. */
@@ -27,6 +28,19 @@ const BUSY = new Set([429, 502, 503, 504]);
  * @throws CommandFailure if the service keeps failing.
  */
 export type Read = (path: string, spacingMs?: number, tenant?: string) => Promise<unknown>;
+
+/** The service has responded, but keeps returning an error. */
+export class FailedRead extends CommandFailure {
+  readonly reason: string;
+  readonly httpStatus: number;
+
+  constructor(source: string, reason: string, httpStatus: number) {
+    const { exitCode, message, todo } = unreadable(source, reason);
+    super(exitCode, message, { ...(todo && { todo }) });
+    this.reason = reason;
+    this.httpStatus = httpStatus;
+  }
+}
 
 /** Reads from a service. If the service is busy, all reads pause, for at least its `Retry-After`. */
 export function createPatientReader(
@@ -74,7 +88,8 @@ export function createPatientReader(
         FIRST_WAIT_MS * 2 ** (attempt - 1),
       );
       const attempts = isSilent ? MAX_SILENT_ATTEMPTS : BUSY.has(result.status) ? MAX_ATTEMPTS : 1;
-      if (attempt >= attempts || waitMs > MAX_WAIT_MS) throw unreadable(name, reason);
+      if (attempt >= attempts || waitMs > MAX_WAIT_MS)
+        throw isSilent ? unreadable(name, reason) : new FailedRead(name, reason, result.status);
       if (pausedUntil <= performance.now())
         note(`Waiting ${waitMs / 1_000} s for ${name}: ${reason}`);
       pausedUntil = Math.max(pausedUntil, performance.now() + waitMs);

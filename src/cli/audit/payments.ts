@@ -1,14 +1,14 @@
 /** The provider's payments of a period. One call lists a hundred, where a read of one charge costs two calls. */
 import type { Static } from 'typebox';
 import { Compile } from 'typebox/compile';
-import { rulesOutRefunds } from '../../domain/dispute.js';
+import { amountDisputed } from '../../domain/dispute.js';
 import { formatMoney } from '../../domain/money.js';
 import { TotalsPageSchema } from '../../domain/payment-contract.js';
 import type { TotalsSchema } from '../../domain/payment-contract.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { unreadable } from '../read-from.js';
 import { netOf } from './finding.js';
-import type { Finding } from './finding.js';
+import type { Amounts, Finding } from './finding.js';
 import type { Read } from './patient-reader.js';
 import type { Period } from './period.js';
 
@@ -35,25 +35,20 @@ export async function listPayments(
   }
 }
 
+export const amountsOfListed = (payment: Payment | undefined): Amounts => ({
+  charged: payment?.amountCharged ?? 0,
+  refunded: payment?.amountRefunded ?? 0,
+  disputed: amountDisputed(payment?.dispute),
+});
+
 /**
  * Judges a payment that no order accounts for. If its money has gone back to the customer, nothing is left to do.
  *
  * @param order the order that the payment names, if there is one.
  */
 export function strayFinding(payment: Payment, order: OrderRow | undefined): Finding | undefined {
-  const {
-    paymentId,
-    orderId,
-    currency,
-    dispute,
-    amountCharged: charged,
-    amountRefunded: refunded,
-  } = payment;
-  const amounts = {
-    charged,
-    refunded,
-    disputed: rulesOutRefunds(dispute) ? (dispute?.amount ?? 0) : 0,
-  };
+  const { paymentId, orderId, currency } = payment;
+  const amounts = amountsOfListed(payment);
   if (netOf(amounts) <= 0 || (order !== undefined && payment.chargeKey !== null)) return undefined;
   const why =
     orderId === null

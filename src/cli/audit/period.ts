@@ -7,7 +7,7 @@ const DAY_MS = 86_400_000;
 
 export type { Period };
 
-/** Parses a day, which is whole and in UTC, or a time with its offset. */
+/** Parses a day, or a time with its offset. A day is in UTC until `periodOf` moves it into a zone. */
 export function dayOrTime(value: string): Period {
   const period = /^[1-8]/.test(value) ? parseMoment(value) : undefined;
   if (period !== undefined) return period;
@@ -18,23 +18,63 @@ export function dayOrTime(value: string): Period {
   );
 }
 
+export function timeZone(value: string): string {
+  try {
+    dateIn(value, 0);
+    return value;
+  } catch {
+    throw new InvalidArgumentError('It must be an IANA time zone, such as Asia/Tokyo.');
+  }
+}
+
 /** A missing end is today, or the other end's day if today would leave the period empty. @throws CommandFailure */
 export function periodOf(
   first: Period | undefined,
   last: Period | undefined,
   now = new Date(),
+  zone = 'UTC',
 ): Period {
-  const startOfDay = (time: Date): number => Math.floor(time.getTime() / DAY_MS) * DAY_MS;
-  const from = first?.from ?? new Date(Math.min(startOfDay(now), startOfDay(last?.from ?? now)));
-  const to = last?.to ?? new Date(Math.max(startOfDay(now), startOfDay(from)) + DAY_MS);
+  const inZone = (given: Period | undefined): Period | undefined =>
+    given && given.to.getTime() - given.from.getTime() === DAY_MS
+      ? dayIn(zone, given.from.getTime())
+      : given;
+  const dayAt = (ms: number): Period => dayIn(zone, dateIn(zone, ms));
+  const end = inZone(last);
+  const { from } = inZone(first) ?? dayAt(Math.min(now.getTime(), end?.from.getTime() ?? Infinity));
+  const { to } = end ?? dayAt(Math.max(now.getTime(), from.getTime()));
   if (from >= to) throw usageError('--from is after --to.');
   return { from, to };
 }
 
 /** Both ends are inclusive, as in the options. */
-export function periodInWords({ from, to }: Period): string {
-  const isWholeDays = from.getTime() % DAY_MS === 0 && to.getTime() % DAY_MS === 0;
-  const text = (ms: number): string =>
-    new Date(ms).toISOString().slice(0, isWholeDays ? 10 : undefined);
-  return `from ${text(from.getTime())} to ${text(to.getTime() - 1)}`;
+export function periodInWords({ from, to }: Period, zone = 'UTC'): string {
+  const [firstMs, lastMs] = [from.getTime(), to.getTime() - 1];
+  const beginsDay = (ms: number): boolean => dateIn(zone, ms) !== dateIn(zone, ms - 1);
+  if (!beginsDay(firstMs) || !beginsDay(lastMs + 1))
+    return `from ${from.toISOString()} to ${new Date(lastMs).toISOString()}`;
+  const text = (ms: number): string => new Date(dateIn(zone, ms)).toISOString().slice(0, 10);
+  return `from ${text(firstMs)} to ${text(lastMs)}${zone === 'UTC' ? '' : ` in ${zone}`}`;
+}
+
+/** A zone's date at a moment, as the start of that date in UTC. */
+function dateIn(zone: string, ms: number): number {
+  const parts = new Intl.DateTimeFormat('en-US', { timeZone: zone }).formatToParts(ms);
+  const part = (name: string): number => Number(parts.find(({ type }) => type === name)?.value);
+  return Date.UTC(part('year'), part('month') - 1, part('day'));
+}
+
+const dayIn = (zone: string, dateMs: number): Period => ({
+  from: startIn(zone, dateMs),
+  to: startIn(zone, dateMs + DAY_MS),
+});
+
+/** A binary search, because a change of the clocks can skip or repeat midnight. */
+function startIn(zone: string, dateMs: number): Date {
+  let [before, within] = [dateMs - DAY_MS, dateMs + DAY_MS];
+  while (within - before > 1) {
+    const middle = Math.floor((before + within) / 2);
+    if (dateIn(zone, middle) < dateMs) before = middle;
+    else within = middle;
+  }
+  return new Date(within);
 }

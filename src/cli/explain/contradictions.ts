@@ -8,6 +8,7 @@ import type { Evidence, WorkflowEvidence } from './evidence.js';
 import { ledgerContradictions } from './ledger-contradictions.js';
 import { mirrorContradictions } from './mirror-contradictions.js';
 import { refundContradictions } from './refund-contradictions.js';
+import { returnContradictions } from './return-contradictions.js';
 
 /** If an order ends while its records are read, they can disagree. So a contradiction causes another read. */
 export const MAX_READS = 3;
@@ -26,6 +27,7 @@ export function contradictionsIn(evidence: Evidence): readonly string[] {
     ...balanceContradictions(evidence),
     ...refundContradictions(evidence),
     ...mirrorContradictions(evidence),
+    ...returnContradictions(evidence),
   ];
 }
 

@@ -1,4 +1,4 @@
-/** The orders that were placed or refunded in a period. */
+/** The orders that were placed in a period, or whose money changed in it. */
 import type pg from 'pg';
 import type { Limits } from '../../saga/model/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
@@ -11,28 +11,45 @@ export interface PeriodFilter {
   readonly to: Date;
   /** Undefined for all tenants. */
   readonly tenant: string | undefined;
+  /** The orders whose money has changed without their knowing. */
+  readonly alsoChanged?: readonly string[];
+}
+
+export interface FeedPosition {
+  readonly cursor: string | null;
+  readonly unread: readonly string[];
 }
 
 export function createOrderPeriods(pool: pg.Pool, limits: Limits) {
   return {
-    /** The orders placed in the period, and the earlier ones that were refunded in it. */
-    async count({ from, to, tenant }: PeriodFilter): Promise<number> {
-      return (await pool.query<{ count: number }>(COUNT, [from, to, tenant])).rows[0]?.count ?? 0;
+    /** The orders placed in the period, and the earlier ones whose money changed in it. */
+    async count({ from, to, tenant, alsoChanged = [] }: PeriodFilter): Promise<number> {
+      return (
+        (await pool.query<{ count: number }>(COUNT, [from, to, tenant, alsoChanged])).rows[0]
+          ?.count ?? 0
+      );
     },
 
-    /** The IDs of the earlier orders that were refunded in the period, in descending order. */
-    async refunded(
-      { from, to, tenant }: PeriodFilter,
+    /** The IDs of the earlier orders that were refunded, disputed or resolved in the period, in descending order. */
+    async changed(
+      { from, to, tenant, alsoChanged = [] }: PeriodFilter,
       before: string | undefined,
       limit: number,
     ): Promise<string[]> {
-      const values = [from, to, tenant, before, limit];
-      return (await pool.query<{ id: string }>(REFUNDED_PAGE, values)).rows.map(({ id }) => id);
+      const values = [from, to, tenant, alsoChanged, before, limit];
+      return (await pool.query<{ id: string }>(CHANGED_PAGE, values)).rows.map(({ id }) => id);
     },
 
     async byIdsOfAnyTenant(ids: readonly string[]): Promise<OrderRow[]> {
       const sql = `select ${orderColumns(limits)} from orders o where o.order_id = any($1) order by o.order_id desc`;
       return (await pool.query<Columns>(sql, [ids])).rows.map(toOrderRow);
+    },
+
+    /** How far the workers have followed the change feed, and the payments that they have yet to read. */
+    async feedPosition(): Promise<FeedPosition> {
+      return (
+        (await pool.query<FeedPosition>(FEED_POSITION)).rows[0] ?? { cursor: null, unread: [] }
+      );
     },
 
     /** Those of the given orders that have refunds. */
@@ -42,6 +59,9 @@ export function createOrderPeriods(pool: pg.Pool, limits: Limits) {
   };
 }
 
+const FEED_POSITION =
+  'select cursor, array(select distinct order_id from payment_reads) as unread from payment_feed';
+
 const WITH_REFUNDS =
   'select distinct tenant, order_id as id from order_refunds where order_id = any($1)';
 
@@ -49,14 +69,24 @@ const OF_TENANT = 'from orders where ($3::text is null or tenant = $3)';
 
 const PLACED = `${OF_TENANT} and created_at >= $1 and created_at < $2`;
 
-const REFUNDED = `${OF_TENANT} and created_at < $1 and order_id in (
-  select order_id from order_refunds
-  where (created_at >= $1 and created_at < $2) or (failed_later_at >= $1 and failed_later_at < $2)
+const inPeriod = (time: string): string => `(${time})::timestamptz <@ tstzrange($1, $2)`;
+
+const CHANGED = `${OF_TENANT} and created_at < $1 and order_id in (
+  select order_id from order_refunds where ${inPeriod('created_at')} or ${inPeriod('failed_later_at')}
   union
   select order_id from order_payments, jsonb_array_elements(view -> 'providerRefunds') as refund
-  where (refund ->> 'createdAt')::timestamptz >= $1 and (refund ->> 'createdAt')::timestamptz < $2)`;
+  where ${inPeriod(`refund ->> 'createdAt'`)} or ${inPeriod(`seen_at ->> concat(refund ->> 'id', ':failed')`)}
+  union
+  select order_id from order_payments, unnest(dispute_changed_at) as changed_at where ${inPeriod('changed_at')}
+  union
+  select coalesce(r.order_id, a.saga_id) from operator_actions a left join order_refunds r on r.refund_id = a.saga_id
+  where a.action = 'resolve' and a.step in ('payment', 'refund') and ${inPeriod('a.at')}
+  union
+  select order_id from order_payments, jsonb_array_elements(settlements) as settled where ${inPeriod(`settled ->> 'at'`)}
+  union
+  select unnest($4::text[]))`;
 
-const COUNT = `select ((select count(*) ${PLACED}) + (select count(*) ${REFUNDED}))::int as count`;
+const COUNT = `select ((select count(*) ${PLACED}) + (select count(*) ${CHANGED}))::int as count`;
 
-const REFUNDED_PAGE = `
-  select order_id as id ${REFUNDED} and ($4::text is null or order_id < $4) order by 1 desc limit $5`;
+const CHANGED_PAGE = `
+  select order_id as id ${CHANGED} and ($5::text is null or order_id < $5) order by 1 desc limit $6`;

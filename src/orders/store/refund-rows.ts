@@ -100,10 +100,16 @@ export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundSta
 export const moneyStepOf = ({ steps }: Pick<RefundRow, 'steps'>): StepRecord | undefined =>
   steps?.find(({ name }) => name === 'refund');
 
+/** Those made through the API. A reset can send a bare signal again, with a new time. */
 export const retriesOf = (row: RefundRow): readonly Intervention[] =>
-  (moneyStepOf(row)?.interventions ?? []).filter(({ action }) => action === 'retry');
+  (moneyStepOf(row)?.interventions ?? []).filter(
+    ({ action, operator }) => action === 'retry' && operator !== undefined,
+  );
 
-/** The warning, unless an operator has retried the refund since. The count rules out a clock that is ahead, and the time a retry that a restore brings back. */
+/**
+ * The warning, unless an operator has retried the refund since. The time alone would trust a clock that was set back.
+ * The count alone would trust an earlier retry that a history brings back after a restore.
+ */
 export function openWarningOf(row: RefundRow): DuplicateWarning | undefined {
   const warning = row.duplicateWarning;
   if (warning === undefined) return undefined;

@@ -114,9 +114,13 @@ export async function readChanges(
 ): Promise<Static<typeof Changes>> {
   const query = cursor === null ? '' : `?cursor=${encodeURIComponent(cursor)}`;
   const body = await get(payment, `/changes${query}`);
-  if (body !== undefined) return parse(Changes, body, 'the changes');
+  if (body !== undefined) return changesOf(body);
   throw new Error('/changes returned 404, although PAYMENT_CAPABILITIES lists "changes"');
 }
+
+/** @throws Error that names a malformed field. */
+export const changesOf = (json: unknown): Static<typeof Changes> =>
+  parse(Changes, Object(json) as Body, 'the changes');
 
 /** The order that a provider's payment, charge, refund or dispute belongs to, if any. @throws Error */
 export const orderIdOfObject = async (payment: Service, id: string): Promise<unknown> =>

@@ -114,7 +114,8 @@ export async function readRunFacts(
       action.why,
       action.nth,
     ]);
-    if (!actions.has(identity)) actions.set(identity, action);
+    // A signal sent through Temporal alone gets its terms when it is stored.
+    actions.set(identity, { ...action, ...actions.get(identity) });
   }
 
   function doubt(call: Call | object | undefined): void {

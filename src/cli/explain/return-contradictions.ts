@@ -1,0 +1,178 @@
+/** What the customer has got back. The sums come from the provider's records and the resolves, and not from the order's amounts. */
+import { amountDisputed } from '../../domain/dispute.js';
+import {
+  isLive,
+  lookalikesOf,
+  outsideRefundsSince,
+  refundUnder,
+  totalOf,
+  withView,
+} from '../../domain/money-facts.js';
+import type { OwnRefund, PaymentRecord } from '../../domain/money-facts.js';
+import type { ReportedRefund } from '../../domain/payment-contract.js';
+import { coversOf, sameIn, viewAt } from '../../domain/resolve-covers.js';
+import type { Cover } from '../../domain/resolve-covers.js';
+import { isPaidOutside, termsOf } from '../../domain/resolve-terms.js';
+import { toOwnRefund } from '../../orders/store/refund-rows.js';
+import { entriesOf, totalOf as totalInLedger } from './evidence.js';
+import type { Evidence } from './evidence.js';
+
+interface Resolved extends Cover {
+  /** Such as "the refund REF-…". */
+  readonly name: string;
+  /** The provider's refunds that our own call has made, or that may have replaced it. */
+  readonly related: readonly ReportedRefund[];
+  /** Whether a later refund at the provider may repeat its money. */
+  readonly isRepeatable: boolean;
+  /** False if it was stored after the call had ended. */
+  readonly hasCall: boolean;
+}
+
+export function returnContradictions(evidence: Evidence): readonly string[] {
+  const { order, charge } = evidence;
+  const read = charge.view && {
+    view: { ...charge.view, version: Infinity },
+    followsCompensation: true,
+  };
+  const record = read ? withView(order.payment, read, new Date()) : null;
+  const all = resolvedOf(evidence, record);
+  if (record === null) return excessByLedger(evidence, all);
+  return [
+    ...excess(record, all),
+    ...unlinked(record, all),
+    ...all.flatMap((one) => [...sentAnyway(one), ...olderShortfall(evidence, record, one)]),
+    ...disputeShortfall(evidence, record),
+  ];
+}
+
+function resolvedOf({ order, refunds }: Evidence, record: PaymentRecord | null): Resolved[] {
+  const own = refunds.map(toOwnRefund);
+  const covers = coversOf(order, own, record);
+  const ofRefund = (refund: OwnRefund): Resolved[] => {
+    const cover = covers.refunds.get(refund.id);
+    if (cover === undefined) return [];
+    const related = [
+      refundUnder(refund.key, record?.view) ?? [],
+      lookalikesOf(refund, record),
+    ].flat();
+    return [
+      {
+        ...cover,
+        name: `the refund ${refund.id}`,
+        related,
+        isRepeatable: isLive(refund),
+        hasCall: true,
+      },
+    ];
+  };
+  const ofPayment = (cover: Cover, hasCall: boolean): Resolved => ({
+    ...cover,
+    name: 'the payment',
+    related: hasCall
+      ? (record?.view.providerRefunds ?? []).filter(({ refundKey }) => refundKey === null)
+      : [],
+    isRepeatable: cover.byHand > 0,
+    hasCall,
+  });
+  return [
+    ...own.flatMap(ofRefund),
+    ...(covers.compensation ? [ofPayment(covers.compensation, true)] : []),
+    ...covers.settlements.map((one) => ofPayment(one, false)),
+  ];
+}
+
+/** An open dispute does not count, because the shop can still counter it with its refunds. */
+function excess({ view }: PaymentRecord, all: readonly Resolved[]): string[] {
+  const refunded = totalOf(view.providerRefunds.filter(({ status }) => status === 'succeeded'));
+  const lost = view.dispute?.status === 'lost' ? view.dispute.amount : 0;
+  // An older resolve does not say whether it was made because of the dispute, and then nobody paid.
+  const byHand = paidBy(
+    all.filter(({ resolve, hasCall }) => lost === 0 || !hasCall || termsOf(resolve)),
+  );
+  return excessText(view.amountCharged, {
+    refunds: refunded,
+    'a lost dispute': lost,
+    resolves: byHand,
+  });
+}
+
+/** A ledger cannot tell which refund belongs to a resolve, so only `paidOutside` counts. */
+function excessByLedger({ payment }: Evidence, all: readonly Resolved[]): string[] {
+  const resolves = paidBy(all.filter(({ resolve }) => isPaidOutside(resolve)));
+  const refunds = totalInLedger(entriesOf(payment, 'refund'));
+  return resolves > 0
+    ? excessText(totalInLedger(entriesOf(payment, 'charge')), { refunds, resolves })
+    : [];
+}
+
+function excessText(charged: number, parts: Readonly<Record<string, number>>): string[] {
+  const ways = Object.entries(parts).filter(([, amount]) => amount > 0);
+  const returned = ways.reduce((sum, [, amount]) => sum + amount, 0);
+  const how = ways.map(([way, amount]) => `${amount} by ${way}`).join(', ');
+  return returned > charged
+    ? [`the order has returned ${returned}, more than its charge of ${charged}: ${how}`]
+    : [];
+}
+
+function unlinked(record: PaymentRecord, all: readonly Resolved[]): string[] {
+  const isFree = (refund: ReportedRefund): boolean =>
+    isLive(refund) && !all.some(({ linked }) => linked === refund);
+  return all.flatMap(({ name, resolve, isRepeatable }) => {
+    if (resolve === undefined || isPaidOutside(resolve) || !isRepeatable) return [];
+    return outsideRefundsSince(record, new Date(resolve.at))
+      .filter((one) => isFree(one) && !sameIn(termsOf(resolve)?.view ?? null, one))
+      .map(
+        ({ id, amount }) =>
+          `${name} was resolved, and the later refund ${id} of ${amount} at the provider is not linked with it, so the same money may count twice`,
+      );
+  });
+}
+
+/** The operator may have paid all the same, or may have left it to a refund that then failed. */
+function sentAnyway({ name, resolve, related }: Resolved): string[] {
+  const terms = termsOf(resolve);
+  if (!terms?.paidOutside) return [];
+  return related
+    .filter((one) => (one.refundKey !== null || one.isCompensation) && !sameIn(terms.view, one))
+    .map(
+      ({ id, status }) =>
+        `${name} was resolved as paid outside, and its call has also made the refund ${id} (${status})`,
+    );
+}
+
+/** A resolve without terms counts as paid, although its operator may have been told to pay nothing. */
+function olderShortfall({ order }: Evidence, record: PaymentRecord, resolved: Resolved): string[] {
+  const { name, resolve, related, linked, hasCall } = resolved;
+  if (resolve === undefined || termsOf(resolve) || !hasCall || (linked && isLive(linked)))
+    return [];
+  const { amountCharged, providerRefunds, dispute } = record.view;
+  const held = amountCharged - totalOf(providerRefunds.filter(isLive)) - amountDisputed(dispute);
+  if (held <= order.money.amountKept + totalOf(record.settlements)) return [];
+  const then = viewAt(record, resolve.at);
+  const causes = [
+    ...related
+      .filter((one) => !isLive(one) && sameIn(then, one)?.status !== 'failed')
+      .map(({ id, amount }) => `the provider’s refund ${id} of ${amount} has failed`),
+    ...(dispute?.status === 'won' ? ['the dispute is won'] : []),
+  ];
+  return causes.map(
+    (cause) =>
+      `${name} was resolved before level 4 and counts as paid, but ${cause}: ask its operator whether they have paid`,
+  );
+}
+
+/** A refund follows a dispute as a whole, although the dispute may be of less. */
+function disputeShortfall({ order, refunds }: Evidence, record: PaymentRecord): string[] {
+  const { dispute } = record.view;
+  const own = refunds.map(toOwnRefund);
+  const covers = coversOf(order, own, record).refunds;
+  const left = totalOf(own.filter((one) => isLive(one) && covers.get(one.id)?.dispute));
+  return dispute?.status === 'lost' && left > dispute.amount
+    ? [
+        `refunds of ${left} were resolved during a dispute, which has returned only ${dispute.amount}`,
+      ]
+    : [];
+}
+
+const paidBy = (covers: readonly Cover[]): number =>
+  covers.reduce((sum, { byHand }) => sum + byHand, 0);
