@@ -295,6 +295,34 @@ describe('support console', function () {
     );
   });
 
+  it('asks which way the money of a resolve goes', async () => {
+    const orderId = await place(SOLD_OUT);
+    await rehearse(orderId, 'refund-result', { status: 'failed' });
+    await open(orderId);
+
+    await button('Resolve').click();
+    await dialog().getByLabel('Outside the provider').check();
+    await checkPage(page, 'resolve-way');
+    await dialog().getByLabel('Reason').fill('bank transfer');
+    await page.keyboard.press('Enter');
+
+    await sees(entries(), 'Operator chose to resolve', 'Outside the provider');
+  });
+
+  it('settles a failed refund outside the provider', async () => {
+    const orderId = await place();
+    await rehearse(orderId, 'refunds', { amount: 1000 });
+    await rehearse(orderId, 'refund-result', { status: 'failed' });
+    await open(orderId);
+
+    await button('Pay outside').click();
+    await dialog().getByLabel('Reason').fill('bank transfer');
+    await page.keyboard.press('Enter');
+
+    await moneyIs('Charged $45.00, refunded $10.00');
+    assert.equal(await button('Pay outside').count(), 0);
+  });
+
   it('marks a confirmed order whose restock is stuck, and sends the step that it shows', async () => {
     const userId = randomUUID();
     const [orderId] = [await place({ userId }), await place({ userId })];

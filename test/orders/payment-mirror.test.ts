@@ -5,11 +5,13 @@ import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contr
 import { documentOfRow } from '../../src/orders/documents.js';
 import { readChangesOnce } from '../../src/orders/mirror/change-feed.js';
 import type { ChangeFeed } from '../../src/orders/mirror/change-feed.js';
+import { createDuplicateGuard } from '../../src/orders/mirror/duplicate-guard.js';
 import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
 import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
 import { createPaymentUpdates } from '../../src/orders/mirror/payment-updates.js';
 import type { PaymentUpdateDependencies } from '../../src/orders/mirror/payment-updates.js';
 import { refundDocuments } from '../../src/orders/refund-documents.js';
+import type { OrderRow } from '../../src/orders/store/order-rows.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
 import { createRefundStore } from '../../src/orders/store/refunds.js';
 import { limitsOf, parseConfig } from '../../src/platform/config.js';
@@ -240,7 +242,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
     assert.equal((await events('refund.succeeded'))[0]?.data['pendingReason'], null);
   });
 
-  it('never frees an amount that an operator has settled', async () => {
+  it('never frees an amount that a resolve without terms has settled', async () => {
     const id = await order();
     const refundKey = `${await refund(id, refundIn('resolved'))}:refund`;
 
@@ -248,6 +250,66 @@ describe('the payment mirror of an order of ¥1,000', () => {
 
     const { amountRefunded, remainder } = await read(id);
     assert.deepEqual([amountRefunded, remainder], [300, 700]);
+  });
+
+  it('sends refund.failed for a resolved refund that comes to light as failed, and refund.succeeded once it is paid outside', async () => {
+    const id = await order();
+    const interventions = [
+      { action: 'resolve', ...BY, at: new Date().toISOString(), terms: { view: null } },
+    ];
+    const refundId = await refund(id, {
+      ...refundIn('resolved'),
+      steps: [{ name: 'refund', state: 'resolved', interventions }],
+    });
+
+    const row = await show(id, [reported(300, { refundKey: `${refundId}:refund`, ...FAILED })]);
+    const { refunds, remainder } = await read(id);
+    assert.equal(remainder, 1_000);
+    await mirror.settleRefund(row, refunds[0]!, BY, () => undefined);
+
+    const sent = await events('refund.succeeded', 'refund.failed');
+    assert.deepEqual(
+      sent.map(({ data }) => data['status']),
+      ['succeeded', 'failed', 'succeeded'],
+    );
+    assert.doesNotMatch(JSON.stringify(sent), /terms/);
+    assert.equal((await read(id)).statement, 'Charged ¥1,000, refunded ¥300');
+  });
+
+  describe('the guard against a duplicate', () => {
+    const ask = (id: string, refundId: string, fresh: () => Promise<OrderRow>) =>
+      createDuplicateGuard(mirror.store, createRefundStore(database.pool), { fresh })(
+        id,
+        `${refundId}:refund`,
+        2,
+      );
+
+    it('sends nothing while the payment cannot be read', async () => {
+      const id = await order();
+      const refundId = await refund(id, refundIn('running', 'processing'));
+
+      await assert.rejects(
+        ask(id, refundId, () => Promise.reject(new Error('503'))),
+        /Not sent yet.*503/,
+      );
+    });
+
+    for (const [what, made, isStopped] of [
+      ['a pending refund of its amount', { status: 'pending' }, true],
+      ['a failed one', FAILED, false],
+      ['one of another amount', { amount: 301 }, false],
+      ['another refund of ours', { refundKey: 'REF-other:refund' }, false],
+    ] as const) {
+      it(`${isStopped ? 'stops' : 'sends'} a refund on each attempt after ${what}`, async () => {
+        const id = await order();
+        const refundId = await refund(id, refundIn('running', 'processing'));
+        const outside = reported(300, made);
+        const isHeld = async () =>
+          (await ask(id, refundId, () => show(id, [outside]))) !== undefined;
+
+        assert.deepEqual([await isHeld(), await isHeld()], [isStopped, isStopped]);
+      });
+    }
   });
 
   it('sends each status of a dispute with the amounts of its time, also one that recurs', async () => {
@@ -355,7 +417,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
     });
 
     for (const [status, kept] of [['succeeded', 400], ['pending']] as const) {
-      it(`${kept ? 'keeps' : 'has settled'} a failed refund that was ${status} at the resolve`, async () => {
+      it(`${kept ? 'keeps' : 'has settled'} a failed refund that was ${status} at a resolve without terms`, async () => {
         const id = await order(cancelled({ compensationState: 'stuck' }, 'needs_attention'));
         const part = reported(400, { status });
         await show(id, [part]);

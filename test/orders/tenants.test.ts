@@ -174,6 +174,7 @@ const INTRUSIONS: {
     },
     // For all tenants: the audit.
     byIdsOfAnyTenant: () => Promise.resolve(),
+    feedPosition: () => Promise.resolve(),
     withRefunds: () => Promise.resolve(),
   },
   notes: {

@@ -18,6 +18,7 @@ const WITH_ORDER = [
   'engine-unavailable',
   'order-not-cancellable',
   'undo-not-stuck',
+  'paid-outside-refused',
   'order-not-refundable',
   'order-disputed',
   'refund-exceeds-charge',

@@ -15,7 +15,6 @@ import type { OrderRow } from '../store/order-rows.js';
 import { createPaymentStore } from '../store/payments.js';
 import type { MirrorState, NewEvent } from '../store/payments.js';
 import type { RefundRow } from '../store/refund-rows.js';
-import { moneyStepOf } from '../store/refund-rows.js';
 import { createRefundStore } from '../store/refunds.js';
 import { moneyEvents, settledEvent } from './money-events.js';
 
@@ -50,10 +49,10 @@ export function createPaymentMirror(
         for (const refund of refunds) {
           const [same, cover] = [matched.get(refund.id), covers.refunds.get(refund.id)];
           const owedAgain = cover && whyOwedAgain(cover);
-          const hasFailed = moneyStepOf(refund)?.state === 'done' && same?.status === 'failed';
-          if (!hasFailed && owedAgain === undefined) continue;
+          const isOwedAgain = owedAgain !== undefined;
+          if (same?.status !== 'failed' && !isOwedAgain) continue;
           const code = owedAgain ?? same?.failureCode ?? undefined;
-          if (await refundStore.markFailedLater(tenant, refund.id, code, tx))
+          if (await refundStore.markFailedLater(tenant, refund.id, code, { db: tx, isOwedAgain }))
             failedLater.push(refund);
         }
         const current = refunds.map((one) =>

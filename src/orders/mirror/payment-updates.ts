@@ -118,8 +118,12 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
       isDone &&=
         refund.steps?.some((step) => step.key === refund.key && isSettled(step, 'state')) ===
           true || refund.decision !== null;
-      if (!followsItsCall(refund)) continue;
-      if (await refundStore.markFailedLater(tenant, refund.id, failed.get(refund.key)))
+      const isOwedAgain = followsItsCall(refund);
+      if (
+        await refundStore.markFailedLater(tenant, refund.id, failed.get(refund.key), {
+          isOwedAgain,
+        })
+      )
         reportFailedLater(logger, refund.input);
     }
     return isDone;
@@ -155,5 +159,5 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
 function followsItsCall(refund: RefundRow): boolean {
   const { state, resolve } = toOwnRefund(refund);
   const terms = state === 'resolved' ? termsOf(resolve) : undefined;
-  return state === 'done' || (terms?.view === null && !terms.paidOutside);
+  return terms?.view === null && !terms.paidOutside;
 }

@@ -29,14 +29,24 @@ export function createRefundStore(pool: pg.Pool) {
     needingAttention: (tenant: string | undefined) =>
       list(pool, NEEDING_ATTENTION, [tenant, MAX_NEEDING_ATTENTION]),
 
-    /** Notes that a done or resolved refund has not reached the customer. @returns false if nothing changed. */
+    /**
+     * Notes that a refund which the service has made did not reach the customer.
+     *
+     * @param isOwedAgain for a resolved refund that has followed the provider.
+     * @returns false if nothing changed.
+     */
     async markFailedLater(
       tenant: string,
       refundId: string,
       code: string | undefined,
-      db: Queryable = pool,
+      {
+        db = pool,
+        isOwedAgain = false,
+      }: { readonly db?: Queryable; readonly isOwedAgain?: boolean } = {},
     ): Promise<boolean> {
-      return (await db.query(MARK_FAILED_LATER, [tenant, refundId, code])).rowCount === 1;
+      return (
+        (await db.query(MARK_FAILED_LATER, [tenant, refundId, code, isOwedAgain])).rowCount === 1
+      );
     },
 
     async storeWarning(
@@ -81,4 +91,5 @@ const ADD_SETTLED = `
 
 const MARK_FAILED_LATER = `
   update order_refunds set failed_later_at = now(), failed_later_code = $3, updated_at = now()
-  where tenant = $1 and refund_id = $2 and failed_later_at is null`;
+  where tenant = $1 and refund_id = $2 and failed_later_at is null
+    and ($4 or steps @> '[{"name": "refund", "state": "done"}]')`;

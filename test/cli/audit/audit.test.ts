@@ -196,6 +196,59 @@ describe('audit', () => {
     );
   });
 
+  it('covers today’s dispute on an earlier order, whether or not the order has heard of it', async () => {
+    const [heard, unheard] = await place(3);
+    const { body: feed } = await payment.send('GET', '/changes');
+    await orders.pool.query('update payment_feed set cursor = $1', [feed['cursor']]);
+    const since = new Date().toISOString();
+    await rehearse(unheard, 'dispute', { amount: 300 });
+    const { body: view } = await rehearse(heard, 'dispute', { status: 'lost' });
+    await orders.pool.query(
+      `insert into order_payments (order_id, view, seen_at, follows_compensation, settlements, owed_minor, announced)
+       values ($1, $2, '{}', false, '[]', 0, '{}')`,
+      [heard, view],
+    );
+
+    const { out } = await audit(['--from', since, '--to', '2100-01-01']);
+    await orders.pool.query('update payment_feed set cursor = null');
+
+    assert.match(out, /EUR +2 +€20.00 +€0.00 +€13.00/);
+    assert.match(out, new RegExp(`${unheard}: the order shows dispute none`));
+  });
+
+  it('names each payment that the provider lacks or that cannot be read, and goes on', async () => {
+    const ids = await place(5, { soldOutEvery: 1 });
+    const [unknown, smaller, unrefunded, unreadable] = ids;
+    const changes = { [smaller!]: { amountCharged: 900 }, [unrefunded!]: { amountRefunded: 0 } };
+    gateway = (url, response, json) => {
+      if (url.startsWith(`/charges/${unreadable}`)) return response.writeHead(500).end();
+      json['payments'] &&= (json['payments'] as { orderId: string }[])
+        .filter(({ orderId }) => orderId !== unknown)
+        .map((one) => ({ ...one, ...changes[one.orderId] }));
+    };
+
+    const { exitCode, out } = await audit();
+
+    assert.equal(exitCode, 5);
+    assert.match(out, new RegExp(`${unknown}: .* does not know its payment`));
+    assert.match(out, new RegExp(`${smaller}: .* the provider has charged 900`));
+    assert.match(out, new RegExp(`${unrefunded}: .* the provider has refunded 0`));
+    assert.match(out, new RegExp(`${unreadable}: its payment cannot be read: .*500`));
+    assert.match(out, /EUR +5 +€39.00[^]*with differences: 4/);
+  });
+
+  it('finds a payment that the provider dates after the period', async () => {
+    const [orderId] = await place(1, {
+      from: new Date(Date.parse(day) + 86_460_000).toISOString(),
+    });
+    await orders.pool.query(
+      `update orders set created_at = created_at - interval '61 s' where order_id = $1`,
+      [orderId],
+    );
+
+    assert.match((await audit()).out, /Orders: 1, with differences: 0/);
+  });
+
   it('checks every order of several pages once, and reads few charges one by one', async () => {
     await place(620, { gapMs: 70 });
 
@@ -289,6 +342,7 @@ describe('audit', () => {
     [['--from', '2026-01-31T09:30'], /must be a date/],
     [['--from', '2026-13-01'], /must be a date/],
     [['--from', '2030-01-01'], /--from is after --to/],
+    [['--time-zone', 'Tokyo'], /--time-zone <name>.*such as Asia\/Tokyo/],
     [['--rate', '0'], /--rate <n>.*integer from 1/],
     [['--csv', tmpdir()], /--csv .* cannot be written: EISDIR/],
   ] as const) {

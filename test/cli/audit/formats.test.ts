@@ -28,6 +28,26 @@ describe('the audit’s CSV', () => {
 describe('the audit’s period', () => {
   const now = new Date('2026-03-10T23:59:59Z');
 
+  for (const [zone, day, from, hours] of [
+    ['Asia/Tokyo', undefined, '2026-03-10T15:00:00Z', 24],
+    ['Asia/Kathmandu', '2026-01-31', '2026-01-30T18:15:00Z', 24],
+    ['Pacific/Kiritimati', '2026-01-31', '2026-01-30T10:00:00Z', 24],
+    ['Europe/Berlin', '2026-10-25', '2026-10-24T22:00:00Z', 25],
+    // This day had no midnight.
+    ['America/Sao_Paulo', '2018-11-04', '2018-11-04T03:00:00Z', 23],
+  ] as const) {
+    it(`begins ${day ?? 'today'} in ${zone} at ${from}`, () => {
+      const given = day && dayOrTime(day);
+      const period = periodOf(given, given, now, zone);
+
+      assert.deepEqual(period, {
+        from: new Date(from),
+        to: new Date(Date.parse(from) + hours * 3_600_000),
+      });
+      assert.ok(periodInWords(period, zone).endsWith(`to ${day ?? '2026-03-11'} in ${zone}`));
+    });
+  }
+
   for (const [from, to, expected] of [
     [undefined, undefined, 'from 2026-03-10 to 2026-03-10'],
     ['2026-03-01', undefined, 'from 2026-03-01 to 2026-03-10'],

@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import pLimit from 'p-limit';
 import { createRandom } from '../../../hammer/random.js';
+import { NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
+import { letBankDecide, refundInDashboard, resolveWithoutWorkers } from '../model/outside-moves.js';
 import { runRandomTrial } from '../model/random-sequence.js';
 import { controlServices } from '../model/services.js';
 import { hasEnded, runTrial, stuckSteps } from '../model/trial.js';
 import type { Setting, Trial } from '../model/trial.js';
 import { SEED } from '../../support/seed.js';
 import { startStack, stopStack } from '../../support/stack.js';
+import { controlWorkers } from '../model/workers.js';
 import { BUILD_TIMEOUT_MS, releasedBuild, ALL_RELEASES } from '../upgrade/released-build.js';
 
 const SAGAS = Number(process.env['MODEL_SAGAS'] ?? 40);
@@ -16,13 +19,13 @@ const AT_ONCE = 20;
 const RELEASE = process.env['MODEL_RELEASE'];
 
 const SETTINGS = {
-  SPLIT_ROLES: 'off',
   STEP_TIMEOUT_MS: '2000',
   ATTENTION_AFTER_SECONDS: '3',
   RECONCILE_INTERVAL_SECONDS: '1',
 };
 
 const REJECTING = { refund: 'rejects', release: 'rejects' } as const;
+const FAILING = { refund: 'fails with 503', release: 'works' } as const;
 
 describe('guarantee: the services and an operator together return money and stock once', () => {
   let setting: Setting;
@@ -32,7 +35,12 @@ describe('guarantee: the services and an operator together return money and stoc
     const release = ALL_RELEASES.find(({ commit }) => commit === RELEASE);
     assert.equal(release?.commit, RELEASE, 'MODEL_RELEASE must name a recorded release.');
     const stack = await startStack(SETTINGS, release && (await releasedBuild(release)));
-    setting = { stack, services: await controlServices(stack), namesRefundSteps: !release };
+    setting = {
+      stack,
+      services: await controlServices(stack),
+      workers: controlWorkers(stack),
+      level: release?.level ?? NEWEST_LEVEL,
+    };
   });
   after(stopStack);
 
@@ -107,6 +115,38 @@ describe('guarantee: the services and an operator together return money and stoc
       await trial.operator.repeatResolve();
     }));
 
+  it('makes no call after a restore has lost a resolve that no worker has handled', () =>
+    runTrial(setting, 'partial refund', FAILING, async (trial) => {
+      await untilStuck(trial, 'refund');
+      await untilCalls(trial, (await refundCalls(trial)) + 1);
+      await resolveWithoutWorkers(trial, 'refund', true);
+    }));
+
+  it('does not send a refund that support has made in the dashboard', () =>
+    runTrial(setting, 'partial refund', FAILING, async (trial) => {
+      await untilStuck(trial, 'refund');
+      assert.ok(await refundInDashboard(trial, { notify: false }));
+      await trial.subject.services.set(trial.subject.orderId, { refund: 'works' });
+      await trial.watchUntil(
+        'it has a warning',
+        async () => 'warning' in (await setting.stack.get(trial.subject.path)).json,
+      );
+    }));
+
+  for (const kind of ['sold-out order', 'partial refund'] as const) {
+    it(`reports the debt of a resolved ${kind} whose pending refund fails, also after a restore`, () =>
+      runTrial(
+        setting,
+        kind,
+        { refund: 'loses its response', release: 'works', hasSlowRefunds: true },
+        async (trial) => {
+          await act(trial, 'resolve', trial.subject.debts[0].step);
+          await loseRowsAtTheEnd(trial);
+          assert.equal(await letBankDecide(trial, false), 'fail the refund');
+        },
+      ));
+  }
+
   it('holds through random retries, resolves, resets, terminations, deletions and restores', async function () {
     this.timeout(Math.ceil(SAGAS / AT_ONCE) * 300_000);
     const moves = new Set<string>();
@@ -120,7 +160,18 @@ describe('guarantee: the services and an operator together return money and stoc
 
     const summary = `${failures.length} of ${SAGAS} sagas failed with TEST_SEED=${SEED}.`;
     assert.ok(failures.length === 0, [summary, ...failures].join('\n\n'));
-    const required = ['retry', 'resolve', 'reset', 'terminate', 'delete', 'lose the rows'];
+    const required = [
+      'retry',
+      'resolve',
+      'reset',
+      'terminate',
+      'delete',
+      'lose the rows',
+      'stop the workers',
+      'refund in the dashboard',
+      'dispute',
+      'fail the refund',
+    ];
     assert.deepEqual(
       required.filter((move) => !moves.has(move)),
       [],

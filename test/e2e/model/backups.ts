@@ -1,4 +1,4 @@
-import type pg from 'pg';
+import pg from 'pg';
 import { until } from '../../support/until.js';
 import type { Subject } from './subject.js';
 
@@ -9,7 +9,12 @@ const TABLES = {
   claims: 'resource_id',
   operator_actions: 'saga_id',
   persistent_calls: 'saga_id',
+  order_payments: 'order_id',
 };
+
+/** A refund shares the payment's view with its order. */
+const idIn = (table: string, { id, orderId }: Subject): string =>
+  pg.escapeLiteral(table === 'order_payments' ? orderId : id);
 
 const LOCK_NOT_AVAILABLE = '55P03';
 
@@ -23,20 +28,20 @@ export interface Backup {
 export const backupWithoutRows = (takenAt: Date): Backup => ({ takenAt, rows: {} });
 
 /** Reads all rows in one statement, so that they are consistent. */
-export async function takeBackup({ stack, id }: Subject): Promise<Backup> {
+export async function takeBackup(subject: Subject): Promise<Backup> {
+  const { stack } = subject;
   const takenAt = new Date();
   const columns = (await tablesOf(stack.ordersPool)).map(
-    ([table, key]) => `(select jsonb_agg(t) from ${table} t where ${key} = $1) as ${table}`,
+    ([table, key]) =>
+      `(select jsonb_agg(t) from ${table} t where ${key} = ${idIn(table, subject)}) as ${table}`,
   );
-  const { rows } = await stack.ordersPool.query<Backup['rows']>(`select ${columns.join()}`, [id]);
+  const { rows } = await stack.ordersPool.query<Backup['rows']>(`select ${columns.join()}`);
   return { takenAt, rows: rows[0]! };
 }
 
 /** Restores all rows of one saga in one transaction, and leaves the other sagas alone. */
-export async function restoreBackup(
-  { stack, id }: Subject,
-  { takenAt, rows }: Backup,
-): Promise<void> {
+export async function restoreBackup(subject: Subject, { takenAt, rows }: Backup): Promise<void> {
+  const { stack, orderId } = subject;
   const tables = await tablesOf(stack.ordersPool);
   const tx = await stack.ordersPool.connect();
   try {
@@ -44,7 +49,7 @@ export async function restoreBackup(
     await until(() => beginAlone(tx, [...tables.map(([table]) => table), 'compared_workflows']));
     await tx.query('set local session_replication_role = replica');
     for (const [table, key] of tables) {
-      await tx.query(`delete from ${table} where ${key} = $1`, [id]);
+      await tx.query(`delete from ${table} where ${key} = ${idIn(table, subject)}`);
       await tx.query(
         `insert into ${table} overriding system value
          select * from jsonb_populate_recordset(null::${table}, $1)`,
@@ -54,6 +59,9 @@ export async function restoreBackup(
     await tx.query('update compared_workflows set compared_until = least(compared_until, $1)', [
       takenAt,
     ]);
+    // A real restore takes the change feed's cursor back, so the payment is read again.
+    if (tables.some(([table]) => table === 'order_payments'))
+      await tx.query('insert into payment_reads (order_id) values ($1)', [orderId]);
     await tx.query('commit');
   } finally {
     await tx.query('rollback');

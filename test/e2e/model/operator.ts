@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict';
 import { until } from '../../support/until.js';
-import type { Debt, StepView, Subject, View } from './subject.js';
+import type { Debt, Start, StepView, Subject, View } from './subject.js';
 
 export type Action = 'retry' | 'resolve';
 
 /** A request that the API accepted with a 202. Its `why` is unique. */
 interface Accepted {
   readonly action: Action;
-  readonly body: { readonly why: string; readonly step?: string };
+  readonly body: { readonly why: string; readonly step?: string; readonly paidOutside?: true };
 }
+
+/** A call that is not held has ended by then. */
+const LONGEST_CALL_MS = 10_000;
 
 export type Operator = ReturnType<typeof operatorOf>;
 
@@ -17,10 +20,11 @@ export type Operator = ReturnType<typeof operatorOf>;
  * the operator returns by hand. Each read of the saga also checks the invariants that must always
  * hold.
  *
- * @param namesRefundSteps false for a release whose refund routes take no `step`.
+ * @param level of the build. A refund's routes take `step` from level 3, and a resolve takes `paidOutside` from level 4.
  */
-export function operatorOf(subject: Subject, namesRefundSteps: boolean) {
-  const { stack, services, type, path, debts, log } = subject;
+export function operatorOf(subject: Subject, level: number, way: Start['way']) {
+  const { stack, services, type, path, debts, provider, log } = subject;
+  const [money] = debts;
   const accepted: Accepted[] = [];
   const byHand = new Map<string, number>();
   let actions = 0;
@@ -30,20 +34,47 @@ export function operatorOf(subject: Subject, namesRefundSteps: boolean) {
 
   async function send({ action, body }: Accepted): Promise<boolean> {
     const url = type === 'order' ? `${path}/undo/${action}` : `${path}/${action}`;
-    const { status, text } = await stack.send(url, { token: 'ops-token', body });
+    const { status, text, json } = await stack.send(url, { token: 'ops-token', body });
     log.push(`${action} ${JSON.stringify(body)}: ${status}`);
     assert.ok([202, 404, 409, 503].includes(status), `The API returned ${status}: ${text}`);
+    // The saga had ended, so this has settled a debt that came back.
+    if (status === 202 && ['cancelled', 'succeeded'].includes(String(json['status'])))
+      await pay(money, (await money.balance()).owed);
     return status === 202;
   }
 
   /** @returns whether the API accepted it. */
   async function request(action: Action, step: string, namesStep = true): Promise<boolean> {
-    const hasStep = type === 'order' || (namesStep && namesRefundSteps);
+    const hasStep = type === 'order' || (namesStep && level >= 3);
+    // After the warning, a retry would be the decision to pay both refunds.
+    if (
+      action === 'retry' &&
+      type === 'refund' &&
+      (await provider.read()).hasOutsideRefund &&
+      !(await isMoneySettled())
+    )
+      return false;
     const sent = { action, body: { why: newReason(action), ...(hasStep && { step }) } };
-    const isAccepted = await send(sent);
-    if (isAccepted) accepted.push(sent);
-    return isAccepted;
+    const outside = { action, body: { ...sent.body, paidOutside: true } } as const;
+    // With a refund in the dashboard, `paidOutside` would be that decision too.
+    const paysOutside =
+      action === 'resolve' &&
+      way === 'paidOutside' &&
+      level >= 4 &&
+      !(await provider.read()).hasOutsideRefund;
+    for (const one of paysOutside ? [outside, sent] : [sent]) {
+      if (!(await send(one))) continue;
+      accepted.push(one);
+      return true;
+    }
+    return false;
   }
+
+  const moneyStepIn = (view: View | undefined) =>
+    view?.steps.find(({ name }) => name === money.step);
+  const isSettled = (step: StepView | undefined) =>
+    ['done', 'resolved', 'refused'].includes(step?.state ?? '');
+  const isMoneySettled = async () => isSettled(moneyStepIn(await subject.read()));
 
   /** Reads the saga, and pays by hand if the runbook says so. */
   async function look(): Promise<View | undefined> {
@@ -60,7 +91,9 @@ export function operatorOf(subject: Subject, namesRefundSteps: boolean) {
         `Returned twice: ${debt.step} owes ${owed}, the service returned ${returned} and the operator ${manual}.`,
       );
       assert.ok(
-        step?.state !== 'done' || returned === owed,
+        step?.state !== 'done' ||
+          returned === owed ||
+          (debt === money && (await provider.read()).hasComeBack),
         `Done without a ledger entry: ${debt.step} owes ${owed}, and the service returned ${returned}.`,
       );
     }
@@ -75,19 +108,32 @@ export function operatorOf(subject: Subject, namesRefundSteps: boolean) {
     if (state !== 'resolved' && !isUnknown) return;
     if (isUnknown) await until(() => haveCallsEnded(debt));
     const { owed, returned } = await debt.balance();
-    const amount = isUnknown && returned > 0 ? 0 : owed;
-    byHand.set(debt.step, amount);
-    log.push(`the operator returns ${amount} by hand for ${debt.step}`);
+    const byCalls = debt === money ? (await provider.read()).byCalls : returned;
+    // A known outcome promises that no call has taken effect, so the operator does not look for one.
+    await pay(debt, Math.max(0, owed - returned + (isUnknown ? 0 : byCalls)));
   }
 
-  /** A call without a status is still in flight, unless it took effect and lost its response. */
+  async function pay({ step }: Debt, amount: number): Promise<void> {
+    const isInDashboard = step === money.step && way === 'dashboard' && amount > 0;
+    if (isInDashboard) await provider.refundInDashboard(amount);
+    byHand.set(step, (byHand.get(step) ?? 0) + (isInDashboard ? 0 : amount));
+    log.push(
+      `the operator returns ${amount} ${isInDashboard ? 'in the dashboard' : 'by hand'} for ${step}`,
+    );
+  }
+
+  /** A call without a status is still in flight, unless it has lost its response. */
   async function haveCallsEnded({ service, operation, balance }: Debt): Promise<boolean> {
+    const oldMs = Date.now() - LONGEST_CALL_MS;
     await services.releaseHeldCalls();
     const calls = await service.calls(subject.orderId);
     const { owed, returned } = await balance();
     return (
       returned === owed ||
-      calls.every((call) => call.operation !== operation || call.status !== null)
+      calls.every(
+        (call) =>
+          call.operation !== operation || call.status !== null || Date.parse(call.at) < oldMs,
+      )
     );
   }
 
@@ -95,11 +141,27 @@ export function operatorOf(subject: Subject, namesRefundSteps: boolean) {
     request,
     look,
     newReason,
+    haveCallsEnded,
+    hasResolved: (): boolean => accepted.some(({ action }) => action === 'resolve'),
+    hasPaidOutside: (): boolean => accepted.some(({ body }) => body.paidOutside),
+
+    /** Whether a resolve of the money may be stored that the operator has not acted on yet. */
+    async isAboutToPay(): Promise<boolean> {
+      const view = await look();
+      const step = moneyStepIn(view);
+      if (isSettled(step) || byHand.has(money.step)) return false;
+      const ofStock = view?.steps.filter((one) => one !== step).flatMap(reasonsOf) ?? [];
+      return accepted.some(
+        ({ action, body }) => action === 'resolve' && !ofStock.includes(body.why),
+      );
+    },
     acceptedReasons: (): string[] => accepted.map(({ body }) => body.why),
     returnedByHand: (step: string): number => byHand.get(step) ?? 0,
 
     /** Sends the first accepted resolve again, as a client does that lost the response. @returns false if there is none. */
     async repeatResolve(): Promise<boolean> {
+      // It would settle the new debt, and no history has a settlement.
+      if ((await provider.read()).hasComeBack) return false;
       const first = accepted.find(({ action }) => action === 'resolve');
       if (first !== undefined) await send(first);
       return first !== undefined;

@@ -2,6 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../hammer/random.js';
 import type { Backup } from './backups.js';
 import type { Action } from './operator.js';
+import {
+  letBankDecide,
+  openDispute,
+  refundInDashboard,
+  resolveWithoutWorkers,
+} from './outside-moves.js';
 import type { Workflow } from './runs.js';
 import type { Behavior } from './services.js';
 import { KINDS } from './subject.js';
@@ -35,16 +41,31 @@ const MOVES = {
   'back up': 2,
   'lose data': 4,
   'wait until stuck': 3,
+  'stop the workers': 2,
+  'refund in the dashboard': 0,
+  dispute: 0,
+  'let the bank decide': 0,
 };
 type Move = keyof typeof MOVES;
 
-const DECK = Object.entries(MOVES).flatMap(([move, weight]) =>
-  Array<Move>(weight).fill(move as Move),
-) as [Move, ...Move[]];
+/** For the sagas whose money also moves at the provider. A bare signal does not read the payment, so their operator uses the API. */
+const MOVES_WITH_PROVIDER = {
+  ...MOVES,
+  'signal a resolve': 0,
+  'refund in the dashboard': 4,
+  dispute: 4,
+  'let the bank decide': 4,
+};
+
+const deckOf = (moves: typeof MOVES) =>
+  Object.entries(moves).flatMap(([move, weight]) => Array<Move>(weight).fill(move as Move)) as [
+    Move,
+    ...Move[],
+  ];
 
 /** The same draws are made for each move, so the sequence does not depend on timing. */
-const drawMove = (random: Random) => ({
-  move: random.pick(DECK),
+const drawMove = (random: Random, deck: [Move, ...Move[]]) => ({
+  move: random.pick(deck),
   position: random.next(),
   isFirstChoice: random.chance(0.6),
   coin: random.chance(0.5),
@@ -60,13 +81,18 @@ export function runRandomTrial(
   onMove: (move: string) => void,
 ): Promise<void> {
   const kind = random.pick(KINDS);
+  const hasProvider = random.chance(0.6);
+  const deck = deckOf(hasProvider ? MOVES_WITH_PROVIDER : MOVES);
   const start = {
     refund: random.pick(FAULTS),
     release: random.pick<Behavior>([...FAULTS, 'works']),
+    hasSlowRefunds: random.chance(hasProvider ? 0.5 : 0),
+    way: random.pick([undefined, 'paidOutside', 'dashboard'] as const),
   };
+  const failsAtTheEnd = random.chance(hasProvider ? 0.6 : 0);
   // Nothing can remember an action if Postgres and the histories both lose it, so a saga loses only one of them.
   const loses = random.pick(['rows', 'rows', 'workflows']);
-  const draws = Array.from({ length: random.between(6, 12) }, () => drawMove(random));
+  const draws = Array.from({ length: random.between(6, 12) }, () => drawMove(random, deck));
   return runTrial(setting, kind, start, async (trial) => {
     const play = playerOf(trial, loses === 'rows');
     await untilStuck(trial);
@@ -79,13 +105,25 @@ export function runRandomTrial(
       await sleep(draw.pauseMs);
       await trial.operator.look();
     }
+    if (!failsAtTheEnd) return;
+    await trial.operator.request('resolve', trial.subject.debts[0].step);
+    await trial.subject.services.releaseHeldCalls();
+    await trial.watchUntil(
+      'the operator has acted',
+      async () => !(await trial.operator.isAboutToPay()),
+    );
+    const decided = await letBankDecide(trial, false);
+    if (decided === false) return;
+    trial.subject.log.push(`> ${decided}`);
+    onMove(decided);
   });
 }
 
 const untilStuck = ({ watchUntil }: Trial): Promise<void> =>
   watchUntil(
-    'the saga is stuck or has ended',
-    (view) => hasEnded(view) || stuckSteps(view).length > 0,
+    'the saga is stuck, waits or has ended',
+    (view) =>
+      hasEnded(view) || stuckSteps(view).length > 0 || view?.steps[0]?.waitingSince !== undefined,
   );
 
 /** A move's name and its details, or false if it had nothing to act on. */
@@ -133,6 +171,25 @@ function playerOf(trial: Trial, losesRows: boolean): (draw: Draw) => Promise<Pla
       case 'lose data':
         if (!losesRows) return (await runs.delete(any)) && ['delete', `the ${any}`];
         return (await trial.restore(backup)) && [backup ? 'restore the backup' : 'lose the rows'];
+      case 'stop the workers':
+        if (!trial.workers.mayStop()) return false;
+        await resolveWithoutWorkers(trial, step, losesRows);
+        return [move];
+      case 'refund in the dashboard': {
+        const how = {
+          notify: coin,
+          ...(!isFirstChoice && { pendingReason: 'insufficient_funds' }),
+        };
+        if (!(await refundInDashboard(trial, how))) return false;
+        await services.set(orderId, { refund: 'works' });
+        return [move, JSON.stringify(how)];
+      }
+      case 'dispute':
+        return (await openDispute(trial)) && [move];
+      case 'let the bank decide': {
+        const decided = await letBankDecide(trial, !isFirstChoice);
+        return decided !== false && [decided];
+      }
       case 'wait until stuck':
         await untilStuck(trial);
         return [move];

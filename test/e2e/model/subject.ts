@@ -3,6 +3,8 @@ import { randomUUID } from 'node:crypto';
 import type { RunningStack, ServiceProbe } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 import { retried } from '../../support/wire.js';
+import { providerOf } from './provider.js';
+import type { Provider } from './provider.js';
 import type { Behavior, Services } from './services.js';
 
 export const KINDS = [
@@ -23,6 +25,7 @@ const PARTIAL_REFUND = 600;
 export interface StepView {
   readonly name: string;
   readonly state: string;
+  readonly waitingSince?: string;
   readonly outcomeUnknown?: true;
   readonly interventions?: readonly { readonly action: string; readonly why: string }[];
 }
@@ -30,6 +33,8 @@ export interface StepView {
 export interface View {
   readonly status: string;
   readonly needsOperator: boolean;
+  /** The money that the saga reports as still owed after its end. */
+  readonly reportedDebt: number;
   readonly steps: readonly StepView[];
 }
 
@@ -38,7 +43,7 @@ export interface Debt {
   readonly step: string;
   readonly operation: 'refund' | 'release';
   readonly service: ServiceProbe;
-  /** Minor units or reservations, by the service's ledger. */
+  /** Minor units or reservations, by the service's records. Pending and disputed money counts as returned. */
   readonly balance: () => Promise<{ readonly owed: number; readonly returned: number }>;
 }
 
@@ -55,16 +60,21 @@ export interface Subject {
   readonly workflowId: string;
   /** The path of its document in the API. */
   readonly path: string;
+  readonly provider: Provider;
   readonly debts: readonly [Debt, ...Debt[]];
   readonly log: string[];
   /** @returns undefined while its row is lost. */
   readonly read: () => Promise<View | undefined>;
 }
 
-/** How the services treat the calls that return the money and the stock. */
+/** How the services treat the calls that return the money and the stock, and how the operator pays. */
 export interface Start {
   readonly refund: Behavior;
   readonly release: Behavior;
+  /** The provider leaves our refunds pending. */
+  readonly hasSlowRefunds?: boolean;
+  /** How the operator returns money. Default: by bank transfer, without saying so. */
+  readonly way?: 'paidOutside' | 'dashboard' | undefined;
 }
 
 /** Starts a saga that has to return money, and perhaps stock. */
@@ -90,8 +100,9 @@ export async function startSubject(
     orderId,
     path,
     workflowId: rows[0]!.workflowId,
+    provider: providerOf(stack.payment, orderId),
     debts: debtsOf(stack, orderId, kind, STEPS[type]),
-    log: [`${kind} ${id}: the refund call ${start.refund}, the release call ${start.release}`],
+    log: [`${kind} ${id}: ${JSON.stringify(start)}`],
     read: () => readView(stack, path, type),
   };
 }
@@ -100,17 +111,22 @@ async function placeOrder(
   stack: RunningStack,
   services: Services,
   kind: Kind,
-  start: Start,
+  { refund, release, hasSlowRefunds }: Start,
 ): Promise<string> {
+  const paymentMethod = hasSlowRefunds ? 'pm_refund_pending' : 'pm_ok';
   const items = [{ sku: kind === 'sold-out order' ? 'SOLD-OUT' : 'DEFAULT', quantity: 1 }];
   const options = { key: randomUUID(), headers: { prefer: 'respond-async' } };
   const { json } = await retried(() =>
-    stack.post({ userId: 'u1', amount: CHARGE, items }, options),
+    stack.post({ userId: 'u1', amount: CHARGE, items, paymentMethod }, options),
   );
   const orderId = String(json['orderId']);
   const status = async () => (await retried(() => stack.get(`/orders/${orderId}`))).json['status'];
   const isCancelled = kind === 'cancelled order';
-  await services.set(orderId, { ...start, ...(isCancelled && { reserve: 'loses its response' }) });
+  await services.set(orderId, {
+    refund,
+    release,
+    ...(isCancelled && { reserve: 'loses its response' }),
+  });
   if (isCancelled) {
     await until(async () => (await stack.inventory.kinds(orderId)).includes('reserve'));
     assert.equal((await retried(() => stack.send(`/orders/${orderId}/cancel`))).status, 202);
@@ -145,9 +161,7 @@ function debtsOf(
     service: payment,
     balance: async () => ({
       owed: kind === 'partial refund' ? PARTIAL_REFUND : CHARGE,
-      returned: (await payment.ledger(orderId))
-        .filter((entry) => entry.kind === 'refund')
-        .reduce((sum, { amount }) => sum + amount, 0),
+      returned: (await providerOf(payment, orderId).read()).returned,
     }),
   };
   const stock: Debt = {
@@ -177,6 +191,7 @@ async function readView(
   return {
     status: String(json['status']),
     needsOperator: json['status'] === 'needs_attention' || json['needsAttention'] === true,
+    reportedDebt: Number((json['status'] === 'failed' ? json['amount'] : json['amountKept']) ?? 0),
     steps: steps.map((step) =>
       type === 'order' ? { ...step, state: step.compensationState } : step,
     ),

@@ -10,7 +10,8 @@ import { runsOf } from './runs.js';
 import type { Runs } from './runs.js';
 import type { Services } from './services.js';
 import { startSubject } from './subject.js';
-import type { Kind, Start, Subject, View } from './subject.js';
+import type { Debt, Kind, Start, Subject, View } from './subject.js';
+import type { Workers } from './workers.js';
 
 /** A lost workflow task and an expired lease each take seconds, and a busy machine takes longer. */
 const TIMEOUT_MS = 90_000;
@@ -22,8 +23,9 @@ const POLLS_PER_RETRY = 10;
 export interface Setting {
   readonly stack: RunningStack;
   readonly services: Services;
-  /** False for a release whose refund routes take no `step`. */
-  readonly namesRefundSteps: boolean;
+  readonly workers: Workers;
+  /** The upgrade level of the build under test. */
+  readonly level: number;
 }
 
 /** One saga, and all that a sequence can do to it. */
@@ -31,6 +33,7 @@ export interface Trial {
   readonly subject: Subject;
   readonly operator: Operator;
   readonly runs: Runs;
+  readonly workers: Workers;
   readonly backUp: () => Promise<Backup>;
   /**
    * Restores a backup, by default one from before the saga. Nothing can remember an action that is in neither Postgres
@@ -51,20 +54,21 @@ type Condition = (view: View | undefined) => boolean | Promise<boolean>;
  * @throws Error with the broken invariant and all that happened to the saga.
  */
 export async function runTrial(
-  { stack, services, namesRefundSteps }: Setting,
+  { stack, services, workers, level }: Setting,
   kind: Kind,
   start: Start,
   play: (trial: Trial) => Promise<void>,
 ): Promise<void> {
   const beforeStart = backupWithoutRows(new Date());
   const subject = await startSubject(stack, services, kind, start);
-  const operator = operatorOf(subject, namesRefundSteps);
+  const operator = operatorOf(subject, level, start.way);
   const runs = runsOf(subject);
   let checks = 0;
   const trial: Trial = {
     subject,
     operator,
     runs,
+    workers,
     checks: () => checks,
     backUp: () => takeBackup(subject),
     async restore(backup = beforeStart) {
@@ -110,15 +114,21 @@ export const stuckSteps = (view: View | undefined): string[] =>
     : [];
 
 async function healAndFinish({ subject, operator, runs, watchUntil }: Trial): Promise<void> {
-  const { services, orderId, log } = subject;
+  const { services, provider, debts, orderId, log } = subject;
   log.push('the services heal');
   await services.set(orderId, { refund: 'works', release: 'works' });
   await services.releaseHeldCalls();
   let polls = 0;
   await watchUntil('the saga and all its workflows have ended', async (view) => {
     if (stuckSteps(view).length > 0 && polls++ % POLLS_PER_RETRY === 0) {
-      for (const step of stuckSteps(view)) await operator.request('retry', step);
+      // No retry can help with money that is pending, disputed or failed.
+      const { isUntouched, byCalls, refunded } = await provider.read();
+      const canRetry = isUntouched || (byCalls > 0 && refunded > 0);
+      for (const step of stuckSteps(view))
+        await operator.request(step !== debts[0].step || canRetry ? 'retry' : 'resolve', step);
     }
+    if ((await provider.read()).isPending && !(await operator.isAboutToPay()))
+      await provider.decide(true);
     return hasEnded(view) && (await runs.open()).length === 0;
   });
   await watchUntil('the audit trail has every accepted action', (view) => {
@@ -127,20 +137,44 @@ async function healAndFinish({ subject, operator, runs, watchUntil }: Trial): Pr
   });
 }
 
-async function checkEnd({ subject, operator }: Trial): Promise<void> {
-  const view = await operator.look();
-  const expected = subject.type === 'order' ? 'cancelled' : 'succeeded';
-  assert.equal(view?.status, expected, `The ${subject.type} must end as ${expected}.`);
-  for (const { step, balance } of subject.debts) {
+/** The customer has what was owed, or the saga reports exactly what is missing. */
+async function checkEnd({ subject, operator, watchUntil }: Trial): Promise<void> {
+  const {
+    type,
+    stack,
+    orderId,
+    provider,
+    debts: [money, stock],
+  } = subject;
+  await provider.decide(true);
+  await operator.look();
+  const missingOf = async ({ step, balance }: Debt): Promise<number> => {
     const { owed, returned } = await balance();
-    const total = returned + operator.returnedByHand(step);
-    assert.equal(total, owed, `Left short: ${step} owes ${owed}, and ${total} came back.`);
-  }
+    return owed - returned - operator.returnedByHand(step);
+  };
+  const { hasComeBack, refunded, returned } = await provider.read();
+  const missing = await missingOf(money);
+  assert.ok(missing === 0 || hasComeBack, `Left short: ${missing} did not come back.`);
+  // A lost dispute pays the customer, although the provider has rejected the refund.
+  const isRefused = (view: View | undefined) =>
+    view?.steps[0]?.state === 'refused' && returned > refunded;
+  await watchUntil(
+    `the ${type} reports a debt of ${missing}`,
+    (view) => view?.reportedDebt === missing || isRefused(view),
+  );
+
+  const view = await operator.look();
+  if (type === 'order') assert.equal(view?.status, 'cancelled');
+  // A refund that the provider rejects never gets to its restock.
+  const isRestockSkipped = view?.steps[1]?.state === 'pending' && (hasComeBack || isRefused(view));
+  if (stock && !isRestockSkipped) assert.equal(await missingOf(stock), 0, 'Stock has leaked.');
+
+  // `paidOutside` counts even if the operator then finds that a call has paid.
+  if (operator.hasPaidOutside() && refunded > 0) return;
   // An order's compensation that was paid by hand does not count as refunded.
-  const [money] = subject.debts;
-  const { state } = view.steps.find(({ name }) => name === money.step) ?? {};
-  if (subject.type === 'order' && state !== 'done') return;
-  const { json } = await retried(() => subject.stack.get(`/orders/${subject.orderId}`));
-  const { owed } = await money.balance();
-  assert.equal(json['amountRefunded'], owed, `amountRefunded must be ${owed}.`);
+  const expected = refunded + (type === 'refund' ? operator.returnedByHand(money.step) : 0);
+  await watchUntil(`amountRefunded is ${expected}`, async () => {
+    const { json } = await retried(() => stack.get(`/orders/${orderId}`));
+    return json['amountRefunded'] === expected;
+  });
 }

@@ -54,6 +54,11 @@ const pendingRefund: Phase = {
   shows: { amountPending: 300, amountRefunded: 0 },
 };
 
+async function resolve(system: System, path: string, step: string): Promise<void> {
+  const options = { token: 'ops-token', body: { step, why: 'by hand' } };
+  await until(async () => (await system.send(`${path}/resolve`, options)).status === 202);
+}
+
 const SCENARIOS: readonly MoneyScenario[] = [
   {
     name: 'a refund that was made at the provider',
@@ -100,6 +105,48 @@ const SCENARIOS: readonly MoneyScenario[] = [
       shows: { amountKept: ORDER.amount },
     },
     afterUpgrade: { act: atProvider('refunds', {}), shows: { amountKept: 0 } },
+    units: 0,
+  },
+  {
+    name: 'a resolved refund whose refund from the dashboard then fails',
+    body: ORDER,
+    beforeUpgrade: {
+      act: async (system, orderId) => {
+        await addFaults(system.payment, [
+          { operation: 'refund', fault: 'error-before', status: 422, orderId },
+        ]);
+        const { json } = await requestRefund(system, orderId, { amount: 300 }, 'respond-async');
+        await resolve(system, `/orders/${orderId}/refunds/${String(json['refundId'])}`, 'refund');
+        await atProvider('refunds', { amount: 300, pendingReason: 'processing' })(system, orderId);
+      },
+      shows: { amountRefunded: 300, amountPending: 0 },
+    },
+    afterUpgrade: {
+      act: async (system, orderId) => {
+        await atProvider('refund-result', { status: 'failed' })(system, orderId);
+        await until(async () =>
+          (await system.get(`/orders/${orderId}/refunds`)).text.includes('"failed"'),
+        );
+      },
+      shows: { amountRefunded: 300, amountPending: 0 },
+    },
+    units: 1,
+  },
+  {
+    name: 'kept money that an operator has settled',
+    body: SOLD_OUT,
+    beforeUpgrade: {
+      act: async (system, orderId) => {
+        await atProvider('refund-result', { status: 'failed' })(system, orderId);
+        await resolve(system, `/orders/${orderId}/undo`, 'payment');
+        await atProvider('refunds', {})(system, orderId);
+      },
+      shows: { amountRefunded: ORDER.amount, amountSettled: ORDER.amount },
+    },
+    afterUpgrade: {
+      act: atProvider('refund-result', { status: 'failed' }),
+      shows: { amountRefunded: 0, amountSettled: ORDER.amount, amountKept: 0 },
+    },
     units: 0,
   },
   {

@@ -1,0 +1,311 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import type { OrderDocument, RefundDocument } from '../../../src/orders/documents.js';
+import { NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
+import { command } from '../../cli/command.js';
+import { ended } from '../../support/money.js';
+import { shortTimeoutStack } from '../../support/stack.js';
+import type { RunningStack } from '../../support/stack.js';
+import { until } from '../../support/until.js';
+import { apiClient } from '../../support/wire.js';
+
+const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
+const SLOW = { paymentMethod: 'pm_refund_pending' };
+const REJECTS = { fault: 'error-before', status: 422 };
+const OUTSIDE = { paidOutside: true };
+const FAILED = { status: 'failed' };
+
+describe('the money of an order of 3000 after a person steps in', () => {
+  let stack: RunningStack;
+  let orderId: string;
+  /** Of the refund or the compensation that the test is about. */
+  let path: string;
+
+  before(async () => void (stack = await shortTimeoutStack()));
+  afterEach(() => stack.payment.faults([]));
+
+  const cli = (...args: string[]) => command(stack.env, args);
+  const order = async () =>
+    (await stack.get(`/orders/${orderId}`)).json as unknown as OrderDocument;
+  const refund = async () => (await stack.get(path)).json as unknown as RefundDocument;
+  const atProvider = (what: string, body: object) =>
+    stack.payment.json(`/demo/orders/${orderId}/${what}`, {
+      method: 'POST',
+      body: JSON.stringify(body),
+    });
+  const act = (action: string, body: object = {}) =>
+    stack.send(`${path}/${action}`, {
+      token: 'ops-token',
+      body: { why: 'by hand', ...(path.endsWith('undo') && { step: 'payment' }), ...body },
+    });
+  const requestRefund = (amount: number, prefer = 'respond-async') =>
+    stack.send(`/orders/${orderId}/refunds`, {
+      body: { amount },
+      headers: { 'idempotency-key': randomUUID(), prefer },
+    });
+  const refundable = async () => (await requestRefund(9_999)).json['refundable'];
+  const paidByProvider = async () =>
+    (await stack.payment.kinds(orderId)).filter((kind) => kind === 'refund').length;
+  const untilKept = (amount?: number) => until(async () => (await order()).amountKept === amount);
+  const untilRefund = (status: string) => until(async () => (await refund()).status === status);
+
+  async function place(body: object, fault?: object): Promise<void> {
+    await stack.payment.faults(fault ? [{ operation: 'refund', ...fault }] : []);
+    const { json } = await stack.post(
+      { userId: 'u1', amount: 3_000, currency: 'USD', ...body },
+      { headers: { prefer: 'respond-async' } },
+    );
+    orderId = String(json['orderId']);
+    path = `/orders/${orderId}/undo`;
+    await until(async () => !['processing', 'compensating'].includes((await order()).status));
+  }
+
+  async function stickRefund(body: object = {}, fault: object = REJECTS): Promise<void> {
+    await place(body, fault);
+    path = `/orders/${orderId}/refunds/${String((await requestRefund(1_000)).json['refundId'])}`;
+    await until(async () => (await refund()).needsAttention);
+  }
+
+  /** @returns the warning. */
+  async function resolve(body?: object): Promise<string> {
+    const { status, json, text } = await act('resolve', body);
+    assert.equal(status, 202, text);
+    await (path.endsWith('undo') ? ended(stack, orderId) : untilRefund('succeeded'));
+    return (json['warning'] as string | undefined) ?? '';
+  }
+
+  async function assertRefused(says: RegExp, body?: object): Promise<void> {
+    const { status, json, text } = await act('resolve', { ...OUTSIDE, ...body });
+    assert.deepEqual([status, json['type']], [409, '/problems/paid-outside-refused'], text);
+    assert.match(String(json['detail']), says);
+  }
+
+  async function assertExplained(says?: RegExp): Promise<void> {
+    const { exitCode, out } = await cli('explain', orderId);
+    assert.equal(exitCode, says ? 5 : 0, out);
+    if (says) assert.match(out, says);
+  }
+
+  async function assertOwedAgain(): Promise<void> {
+    await untilRefund('failed');
+    assert.deepEqual([(await order()).amountRefunded, await refundable()], [0, 3_000]);
+    await assertExplained();
+  }
+
+  describe('with a stuck refund of 1000', () => {
+    it('follows the refund that was pending at the resolve', async () => {
+      await stickRefund(SLOW, { fault: 'drop-after' });
+      await assertRefused(/is pending at the provider/);
+
+      assert.match(await resolve(), /is pending at the provider/);
+      assert.deepEqual([(await order()).amountPending, await refundable()], [1_000, 2_000]);
+
+      await atProvider('refund-result', FAILED);
+      await assertOwedAgain();
+    });
+
+    it('follows the dispute that was open at the resolve', async () => {
+      await stickRefund();
+      await atProvider('dispute', { notify: false });
+      await assertRefused(/is disputed/);
+
+      assert.match(await resolve(), /is disputed/);
+      assert.match((await cli('list-refunds', orderId)).out, /Do not pay that amount/);
+
+      await atProvider('dispute', { status: 'won' });
+      await assertOwedAgain();
+    });
+
+    it('follows a linked refund from the dashboard, and takes one payment outside after its failure', async () => {
+      await stickRefund();
+      await resolve();
+      await atProvider('refunds', { amount: 1_000 });
+      assert.equal((await order()).amountRefunded, 1_000);
+      await atProvider('refund-result', FAILED);
+      await assertOwedAgain();
+
+      assert.equal((await act('resolve')).status, 409);
+      const responses = await Promise.all([1, 2, 3].map(() => act('resolve', OUTSIDE)));
+
+      assert.deepEqual(responses.map(({ status }) => status).sort(), [202, 409, 409]);
+      assert.deepEqual([(await refund()).status, await refundable()], ['succeeded', 2_000]);
+      await assertExplained();
+    });
+
+    it('never links a payment outside, and reports a total above the charge', async () => {
+      await stickRefund();
+      const { refundId } = await refund();
+      const ran = await cli(
+        'ops',
+        'resolve-refund',
+        orderId,
+        refundId,
+        '--paid-outside',
+        '--why',
+        'bank',
+      );
+      assert.equal(ran.exitCode, 0, ran.err);
+      await untilRefund('succeeded');
+      assert.match((await cli('list-refunds', orderId)).out, /resolve \(paid outside\)/);
+
+      await atProvider('refunds', { amount: 1_000 });
+      assert.equal(await refundable(), 1_000);
+      await assertExplained();
+
+      await atProvider('refunds', { amount: 2_000 });
+      await assertExplained(/returned 4000, more than its charge of 3000/);
+    });
+
+    it('reports a later refund from the dashboard that is not linked', async () => {
+      await stickRefund();
+      await resolve();
+
+      await atProvider('refunds', { amount: 1_200 });
+
+      await assertExplained(/later refund re_\w+ of 1200 at the provider is not linked/);
+    });
+
+    it('sends it beside a refund from the dashboard only on a retry after each warning', async () => {
+      const retryUntilWarnedOf = async (count: number) => {
+        assert.equal((await act('retry')).status, 202);
+        await until(async () => (await refund()).warning?.match(/re_/g)?.length === count);
+        assert.equal(await paidByProvider(), count);
+      };
+      await stickRefund();
+      await stack.payment.faults([]);
+
+      await atProvider('refunds', { amount: 1_000, notify: false });
+      await retryUntilWarnedOf(1);
+      await atProvider('refunds', { amount: 1_000, notify: false });
+      await retryUntilWarnedOf(2);
+      await act('retry');
+
+      await untilRefund('succeeded');
+      assert.equal(await paidByProvider(), 3);
+    });
+
+    it('keeps its date, and so its guard, if the request is repeated after a restore', async () => {
+      await stickRefund();
+      const { refundId, createdAt } = await refund();
+      const { rows } = await stack.ordersPool.query<{ key: string }>(
+        `with lost as (delete from order_refunds where refund_id = $1)
+         delete from claims where resource_id = $1 returning idempotency_key as key`,
+        [refundId],
+      );
+
+      const headers = { 'idempotency-key': rows[0]!.key, prefer: 'respond-async' };
+      await stack.send(`/orders/${orderId}/refunds`, { body: { amount: 1_000 }, headers });
+
+      assert.equal((await refund()).createdAt, createdAt);
+    });
+  });
+
+  it('sends a refund although the dashboard had one of its amount before', async () => {
+    await place({}, { fault: 'error-before', status: 503, times: 1 });
+    await atProvider('refunds', { amount: 1_000, notify: false });
+
+    assert.equal((await requestRefund(1_000, 'wait=60')).status, 201);
+  });
+
+  it('does not settle a failed refund that no longer fits the remainder', async () => {
+    await place({});
+    path = `/orders/${orderId}/refunds/${String((await requestRefund(1_000, 'wait=60')).json['refundId'])}`;
+    await atProvider('refund-result', FAILED);
+    await atProvider('refunds', { amount: 2_500, notify: false });
+
+    await assertRefused(/only \$5.00 remains/);
+    await assertRefused(/returns no money/, { step: 'restock' });
+  });
+
+  it('refuses paidOutside below level 4, and keeps the rules of a resolve from then', async () => {
+    await place({ ...SOLD_OUT, ...SLOW });
+    const setLevel = (level: number) =>
+      stack.ordersPool.query('update settings set workflow_version = $1', [level]);
+    await setLevel(3);
+    try {
+      const { send } = apiClient(await stack.startApi());
+      const resolveWith = (more: object) =>
+        send(`${path}/resolve`, {
+          token: 'ops-token',
+          body: { step: 'payment', why: 'bank', ...more },
+        });
+      assert.match((await resolveWith(OUTSIDE)).text, /409.*order-saga upgrade/);
+      assert.equal((await resolveWith({})).status, 202);
+    } finally {
+      await setLevel(NEWEST_LEVEL);
+    }
+    await ended(stack, orderId);
+
+    await atProvider('refund-result', FAILED);
+
+    assert.equal((await order()).amountKept, undefined);
+    await assertExplained(/resolved before level 4 and counts as paid, but the provider’s refund/);
+  });
+
+  describe('that is sold out', () => {
+    it('keeps the money if a refund fails that was pending at a bare signal', async () => {
+      await place({ ...SOLD_OUT, ...SLOW });
+      await assertRefused(/is pending at the provider/);
+      const handle = stack.temporal.workflow.getHandle((await order()).sagaId);
+      await handle.signal('resolveUndo', { step: 'payment', who: 'ada', why: 'pending' });
+      await ended(stack, orderId);
+
+      await atProvider('refund-result', FAILED);
+
+      await untilKept(3_000);
+      await assertExplained();
+    });
+
+    it('keeps the disputed part once the shop wins', async () => {
+      await place(SOLD_OUT, REJECTS);
+      await atProvider('dispute', { amount: 2_000 });
+      assert.match(await resolve(), /is disputed.*still holds \$10.00/);
+
+      await atProvider('dispute', { status: 'won' });
+
+      await untilKept(2_000);
+    });
+
+    it('follows each refund from the dashboard, until it is paid outside', async () => {
+      await place(SOLD_OUT, REJECTS);
+      await assertRefused(/returns no money/, { step: 'inventory' });
+      for (const what of ['the compensation', 'money-kept']) {
+        await resolve({ why: what });
+        await atProvider('refunds', {});
+        const { amountRefunded, amountSettled } = await order();
+        assert.deepEqual([amountRefunded, amountSettled], [3_000, undefined], what);
+        await atProvider('refund-result', FAILED);
+        await untilKept(3_000);
+      }
+
+      assert.equal(
+        (await cli('ops', 'resolve', orderId, 'payment', '--paid-outside', '--why', 'bank'))
+          .exitCode,
+        0,
+      );
+      await atProvider('refunds', {});
+      await assertExplained(/returned 6000, more than its charge of 3000/);
+      await atProvider('refund-result', FAILED);
+      assert.deepEqual((await order()).attention, []);
+    });
+
+    it('has its date and its payment outside again after a restore', async () => {
+      await place(SOLD_OUT, REJECTS);
+      await resolve(OUTSIDE);
+      const handle = stack.temporal.workflow.getHandle((await order()).sagaId);
+      await handle.result();
+
+      await stack.ordersPool.query(
+        `with a as (delete from operator_actions where saga_id = $1), b as (delete from persistent_calls where saga_id = $1),
+           c as (delete from claims where resource_id = $1), d as (delete from order_payments where order_id = $1)
+         delete from orders where order_id = $1`,
+        [orderId],
+      );
+
+      await ended(stack, orderId);
+      const { steps, createdAt } = await order();
+      assert.equal(steps[0]?.interventions?.[0]?.paidOutside, true);
+      assert.equal(createdAt, (await handle.describe()).startTime.toISOString());
+    });
+  });
+});
