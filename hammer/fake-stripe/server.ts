@@ -102,6 +102,7 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
   const requests: RequestRecord[] = [];
   const late: (() => Promise<unknown>)[] = [];
   const gates: { operation: Operation; pass: () => Promise<void> }[] = [];
+  const rejections = new Map<Operation, ApiError>();
   let denied: readonly Operation[] = [];
   let skewMs = 0;
   const now = (): number => Date.now() + skewMs;
@@ -148,6 +149,8 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
     if (denied.includes(route.operation) || (isChargeRead && denied.includes('retrieve-charge'))) {
       throw NOT_PERMITTED;
     }
+    const rejection = rejections.get(route.operation);
+    if (rejection !== undefined) throw rejection;
     const run = (): Promise<Reply> => runOnce(route, key, `${path}?${form}`, fault);
     if (fault === 'rate-limit') throw RATE_LIMIT;
     if (fault === 'key-in-use') throw KEY_IN_USE;
@@ -215,6 +218,11 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
     events: events.all,
     /** Rejects these operations with 403, as for a restricted key. Each call replaces the list. */
     deny: (...operations: Operation[]): void => void (denied = operations),
+    /** Responds to an operation with this error, and stores nothing under the key. @returns a function that ends it. */
+    reject(operation: Operation, error: ApiError): () => void {
+      rejections.set(operation, error);
+      return () => void rejections.delete(operation);
+    },
     /** Adds paid intents without metadata, spread evenly over the last `overMs`. Call it before any other is made. */
     addForeignPayments(count: number, overMs = 0): void {
       const skewBefore = skewMs;

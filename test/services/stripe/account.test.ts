@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { ApiError } from '../../../hammer/fake-stripe/account.js';
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe, FakeStripeOptions } from '../../../hammer/fake-stripe/server.js';
 import { createDatabase } from '../../support/postgres.js';
@@ -173,6 +174,24 @@ describe("the payment service and the shop's Stripe account", () => {
       assert.equal((await (await stalled()).charge(order)).status, 503);
       assert.equal(stripe.intentsOf(order).length, 1);
     });
+  });
+
+  it('charges once after a 503 that Stripe has not stored, a restore, and a list that lags', async () => {
+    const service = await start();
+    const restore = await backUp(database.pool);
+    const recover = stripe.reject(
+      'create',
+      new ApiError(503, 'Unavailable.', { type: 'api_error' }),
+    );
+    assert.equal((await service.charge(order)).status, 503);
+    recover();
+    // The payment's date keeps it out of the list, so only its key leads to it.
+    await service.charge(order);
+    Object.assign(stripe.intentOf(order), { created: 0 });
+    await restore();
+
+    assert.equal((await service.charge(order)).status, 201);
+    assert.equal(stripe.moneyOf(order).charges, 1);
   });
 
   it('polls events once for all replicas, and rarely when idle', async () => {

@@ -38,8 +38,8 @@ export function isAboutAccount({
 export const isBusy = ({ code }: Stripe.errors.StripeError): boolean =>
   code === 'rate_limit' || code === 'lock_timeout' || code === 'idempotency_key_in_use';
 
-/** @param isNotFoundDefinite for a create, where a 404 is about the payment method or the customer. */
-export function translate(error: unknown, log: Log, isNotFoundDefinite = false): Error {
+/** @param isCreate whether the call creates a payment. A 404 is then about the payment method or the customer. */
+export function translate(error: unknown, log: Log, isCreate = false): Error {
   if (!(error instanceof Stripe.errors.StripeError)) {
     return error instanceof Error ? error : new Error('The call to Stripe failed.');
   }
@@ -54,10 +54,13 @@ export function translate(error: unknown, log: Log, isNotFoundDefinite = false):
   }
   if (status === undefined) return new Error(`Stripe could not be reached. ${text}`);
   const message = `Stripe responded with ${status}. ${text}`;
+  // Only a replay proves that Stripe has stored the error. A skipped key that is still free would create a second
+  // payment after a restore.
+  if (status >= 500 && isCreate && !isReplay) return new Error(message);
   if (status >= 500 || rawType === 'idempotency_error') return new KeySpent(message);
   if (isAboutAccount(error))
     return new AccountFault(code === undefined ? message : `${message} (${code})`, { isReplay });
-  const isMissing = status === 404 && (isNotFoundDefinite || param === 'confirmation_token');
+  const isMissing = status === 404 && (isCreate || param === 'confirmation_token');
   const isDefinite = status === 400 || status === 402 || isMissing;
   if (!isDefinite || isBusy(error)) return new Error(message);
   log.info({ code, param }, message);
