@@ -113,17 +113,27 @@ export function createAccount(world: {
     return intent;
   }
 
-  /** Opens a dispute of a paid intent, or changes its status. The amount and the reason count only at the opening. */
+  /** Opens a dispute of a paid intent, or changes its status. The options count only at the opening. */
   function dispute(
     id: string,
     status: DisputeStatus = 'needs_response',
-    { amount = intentOf(id).amount, reason = 'fraudulent' } = {},
+    {
+      amount = intentOf(id).amount,
+      reason = 'fraudulent',
+      caseType = 'chargeback',
+      isAnother = false,
+    } = {},
   ): Dispute {
     const { currency, latest_charge: charge } = inState(id, 'succeeded');
     const about = { payment_intent: id, charge: charge!, amount, currency, reason, metadata: {} };
+    const details = {
+      payment_method_details: { card: { case_type: caseType } },
+      balance_transactions: [],
+    };
     return disputes.put(
-      { id: newId('du'), object: 'dispute', created: seconds(), ...about },
+      { id: newId('du'), object: 'dispute', created: seconds(), ...about, ...details },
       status,
+      isAnother,
     );
   }
 

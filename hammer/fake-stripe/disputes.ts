@@ -1,4 +1,4 @@
-/** The fake account's disputes. A payment has at most one. */
+/** The fake account's disputes. */
 import type { Subject } from './events.js';
 
 export type DisputeStatus =
@@ -8,7 +8,8 @@ export type DisputeStatus =
   | 'needs_response'
   | 'under_review'
   | 'won'
-  | 'lost';
+  | 'lost'
+  | 'prevented';
 
 export interface Dispute {
   readonly id: string;
@@ -20,26 +21,36 @@ export interface Dispute {
   readonly created: number;
   readonly reason: string;
   readonly metadata: Readonly<Record<string, string>>;
+  readonly payment_method_details: { readonly card: { readonly case_type: string } };
+  readonly balance_transactions: { readonly amount: number }[];
   status: DisputeStatus;
   is_charge_refundable: boolean;
 }
 
-const CLOSED: readonly DisputeStatus[] = ['won', 'lost', 'warning_closed'];
+const CLOSED: readonly DisputeStatus[] = ['won', 'lost', 'warning_closed', 'prevented'];
 
 export function createDisputes(emit: (type: string, subject: Subject) => void) {
+  const all: Dispute[] = [];
+  /** Each payment's newest. */
   const byIntent = new Map<string, Dispute>();
   return {
-    all: (): Dispute[] => [...byIntent.values()],
+    all: (): Dispute[] => [...all],
     of: (intentId: string): Dispute | undefined => byIntent.get(intentId),
-    /** Opens the dispute, or moves the payment's existing one to the status. */
-    put(fields: Omit<Dispute, 'status' | 'is_charge_refundable'>, status: DisputeStatus): Dispute {
-      const known = byIntent.get(fields.payment_intent);
+    /** Opens the dispute, or moves the payment's newest one to the status. */
+    put(
+      fields: Omit<Dispute, 'status' | 'is_charge_refundable'>,
+      status: DisputeStatus,
+      isAnother: boolean,
+    ): Dispute {
+      const known = isAnother ? undefined : byIntent.get(fields.payment_intent);
       // An inquiry, whose statuses begin with "warning", has withdrawn no money.
       const state = {
         status,
-        is_charge_refundable: status === 'won' || status.startsWith('warning'),
+        is_charge_refundable:
+          status === 'won' || status === 'prevented' || status.startsWith('warning'),
       };
       const dispute = Object.assign(known ?? fields, state);
+      if (known === undefined) all.push(dispute);
       byIntent.set(fields.payment_intent, dispute);
       const change = CLOSED.includes(status) ? 'closed' : 'updated';
       emit(`charge.dispute.${known === undefined ? 'created' : change}`, dispute);

@@ -1,10 +1,14 @@
 /** The payment service in Stripe mode, in this process, and the calls that a worker makes to it. */
+import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
+import { Value } from 'typebox/value';
+import { TotalsPageSchema } from '../../../src/domain/payment-contract.js';
 import { parseConfig } from '../../../src/platform/config.js';
 import { createLogger } from '../../../src/platform/logger.js';
 import { metricsText } from '../../../src/platform/metrics/registry.js';
 import { buildAdapterApp } from '../../../src/services/payment/adapter/app.js';
+import type { TotalsPage } from '../../../src/services/payment/payments.js';
 import { createStripeProvider } from '../../../src/services/payment/stripe/provider.js';
 
 export const TOKEN = 'payment-token';
@@ -66,6 +70,14 @@ export async function startStripeService(
     refund: (orderId: string, amount: number, name = 'first') =>
       send(`${pathOf(orderId)}/refunds`, `${orderId}:${name}:refund`, { orderId, amount }),
     read: async (orderId: string) => (await send(pathOf(orderId))).body,
+    /** The first page of the provider's payments, newest first. */
+    async totals(): Promise<TotalsPage['payments']> {
+      const { body, summary } = await send(
+        '/provider/payments?from=2000-01-01T00:00:00Z&to=2100-01-01T00:00:00Z',
+      );
+      assert.ok(Value.Check(TotalsPageSchema, body), `${summary}: ${JSON.stringify(body)}`);
+      return (body as unknown as TotalsPage).payments;
+    },
     /** Such as `charge 1000`. */
     async ledger(orderId: string): Promise<string[]> {
       const { body } = await send(`/ledger?orderId=${orderId}`);

@@ -1,8 +1,9 @@
 /** The reads that follow a payment after its charge. Each needs a permission that a restricted key may lack. */
 import type Stripe from 'stripe';
 import type { Provider } from '../adapter/provider.js';
+import { readDispute } from './disputes.js';
 import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
-import { paymentIdOf, toDispute } from './objects.js';
+import { paymentIdOf } from './objects.js';
 
 const EVENT_TYPES = [
   'refund.created',
@@ -30,14 +31,7 @@ export function changeReads(stripe: Stripe, fail: (error: unknown) => never): Ch
   }
 
   return {
-    async dispute(id) {
-      const page = await ifOffered(stripe.disputes.list({ payment_intent: id }), fail);
-      if (page === undefined) return undefined;
-      // A payment rarely has several. The newest that holds its money comes first.
-      const all = itemsOf(page);
-      const dispute = all.find((one) => !one.is_charge_refundable) ?? all[0];
-      return dispute && toDispute(dispute);
-    },
+    dispute: (id) => readDispute(stripe, id, fail),
 
     async events({ since, withPayments }, cursor) {
       const types = withPayments ? [...EVENT_TYPES, ...PAYMENT_TYPES] : EVENT_TYPES;

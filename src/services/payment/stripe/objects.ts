@@ -66,7 +66,7 @@ export function toRefund(refund: Stripe.Refund): ProviderRefund {
   if (status === undefined) throw unknownStatus('Refund', refund.status);
   return {
     id: refund.id,
-    refundKey: metadataOf(refund)['refund_key'],
+    refundKey: refundKeyOf(refund),
     amount: fromStripeAmount(refund.amount, refund.currency.toUpperCase()),
     status,
     failureCode:
@@ -75,6 +75,10 @@ export function toRefund(refund: Stripe.Refund): ProviderRefund {
     createdAt: new Date(refund.created * 1000),
   };
 }
+
+/** Undefined for a refund that the service did not make. */
+export const refundKeyOf = (refund: Stripe.Refund): string | undefined =>
+  metadataOf(refund)['refund_key'];
 
 const pendingReasonOf = ({ status, pending_reason: reason }: Stripe.Refund): string | undefined =>
   status === 'requires_action' ? status : (reason ?? undefined);

@@ -1,0 +1,110 @@
+import assert from 'node:assert/strict';
+import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
+import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import type { DisputeStatus } from '../../../hammer/fake-stripe/disputes.js';
+import { createDatabase } from '../../support/postgres.js';
+import type { TestDatabase } from '../../support/postgres.js';
+import { newOrder, startStripeService } from './service.js';
+import type { StripeService } from './service.js';
+
+describe('the disputes of a payment of 1000', () => {
+  let database: TestDatabase;
+  let stripe: FakeStripe;
+  let service: StripeService;
+  let order: string;
+
+  beforeEach(async () => {
+    [database, stripe] = await Promise.all([createDatabase('payment'), startFakeStripe()]);
+    service = await startStripeService(database.pool, stripe);
+    order = newOrder();
+    await service.charge(order);
+  });
+  afterEach(async () => {
+    await service.app.close();
+    await Promise.all([stripe.close(), database.drop()]);
+  });
+
+  const dispute = (status: DisputeStatus, amount: number, caseType = 'chargeback') =>
+    stripe.account.dispute(stripe.intentOf(order).id, status, {
+      amount,
+      caseType,
+      isAnother: true,
+    });
+  const resolve = (amount: number) => dispute('prevented', amount, 'resolution');
+  const refundOutside = (amount: number) =>
+    stripe.account.refund({ payment_intent: stripe.intentOf(order).id, amount: String(amount) });
+
+  /** The charge and the totals must agree. */
+  async function reported(): Promise<string> {
+    const { dispute, amountRefunded } = (await service.totals())[0]!;
+    assert.deepEqual((await service.read(order))['dispute'], dispute);
+    return `${dispute!.status} ${dispute!.amount}, refunded ${amountRefunded}`;
+  }
+
+  it('take nothing if Stripe has blocked them', async () => {
+    dispute('prevented', 1000, 'block');
+
+    assert.equal(await reported(), 'prevented 1000, refunded 0');
+  });
+
+  it('count a resolution as lost', async () => {
+    resolve(1000);
+
+    assert.equal(await reported(), 'lost 1000, refunded 0');
+  });
+
+  for (const amount of [400, 1000]) {
+    it(`count a resolution and its refund once, for ${amount}`, async () => {
+      resolve(amount);
+      const { id } = refundOutside(amount);
+      assert.equal(await reported(), `prevented ${amount}, refunded ${amount}`);
+
+      stripe.account.settleRefund(id, 'failed');
+      assert.equal(await reported(), `lost ${amount}, refunded 0`);
+    });
+  }
+
+  it('match a refund with only one resolution', async () => {
+    resolve(300);
+    resolve(300);
+    refundOutside(300);
+
+    assert.equal(await reported(), 'lost 300, refunded 300');
+  });
+
+  it('count a resolution beside an old refund, a smaller one and one of the service', async () => {
+    refundOutside(200);
+    stripe.advanceClock(86_400_000);
+    refundOutside(100);
+    await service.refund(order, 200);
+    resolve(200);
+
+    assert.equal(await reported(), 'lost 200, refunded 500');
+  });
+
+  it('exceed the charge with a resolution only if Stripe has withdrawn it', async () => {
+    await service.refund(order, 300);
+    const { balance_transactions: withdrawals } = resolve(1000);
+    assert.equal(await reported(), 'lost 700, refunded 300');
+    refundOutside(700);
+    assert.equal(await reported(), 'prevented 1000, refunded 1000');
+
+    withdrawals.push({ amount: -1000 });
+    assert.equal(await reported(), 'lost 1000, refunded 1000');
+  });
+
+  it('keep a lost one after a later one is won', async () => {
+    dispute('lost', 1000);
+    dispute('won', 1000).is_charge_refundable = false;
+
+    assert.equal(await reported(), 'lost 1000, refunded 0');
+  });
+
+  it('add up, under the status of the open one', async () => {
+    dispute('needs_response', 300);
+    dispute('lost', 400);
+    dispute('warning_needs_response', 100);
+
+    assert.equal(await reported(), 'needs_response 700, refunded 0');
+  });
+});
