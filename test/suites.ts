@@ -45,6 +45,7 @@ const SUITES = {
     [
       'e2e/interrupted/killed-processes',
       'services/stripe/stack',
+      'launcher/payment-notices',
       'orders/stripe-mirror',
       'e2e/upgrade/data-folder',
     ],

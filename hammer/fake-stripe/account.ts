@@ -148,7 +148,9 @@ export function createAccount(world: {
     const token = tokens.get(id);
     if (token === undefined) throw missing(404, param, id);
     const fits = token.isManual === (intent.capture_method === 'manual');
-    if (token.isUsed || token.expiresAt <= world.now() || !fits) throw invalid(param);
+    if (token.isUsed || token.expiresAt <= world.now()) throw invalid(param);
+    if (!fits)
+      throw new ApiError(400, 'The capture_method does not match that of Stripe Elements.');
     token.isUsed = true;
     return token.method;
   }

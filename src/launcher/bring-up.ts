@@ -6,6 +6,7 @@ import { joiningEnvironment, childEnvironment } from './environment.js';
 import type { StackSettings } from './environment.js';
 import type { Addresses } from './greeting.js';
 import type { LaunchOptions, AppProcess } from './launch-options.js';
+import { startPaymentNotices } from './payment-notices.js';
 import { READY_TIMEOUT_MS, waitForUrl } from './process/readiness.js';
 import { startAppProcess } from './process/server-process.js';
 import type { ProcessName } from './stack-file.js';
@@ -69,7 +70,7 @@ async function bringUpProcess(
   url: string | undefined,
   env: Readonly<Record<string, string>>,
   { config, dataDir }: StackSettings,
-  { programOf, signal }: LaunchOptions,
+  { programOf, say, signal }: LaunchOptions,
 ): Promise<void> {
   const supervised = await stack.start(
     {
@@ -88,6 +89,7 @@ async function bringUpProcess(
   const child = supervised.child();
   if (url !== undefined && child !== undefined) {
     await waitForUrl(child, `${url}/readyz`, READY_TIMEOUT_MS, signal);
+    if (name === 'payment') await startPaymentNotices(child.logFile, say, signal);
   }
 }
 

@@ -3,6 +3,7 @@ import { Problem } from '../../../platform/http/problem.js';
 import type { Charge, ChargeDetails, ChargeRef, Payments } from '../payments.js';
 import { PAYMENT_PROBLEMS } from '../problems.js';
 import type { Context } from './context.js';
+import { reportIfInvalid } from './health.js';
 import { readMoney, syncDispute } from './money.js';
 import { findPayment, isCreated, markPending, openPayment } from './payment-rows.js';
 import { savePayment, StaleRow } from './payment-rows.js';
@@ -53,6 +54,7 @@ async function create(
   const key = `${row.chargeKey}:create:${row.attempt}`;
   const payment = await provider.create(request, key).catch(async (error: unknown) => {
     if (error instanceof Rejected) {
+      await reportIfInvalid(context, row.orderId, error);
       throw declined(await savePayment(pool, row, { state: 'declined', declineCode: error.code }));
     }
     // Only a stored error advances the key, so that after a restore the same keys lead to the same payment.

@@ -1,9 +1,13 @@
-/** Faults of the shop's own account at the provider, and the report at `GET /provider`. */
+/** Faults of the shop's own account or set-up at the provider, and the report at `GET /provider`. */
 import { providerUnavailable } from '../problems.js';
 import { alert } from './alerts.js';
 import type { Context } from './context.js';
+import { InvalidRequest } from './provider-errors.js';
 import { AccountFault } from './provider.js';
 import type { Finding } from './provider.js';
+
+/** The provider's explanation may quote a customer's input. */
+const MAX_EXPLANATION_LENGTH = 1_000;
 
 /** Alerts and stores an account fault that has failed a call. @returns the error to respond with. */
 export async function reportFault({ pool, logger }: Context, error: unknown): Promise<unknown> {
@@ -17,6 +21,23 @@ export async function reportFault({ pool, logger }: Context, error: unknown): Pr
   return providerUnavailable({ detail, cause });
 }
 
+/** Logs and stores why a payment was invalid, if it was. It raises no alert, because any customer can send a bad token. */
+export async function reportIfInvalid(
+  { pool, logger }: Context,
+  orderId: string,
+  error: unknown,
+): Promise<void> {
+  if (!(error instanceof InvalidRequest)) return;
+  const problem = error.explanation.replaceAll(/\p{Cc}/gu, ' ').slice(0, MAX_EXPLANATION_LENGTH);
+  logger.warn(
+    { reason: 'invalid-request', orderId, problem },
+    'An order was declined because the provider found its payment invalid.',
+  );
+  await pool.query('update provider_status set invalid_request = $1, invalid_request_at = now()', [
+    problem,
+  ]);
+}
+
 export async function checkProvider({ pool, provider }: Context): Promise<object> {
   const identity = { provider: provider.name, livemode: provider.isLive };
   try {
@@ -24,6 +45,7 @@ export async function checkProvider({ pool, provider }: Context): Promise<object
     const findings = [
       ...((await provider.diagnose?.()) ?? []),
       ...(await pool.query<Finding>(RECENT_FAULT)).rows,
+      ...(await pool.query<object>(RECENT_INVALID_REQUEST)).rows,
     ];
     return { ...identity, ok: true, ...(findings.length > 0 && { findings }) };
   } catch (error) {
@@ -31,11 +53,17 @@ export async function checkProvider({ pool, provider }: Context): Promise<object
   }
 }
 
-/** A fault counts for a day, or until a payment or a refund succeeds. */
+/** Whether the time in this column is within a day, and no payment has succeeded since. */
+const isCurrent = (column: string): string => `
+  ${column} > now() - interval '1 day' and not exists (
+    select from provider_payments
+    where created_at > ${column} - interval '1 hour' and greatest(authorized_at, charged_at) > ${column})`;
+
+/** A refund that succeeds also ends a fault. */
 const RECENT_FAULT = `
   select 'account' as feature, fault as problem from provider_status
-  where fault_at > now() - interval '1 day'
-    and not exists (
-      select from provider_payments
-      where created_at > fault_at - interval '1 hour' and greatest(authorized_at, charged_at) > fault_at)
+  where ${isCurrent('fault_at')}
     and not exists (select from provider_refunds where kind <> 'outside' and made_at > fault_at)`;
+
+const RECENT_INVALID_REQUEST = `
+  select 'checkout' as feature, invalid_request as problem from provider_status where ${isCurrent('invalid_request_at')}`;

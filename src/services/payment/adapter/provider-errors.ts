@@ -2,6 +2,16 @@ import { Problem } from '../../../platform/http/problem.js';
 import { providerUnavailable } from '../problems.js';
 import { AccountFault, KeySpent, Rejected } from './provider.js';
 
+/** The provider rejected the request itself, and no bank declined it. The shop's set-up may be the cause. */
+export class InvalidRequest extends Rejected {
+  readonly explanation: string;
+
+  constructor(code: string, explanation: string) {
+    super(code);
+    this.explanation = explanation;
+  }
+}
+
 /** Turns a failed provider call into a 503. */
 export function unknownOutcome(cause: unknown): never {
   throw cause instanceof Problem ? cause : providerUnavailable({ cause });

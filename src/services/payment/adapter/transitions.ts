@@ -1,6 +1,7 @@
 /** Changes a payment's state at the provider, and saves the result. */
 import { providerUnavailable } from '../problems.js';
 import type { Context } from './context.js';
+import { reportIfInvalid } from './health.js';
 import { savePayment } from './payment-rows.js';
 import type { CreatedRow, PaymentRow } from './payment-rows.js';
 import { isStored, unknownOutcome } from './provider-errors.js';
@@ -97,6 +98,9 @@ async function move(
     payment,
     isDeclined ? (error as Rejected).code : undefined,
   );
+  if (isDeclined && (payment.status === 'created' || payment.status === 'declined')) {
+    await reportIfInvalid(context, row.orderId, error);
+  }
   if (isDecided(payment, error)) return { row, payment, isNew: error === undefined };
   if (error === undefined || isStored(error)) await useNextKey(context, row);
   const detail = `The payment is still ${payment.status} after the ${operation}. Repeat the call with the same key.`;

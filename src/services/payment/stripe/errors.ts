@@ -1,6 +1,7 @@
 /** Classifies the SDK's errors (https://docs.stripe.com/error-low-level). The originals hold secrets, so none is rethrown. */
 import type { FastifyBaseLogger } from 'fastify';
 import Stripe from 'stripe';
+import { InvalidRequest } from '../adapter/provider-errors.js';
 import { AccountFault, KeySpent, Rejected } from '../adapter/provider.js';
 
 export type Log = Pick<FastifyBaseLogger, 'info' | 'error'>;
@@ -64,8 +65,15 @@ export function translate(error: unknown, log: Log, isCreate = false): Error {
   const isDefinite = status === 400 || status === 402 || isMissing;
   if (!isDefinite || isBusy(error)) return new Error(message);
   log.info({ code, param }, message);
+  // An unexpected state means that another call came first.
+  const isValid =
+    rawType === 'card_error' || !!declineCode || code === 'payment_intent_unexpected_state';
+  return isValid ? new Rejected(codeOf(error)) : new InvalidRequest(codeOf(error), message);
+}
+
+function codeOf({ code, decline_code: declineCode, param }: Stripe.errors.StripeError): string {
   const field = /^\w+$/.test(param ?? '') ? param : undefined;
-  if (code === 'resource_missing' && field !== undefined) return new Rejected(`unknown_${field}`);
-  if (code === 'refund_disputed_payment') return new Rejected('charge_disputed');
-  return new Rejected(declineCode || code || `invalid_${field ?? 'request'}`);
+  if (code === 'resource_missing' && field !== undefined) return `unknown_${field}`;
+  if (code === 'refund_disputed_payment') return 'charge_disputed';
+  return declineCode || code || `invalid_${field ?? 'request'}`;
 }
