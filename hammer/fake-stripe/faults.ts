@@ -14,7 +14,7 @@ export const READS = [
 ] as const;
 
 export type Operation =
-  (typeof READS)[number] | 'create' | 'confirm' | 'capture' | 'cancel' | 'refund';
+  (typeof READS)[number] | 'create' | 'confirm' | 'capture' | 'cancel' | 'refund' | 'create-token';
 
 export const FAULTS = [
   /** 429. Nothing happens, and nothing is stored under the key. */

@@ -17,6 +17,7 @@ const ACCEPTED: Readonly<Partial<Record<Operation, string>>> = {
   list: `${PAGING} created expand`,
   search: 'query limit',
   confirm: 'return_url payment_method off_session confirmation_token',
+  'create-token': 'payment_method',
   cancel: 'cancellation_reason',
   refund: 'payment_intent amount metadata reason',
   'list-refunds': `${PAGING} payment_intent`,
@@ -43,6 +44,10 @@ export function routeOf(
     [`POST /v1/payment_intents/${id}/cancel`]: [
       'cancel',
       () => account.cancel(id, params['cancellation_reason']),
+    ],
+    'POST /v1/test_helpers/confirmation_tokens': [
+      'create-token',
+      () => ({ id: account.createToken(params['payment_method'] ?? '') }),
     ],
     'POST /v1/refunds': ['refund', () => account.refund(params)],
     'GET /v1/refunds': [

@@ -12,7 +12,7 @@ export function demoPayments() {
 export async function stripePayments({ publishableKey, options }, currency, amount) {
   await new Promise((onload, reject) => {
     const onerror = () => reject(new Error('Stripe.js could not be loaded.'));
-    const script = { src: 'https://js.stripe.com/v3/', onload, onerror };
+    const script = { src: 'https://js.stripe.com/endive/stripe.js', onload, onerror };
     document.head.append(Object.assign(document.createElement('script'), script));
   });
   const stripe = window.Stripe(publishableKey);

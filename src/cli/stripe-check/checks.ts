@@ -14,11 +14,15 @@ export interface Check {
 }
 
 const THREE_D_SECURE = { paymentMethod: 'pm_card_authenticationRequired' };
-const RETURN_URL = { returnUrl: 'https://example.com/return' };
+export const RETURN_URL = { returnUrl: 'https://example.com/return' };
 /** How long after its confirm each cancel is sent. */
 const CANCEL_AFTER_MS = [0, 0, 20, 50, 100, 200, 400];
 
-async function requireStatus(sandbox: Sandbox, payment: TestPayment, expected: string) {
+export async function requireStatus(
+  sandbox: Sandbox,
+  payment: TestPayment,
+  expected: string,
+): Promise<undefined> {
   const status = await sandbox.statusOf(payment);
   assert.equal(status, expected, `${payment.id} is ${status}, not ${expected}`);
   return undefined;

@@ -1,5 +1,6 @@
 import { createInterface } from 'node:readline/promises';
 import { parseConfig } from '../../platform/config.js';
+import { InvalidRequest } from '../../services/payment/adapter/provider-errors.js';
 import { createStripeClient } from '../../services/payment/stripe/client.js';
 import { createStripeProvider } from '../../services/payment/stripe/provider.js';
 import { reasonOf } from '../../util/reason-of.js';
@@ -13,6 +14,7 @@ import type { Check } from './checks.js';
 import { currencyChecks } from './currency-checks.js';
 import { createSandbox } from './sandbox.js';
 import type { Sandbox } from './sandbox.js';
+import { tokenCheck } from './token-check.js';
 
 export interface StripeCheckOptions {
   readonly browser?: boolean;
@@ -52,7 +54,12 @@ async function runChecks(
 
   const sandbox = createSandbox(provider, patience * 1_000);
   const client = createStripeClient(config);
-  const checks = [...CHECKS, ...changeChecks(client), ...currencyChecks(client, SILENT)];
+  const checks = [
+    ...CHECKS,
+    tokenCheck(client, SILENT),
+    ...changeChecks(client),
+    ...currencyChecks(client, SILENT),
+  ];
   if (browser === true) checks.push(browserCheck(ask));
   const findings: Finding[] = [];
   for (const check of checks) {
@@ -71,7 +78,9 @@ async function run({ name, claim, needsLook, run }: Check, sandbox: Sandbox): Pr
   try {
     return { name, claim, result: needsLook === true ? 'look' : 'ok', remark: await run(sandbox) };
   } catch (error) {
-    return { name, claim, result: 'failed', remark: reasonOf(error).split('\n')[0] };
+    const reason =
+      error instanceof InvalidRequest ? `${error.explanation} (${error.code})` : reasonOf(error);
+    return { name, claim, result: 'failed', remark: reason.split('\n')[0] };
   } finally {
     await sandbox.cleanUp();
   }
