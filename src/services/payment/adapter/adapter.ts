@@ -11,6 +11,7 @@ import { reportFault } from './health.js';
 import { readEntries } from './ledger-entries.js';
 import { findOwner, totals } from './money.js';
 import { StaleRow } from './payment-rows.js';
+import { explainRead } from './provider-errors.js';
 import { createQueue } from './queue.js';
 import type { Recovery } from './recovery.js';
 import { refund } from './refunds.js';
@@ -29,10 +30,11 @@ export function createAdapter(context: Context, recovery: Recovery): Payments {
     capture: queued(context, byCharge, (_key, ref) => capture(context, recovery, ref)),
     compensate: queued(context, byCharge, (key, ref) => compensate(context, recovery, key, ref)),
     refund: queued(context, byCharge, (key, request) => refund(context, recovery, key, request)),
-    read: (chargeKey) => restarting(context, () => read(context, recovery, chargeKey)),
+    read: (chargeKey) =>
+      restarting(context, () => read(context, recovery, chargeKey).catch(explainRead)),
     entries: (orderId) => readEntries(context.pool, orderId),
     findOwner: (objectId) => findOwner(context, objectId),
-    totals: (period, cursor) => totals(context, period, cursor),
+    totals: (period, cursor) => totals(context, period, cursor).catch(explainRead),
   };
 }
 

@@ -12,6 +12,27 @@ export class InvalidRequest extends Rejected {
   }
 }
 
+/** One payment cannot be read, although the provider is up. A repeat gets the same result. */
+export class Unreadable extends Error {
+  readonly code: 'payment_unknown' | 'payment_unreadable';
+
+  constructor(code: Unreadable['code'], message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** Adds the cause to the 503 of a read. It stays a 503, because a 404 would say that nothing was charged. */
+export function explainRead(error: unknown): never {
+  const cause = error instanceof Problem ? error.cause : undefined;
+  if (!(cause instanceof Error)) throw error;
+  throw providerUnavailable({
+    cause,
+    detail: cause.message,
+    ...(cause instanceof Unreadable && { fields: { failureCode: cause.code } }),
+  });
+}
+
 /** Turns a failed provider call into a 503. */
 export function unknownOutcome(cause: unknown): never {
   throw cause instanceof Problem ? cause : providerUnavailable({ cause });

@@ -4,7 +4,7 @@ import type { Context } from './context.js';
 import { reportIfInvalid } from './health.js';
 import { savePayment } from './payment-rows.js';
 import type { CreatedRow, PaymentRow } from './payment-rows.js';
-import { isStored, unknownOutcome } from './provider-errors.js';
+import { isStored, unknownOutcome, Unreadable } from './provider-errors.js';
 import { Rejected } from './provider.js';
 import type { NewPayment, ProviderPayment } from './provider.js';
 
@@ -44,7 +44,8 @@ export function requireMatch(row: PaymentRow, payment: ProviderPayment): void {
   const { id, amount, currency } = payment;
   if (id === (row.paymentId ?? id) && amount === row.amount && currency === row.currency) return;
   const expected = `${row.paymentId ?? 'a payment'} of ${row.amount} ${row.currency ?? ''}`;
-  unknownOutcome(new Error(`Expected ${expected}, but got ${id} of ${amount} ${currency}.`));
+  const message = `Expected ${expected}, but the provider has ${id} of ${amount} ${currency}.`;
+  unknownOutcome(new Unreadable('payment_unreadable', message));
 }
 
 export async function retrieve(context: Context, row: CreatedRow): Promise<Observed> {

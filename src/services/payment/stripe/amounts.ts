@@ -1,4 +1,4 @@
-/** Converts between minor units by ISO 4217 and Stripe's units (https://docs.stripe.com/currencies). It never rounds. */
+/** Converts between minor units by ISO 4217 and Stripe's units (https://docs.stripe.com/currencies). It never rounds what it sends. */
 import { decimalsOf } from '../../../domain/currencies.js';
 import { Rejected } from '../adapter/provider.js';
 
@@ -25,6 +25,10 @@ export function toStripeAmount(amount: number, currency: string): number {
 
 export const fromStripeAmount = (amount: number, currency: string): number =>
   shift(amount, -extraDecimals(currency));
+
+/** For an amount that others have chosen, such as a dispute's. The contract has no fractions of a minor unit. */
+export const reportedAmount = (amount: number, currency: string): number =>
+  Math.ceil(fromStripeAmount(amount, currency));
 
 const shift = (amount: number, places: number): number =>
   places < 0 ? amount / 10 ** -places : amount * 10 ** places;

@@ -18,9 +18,10 @@ export async function readDispute(
   const disputes = page === undefined ? [] : itemsOf(page);
   if (!disputes.some(isResolution)) return combine(disputes);
   const [intent, refunds] = await Promise.all([
-    stripe.paymentIntents.retrieve(paymentId),
-    stripe.refunds.list(params),
-  ]).catch(fail);
+    ifOffered(stripe.paymentIntents.retrieve(paymentId), fail),
+    ifOffered(stripe.refunds.list(params), fail),
+  ]);
+  if (intent === undefined || refunds === undefined) return combine(disputes);
   return combine(countResolutions(disputes, intent.amount_received, itemsOf(refunds)));
 }
 

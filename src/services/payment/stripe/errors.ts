@@ -1,7 +1,7 @@
 /** Classifies the SDK's errors (https://docs.stripe.com/error-low-level). The originals hold secrets, so none is rethrown. */
 import type { FastifyBaseLogger } from 'fastify';
 import Stripe from 'stripe';
-import { InvalidRequest } from '../adapter/provider-errors.js';
+import { InvalidRequest, Unreadable } from '../adapter/provider-errors.js';
 import { AccountFault, KeySpent, Rejected } from '../adapter/provider.js';
 
 export type Log = Pick<FastifyBaseLogger, 'info' | 'error'>;
@@ -69,6 +69,18 @@ export function translate(error: unknown, log: Log, isCreate = false): Error {
   const isValid =
     rawType === 'card_error' || !!declineCode || code === 'payment_intent_unexpected_state';
   return isValid ? new Rejected(codeOf(error)) : new InvalidRequest(codeOf(error), message);
+}
+
+/** Like `translate`, for a read of one payment or of its refunds. */
+export function translateRead(error: unknown, log: Log, paymentId: string): Error {
+  if (error instanceof Stripe.errors.StripeError && error.code === 'resource_missing') {
+    const message = `Stripe does not know the payment ${paymentId}. It may belong to a sandbox or to another account.`;
+    return new Unreadable('payment_unknown', message);
+  }
+  const translated = translate(error, log);
+  return translated instanceof InvalidRequest
+    ? new Unreadable('payment_unreadable', translated.explanation)
+    : translated;
 }
 
 function codeOf({ code, decline_code: declineCode, param }: Stripe.errors.StripeError): string {

@@ -1,7 +1,8 @@
 /** Reads Stripe's objects. The SDK passes on whatever JSON it gets, so a status that is not known is an error. */
 import type Stripe from 'stripe';
+import { Unreadable } from '../adapter/provider-errors.js';
 import type { Dispute, NextAction, ProviderPayment, ProviderRefund } from '../adapter/provider.js';
-import { fromStripeAmount } from './amounts.js';
+import { fromStripeAmount, reportedAmount } from './amounts.js';
 import { isAboutAccount } from './errors.js';
 
 const PAYMENT_STATUSES: Readonly<Record<string, ProviderPayment['status']>> = {
@@ -84,7 +85,7 @@ const pendingReasonOf = ({ status, pending_reason: reason }: Stripe.Refund): str
   status === 'requires_action' ? status : (reason ?? undefined);
 
 export function toDispute({ id, status, amount, currency, reason }: Stripe.Dispute): Dispute {
-  return { id, status, amount: fromStripeAmount(amount, currency.toUpperCase()), reason };
+  return { id, status, amount: reportedAmount(amount, currency.toUpperCase()), reason };
 }
 
 /** The PaymentIntent that an object is, or belongs to. */
@@ -115,4 +116,7 @@ const metadataOf = (object: { readonly metadata: Stripe.Metadata | null }): Stri
   object.metadata ?? {};
 
 const unknownStatus = (type: string, status: unknown): Error =>
-  new Error(`Stripe returned a ${type} with the unknown status ${String(status)}.`);
+  new Unreadable(
+    'payment_unreadable',
+    `Stripe returned a ${type} with the unknown status ${String(status)}.`,
+  );

@@ -9,7 +9,7 @@ import { toStripeAmount } from './amounts.js';
 import { changeReads } from './changes.js';
 import { createStripeClient } from './client.js';
 import { diagnose } from './diagnosis.js';
-import { translate } from './errors.js';
+import { translate, translateRead } from './errors.js';
 import type { Log } from './errors.js';
 import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
 import { hasAccountFault, isOurs, toPayment, toRefund } from './objects.js';
@@ -32,8 +32,13 @@ export function createStripeProvider(config: Config, log: Log): Required<Provide
   const fail = (error: unknown): never => {
     throw translate(error, log);
   };
+  const failRead =
+    (id: string) =>
+    (error: unknown): never => {
+      throw translateRead(error, log, id);
+    };
   const retrieve = (id: string): Promise<ProviderPayment> =>
-    intents.retrieve(id).then(toPayment, fail);
+    intents.retrieve(id).then(toPayment, failRead(id));
 
   function fresh(intent: Stripe.Response<Stripe.PaymentIntent>): ProviderPayment {
     if (isReplay(intent)) throw new KeySpent('Stripe replayed an earlier response.');
@@ -44,7 +49,9 @@ export function createStripeProvider(config: Config, log: Log): Required<Provide
     const all: ProviderRefund[] = [];
     let cursor: string | undefined;
     do {
-      const page = await refunds.list({ payment_intent: id, ...pageAfter(cursor) }).catch(fail);
+      const page = await refunds
+        .list({ payment_intent: id, ...pageAfter(cursor) })
+        .catch(failRead(id));
       all.push(...itemsOf(page).map(toRefund));
       cursor = nextOf(page);
     } while (cursor !== undefined);

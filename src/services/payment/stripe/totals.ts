@@ -1,8 +1,9 @@
 /** The current totals of the account's payments, for `audit`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Stripe from 'stripe';
+import { Unreadable } from '../adapter/provider-errors.js';
 import type { Provider, ProviderRefund, ProviderTotals } from '../adapter/provider.js';
-import { fromStripeAmount } from './amounts.js';
+import { reportedAmount } from './amounts.js';
 import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
 import { isOurs } from './objects.js';
 
@@ -31,6 +32,13 @@ export function createTotals(
     }
   }
 
+  /** One unreadable payment must not fail its page. Its charge still has the sum of its refunds. */
+  const refundsOf = (paymentId: string): Promise<readonly ProviderRefund[] | undefined> =>
+    reads.refunds(paymentId).catch((error: unknown) => {
+      if (error instanceof Unreadable) return undefined;
+      throw error;
+    });
+
   /** The expanded charge tells which payments need further reads. Another program's payment gets none. */
   async function totalsOf(intent: Stripe.PaymentIntent): Promise<ProviderTotals> {
     const { id: paymentId, latest_charge: latest } = intent;
@@ -38,7 +46,7 @@ export function createTotals(
     const charge = typeof latest === 'object' ? latest : null;
     const isRead = isOurs(intent) && intent.status === 'succeeded';
     const [refunds, dispute] = await Promise.all([
-      isRead && charge?.amount_refunded !== 0 ? paced(() => reads.refunds(paymentId)) : undefined,
+      isRead && charge?.amount_refunded !== 0 ? paced(() => refundsOf(paymentId)) : undefined,
       isRead && charge?.disputed !== false ? paced(() => reads.dispute(paymentId)) : undefined,
     ]);
     const sum = (wanted: ProviderRefund['status']): number | undefined =>
@@ -48,8 +56,8 @@ export function createTotals(
       orderId: isOurs(intent) ? (intent.metadata['order_id'] ?? null) : null,
       currency,
       createdAt: new Date(intent.created * 1000),
-      amountCharged: fromStripeAmount(intent.amount_received, currency),
-      amountRefunded: sum('succeeded') ?? fromStripeAmount(charge?.amount_refunded ?? 0, currency),
+      amountCharged: reportedAmount(intent.amount_received, currency),
+      amountRefunded: sum('succeeded') ?? reportedAmount(charge?.amount_refunded ?? 0, currency),
       amountPending: sum('pending') ?? 0,
       dispute: dispute ?? null,
     };

@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
+import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { missing } from '../../../hammer/fake-stripe/account.js';
+import { createDatabase } from '../../support/postgres.js';
+import type { TestDatabase } from '../../support/postgres.js';
+import { until } from '../../support/until.js';
+import { newOrder, startStripeService } from './service.js';
+import type { StripeService } from './service.js';
+
+describe('a payment that differs from its record', () => {
+  let database: TestDatabase;
+  let stripe: FakeStripe;
+  let service: StripeService;
+  let order: string;
+
+  beforeEach(async () => {
+    [database, stripe] = await Promise.all([createDatabase('payment'), startFakeStripe()]);
+    service = await startStripeService(database.pool, stripe);
+    order = newOrder();
+  });
+  afterEach(async () => {
+    await service.app.close();
+    await Promise.all([stripe.close(), database.drop()]);
+  });
+
+  async function failedRead(): Promise<string> {
+    const { status, failureCode = 'temporary', detail } = await service.read(order);
+    return [status, failureCode, detail].join(' ');
+  }
+  const totals = async (): Promise<number[][]> =>
+    (await service.totals()).map((one) => [one.amountCharged, one.amountRefunded]);
+
+  async function switchAccount(): Promise<void> {
+    await service.app.close();
+    await stripe.close();
+    stripe = await startFakeStripe();
+    service = await startStripeService(database.pool, stripe);
+  }
+
+  it('is absent from the totals of another account, whose lists for it are empty', async () => {
+    await service.charge(order);
+    await switchAccount();
+
+    assert.deepEqual([(await service.read(order))['state'], await totals()], ['charged', []]);
+  });
+
+  for (const [call, status] of [
+    ['charge', 404],
+    ['charge', 400],
+    ['authorize', 404],
+  ] as const) {
+    it(`is named if Stripe does not know it: ${call}, ${status}`, async () => {
+      await service[call](order);
+      await switchAccount();
+      stripe.reject('list-refunds', missing(status, 'payment_intent'));
+
+      assert.match(await failedRead(), /^503 payment_unknown Stripe does not know the payment pi_/);
+    });
+  }
+
+  it('shows what a partial capture took, and does not hold up the feed', async () => {
+    const other = newOrder();
+    await service.authorize(order);
+    stripe.account.capture(stripe.intentOf(order).id).amount_received = 600;
+    await service.charge(other);
+    for (const id of [order, other])
+      stripe.account.refund({ payment_intent: stripe.intentOf(id).id, amount: '100' });
+
+    assert.match(await failedRead(), /^503 payment_unreadable .* of 1000 EUR, but .* of 600 EUR/);
+    assert.deepEqual(await totals(), [
+      [1000, 100],
+      [600, 100],
+    ]);
+    await until(async () => JSON.stringify((await service.send('/changes')).body).includes(other));
+  });
+
+  it('does not fail the totals with a refund that cannot be read', async () => {
+    await service.charge(order);
+    await service.refund(order, 300);
+    Object.assign(stripe.account.refunds()[0]!, { status: 'novel' });
+
+    assert.deepEqual(await totals(), [[1000, 300]]);
+    assert.match(await failedRead(), /^503 payment_unreadable .*unknown status novel/);
+  });
+
+  it('does not fail the totals with a fraction of a minor unit', async () => {
+    await service.charge(order, { currency: 'ISK' });
+    stripe.account.dispute(stripe.intentOf(order).id, 'lost', { amount: 99_850 });
+
+    assert.equal((await service.totals())[0]?.dispute?.amount, 999);
+  });
+
+  it('is not blamed for an outage', async () => {
+    await service.charge(order);
+    stripe.fail('list-refunds', 'rate-limit');
+
+    assert.match(await failedRead(), /^503 temporary Stripe responded with 429/);
+  });
+});
