@@ -45,8 +45,8 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const RESULTS = join(ROOT, 'hammer/mutants.md');
 const HEADING = `# Mutants
 
-\`npm run mutants\` writes this file. [mutants.ts](mutants.ts) lists the bugs. A result names the test that failed, or
-the hammer's broken [invariants](violation.ts).`;
+\`npm run mutants\` writes this file. [mutants.ts](mutants/mutants.ts) lists the bugs. A result names the test that failed, or
+the hammer's broken [invariants](checks/violation.ts).`;
 
 const begunMs = performance.now();
 const say = (line: string): void =>

@@ -1,6 +1,8 @@
+import { ADAPTER_MUTANTS } from './adapter-mutants.js';
 import { HAMMER_MUTANTS } from './hammer-mutants.js';
 import type { Mutant } from './mutant.js';
 import { OPERATOR_MUTANTS } from './operator-mutants.js';
+import { RECORD_MUTANTS } from './record-mutants.js';
 import { REFUND_MUTANTS } from './refund-mutants.js';
 
 /** The mistakes that the design must exclude. None of their code is in the product. */
@@ -8,4 +10,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...HAMMER_MUTANTS,
   ...REFUND_MUTANTS,
   ...OPERATOR_MUTANTS,
+  ...RECORD_MUTANTS,
+  ...ADAPTER_MUTANTS,
 ];

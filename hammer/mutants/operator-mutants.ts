@@ -47,6 +47,18 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     edits: [{ file: DERIVED, find: ' && !call.isInFlight', replace: '' }],
   },
   {
+    name: 'a lease shorter than its call',
+    mistake: 'every call ends within two seconds',
+    tests: LEASES,
+    edits: [
+      {
+        file: LEASED_CALL,
+        find: '(timeoutMs + LEASE_MARGIN_MS)',
+        replace: 'Math.min(timeoutMs, LEASE_MARGIN_MS)',
+      },
+    ],
+  },
+  {
     name: 'a lease that forgets a lost response',
     mistake: 'a call that failed had no effect',
     tests: LEASES,

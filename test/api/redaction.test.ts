@@ -161,6 +161,23 @@ describe('redaction', () => {
     assert.deepEqual(await tablesWithMark(), []);
   });
 
+  it('waits while a cancelled order still owes money', async () => {
+    const cancelled = { status: 'cancelled', decision: 'undo', reason: 'out-of-stock' };
+    const id = await insertOrder(api.database.pool, 'tenant-a', cancelled);
+    await sql(`insert into order_payments values ($1, $2, '{}', true, '[]', 1000, '{}')`, id, {
+      version: 1,
+      state: 'charged',
+      amountCharged: 1000,
+      providerRefunds: [],
+      dispute: null,
+    });
+
+    assert.equal((await redact(id)).json['type'], '/problems/order-not-finished');
+
+    const { attention, userId } = (await api.get(`/orders/${id}`)).json;
+    assert.deepEqual([attention, userId], [['money-kept'], 'u1']);
+  });
+
   describe('and search on the command line', () => {
     let url: string;
     const run = (args: string[], token = 'token-a') => {

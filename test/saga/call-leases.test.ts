@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
+import { MockActivityEnvironment } from '@temporalio/testing';
+import type { SagaRuntime } from '../../src/saga/client/bound-saga.js';
 import { pendingSteps } from '../../src/saga/common/index.js';
+import type { StepContext } from '../../src/saga/common/index.js';
+import { leaseCall } from '../../src/saga/worker/leased-call.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anInput, orderStore, PLAN } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
@@ -81,6 +85,23 @@ describe('the lease of a stuck compensation', () => {
     );
     const lease = { token: 'first', seconds: 600, isInDoubt: false, wasCalled: false };
     assert.equal(await store.stuckCalls.takeLease(order, 'payment', lease), false);
+  });
+
+  it('outlasts the timeout of its call', async () => {
+    const { tenant, id } = anInput();
+    const saga = { options: { store: orderStore(database.pool) }, plannedSteps: () => [] };
+    const call = { tenant, id, step: 'payment', direction: 'compensation', timeoutMs: 600_000 };
+
+    await new MockActivityEnvironment().run(() =>
+      leaseCall(saga as unknown as SagaRuntime, call as StepContext, undefined),
+    );
+
+    const { rows } = await database.pool.query(
+      `select (value -> 1)::numeric - (value -> 0)::numeric > 601 as outlasts
+       from persistent_calls, jsonb_each(leases) where saga_id = $1`,
+      [id],
+    );
+    assert.deepEqual(rows, [{ outlasts: true }]);
   });
 
   it('is denied once an attempt has succeeded', async () => {

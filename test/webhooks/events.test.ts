@@ -218,7 +218,7 @@ describe('webhooks in Postgres:', () => {
       await subscribe();
       const [delivery] = await deliveriesOf(await order({ reference: 'personal' }));
       const redacting: Query = async (sql, values) => {
-        if (sql.includes('update'))
+        if (sql.includes('set body'))
           await query(
             `update webhook_events set snapshot = snapshot - 'reference' where snapshot ? 'reference'`,
           );
@@ -243,6 +243,20 @@ describe('webhooks in Postgres:', () => {
         ),
       );
     }
+  });
+
+  it('a resend ignores the result of an attempt from before it', async () => {
+    const { id } = await subscribe();
+    await order();
+    const [old] = await queue.take();
+    await createDeliveries(database.pool).resend(tenant, id, old!.deliveryId);
+
+    await queue.record(old!, REJECTED, undefined);
+
+    assert.deepEqual(
+      (await queue.take()).map(({ deliveryId, roundAttempts }) => [deliveryId, roundAttempts]),
+      [[old!.deliveryId, 0]],
+    );
   });
 
   describe('a recovery', () => {
