@@ -4,7 +4,8 @@ import { fileURLToPath } from 'node:url';
 
 /**
  * `npm run hammer:ci`: runs one fixed seed and one derived from the commit, so that every commit
- * gets a new fault plan. The second run uses local steps. The last line is "N passed, N failed".
+ * gets a new fault plan. The second run uses local steps, and the third the Stripe adapter.
+ * The last line is "N passed, N failed".
  */
 const FIXED_SEED = 'fixed';
 
@@ -17,27 +18,36 @@ const NOT_RUN = 2;
 /** In a one-minute run, a fault sometimes hits no order. Another plan then gets a chance. */
 const MAX_PLANS = 3;
 
+interface Mode {
+  readonly steps: 'regular' | 'local';
+  readonly provider: 'demo' | 'stripe';
+}
+
+/** A run on Stripe places fewer orders per minute, and must cover more cases. */
+const MINUTES = { demo: '1', stripe: '3' };
+
 const script = fileURLToPath(new URL('./run.ts', import.meta.url));
 const stopped = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort());
 let passed = 0;
 let failed = 0;
-for (const [seed, steps] of [
-  [FIXED_SEED, 'regular'],
-  [drawnSeed(), 'local'],
+for (const [seed, mode] of [
+  [FIXED_SEED, { steps: 'regular', provider: 'demo' }],
+  [drawnSeed(), { steps: 'local', provider: 'demo' }],
+  [drawnSeed(), { steps: 'regular', provider: 'stripe' }],
 ] as const) {
-  if ((await runValid(seed, steps)) === 0) passed += 1;
+  if ((await runValid(seed, mode)) === 0) passed += 1;
   else failed += 1;
 }
 process.stdout.write(`${passed} passed, ${failed} failed\n`);
 process.exit(failed === 0 ? 0 : 1);
 
 /** Retries an inconclusive run with another plan. Never retries a broken invariant. */
-async function runValid(seed: string, steps: string): Promise<number | null> {
+async function runValid(seed: string, mode: Mode): Promise<number | null> {
   let exit: number | null = INVALID;
   const proves = (): boolean => exit !== INVALID && exit !== NOT_RUN;
   for (let plan = 1; plan <= MAX_PLANS && !proves() && !stopped.signal.aborted; plan += 1) {
-    exit = await run(plan === 1 ? seed : `${seed}-${plan}`, steps);
+    exit = await run(plan === 1 ? seed : `${seed}-${plan}`, mode);
   }
   return exit;
 }
@@ -51,8 +61,9 @@ function drawnSeed(): string {
   }
 }
 
-function run(seed: string, steps: string): Promise<number | null> {
-  const args = ['--import=tsx', script, '--seed', seed, '--minutes', '1'];
+function run(seed: string, { steps, provider }: Mode): Promise<number | null> {
+  const args = ['--import=tsx', script, '--seed', seed];
+  args.push('--provider', provider, '--minutes', MINUTES[provider]);
   const hammer = spawn(process.execPath, args, {
     env: { ...process.env, STEP_EXECUTION: steps },
     stdio: ['ignore', 'inherit', 'inherit'],
