@@ -137,8 +137,28 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     edits: [
       {
         file: LEASED_CALL,
-        find: 'isLaterRun(context) || !context.isFirstStart',
+        find: 'needsAllRuns || !context.isFirstStart',
         replace: '!context.isFirstStart',
+      },
+    ],
+  },
+  {
+    name: 'a first run that skips its own history',
+    mistake: 'a workflow handles a signal before its next attempt starts',
+    tests: model('a resolve that no worker has handled'),
+    edits: [
+      { file: LEASED_CALL, find: ' || activityInfo().scheduleToCloseTimeoutMs === 0', replace: '' },
+    ],
+  },
+  {
+    name: 'a duplicate that is sent after its warning',
+    mistake: 'only an operator causes a further attempt',
+    tests: { files: ['test/orders/payment-mirror.test.ts'], grep: 'the guard against a duplicate' },
+    edits: [
+      {
+        file: 'src/orders/mirror/duplicate-guard.ts',
+        find: 'wasWarned && openWarningOf(refund) === undefined',
+        replace: 'wasWarned',
       },
     ],
   },

@@ -282,7 +282,9 @@ describe('order store', () => {
     const order = await accepted();
     await decideToCompensate(order, 'out-of-stock');
     const at = new Date().toISOString();
-    const actions = (action: 'retry' | 'resolve') => [{ action, who: 'ada', why: 'because', at }];
+    const actions = (action: 'retry' | 'resolve') => [
+      { action, who: 'ada', why: 'because', at, terms: { view: null } },
+    ];
     const [payment, inventory] = stepsOf(order, 'done') as [StepRecord, StepRecord];
     const steps: StepRecord[] = [
       { ...payment, compensationState: 'resolved', interventions: actions('resolve') },
@@ -333,7 +335,7 @@ describe('order store', () => {
     await decideToCompensate(order, 'out-of-stock');
     const [payment, inventory] = stepsOf(order, 'done') as [StepRecord, StepRecord];
     const why = { who: 'ada', why: 'paid back', at: new Date().toISOString() };
-    const interventions = [{ action: 'resolve', ...why }] as const;
+    const interventions = [{ action: 'resolve', ...why, terms: { view: null } }] as const;
     const settled: StepRecord = { ...payment, compensationState: 'resolved', interventions };
     const stuck: StepRecord = { ...inventory, compensationState: 'stuck' };
     await recordStuck(order, [settled, stuck]);

@@ -94,6 +94,31 @@ describe('an order whose money changes at Stripe', () => {
     receiver.close();
   });
 
+  for (const mode of ['regular', 'local']) {
+    it(`keeps its payment ID and its date if it is rebuilt from a history with ${mode} steps`, async () => {
+      const api = await stack.startApi({ STEP_EXECUTION: mode });
+      const { json } = await stack.post(ORDER, { api, headers: { prefer: 'wait=60' } });
+      const [id, handle] = [
+        String(json['orderId']),
+        stack.temporal.workflow.getHandle(String(json['sagaId'])),
+      ];
+      await handle.result();
+
+      await stack.ordersPool.query(
+        'with lost as (delete from claims where resource_id = $1) delete from orders where order_id = $1',
+        [id],
+      );
+
+      await untilOrder(id, ({ status }) => status === 'confirmed');
+      const { paymentId, createdAt } = await read(id);
+      assert.deepEqual(
+        [paymentId, createdAt],
+        [intentOf(id), (await handle.describe()).startTime.toISOString()],
+      );
+      assert.ok((await stack.get(`/orders?search=${intentOf(id)}`)).text.includes(id));
+    });
+  }
+
   it('needs an operator if the refund of a sold-out order fails later, and takes a new refund', async () => {
     const id = await place(SOLD_OUT);
 

@@ -109,6 +109,7 @@ describe('a compensation that fails', () => {
       const [{ at, ...intervention } = { at: '' }] = payment.interventions ?? [];
       assert.deepEqual(intervention, {
         action: 'resolve',
+        terms: { view: null },
         who: 'ada',
         operator: 'ops',
         why: ADA.why,

@@ -83,6 +83,9 @@ export function createPatientReader(
       if (!isSilent && NOT_OFFERED.has(result.status)) return undefined;
       if (!isSilent && result.status < 300) return result.json ?? null;
       const reason = isSilent ? result : `${path} returned ${summaryOf(result)}`;
+      // The service names a cause that no repeat can change.
+      if (!isSilent && typeof result.body?.['failureCode'] === 'string')
+        throw new FailedRead(name, `${reason}: ${String(result.body['detail'])}`, result.status);
       const waitMs = Math.max(
         (!isSilent && result.retryAfterMs) || 0,
         FIRST_WAIT_MS * 2 ** (attempt - 1),
