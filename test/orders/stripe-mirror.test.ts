@@ -96,8 +96,11 @@ describe('an order whose money changes at Stripe', () => {
 
   for (const mode of ['regular', 'local']) {
     it(`keeps its payment ID and its date if it is rebuilt from a history with ${mode} steps`, async () => {
-      const api = await stack.startApi({ STEP_EXECUTION: mode });
-      const { json } = await stack.post(ORDER, { api, headers: { prefer: 'wait=60' } });
+      const api = await stack.startApi({ ...stack.env, STEP_EXECUTION: mode });
+      const { json } = await stack.post(
+        { ...ORDER, ...IN_STOCK },
+        { api, headers: { prefer: 'wait=60' } },
+      );
       const [id, handle] = [
         String(json['orderId']),
         stack.temporal.workflow.getHandle(String(json['sagaId'])),
