@@ -122,6 +122,26 @@ describe('guarantee: the services and an operator together return money and stoc
       await resolveWithoutWorkers(trial, 'refund', true);
     }));
 
+  it('does not confirm a resolved order after a restore and a reset to before its cancel', () =>
+    runTrial(setting, 'cancelled order', REJECTING, async (trial) => {
+      await act(trial, 'resolve', 'inventory');
+      await untilStuck(trial, 'payment');
+      // The reconciler would rebuild the row first.
+      const { ordersPool } = setting.stack;
+      const tx = await ordersPool.connect();
+      try {
+        await tx.query(`begin; select from leases where name like 'reconcile%' for update`);
+        assert.ok(await trial.restore());
+        assert.ok(await trial.runs.reset('original', 0, false));
+        await trial.watchUntil(
+          'it is decided',
+          (view) => (view?.status ?? 'processing') !== 'processing',
+        );
+      } finally {
+        tx.release(true);
+      }
+    }));
+
   it('does not send a refund that support has made in the dashboard', () =>
     runTrial(setting, 'partial refund', FAILING, async (trial) => {
       await untilStuck(trial, 'refund');

@@ -1,6 +1,5 @@
 /** What happens to a saga's money and workers without the saga. Each move returns false if it cannot happen now. */
 import { until } from '../../support/until.js';
-import { stuckSteps } from './trial.js';
 import type { Trial } from './trial.js';
 
 /** Support makes the refund in the provider's dashboard, and tells nobody. */
@@ -30,7 +29,7 @@ export async function resolveWithoutWorkers(
   await trial.workers.whileDown(async () => {
     const backup = await trial.backUp();
     if (!(await trial.operator.request('resolve', step))) return;
-    await trial.watchUntil(`${step} is not stuck`, (view) => !stuckSteps(view).includes(step));
+    await trial.operator.look();
     if (losesResolve) await trial.restore(backup);
     await trial.subject.services.set(trial.subject.orderId, { refund: 'works', release: 'works' });
   });

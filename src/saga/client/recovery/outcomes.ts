@@ -3,6 +3,7 @@ import { reasonOf } from '../../../util/reason-of.js';
 import {
   cancelledOutcome,
   confirmedOutcome,
+  findStep,
   hasOptionalSteps,
   isOutcome,
   mergeSteps,
@@ -186,7 +187,8 @@ export function createOutcomes<Input>(
 
   /**
    * Reads the row for a repair, or for a run that follows a reset. A row without a decision may come from a backup, so the result of
-   * an earlier completed run is stored first. Otherwise this run could decide a second time.
+   * an earlier completed run, or its decision to compensate, is stored first.
+   * Otherwise this run could decide a second time.
    */
   async function readAfterReset(saga: SagaRef): Promise<OpenSaga<Input> | undefined> {
     const row = await store.read(saga.tenant, saga.id);
@@ -197,6 +199,19 @@ export function createOutcomes<Input>(
       await saveResult(workflowId, run);
       return store.read(saga.tenant, saga.id);
     }
-    return row;
+    if (definition.isForwardOnly) return row;
+    if (row === undefined) await restoreRows(saga.workflowId);
+    else if (await hasCompensated(row)) await recall(row);
+    else return row;
+    return store.read(saga.tenant, saga.id);
+  }
+
+  /** Whether a run has begun to compensate. An operator may have resolved that call, which leaves no tombstone. */
+  async function hasCompensated(saga: SagaInstance<Input>): Promise<boolean> {
+    const { recalled } = await readHistories(saga);
+    return recalled.some(
+      ({ name, compensationState }) =>
+        compensationState !== 'none' && !findStep(definition, name)?.optional,
+    );
   }
 }
