@@ -421,11 +421,19 @@ describe('/openapi.json', () => {
           ),
       },
       retryRefund: refundProblems('retryRefund'),
-      resolveRefund: refundProblems('resolveRefund'),
+      resolveRefund: {
+        ...refundProblems('resolveRefund'),
+        'paid-outside-refused': () =>
+          sendBody('resolveRefund', { step: 'restock', why: 'test', paidOutside: true }),
+      },
       readStartup: { 'not-ready': () => withoutPostgres('readStartup') },
       readReadiness: { 'not-ready': () => withoutPostgres('readReadiness') },
       retryUndo: compensationProblems('retryUndo'),
-      resolveUndo: compensationProblems('resolveUndo'),
+      resolveUndo: {
+        ...compensationProblems('resolveUndo'),
+        'paid-outside-refused': () =>
+          sendBody('resolveUndo', { step: 'inventory', why: 'test', paidOutside: true }),
+      },
     };
 
     // One test per operation. They are added here, because the operations are known only once the API runs.

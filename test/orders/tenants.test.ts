@@ -189,6 +189,15 @@ const INTRUSIONS: {
     lockOfOrder: async ({ refunds }, { owned }) => {
       assert.deepEqual(await refunds.lockOfOrder(INTRUDER, owned.orderId), []);
     },
+    addSettled: ({ refunds }, { owned }) =>
+      refunds.addSettled(INTRUDER, owned.orderId, {
+        action: 'resolve',
+        who: 'eve',
+        why: 'mine',
+        at: new Date().toISOString(),
+        refundId: 'REF-1',
+        amount: 1,
+      }),
   },
   evidence: {
     recordsOf: async ({ evidence }, { owned }) => {
@@ -204,6 +213,7 @@ const INTRUSIONS: {
 const OF_ALL_TENANTS = [
   'readOfAnyTenant',
   'byIdsOfAnyTenant',
+  'feedPosition',
   'withRefunds',
   'needingAttention',
   'takeUntouched',
@@ -430,7 +440,10 @@ function storesOn(pool: pg.Pool) {
     periods: createOrderPeriods(pool, LIMITS),
     notes: createOrderNotes(pool),
     redaction: createRedaction(pool, LIMITS),
-    refunds: { lockOfOrder: createRefundStore(pool).lockOfOrder.bind(undefined, pool as never) },
+    refunds: {
+      lockOfOrder: createRefundStore(pool).lockOfOrder.bind(undefined, pool as never),
+      addSettled: createRefundStore(pool).addSettled.bind(undefined, pool),
+    },
     evidence: createOrderEvidence(pool, LIMITS),
   };
 }

@@ -266,9 +266,11 @@ function temporalWith(
       const memo = memoOf(input);
       const closeTime = new Date(closedMs);
       const status = { name: 'COMPLETED' };
+      const runId = `run-of-${workflowId}`;
+      const raw = { workflowExecutionInfo: { firstRunId: runId } };
       return [
         workflowId,
-        { input, workflowId, memo, status, raw: {}, startTime: closeTime, closeTime },
+        { input, workflowId, runId, memo, status, raw, startTime: closeTime, closeTime },
       ];
     }),
   );
