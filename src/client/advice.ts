@@ -20,7 +20,7 @@ export const overdueAdvice = (subject: 'order' | 'refund'): string =>
   `${subject === 'order' ? 'The order' : 'A refund'} is open past all its deadlines. Check that a worker is running, and look for a failing workflow task in the Temporal Web UI. Do not pay by hand: the workflow resumes once the cause is fixed.`;
 
 const WHO_PAYS =
-  'Pay only when the step is resolved, and only money that the provider still holds. Never pay money that is pending or disputed: if it comes back, the order shows the debt again.';
+  'Pay only when the step is resolved, and only money that the provider still holds. Never pay money that is pending or disputed: if it comes back, the order shows the debt again, provided that the payment service reports changes.';
 
 export const AFTER_RESOLVE = `Wait until the step is no longer stuck. If it is done, the service has settled it. ${WHO_PAYS} If the outcome is unknown, check the provider first.`;
 
@@ -78,7 +78,10 @@ export function refundAdvice(
 ): string | undefined {
   if (step.name !== 'refund') return adviceFor(step, 'state');
   if (step.state === 'resolved' && status === 'failed')
-    return 'The customer did not get this money, and it is owed again. Start a new refund, or resolve this one as paid outside the provider.';
+    return (
+      warning ??
+      'The customer did not get this money, and it is owed again. Start a new refund, or resolve this one as paid outside the provider.'
+    );
   const isMade = step.state === 'resolved' && providerRefundId !== undefined && !failureCode;
   return (
     warning ??
@@ -88,7 +91,21 @@ export function refundAdvice(
   );
 }
 
+/** Whether the refund waits for an operator because someone has refunded its amount at the provider. */
+export const mayBeDuplicate = ({
+  warning,
+  steps = [],
+  providerRefundId,
+}: RefundAtProvider): boolean =>
+  warning !== undefined &&
+  providerRefundId === undefined &&
+  steps.some(({ name, state }) => name === 'refund' && state === 'stuck');
+
+export const RETRY_PAYS_BOTH =
+  'Someone has refunded the same amount at the provider. With this retry, the customer gets both refunds.';
+
 interface RefundAtProvider {
+  readonly steps?: readonly Pick<StepRecord, 'name' | 'state'>[];
   readonly status?: string;
   readonly warning?: string;
   readonly providerRefundId?: string;

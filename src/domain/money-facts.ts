@@ -82,15 +82,21 @@ export const resolveOf = (
   step: Pick<StepRecord, 'interventions'> | undefined,
 ): Intervention | undefined => step?.interventions?.find(({ action }) => action === 'resolve');
 
-/** The refunds that someone has made at the provider since a moment, such as in Stripe's Dashboard. */
+/** Whether someone has made the refund at the provider, such as in Stripe's Dashboard. */
+export const isOutside = ({ refundKey, isCompensation }: ReportedRefund): boolean =>
+  refundKey === null && !isCompensation;
+
+export const failureCodeOf = (reported: ReportedRefund | undefined): string | undefined =>
+  reported?.status === 'failed' ? (reported.failureCode ?? reported.status) : undefined;
+
 export function outsideRefundsSince(record: PaymentRecord | null, since: Date): ReportedRefund[] {
-  return (record?.view.providerRefunds ?? []).filter(
-    ({ id, refundKey, isCompensation, createdAt }) =>
-      refundKey === null &&
-      !isCompensation &&
-      Date.parse(record?.seenAt[id] ?? createdAt) > since.getTime() &&
-      Date.parse(createdAt) > since.getTime() - CLOCK_SKEW_MS,
-  );
+  return (record?.view.providerRefunds ?? [])
+    .filter(isOutside)
+    .filter(
+      ({ id, createdAt }) =>
+        Date.parse(record?.seenAt[id] ?? createdAt) > since.getTime() &&
+        Date.parse(createdAt) > since.getTime() - CLOCK_SKEW_MS,
+    );
 }
 
 /** The outside refunds that may be the same money as an own one. */

@@ -222,12 +222,12 @@ function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]):
   ].join(', ');
 }
 
-/** The order has its amounts from `moneyOf`. An API of 0.1.0 sends no `amountPending`, so the refunds supply what the order does not count. */
+/** The order has its amounts from `moneyOf`. An API of 0.1.0 sends neither `amountPending` nor `dispute`, so the refunds supply what the order does not count. */
 function amountsOf(
   order: OrderMoney,
   refunds: readonly RefundMoney[],
 ): Pick<OrderMoney, 'amountRefunded' | 'amountPending'> {
-  if (order.amountPending !== undefined) return order;
+  if (order.amountPending !== undefined || order.dispute) return order;
   const amountRefunded = Math.max(order.amountRefunded ?? 0, totalOf(refunds.filter(isPaid)));
   const requested = totalOf(refunds.filter(({ status }) => status !== 'failed'));
   return { amountRefunded, amountPending: Math.max(0, requested - amountRefunded) };

@@ -4,7 +4,7 @@ import { isEnded, isLive, paymentStepOf, refundUnder, resolveOf, totalOf } from 
 import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.js';
 import { compensationOutcomeOf, isKnownCharged } from './money-statement.js';
 import type { OrderDispute, ReportedRefund } from './payment-contract.js';
-import { coversOf } from './resolve-covers.js';
+import { coversOf, totalByHand } from './resolve-covers.js';
 import type { Cover, Covers } from './resolve-covers.js';
 import { termsOf } from './resolve-terms.js';
 
@@ -59,7 +59,7 @@ export function moneyOf(
   const paidAnyway = totalOf(
     refunds.filter((one) => isGivenUp(one) && matched.get(one.id)?.status === 'succeeded'),
   );
-  const settled = covers.settlements.reduce((sum, cover) => sum + cover.byHand, 0);
+  const settled = totalByHand(covers.settlements);
   const othersPaid = paidAnyway + totalOf(others.filter(({ status }) => status === 'succeeded'));
   const othersPending = totalOf(others.filter(({ status }) => status === 'pending'));
   const facts = { dispute, matched, others, covers };

@@ -1,7 +1,16 @@
 /** Who returns the money of each resolve: the operator or the provider. docs/operations.md has the table. */
 import type { Intervention } from '../saga/model/index.js';
 import { amountDisputed, rulesOutRefunds } from './dispute.js';
-import { isEnded, isLive, lookalikesOf, paymentStepOf, resolveOf, totalOf } from './money-facts.js';
+import {
+  failureCodeOf,
+  isEnded,
+  isLive,
+  isOutside,
+  lookalikesOf,
+  paymentStepOf,
+  resolveOf,
+  totalOf,
+} from './money-facts.js';
 import type { OrderFacts, OwnRefund, PaymentRecord, Settlement } from './money-facts.js';
 import { isKnownCharged } from './money-statement.js';
 import type { PaymentView, ReportedRefund } from './payment-contract.js';
@@ -36,7 +45,12 @@ export function coversOf(
   const taken = new Set<ReportedRefund>();
   const payment = paymentStepOf(order);
   return {
-    refunds: new Map(refunds.filter(isResolved).map((one) => [one.id, ofRefund(one)])),
+    refunds: new Map(
+      refunds
+        .filter(isResolved)
+        .sort(byLinkOrder)
+        .map((one) => [one.id, ofRefund(one)]),
+    ),
     compensation:
       payment?.compensationState === 'resolved' ? ofCompensation(resolveOf(payment)) : undefined,
     settlements: [...(record?.settlements ?? []), ...(order.settledRefunds ?? [])].map(
@@ -98,11 +112,7 @@ export function coversOf(
     if (terms === undefined || terms.paidOutside) return cover;
     const linked = link(
       reported.filter(
-        (one) =>
-          one.refundKey === null &&
-          !one.isCompensation &&
-          one.amount === cover.byHand &&
-          !sameIn(terms.view, one),
+        (one) => isOutside(one) && one.amount === cover.byHand && !sameIn(terms.view, one),
       ),
     );
     return linked ? { ...cover, linked, byHand: 0 } : cover;
@@ -121,9 +131,11 @@ export function heldAt(order: OrderFacts, { view, paidOutside }: ResolveTerms): 
 
 /** The failure code of a resolved refund whose money has come back to the shop. Undefined for any other. */
 export function whyOwedAgain({ linked, dispute }: Cover): string | undefined {
-  if (dispute === 'won') return 'charge_disputed';
-  return linked?.status === 'failed' ? (linked.failureCode ?? linked.status) : undefined;
+  return dispute === 'won' ? 'charge_disputed' : failureCodeOf(linked);
 }
+
+export const totalByHand = (covers: readonly Cover[]): number =>
+  covers.reduce((sum, { byHand }) => sum + byHand, 0);
 
 export const sameIn = (
   view: PaymentView | null,
@@ -142,6 +154,13 @@ export function viewAt({ view, seenAt }: PaymentRecord, at: string): PaymentView
       return status === undefined ? [] : { ...one, status };
     }),
   };
+}
+
+/** A later resolve must not take the refund that an earlier one was told of. Those without terms keep their order. */
+function byLinkOrder(one: OwnRefund, other: OwnRefund): number {
+  const timeOf = ({ resolve }: OwnRefund): number =>
+    resolve && termsOf(resolve) ? Date.parse(resolve.at) : 0;
+  return timeOf(one) - timeOf(other);
 }
 
 /** An operator may also have paid for a refund whose result is lost. */

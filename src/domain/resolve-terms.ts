@@ -5,6 +5,8 @@ import type { PaymentView } from './payment-contract.js';
 export interface ResolveTerms {
   /** The payment as it was last read. Null if it never was, or had only its charge. */
   readonly view: PaymentView | null;
+  /** The payment could not be read at the resolve, so the view may lack a refund or a dispute. */
+  readonly isStale?: true;
   /** The operator returns the money outside the provider. */
   readonly paidOutside?: true;
 }

@@ -202,7 +202,7 @@ export const PlacedRefundSchema = Type.Object({
 });
 
 export const Warning = Type.String({
-  description: 'Why a retry, or paying by other means, could return the money twice.',
+  description: 'What an operator must know before a retry, or before paying by other means.',
 });
 
 export const RefundSchema = Type.Object({

@@ -1,5 +1,5 @@
 /** Refunds as clients see them. */
-import { resolveOf } from '../domain/money-facts.js';
+import { failureCodeOf, isLive, resolveOf } from '../domain/money-facts.js';
 import { paymentWarning } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import type { ReportedRefund } from '../domain/payment-contract.js';
@@ -34,11 +34,12 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
       state === 'refused' && reported?.status === 'succeeded' ? 'succeeded' : refundStatusOf(row),
     origin: 'api',
     ...providerFieldsOf(isPaid ? undefined : reported, currency, isInOperatorsHands),
-    ...(duplicate && { warning: duplicateText(row, duplicate.refundIds) }),
+    ...(duplicate && { warning: `${whyNotSent(row, duplicate.refundIds)} ${DUPLICATE_ADVICE}` }),
     // The call may have ended since the view was read.
     ...(state === 'refused' && { pendingReason: null }),
     needsAttention: row.status === 'needs_attention',
-    failureCode: row.failedLaterCode ?? detailsOf(steps).failureCode ?? failureCodeOf(reported),
+    failureCode:
+      row.failedLaterCode ?? detailsOf(steps).failureCode ?? failureCodeOf(reported) ?? null,
     reason,
     restock,
     items: row.items,
@@ -67,7 +68,7 @@ export function documentOfReported(order: OrderRow, reported: ReportedRefund): R
     origin: isOwn || isCompensation ? 'api' : 'provider',
     ...providerFieldsOf(reported, currency, isCompensation),
     needsAttention: false,
-    failureCode: failureCodeOf(reported),
+    failureCode: failureCodeOf(reported) ?? null,
     reason: isCompensation ? order.reason : null,
     restock: false,
     items: [],
@@ -101,11 +102,23 @@ export function refundDocuments(
     .map((one) => documentOfReported(order, one));
   return [...own, ...outside]
     .map((one) => withSettlement(one, order))
-    .sort((one, other) => one.createdAt.localeCompare(other.createdAt));
+    .sort((one, other) => one.createdAt.localeCompare(other.createdAt))
+    .map((one, index, all) => withReplacement(one, all.slice(index + 1)));
 }
 
-export const duplicateText = ({ input }: RefundRow, refundIds: readonly string[]): string =>
-  `Not sent: someone has made a refund of ${formatMoney(input.amountMinor, input.currency)} at the provider since this one was requested. If that is the same money, resolve this refund and pay nothing. If the customer is owed both, retry it. See ${refundIds.join(', ')} at the provider.`;
+/** It stays in the step's `lastError`, so it has no advice that could become wrong. */
+export const whyNotSent = ({ input }: RefundRow, refundIds: readonly string[]): string =>
+  `Not sent: someone has made a refund of ${formatMoney(input.amountMinor, input.currency)} at the provider since this one was requested (${refundIds.join(', ')}).`;
+
+const DUPLICATE_ADVICE =
+  'If that is the same money, and no other refund of this order counts it, resolve this refund and pay nothing. If the customer is owed both, retry it.';
+
+function withReplacement(refund: RefundDocument, later: readonly RefundDocument[]): RefundDocument {
+  const next = later.find((one) => isLive(one) && one.amount === refund.amount);
+  if (isLive(refund) || next === undefined) return refund;
+  const warning = `The later refund ${next.refundId} of the same amount may have replaced this one. Pay again only if the customer is owed both.`;
+  return { warning, ...refund };
+}
 
 /** A failed refund is settled after its saga has ended, so its own record does not show that. */
 function withSettlement(refund: RefundDocument, { settledRefunds }: OrderRow): RefundDocument {
@@ -130,9 +143,6 @@ function withSettlement(refund: RefundDocument, { settledRefunds }: OrderRow): R
     updatedAt: settled.at > refund.updatedAt ? settled.at : refund.updatedAt,
   };
 }
-
-const failureCodeOf = (reported: ReportedRefund | undefined): string | null =>
-  reported?.status === 'failed' ? (reported.failureCode ?? reported.status) : null;
 
 function providerFieldsOf(reported: ReportedRefund | undefined, currency: string, warns: boolean) {
   const warning = warns && reported && paymentWarning([reported], null, currency);

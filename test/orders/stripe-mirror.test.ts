@@ -122,6 +122,37 @@ describe('an order whose money changes at Stripe', () => {
     });
   }
 
+  it('warns of a resolve while the payment is unreadable, and reports the dispute that it has missed', async () => {
+    stripe.deny('refund');
+    try {
+      const id = await place(SOLD_OUT, AT_ONCE);
+      await untilOrder(id, ({ status }) => status === 'needs_attention');
+      stripe.deny(
+        'refund',
+        'retrieve',
+        'list-refunds',
+        'list-disputes',
+        'list-events',
+        'retrieve-dispute',
+      );
+      stripe.account.dispute(intentOf(id));
+
+      const { json } = await resolve(`${id}/undo`, 'payment');
+      assert.match(String(json['warning']), /could not be read/);
+      await untilOrder(id, ({ status }) => status === 'cancelled');
+      stripe.deny();
+      stripe.account.dispute(intentOf(id), 'won');
+
+      await untilOrder(id, ({ dispute }) => dispute?.status === 'won');
+      assert.match(
+        (await cli('explain', id)).out,
+        /could not be read and counts as paid, but the dispute is won/,
+      );
+    } finally {
+      stripe.deny();
+    }
+  });
+
   it('needs an operator if the refund of a sold-out order fails later, and takes a new refund', async () => {
     const id = await place(SOLD_OUT);
 

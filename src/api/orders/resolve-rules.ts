@@ -1,18 +1,20 @@
-/** What a resolve of money records, when it may have `paidOutside`, and what its operator must know. */
+/** What a resolve of money records, and when it may have `paidOutside`. */
 import { rulesOutRefunds } from '../../domain/dispute.js';
-import { isLive, lookalikesOf, refundUnder } from '../../domain/money-facts.js';
-import { isKnownCharged, isOnlyHeld, paymentWarning } from '../../domain/money-statement.js';
+import { lookalikesOf, refundUnder } from '../../domain/money-facts.js';
+import { isOnlyHeld, paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
-import { coversOf, heldAt } from '../../domain/resolve-covers.js';
+import { heldAt } from '../../domain/resolve-covers.js';
 import { isPaidOutside } from '../../domain/resolve-terms.js';
 import type { ResolveTerms } from '../../domain/resolve-terms.js';
 import type { RefundDocument } from '../../orders/documents.js';
+import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { moneyStepOf, toOwnRefund } from '../../orders/store/refund-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
 import { Problem } from '../../platform/http/problem.js';
 import type { Intervention } from '../../saga/model/index.js';
 import { API_PROBLEMS } from '../problems.js';
+import { madeAs } from './resolve-warnings.js';
 
 export const NO_MONEY = 'This step returns no money.';
 
@@ -25,12 +27,18 @@ export function refusePaidOutside({ id: orderId }: OrderRow, reason: string | un
 
 /** @param isOn whether every process knows terms. @returns the field to add to the resolve. */
 export function termsFor(
-  order: OrderRow,
+  { order, isStale }: PaymentRead,
   paidOutside: boolean,
   isOn: boolean,
 ): { readonly terms?: ResolveTerms } {
   if (isOn)
-    return { terms: { view: order.payment?.view ?? null, ...(paidOutside && { paidOutside }) } };
+    return {
+      terms: {
+        view: order.payment?.view ?? null,
+        ...(isStale && { isStale }),
+        ...(paidOutside && { paidOutside }),
+      },
+    };
   if (paidOutside)
     refusePaidOutside(order, 'It is off until an operator has run "order-saga upgrade".');
   return {};
@@ -46,8 +54,10 @@ export function whyNotCompensation(order: OrderRow): string | undefined {
   const isHeld =
     heldAt(order, { view, paidOutside: true }) > 0 &&
     (view !== null || !isOnlyHeld(order.steps ?? []));
+  // What a lost dispute has left is certain to be owed.
+  const dispute = isHeld && view?.dispute?.status === 'lost' ? null : view?.dispute;
   return (
-    paymentWarning(view?.providerRefunds ?? [], view?.dispute, order.input.currency) ??
+    paymentWarning(view?.providerRefunds ?? [], dispute, order.input.currency) ??
     (isHeld ? undefined : 'The provider holds no money of this order.')
   );
 }
@@ -76,42 +86,3 @@ export function whyNotFailedRefund(
     ? `The refund is of ${formatMoney(amount, currency)}, and only ${formatMoney(money.remainder, currency)} remains to be returned.`
     : undefined;
 }
-
-/** What an operator must know before they return a compensation's money by other means, if anything. */
-export function compensationWarning(order: OrderRow): string | undefined {
-  const { payment, input, status, steps, money } = order;
-  if (payment === null) return undefined;
-  const { view } = payment;
-  const held = status === 'cancelled' ? money.amountKept : heldAt(order, { view });
-  const amount = formatMoney(held, input.currency);
-  const wait =
-    'Wait until the step is no longer stuck. If it is then resolved, return that money by other means.';
-  const rest = `The provider still holds ${amount}. ${status === 'cancelled' ? 'Return that money by other means.' : wait}`;
-  const warning = paymentWarning(view.providerRefunds, view.dispute, input.currency);
-  if (warning !== undefined) return held > 0 ? `${warning} ${rest}` : warning;
-  if (status === 'cancelled') return undefined;
-  if (view.providerRefunds.some(isLive))
-    return held > 0
-      ? `Part of the payment is refunded. ${rest}`
-      : 'The provider has refunded the payment. Do not pay it again.';
-  return held > 0 && !isKnownCharged(steps ?? [])
-    ? `The payment has succeeded, so the provider holds ${amount}. ${wait}`
-    : undefined;
-}
-
-/** The same for a refund whose resolve is stored. It says what the resolve will count as. */
-export function refundWarning(
-  order: OrderRow,
-  refunds: readonly RefundRow[],
-  refundId: string,
-): string | undefined {
-  const asResolved = refunds
-    .map(toOwnRefund)
-    .map((one) => (one.id === refundId ? { ...one, state: 'resolved' } : one));
-  const { linked } = coversOf(order, asResolved, order.payment).refunds.get(refundId) ?? {};
-  if (linked?.status === 'succeeded') return madeAs(linked.id);
-  return paymentWarning(linked ? [linked] : [], order.money.dispute, order.input.currency);
-}
-
-const madeAs = (id: string): string =>
-  `The provider has made this refund as ${id}. Do not pay it again.`;

@@ -23,13 +23,13 @@ import { component } from '../openapi/components.js';
 import { REQUEST_HEADERS } from '../openapi/headers.js';
 import { orderResponse } from '../openapi/responses.js';
 import {
-  compensationWarning,
   isAsStored,
   NO_MONEY,
   refusePaidOutside,
   termsFor,
   whyNotCompensation,
 } from '../orders/resolve-rules.js';
+import { compensationWarning, warningField } from '../orders/resolve-warnings.js';
 import { API_PROBLEMS } from '../problems.js';
 import { closed, NoQuery, OrderParams, Who } from '../schemas/common.js';
 import {
@@ -189,8 +189,9 @@ async function resolvePayment(
   paidOutside: boolean,
 ): Promise<Static<typeof AcceptedRequest>> {
   // A resolve covers only the money that the provider is known to hold by now.
-  const order = await payments.current(stored);
-  const command = { ...by, ...termsFor(order, paidOutside, await isOn('resolveTerms')) };
+  const read = await payments.tryRead(stored);
+  const { order } = read;
+  const command = { ...by, ...termsFor(read, paidOutside, await isOn('resolveTerms')) };
   if (order.status === 'cancelled') {
     if (!(await mirror.settle(order, command))) throw notStuck(order);
   } else {
@@ -201,8 +202,7 @@ async function resolvePayment(
     const after = await orders.options.store.read(order.tenant, order.id);
     if (!isAsStored(resolveOf(after && paymentStepOf(after)), paidOutside)) throw notStuck(order);
   }
-  const warning = compensationWarning(order);
-  return { ...stateOf(order), ...(warning && { warning }) };
+  return { ...stateOf(order), ...warningField(read, compensationWarning(order)) };
 }
 
 const notStuck = ({ id: orderId }: SagaRow): Problem =>

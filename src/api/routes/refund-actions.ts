@@ -2,6 +2,7 @@ import { Type } from 'typebox';
 import { resolveOf } from '../../domain/money-facts.js';
 import type { Refunds } from '../../orders/bind-refunds.js';
 import type { RefundDocument } from '../../orders/documents.js';
+import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { moneyStepOf } from '../../orders/store/refund-rows.js';
 import type { HttpApp } from '../../platform/http/app.js';
@@ -13,12 +14,12 @@ import { jsonResponse } from '../openapi/responses.js';
 import {
   isAsStored,
   NO_MONEY,
-  refundWarning,
   refusePaidOutside,
   termsFor,
   whyNotFailedRefund,
   whyNotStuckRefund,
 } from '../orders/resolve-rules.js';
+import { refundWarning, warningField } from '../orders/resolve-warnings.js';
 import { API_PROBLEMS } from '../problems.js';
 import { closed, NoQuery, optional } from '../schemas/common.js';
 import { RefundResponse } from '../schemas/documents.js';
@@ -109,7 +110,8 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
       preValidation: rejectCardData(),
     },
     async (request, reply) => {
-      const order = await payments.current(await readOrder(request, request.params.orderId));
+      const read = await payments.tryRead(await readOrder(request, request.params.orderId));
+      const { order } = read;
       const refund = await readRefund(context, request);
       const operator = authentication.operatorOf(request) ?? '';
       const { step, why, who = operator, paidOutside = false } = request.body;
@@ -119,12 +121,13 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
         who,
         operator,
         why,
-        ...termsFor(order, paidOutside, await context.isOn('resolveTerms')),
+        ...termsFor(read, paidOutside, await context.isOn('resolveTerms')),
       };
-      const resolved =
-        paidOutside && refund.status === 'failed'
-          ? await context.mirror.settleRefund(order, refund, by, requireSettleable)
-          : await resolveStuck(context, order, refund, { ...by, step }, paidOutside);
+      if (paidOutside && refund.status === 'failed') {
+        const settled = await context.mirror.settleRefund(order, refund, by, requireSettleable);
+        return reply.code(202).send({ ...settled, ...warningField(read, refund.warning) });
+      }
+      const resolved = await resolveStuck(context, read, refund, { ...by, step }, paidOutside);
       return reply.code(202).send(resolved);
     },
   );
@@ -137,12 +140,13 @@ function requireSettleable(order: OrderRow, refund: RefundDocument): void {
 
 async function resolveStuck(
   { refunds, refundStore }: RouteContext,
-  order: OrderRow,
+  read: PaymentRead,
   // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the resolve has a warning of its own
   { warning: outdated, ...refund }: RefundDocument,
   command: Parameters<Refunds['signalOperator']>[2],
   paidOutside: boolean,
 ): Promise<RefundDocument> {
+  const { order } = read;
   const { tenant } = order;
   const { refundId: id } = refund;
   const before = (await refundStore.ofOrder(tenant, order.id)).find((one) => one.id === id);
@@ -161,8 +165,7 @@ async function resolveStuck(
   const rows = await refundStore.ofOrder(tenant, order.id);
   const after = rows.find((one) => one.id === id);
   if (!isAsStored(resolveOf(after && moneyStepOf(after)), paidOutside)) throw notStuck();
-  const warning = refundWarning(order, rows, id);
-  return { ...refund, ...(warning && { warning }) };
+  return { ...refund, ...warningField(read, refundWarning(order, rows, before)) };
 }
 
 const notStuck = (): Problem => new Problem(API_PROBLEMS['refund-not-stuck']);

@@ -26,7 +26,7 @@ export const RESOLVE_FIELDS = {
 export const ACTION_STORED =
   'The action is stored, also while Temporal is down, and takes effect when a worker runs it.';
 export const AFTER_RESOLVE =
-  'No new call is made. Wait until the step is no longer `stuck`. If it is `done`, the service has paid. If it is `resolved`, pay what the provider still holds, but no money that is pending or disputed: the order shows that debt again if it comes back. Check the provider first if the step has `outcomeUnknown`. Any further retry or resolve of the step returns 409.';
+  'No new call is made. Wait until the step is no longer `stuck`. If it is `done`, the service has paid. If it is `resolved`, pay what the provider still holds, but no money that is pending or disputed: with the payment capability `changes`, the order shows that debt again if it comes back. Check the provider first if the step has `outcomeUnknown`. Any further retry or resolve of the step returns 409.';
 
 export const ACTION_PROBLEMS = [
   'card-data-refused',

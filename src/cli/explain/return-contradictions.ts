@@ -2,6 +2,7 @@
 import { amountDisputed } from '../../domain/dispute.js';
 import {
   isLive,
+  isOutside,
   lookalikesOf,
   outsideRefundsSince,
   refundUnder,
@@ -10,9 +11,10 @@ import {
 } from '../../domain/money-facts.js';
 import type { OwnRefund, PaymentRecord } from '../../domain/money-facts.js';
 import type { ReportedRefund } from '../../domain/payment-contract.js';
-import { coversOf, sameIn, viewAt } from '../../domain/resolve-covers.js';
+import { coversOf, sameIn, totalByHand, viewAt } from '../../domain/resolve-covers.js';
 import type { Cover } from '../../domain/resolve-covers.js';
 import { isPaidOutside, termsOf } from '../../domain/resolve-terms.js';
+import { documentOfReported } from '../../orders/refund-documents.js';
 import { toOwnRefund } from '../../orders/store/refund-rows.js';
 import { entriesOf, totalOf as totalInLedger } from './evidence.js';
 import type { Evidence } from './evidence.js';
@@ -28,6 +30,8 @@ interface Resolved extends Cover {
   readonly hasCall: boolean;
 }
 
+const ASK = 'ask its operator whether they have paid';
+
 export function returnContradictions(evidence: Evidence): readonly string[] {
   const { order, charge } = evidence;
   const read = charge.view && {
@@ -39,8 +43,8 @@ export function returnContradictions(evidence: Evidence): readonly string[] {
   if (record === null) return excessByLedger(evidence, all);
   return [
     ...excess(record, all),
-    ...unlinked(record, all),
-    ...all.flatMap((one) => [...sentAnyway(one), ...olderShortfall(evidence, record, one)]),
+    ...unlinked(evidence, record, all),
+    ...all.flatMap((one) => [...sentAnyway(one), ...blindShortfall(evidence, record, one)]),
     ...disputeShortfall(evidence, record),
   ];
 }
@@ -86,45 +90,54 @@ function excess({ view }: PaymentRecord, all: readonly Resolved[]): string[] {
   const refunded = totalOf(view.providerRefunds.filter(({ status }) => status === 'succeeded'));
   const lost = view.dispute?.status === 'lost' ? view.dispute.amount : 0;
   // An older resolve does not say whether it was made because of the dispute, and then nobody paid.
-  const byHand = paidBy(
-    all.filter(({ resolve, hasCall }) => lost === 0 || !hasCall || termsOf(resolve)),
-  );
-  return excessText(view.amountCharged, {
-    refunds: refunded,
-    'a lost dispute': lost,
-    resolves: byHand,
-  });
+  const paid = all.filter(({ resolve, hasCall }) => lost === 0 || !hasCall || termsOf(resolve));
+  return excessText(view.amountCharged, { refunds: refunded, 'a lost dispute': lost }, paid);
 }
 
 /** A ledger cannot tell which refund belongs to a resolve, so only `paidOutside` counts. */
 function excessByLedger({ payment }: Evidence, all: readonly Resolved[]): string[] {
-  const resolves = paidBy(all.filter(({ resolve }) => isPaidOutside(resolve)));
+  const paid = all.filter(({ resolve }) => isPaidOutside(resolve));
   const refunds = totalInLedger(entriesOf(payment, 'refund'));
-  return resolves > 0
-    ? excessText(totalInLedger(entriesOf(payment, 'charge')), { refunds, resolves })
+  return totalByHand(paid) > 0
+    ? excessText(totalInLedger(entriesOf(payment, 'charge')), { refunds }, paid)
     : [];
 }
 
-function excessText(charged: number, parts: Readonly<Record<string, number>>): string[] {
-  const ways = Object.entries(parts).filter(([, amount]) => amount > 0);
+function excessText(
+  charged: number,
+  byProvider: Readonly<Record<string, number>>,
+  paid: readonly Cover[],
+): string[] {
+  const ways = Object.entries({ ...byProvider, resolves: totalByHand(paid) }).filter(
+    ([, amount]) => amount > 0,
+  );
   const returned = ways.reduce((sum, [, amount]) => sum + amount, 0);
   const how = ways.map(([way, amount]) => `${amount} by ${way}`).join(', ');
+  // Without `paidOutside`, the operator may have paid with one of the refunds.
+  const unsure = totalByHand(paid.filter(({ resolve }) => !isPaidOutside(resolve)));
+  const verb = returned - unsure > charged ? 'has' : 'may have';
   return returned > charged
-    ? [`the order has returned ${returned}, more than its charge of ${charged}: ${how}`]
+    ? [`the order ${verb} returned ${returned}, more than its charge of ${charged}: ${how}`]
     : [];
 }
 
-function unlinked(record: PaymentRecord, all: readonly Resolved[]): string[] {
-  const isFree = (refund: ReportedRefund): boolean =>
-    isLive(refund) && !all.some(({ linked }) => linked === refund);
-  return all.flatMap(({ name, resolve, isRepeatable }) => {
+function unlinked({ order }: Evidence, record: PaymentRecord, all: readonly Resolved[]): string[] {
+  const isFree = (refund: ReportedRefund): boolean => !all.some(({ linked }) => linked === refund);
+  const isSettled = (refund: ReportedRefund): boolean =>
+    order.settledRefunds.some(
+      ({ refundId }) => refundId === documentOfReported(order, refund).refundId,
+    );
+  return all.flatMap(({ name, resolve, isRepeatable, byHand }) => {
     if (resolve === undefined || isPaidOutside(resolve) || !isRepeatable) return [];
+    const terms = termsOf(resolve);
     return outsideRefundsSince(record, new Date(resolve.at))
-      .filter((one) => isFree(one) && !sameIn(termsOf(resolve)?.view ?? null, one))
-      .map(
-        ({ id, amount }) =>
-          `${name} was resolved, and the later refund ${id} of ${amount} at the provider is not linked with it, so the same money may count twice`,
-      );
+      .filter((one) => isFree(one) && !sameIn(terms?.view ?? null, one))
+      .flatMap((one) => {
+        const subject = `${name} was resolved, and the later refund ${one.id} of ${one.amount} at the provider`;
+        if (isLive(one))
+          return `${subject} is not linked with it, so the same money may count twice`;
+        return terms && byHand > 0 && !isSettled(one) ? `${subject} has failed: ${ASK}` : [];
+      });
   });
 }
 
@@ -133,31 +146,34 @@ function sentAnyway({ name, resolve, related }: Resolved): string[] {
   const terms = termsOf(resolve);
   if (!terms?.paidOutside) return [];
   return related
-    .filter((one) => (one.refundKey !== null || one.isCompensation) && !sameIn(terms.view, one))
+    .filter((one) => !isOutside(one) && !sameIn(terms.view, one))
     .map(
       ({ id, status }) =>
         `${name} was resolved as paid outside, and its call has also made the refund ${id} (${status})`,
     );
 }
 
-/** A resolve without terms counts as paid, although its operator may have been told to pay nothing. */
-function olderShortfall({ order }: Evidence, record: PaymentRecord, resolved: Resolved): string[] {
-  const { name, resolve, related, linked, hasCall } = resolved;
-  if (resolve === undefined || termsOf(resolve) || !hasCall || (linked && isLive(linked)))
-    return [];
+/** A resolve without terms, or with a stale view, counts as paid, although its operator may have left the money to the provider. */
+function blindShortfall({ order }: Evidence, record: PaymentRecord, resolved: Resolved): string[] {
+  const { name, resolve, related, linked, hasCall, byHand } = resolved;
+  const terms = termsOf(resolve);
+  const isBlind = terms ? terms.isStale && !terms.paidOutside && byHand > 0 : hasCall;
+  if (resolve === undefined || !isBlind || (linked && isLive(linked))) return [];
   const { amountCharged, providerRefunds, dispute } = record.view;
   const held = amountCharged - totalOf(providerRefunds.filter(isLive)) - amountDisputed(dispute);
-  if (held <= order.money.amountKept + totalOf(record.settlements)) return [];
-  const then = viewAt(record, resolve.at);
+  if (hasCall && held <= order.money.amountKept + totalOf(record.settlements)) return [];
+  const then = terms ? terms.view : viewAt(record, resolve.at);
+  const when = terms ? 'while the payment could not be read' : 'before level 4';
   const causes = [
     ...related
       .filter((one) => !isLive(one) && sameIn(then, one)?.status !== 'failed')
       .map(({ id, amount }) => `the provider’s refund ${id} of ${amount} has failed`),
-    ...(dispute?.status === 'won' ? ['the dispute is won'] : []),
+    ...(dispute?.status === 'won' && terms?.view?.dispute?.status !== 'won'
+      ? ['the dispute is won']
+      : []),
   ];
   return causes.map(
-    (cause) =>
-      `${name} was resolved before level 4 and counts as paid, but ${cause}: ask its operator whether they have paid`,
+    (cause) => `${name} was resolved ${when} and counts as paid, but ${cause}: ${ASK}`,
   );
 }
 
@@ -173,6 +189,3 @@ function disputeShortfall({ order, refunds }: Evidence, record: PaymentRecord): 
       ]
     : [];
 }
-
-const paidBy = (covers: readonly Cover[]): number =>
-  covers.reduce((sum, { byHand }) => sum + byHand, 0);

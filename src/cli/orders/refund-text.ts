@@ -1,4 +1,4 @@
-import { hasResolve, refundAdvice } from '../../client/advice.js';
+import { hasResolve, mayBeDuplicate, refundAdvice } from '../../client/advice.js';
 import { actionOf, actorOf, money } from '../../client/order.js';
 import { unitsInWords } from '../../domain/items.js';
 import type { RefundDocument, StepDocument } from '../../orders/documents.js';
@@ -58,21 +58,15 @@ function stepDetailsOf(step: StepDocument, refund: RefundDocument): (string | un
     isNotable ? `${name}: ${state}` : undefined,
     lastError && `last error of ${name}: ${lastError}`,
     ...interventions.map((one) => `${actionOf(one)} at ${one.at} by ${actorOf(one)}: ${one.why}`),
-    advice === lastError ? undefined : advice,
+    advice,
   ];
 }
 
 /** The command that an operator runs next, if the refund has a stuck step that can be retried. */
-export const retryRefundHints = ({
-  orderId,
-  refundId,
-  steps,
-  warning,
-  providerRefundId,
-}: RefundDocument): string[] =>
-  steps
+export const retryRefundHints = (refund: RefundDocument): string[] =>
+  refund.steps
     .filter((step) => step.state === 'stuck' && !hasResolve(step))
     .map(
       ({ name }) =>
-        `${warning && !providerRefundId ? 'Only if the customer is owed both refunds' : 'Once the cause is fixed'}: npx order-saga ops retry-refund ${orderId} ${refundId} --step ${name} --why "…"`,
+        `${mayBeDuplicate(refund) ? 'Only if the customer is owed both refunds' : 'Once the cause is fixed'}: npx order-saga ops retry-refund ${refund.orderId} ${refund.refundId} --step ${name} --why "…"`,
     );

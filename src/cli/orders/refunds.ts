@@ -1,4 +1,9 @@
-import { AFTER_RESOLVE, AFTER_STOCK_RESOLVE } from '../../client/advice.js';
+import {
+  AFTER_RESOLVE,
+  AFTER_STOCK_RESOLVE,
+  mayBeDuplicate,
+  RETRY_PAYS_BOTH,
+} from '../../client/advice.js';
 import type { RefundResult } from '../../client/index.js';
 import { money } from '../../client/order.js';
 import { refundPath } from '../../client/paths.js';
@@ -170,6 +175,7 @@ export async function settleRefund(
       ? `${refundId}: the stuck call is repeated now, under the same key.`
       : `${refundId}: the resolve is stored. ${adviceAfterResolve(accepted)}`,
   );
+  if (action === 'retry' && mayBeDuplicate(accepted)) terminal.out(RETRY_PAYS_BOTH);
   terminal.note(`Next: npx order-saga list-refunds ${orderId} --operator`);
   return EXIT.done;
 }

@@ -1,5 +1,11 @@
-import { AFTER_RESOLVE, AFTER_STOCK_RESOLVE } from '../../client/advice.js';
+import {
+  AFTER_RESOLVE,
+  AFTER_STOCK_RESOLVE,
+  mayBeDuplicate,
+  RETRY_PAYS_BOTH,
+} from '../../client/advice.js';
 import { ORDER_LIMITS } from '../../domain/limits.js';
+import type { RefundDocument } from '../../orders/documents.js';
 import { shopOf } from '../shop.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field } from './confirm-dialog.js';
@@ -21,12 +27,14 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
       ...(paidOutside && { paidOutside }),
     };
     const path = `${stuck.path}/${action}`;
-    const { warning } = await shopOf(token).request<Pick<Stuck, 'warning'>>(path, {
+    const accepted = await shopOf(token).request<Partial<RefundDocument>>(path, {
       method: 'POST',
       body,
     });
     // The API has read the payment again, so it may know more than this page did.
-    return `The ${action} was requested.${warning === undefined || action === 'retry' ? '' : ` ${warning}`}`;
+    const warning =
+      action === 'retry' ? mayBeDuplicate(accepted) && RETRY_PAYS_BOTH : accepted.warning;
+    return `The ${action} was requested.${warning ? ` ${warning}` : ''}`;
   };
   return (
     <ConfirmDialog title={`${verb}: ${stuck.name}`} confirm={verb} send={send} onClose={onClose}>
@@ -68,12 +76,13 @@ function WayField() {
   );
 }
 
-function consequenceOf({ isMoney, isKept, hasFailed }: Stuck, action: Action): string {
+function consequenceOf({ isMoney, isKept, hasFailed, paysBoth }: Stuck, action: Action): string {
   if (hasFailed)
     return 'This moves no money, and you cannot reverse it. The amount then counts as refunded, so return it outside the provider, such as by bank transfer.';
   if (isKept)
     return 'This moves no money, and you cannot reverse it. The amount can then no longer be refunded here, so return it by other means.';
   if (action === 'retry') {
+    if (paysBoth) return RETRY_PAYS_BOTH;
     return 'This repeats the call under the same idempotency key, so it cannot take effect twice. Fix the cause first.';
   }
   const next = isMoney ? `It moves no money. ${AFTER_RESOLVE}` : AFTER_STOCK_RESOLVE;

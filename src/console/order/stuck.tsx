@@ -1,5 +1,10 @@
 /** What needs an operator on an order's page, and what they can do about it. */
-import { adviceFor, compensationAdvice, overdueAdvice } from '../../client/advice.js';
+import {
+  adviceFor,
+  compensationAdvice,
+  mayBeDuplicate,
+  overdueAdvice,
+} from '../../client/advice.js';
 import { paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
 import { isFinal } from '../../saga/model/index.js';
@@ -18,6 +23,8 @@ export interface Stuck {
   readonly isKept?: true;
   /** Set for a refund that has failed. Only a payment outside the provider settles it. */
   readonly hasFailed?: true;
+  /** Whether a retry sends the refund beside one that was made at the provider. */
+  readonly paysBoth?: boolean;
   readonly lastError: string | undefined;
   readonly lastAction: Intervention | undefined;
   /** The path that takes `/retry` and `/resolve`. */
@@ -64,6 +71,7 @@ export function stuckRefundSteps(
           ? 'Restock of the returned items'
           : `${isMoney ? 'Refund' : 'Restock after the refund'} of ${formatMoney(amount, currency)}`,
       isMoney,
+      paysBoth: mayBeDuplicate(refund),
       lastError: step.lastError,
       lastAction: step.interventions?.at(-1),
       path: `/orders/${orderId}/refunds/${refundId}`,

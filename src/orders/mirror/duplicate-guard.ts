@@ -1,7 +1,7 @@
 /** Stops a refund that someone may have made at the provider already. Two refunds of one amount can both be meant, so an operator decides. */
 import { isLive, lookalikesOf, refundUnder } from '../../domain/money-facts.js';
 import { reasonOf } from '../../util/reason-of.js';
-import { duplicateText } from '../refund-documents.js';
+import { whyNotSent } from '../refund-documents.js';
 import type { PaymentStore } from '../store/payments.js';
 import { openWarningOf, retriesOf, toOwnRefund } from '../store/refund-rows.js';
 import type { RefundStore } from '../store/refunds.js';
@@ -46,7 +46,7 @@ export function createDuplicateGuard(
     if (wasWarned && openWarningOf(refund) === undefined) return undefined;
     if (!wasWarned)
       await refundStore.storeWarning(refund, { refundIds, retries: retriesOf(refund).length });
-    return duplicateText(refund, refundIds);
+    return whyNotSent(refund, refundIds);
   };
 }
 

@@ -27,6 +27,12 @@ export interface PaymentUpdateDependencies {
   readonly logger: FastifyBaseLogger;
 }
 
+export interface PaymentRead {
+  readonly order: OrderRow;
+  /** The read has failed, so the order has its last view. */
+  readonly isStale: boolean;
+}
+
 export type PaymentUpdates = ReturnType<typeof createPaymentUpdates>;
 
 /** Tracks a payment between and after the workflow's calls. Its state always comes from the payment service. */
@@ -79,21 +85,26 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
       }
     },
 
-    /** The order with a fresh view, before a refund or a resolve. Neither depends on the read, so a worker repeats one that fails. */
-    async current(order: OrderRow): Promise<OrderRow> {
-      if (!hasChanges || order.decision === null) return order;
-      try {
-        return (await read(order)).current;
-      } catch (err) {
-        logger.warn({ err, orderId: order.id }, 'could not read a payment; using its last state');
-        await mirror.store.requestRead(order.id);
-        return order;
-      }
-    },
+    /** The order with a fresh view, if possible, before a refund. */
+    current: async (order: OrderRow): Promise<OrderRow> =>
+      order.decision === null ? order : (await tryRead(order)).order,
+
+    tryRead,
 
     /** The order with a fresh view. @throws Error if the payment cannot be read. */
     fresh: async (order: OrderRow): Promise<OrderRow> => (await read(order)).current,
   };
+
+  /** Neither a refund nor a resolve waits for a payment that cannot be read, so a worker repeats a read that fails. */
+  async function tryRead(order: OrderRow): Promise<PaymentRead> {
+    try {
+      return { order: hasChanges ? (await read(order)).current : order, isStale: false };
+    } catch (err) {
+      logger.warn({ err, orderId: order.id }, 'could not read a payment; using its last state');
+      await mirror.store.requestRead(order.id);
+      return { order, isStale: true };
+    }
+  }
 
   /** @returns the refunds that have failed, unless a stored view accounts for them. */
   async function read(order: OrderRow) {

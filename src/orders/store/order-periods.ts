@@ -71,6 +71,12 @@ const PLACED = `${OF_TENANT} and created_at >= $1 and created_at < $2`;
 
 const inPeriod = (time: string): string => `(${time})::timestamptz <@ tstzrange($1, $2)`;
 
+/** Only their orders can have `settled_refunds`, which has no index. */
+const FAILED_REFUNDS = `
+  select order_id from order_refunds where status = 'cancelled' or failed_later_at is not null
+  union
+  select order_id from order_payments where view @> '{"providerRefunds": [{"status": "failed"}]}'`;
+
 const CHANGED = `${OF_TENANT} and created_at < $1 and order_id in (
   select order_id from order_refunds where ${inPeriod('created_at')} or ${inPeriod('failed_later_at')}
   union
@@ -83,6 +89,10 @@ const CHANGED = `${OF_TENANT} and created_at < $1 and order_id in (
   where a.action = 'resolve' and a.step in ('payment', 'refund') and ${inPeriod('a.at')}
   union
   select order_id from order_payments, jsonb_array_elements(settlements) as settled where ${inPeriod(`settled ->> 'at'`)}
+  union
+  select order_id from (${FAILED_REFUNDS}) as failed,
+    jsonb_array_elements((select settled_refunds from orders o where o.order_id = failed.order_id)) as settled
+  where ${inPeriod(`settled ->> 'at'`)}
   union
   select unnest($4::text[]))`;
 

@@ -84,9 +84,24 @@ export function toRefundRow(row: Columns): RefundRow {
     items: saga.input.items ?? ((row['order_items'] ?? []) as readonly OrderItem[]),
     hasFailedLater: row['failed_later_at'] !== null,
     failedLaterCode: row['failed_later_code'] as string | null,
-    duplicateWarning: (row['duplicate_warning'] ?? undefined) as DuplicateWarning | undefined,
+    duplicateWarning: withoutFailed(
+      row['duplicate_warning'] as DuplicateWarning | null,
+      payment?.view,
+    ),
     reported: refundUnder(key, payment?.view),
   };
+}
+
+/** A refund that has failed is no duplicate. */
+function withoutFailed(
+  warning: DuplicateWarning | null,
+  view: PaymentView | undefined,
+): DuplicateWarning | undefined {
+  if (!warning) return undefined;
+  const refundIds = warning.refundIds.filter(
+    (id) => !view?.providerRefunds.some((one) => one.id === id && one.status === 'failed'),
+  );
+  return refundIds.length > 0 ? { ...warning, refundIds } : undefined;
 }
 
 export const refundKeyOf = (refundId: string): string =>

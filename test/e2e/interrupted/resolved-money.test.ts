@@ -62,6 +62,10 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
   async function stickRefund(body: object = {}, fault: object = REJECTS): Promise<void> {
     await place(body, fault);
+    await stickAnother();
+  }
+
+  async function stickAnother(): Promise<void> {
     path = `/orders/${orderId}/refunds/${String((await requestRefund(1_000)).json['refundId'])}`;
     await until(async () => (await refund()).needsAttention);
   }
@@ -110,7 +114,10 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await assertRefused(/is disputed/);
 
       assert.match(await resolve(), /is disputed/);
-      assert.match((await cli('list-refunds', orderId)).out, /Do not pay that amount/);
+      assert.match(
+        (await cli('status', orderId)).out,
+        /Do not pay that amount[^]*Charged \$30.00, dispute/,
+      );
 
       await atProvider('dispute', { status: 'won' });
       await assertOwedAgain();
@@ -125,11 +132,69 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await assertOwedAgain();
 
       assert.equal((await act('resolve')).status, 409);
+      const since = new Date().toISOString();
       const responses = await Promise.all([1, 2, 3].map(() => act('resolve', OUTSIDE)));
 
       assert.deepEqual(responses.map(({ status }) => status).sort(), [202, 409, 409]);
       assert.deepEqual([(await refund()).status, await refundable()], ['succeeded', 2_000]);
       await assertExplained();
+      assert.match((await cli('audit', '--from', since)).out, /Orders: 1,/);
+    });
+
+    it('names the later refund that may have repaid a debt', async () => {
+      await stickRefund();
+      await resolve();
+      await atProvider('refunds', { amount: 1_000 });
+      await atProvider('refund-result', FAILED);
+      await assertOwedAgain();
+      await stack.payment.faults([]);
+
+      const { json } = await requestRefund(1_000, 'wait=60');
+
+      const says = new RegExp(`later refund ${String(json['refundId'])} .* may have replaced`);
+      assert.match((await cli('list-refunds', orderId)).out, says);
+      assert.match(await resolve(OUTSIDE), says);
+    });
+
+    it('links a refund from the dashboard with the first of two resolves', async () => {
+      await stickRefund();
+      const older = path;
+      await stickAnother();
+      await atProvider('refunds', { amount: 1_000 });
+
+      assert.match(await resolve(), /has made this refund/);
+      path = older;
+      assert.match(await resolve(), /counts for another refund/);
+
+      assert.equal((await refund()).providerRefundId, undefined);
+    });
+
+    for (const [amount, says] of [
+      [1_000, /Pay only if the customer is owed both/],
+      [2_500, /Only \$5.00 of the charge remains/],
+    ] as const) {
+      it(`warns of a payment outside beside a refund of ${amount} from the dashboard`, async () => {
+        await stickRefund();
+        await atProvider('refunds', { amount });
+
+        assert.match(await resolve(OUTSIDE), says);
+      });
+    }
+
+    it('withdraws the advice to pay nothing once the refund from the dashboard fails', async () => {
+      await stickRefund();
+      await atProvider('refunds', { amount: 1_000 });
+      await act('retry');
+      await until(
+        async () => (await refund()).steps[0]?.lastError?.startsWith('Not sent') === true,
+      );
+      assert.match((await cli('list-refunds', orderId)).out, /pay nothing/);
+
+      await atProvider('refund-result', FAILED);
+
+      await until(async () => (await refund()).warning === undefined);
+      assert.doesNotMatch((await cli('list-refunds', orderId)).out, /pay nothing/);
+      assert.match(await resolve(), /refund re_\w+ of this amount has failed/);
     });
 
     it('never links a payment outside, and reports a total above the charge', async () => {
@@ -163,6 +228,9 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await atProvider('refunds', { amount: 1_200 });
 
       await assertExplained(/later refund re_\w+ of 1200 at the provider is not linked/);
+
+      await atProvider('refund-result', FAILED);
+      await assertExplained(/later refund re_\w+ of 1200 at the provider has failed/);
     });
 
     it('sends it beside a refund from the dashboard only on a retry after each warning', async () => {
@@ -178,8 +246,16 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await retryUntilWarnedOf(1);
       await atProvider('refunds', { amount: 1_000, notify: false });
       await retryUntilWarnedOf(2);
-      await act('retry');
+      const { out } = await cli(
+        'ops',
+        'retry-refund',
+        orderId,
+        (await refund()).refundId,
+        '--why',
+        'both',
+      );
 
+      assert.match(out, /the customer gets both/);
       await untilRefund('succeeded');
       assert.equal(await paidByProvider(), 3);
     });
@@ -265,6 +341,24 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await atProvider('dispute', { status: 'won' });
 
       await untilKept(2_000);
+    });
+
+    it('takes a payment outside for what a lost dispute has left', async () => {
+      await place(SOLD_OUT, REJECTS);
+      await atProvider('dispute', { amount: 1_000, status: 'lost' });
+
+      assert.match(await resolve(OUTSIDE), /still holds \$20.00/);
+
+      await assertExplained();
+    });
+
+    it('says only that it may have returned too much if a resolve has no link', async () => {
+      await place(SOLD_OUT, REJECTS);
+      await resolve();
+
+      await atProvider('refunds', { amount: 1_000 });
+
+      await assertExplained(/may have returned 4000/);
     });
 
     it('follows each refund from the dashboard, until it is paid outside', async () => {

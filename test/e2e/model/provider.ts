@@ -1,11 +1,9 @@
 import { amountDisputed } from '../../../src/domain/dispute.js';
-import { isLive, totalOf } from '../../../src/domain/money-facts.js';
-import type { PaymentView, ReportedRefund } from '../../../src/domain/payment-contract.js';
+import { isLive, isOutside, totalOf } from '../../../src/domain/money-facts.js';
+import type { PaymentView } from '../../../src/domain/payment-contract.js';
 import type { ServiceProbe } from '../../support/stack.js';
 
 export type Provider = ReturnType<typeof providerOf>;
-
-const isOutside = (one: ReportedRefund): boolean => one.refundKey === null && !one.isCompensation;
 
 /** One payment at the demo provider: its own records, and what its dashboard, a bank and a cardholder can do. */
 export function providerOf(payment: ServiceProbe, orderId: string) {

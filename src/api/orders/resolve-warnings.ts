@@ -1,0 +1,98 @@
+/** What the operator of a resolve must know before they pay. */
+import { isLive, lookalikesOf } from '../../domain/money-facts.js';
+import type { OwnRefund } from '../../domain/money-facts.js';
+import { isKnownCharged, paymentWarning } from '../../domain/money-statement.js';
+import { formatMoney } from '../../domain/money.js';
+import { coversOf, heldAt } from '../../domain/resolve-covers.js';
+import type { Covers } from '../../domain/resolve-covers.js';
+import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
+import { withoutRefund } from '../../orders/store/order-rows.js';
+import type { OrderRow } from '../../orders/store/order-rows.js';
+import { toOwnRefund } from '../../orders/store/refund-rows.js';
+import type { RefundRow } from '../../orders/store/refund-rows.js';
+import { isFinal } from '../../saga/model/index.js';
+
+const PAY_IF_RESOLVED =
+  'Wait until the step is no longer stuck. If it is then resolved, return that money by other means.';
+
+const NOT_WHILE_STUCK = 'Pay nothing while the step is stuck, or if the service still pays it.';
+
+const STALE = `The payment could not be read, so look for refunds and disputes at the provider before you pay. If you leave the money to one of them, follow it yourself: the order may count it as paid. ${NOT_WHILE_STUCK}`;
+
+/** @returns the field to add to a resolve's response. */
+export function warningField(
+  { isStale }: PaymentRead,
+  known: string | undefined,
+): { readonly warning?: string } {
+  const warning = [isStale && STALE, known].filter(Boolean).join(' ');
+  return warning === '' ? {} : { warning };
+}
+
+/** What an operator must know before they return a compensation's money by other means, if anything. */
+export function compensationWarning(order: OrderRow): string | undefined {
+  const { payment, input, status, steps, money } = order;
+  if (payment === null) return undefined;
+  const { view } = payment;
+  const held = status === 'cancelled' ? money.amountKept : heldAt(order, { view });
+  const amount = formatMoney(held, input.currency);
+  const rest = `The provider still holds ${amount}. ${status === 'cancelled' ? 'Return that money by other means.' : PAY_IF_RESOLVED}`;
+  const warning = paymentWarning(view.providerRefunds, view.dispute, input.currency);
+  if (warning !== undefined) return held > 0 ? `${warning} ${rest}` : warning;
+  if (status === 'cancelled') return undefined;
+  if (view.providerRefunds.some(isLive))
+    return held > 0
+      ? `Part of the payment is refunded. ${rest}`
+      : 'The provider has refunded the payment. Do not pay it again.';
+  return held > 0 && !isKnownCharged(steps ?? [])
+    ? `The payment has succeeded, so the provider holds ${amount}. ${PAY_IF_RESOLVED}`
+    : undefined;
+}
+
+/** The same for a refund whose resolve is stored. It says what the resolve will count as. */
+export function refundWarning(
+  order: OrderRow,
+  refunds: readonly RefundRow[],
+  refund: RefundRow,
+): string | undefined {
+  const asResolved = refunds
+    .map(toOwnRefund)
+    .map((one) =>
+      one.id === refund.id || (one.resolve && one.state === 'stuck')
+        ? { ...one, state: 'resolved' }
+        : one,
+    );
+  const covers = coversOf(order, asResolved, order.payment);
+  const { linked } = covers.refunds.get(refund.id) ?? {};
+  if (linked?.status === 'succeeded') return madeAs(linked.id);
+  return (
+    paymentWarning(linked ? [linked] : [], order.money.dispute, order.input.currency) ??
+    remainderWarning(withoutRefund(order, refunds, refund.id), refund) ??
+    lookalikeWarning(order, toOwnRefund(refund), covers)
+  );
+}
+
+export const madeAs = (id: string): string =>
+  `The provider has made this refund as ${id}. Do not pay it again.`;
+
+function remainderWarning({ status, money }: OrderRow, { input }: RefundRow): string | undefined {
+  return isFinal(status) && money.remainder < input.amountMinor
+    ? `Only ${formatMoney(money.remainder, input.currency)} of the charge remains after the order's other refunds. Check them before you pay. ${NOT_WHILE_STUCK}`
+    : undefined;
+}
+
+/** About the outside refunds of the same amount that the resolve is not linked with. */
+function lookalikeWarning(
+  { payment }: OrderRow,
+  own: OwnRefund,
+  covers: Covers,
+): string | undefined {
+  const links = [...covers.refunds.values()].map(({ linked }) => linked);
+  const lookalikes = lookalikesOf(own, payment);
+  const free = lookalikes.find((one) => isLive(one) && !links.includes(one));
+  if (free !== undefined)
+    return `Someone has refunded this amount at the provider as ${free.id}. Pay only if the customer is owed both. ${NOT_WHILE_STUCK}`;
+  const last = lookalikes.at(-1);
+  if (last === undefined) return undefined;
+  const fate = isLive(last) ? 'counts for another refund' : 'has failed';
+  return `The provider's refund ${last.id} of this amount ${fate}, so this one is still owed. ${PAY_IF_RESOLVED}`;
+}
