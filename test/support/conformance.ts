@@ -19,6 +19,10 @@ export type Conformance = (exchange: Exchange) => void;
 /** A final problem has these only if the service gave them. */
 const SERVICE_FIELDS = ['declineCode', 'skus'];
 
+/** A released API shows a stored resolve as it is. That has `terms` if `upgrade --force` has left such an API running. */
+const withoutTerms = (key: string, value: unknown): unknown =>
+  key === 'terms' ? undefined : value;
+
 /** Checks responses against the OpenAPI document: status, media type, headers, and no undocumented field. */
 export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
   const ajv = new Ajv2020({ strict: false, validateSchema: false, allErrors: true });
@@ -76,7 +80,9 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
           'schema',
         );
     assert.ok(validate, `${label}: ${type} without a schema`);
-    const values = isStream ? eventsOf(body) : [JSON.parse(body) as unknown];
+    const values = isStream
+      ? eventsOf(body)
+      : [JSON.parse(body, isRelease ? withoutTerms : undefined) as unknown];
     // A released API replays the stored response of a newer worker as it is.
     if (isRelease && type === 'application/problem+json') {
       for (const field of SERVICE_FIELDS) Reflect.deleteProperty(values[0] as object, field);
