@@ -55,7 +55,8 @@ export const MONEY_RULES: readonly Rule[] = [
       let differing = 0;
       for (const { orderId, document } of orders.values()) {
         const [row, ...more] = rowsOf.get(orderId) ?? [];
-        const flaws = document ? moneyFlaws(document, moneyOf(orderId)) : [];
+        const money = moneyOf(orderId);
+        const flaws = document ? [...moneyFlaws(document, money), ...excessOf(money)] : [];
         if (row === undefined || more.length > 0) {
           yield broken(
             'I21',
@@ -64,10 +65,10 @@ export const MONEY_RULES: readonly Rule[] = [
           );
           continue;
         }
-        if (amountsOf([row]) !== amountsOf([moneyOf(orderId)]))
+        if (amountsOf([row]) !== amountsOf([money]))
           yield broken(
             'I21',
-            `the audit has ${amountsOf([row])}, the provider ${amountsOf([moneyOf(orderId)])}`,
+            `the audit has ${amountsOf([row])}, the provider ${amountsOf([money])}`,
             orderId,
           );
         // A compensation that was made by hand is a difference too, if the workflow ended it before the resolve.
@@ -144,6 +145,12 @@ export function moneyFlaws(document: OrderDocument, money: ProviderMoney): strin
     shown === wanted ? [] : `shows ${field} ${shown}, not ${wanted}`,
   );
 }
+
+/** A cardholder can win a dispute over money that was refunded before. No order can prevent that, but the audit must report it. */
+const excessOf = ({ charged, refunded, disputed, dispute }: ProviderMoney): string[] =>
+  dispute?.status === 'lost' && refunded + disputed > charged
+    ? [`has returned ${refunded + disputed} of ${charged}`]
+    : [];
 
 const mayBeSettled = ({ helped }: Facts, orderId: string): boolean =>
   helped.has(`${orderId} payment`) || helped.has(`${orderId} refund`);

@@ -82,6 +82,15 @@ const PLANTED: Readonly<Record<string, readonly [RegExp, (run: Run) => void]>> =
     /^I21: the audit found \[\], the checker \[shows/m,
     confirmedShows({ dispute: null }),
   ],
+  'an audit that misses a lost dispute over refunded money': [
+    /^I21: the audit found \[\], the checker \[.*has returned \d+ of 101/m,
+    auditHas(({ changes }) => ({
+      changes: changes.map((one) => ({
+        ...one,
+        dispute: one.dispute && { ...one.dispute, amount: 101 },
+      })),
+    })),
+  ],
   'an audit that misses a foreign payment': [
     /^I21: the audit's payments without/m,
     auditHas(() => ({ foreignPayments: ['pi_1'] })),
