@@ -44,7 +44,6 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
           <strong>{stuck.warning}</strong>
         </p>
       )}
-      {action === 'resolve' && stuck.isMoney && !stuck.hasFailed && <WayField />}
       <label>
         Reason
         <input
@@ -55,6 +54,7 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
           autocomplete="off"
         />
       </label>
+      {action === 'resolve' && stuck.isMoney && !stuck.hasFailed && <WayField />}
       <WhoField />
     </ConfirmDialog>
   );
