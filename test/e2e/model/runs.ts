@@ -41,6 +41,19 @@ export function runsOf({ stack: { temporal }, workflowId, id }: Subject) {
 
   return {
     open,
+
+    /** What an open run is waiting for, for the message of a failure. */
+    async stateOf(workflow: Workflow): Promise<string> {
+      const found = await describe(workflow);
+      if (found === undefined) return `the ${workflow} is gone`;
+      const { pendingWorkflowTask, pendingActivities } = found.raw;
+      const failures = (await eventsOf(found.workflowId, found.runId)).flatMap(
+        (event) => event.workflowTaskFailedEventAttributes?.failure?.message ?? [],
+      );
+      const state = { pendingWorkflowTask, pendingActivities, lastTaskFailure: failures.at(-1) };
+      return `the ${workflow} is open: ${JSON.stringify(state)}`;
+    },
+
     exists: async (workflow: Workflow) => (await describe(workflow)) !== undefined,
 
     /** Whether each text is in a payload of some run's history. */

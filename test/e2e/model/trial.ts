@@ -90,8 +90,8 @@ export async function runTrial(
     await healAndFinish(trial);
     await checkEnd(trial);
   } catch (cause) {
-    const open = `open workflows: ${(await runs.open()).join(', ') || 'none'}`;
-    throw new Error([(cause as Error).message, ...subject.log, open].join('\n    '), { cause });
+    const open = await Promise.all((await runs.open()).map((one) => runs.stateOf(one)));
+    throw new Error([(cause as Error).message, ...subject.log, ...open].join('\n    '), { cause });
   } finally {
     services.forget(subject.orderId);
   }
