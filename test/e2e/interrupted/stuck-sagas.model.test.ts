@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
 import { createRandom } from '../../../hammer/random.js';
 import { NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
@@ -23,6 +24,9 @@ const SETTINGS = {
   ATTENTION_AFTER_SECONDS: '3',
   RECONCILE_INTERVAL_SECONDS: '1',
 };
+
+/** Temporal shows no sign of dropping a task, which it does after about `ATTENTION_AFTER_SECONDS`. */
+const TASK_EXPIRY_MS = 4_000;
 
 const REJECTING = { refund: 'rejects', release: 'rejects' } as const;
 const FAILING = { refund: 'fails with 503', release: 'works' } as const;
@@ -141,6 +145,25 @@ describe('guarantee: the services and an operator together return money and stoc
         tx.release(true);
       }
     }));
+
+  for (const state of ['stuck', 'resolved']) {
+    it(`ends the run of a ${state} refund that is reset to a pending call while no worker runs`, () =>
+      runTrial(setting, 'partial refund', FAILING, async (trial) => {
+        const { runs, workers, watchUntil } = trial;
+        await untilCalls(trial, 1);
+        // The signal adds a workflow task during the call, as a point to reset to.
+        await runs.signal('original', 'retryUndo', { step: 'refund', who: 'ada', why: 'early' });
+        await untilStuck(trial, 'refund');
+        if (state === 'resolved') {
+          await act(trial, 'resolve', 'refund');
+          await watchUntil('it ends', hasEnded);
+        }
+        await workers.whileDown(async () => {
+          assert.ok(await runs.reset('original', { task: 1 }, false));
+          await sleep(TASK_EXPIRY_MS);
+        });
+      }));
+  }
 
   it('does not send a refund that support has made in the dashboard', () =>
     runTrial(setting, 'partial refund', FAILING, async (trial) => {

@@ -79,13 +79,14 @@ export function runsOf({ stack: { temporal }, workflowId, id }: Subject) {
         }),
       ),
 
-    /** @param position among the run's completed workflow tasks: at least 0, and below 1. */
-    reset: (workflow: Workflow, position: number, reappliesSignals: boolean) =>
+    /** @param position among the run's completed workflow tasks: a share from 0 to below 1, or an index. */
+    reset: (workflow: Workflow, position: number | { task: number }, reappliesSignals: boolean) =>
       act(workflow, async (runId) => {
         const tasks = (await eventsOf(ids[workflow], runId)).filter(
           (event) => event.workflowTaskCompletedEventAttributes,
         );
-        const task = tasks[Math.floor(position * tasks.length)];
+        const task =
+          tasks[typeof position === 'number' ? Math.floor(position * tasks.length) : position.task];
         if (task === undefined) return false;
         return temporal.workflowService.resetWorkflowExecution({
           namespace,

@@ -1,4 +1,3 @@
-import { WorkflowNotFoundError } from '@temporalio/client';
 import {
   cancelledOutcome,
   confirmedOutcome,
@@ -12,6 +11,7 @@ import { callEngine } from '../temporal/calls.js';
 import { lookUp, startWorkflow } from '../temporal/runs.js';
 import type { LookUp } from '../temporal/runs.js';
 import type { Signals } from '../temporal/signals.js';
+import { cancel, terminate } from '../temporal/stop.js';
 import { canCheckWaits, workflowOptions } from '../temporal/workflow-options.js';
 import type { Outcomes } from './outcomes.js';
 import { isStuck, MAX_PATIENT_TASK_ATTEMPTS } from './stuck-workflow.js';
@@ -76,13 +76,12 @@ export function createRecovery<Input>(
         decision === 'undo' && (found.result as SagaOutcome).status === 'confirmed';
       return isOverruled ? repair(saga, found.memo) : 'saved';
     }
-    if (saga.cancelRequestedAt === null && saga.decision !== 'undo') return 'running';
-    if (await isStuck(client, workflowId, found)) {
-      return (await terminate(workflowId, found.runId)) ? repair(saga, found.memo) : 'running';
+    const mustCompensate = saga.cancelRequestedAt !== null || saga.decision === 'undo';
+    if (found.hasLostActivity || (mustCompensate && (await isStuck(client, workflowId, found)))) {
+      if (!(await terminate(client, workflowId, found.runId))) return 'running';
+      return follow(saga, { ...found, kind: 'closed-without-result' });
     }
-    if (saga.cancelRequestedAt !== null) {
-      await ifOpen(() => client.workflow.getHandle(workflowId).cancel());
-    }
+    if (saga.cancelRequestedAt !== null) await cancel(client, workflowId);
     return 'running';
   }
 
@@ -113,8 +112,10 @@ export function createRecovery<Input>(
     const repairId = repairWorkflowId(saga.id);
     const earlier = await lookUp(client, repairId);
     if (earlier.kind === 'running') {
-      const isHopeless = await isStuck(client, repairId, earlier, MAX_PATIENT_TASK_ATTEMPTS);
-      if (!isHopeless || !(await terminate(repairId, earlier.runId))) return 'running';
+      const isHopeless =
+        earlier.hasLostActivity === true ||
+        (await isStuck(client, repairId, earlier, MAX_PATIENT_TASK_ATTEMPTS));
+      if (!isHopeless || !(await terminate(client, repairId, earlier.runId))) return 'running';
     }
     if (earlier.kind === 'completed') {
       await outcomes.saveResult(repairId, earlier);
@@ -135,22 +136,5 @@ export function createRecovery<Input>(
       }),
     );
     return 'repairing';
-  }
-
-  /** Names the run, because a later one may have started since the look-up. */
-  function terminate(workflowId: string, runId: string): Promise<boolean> {
-    const reason = 'No worker can continue this workflow. A repair compensates it.';
-    return ifOpen(() => client.workflow.getHandle(workflowId, runId).terminate(reason));
-  }
-
-  /** @returns false if the workflow has closed in the meantime. */
-  async function ifOpen(act: () => Promise<unknown>): Promise<boolean> {
-    try {
-      await callEngine(client, act);
-      return true;
-    } catch (error) {
-      if (error instanceof WorkflowNotFoundError) return false;
-      throw error;
-    }
   }
 }

@@ -4,6 +4,7 @@ import type { Client, WorkflowExecutionDescription, WorkflowOptions } from '@tem
 import type { RecordRef } from '../../common/index.js';
 import { callEngine } from './calls.js';
 import { EngineUnavailable } from './errors.js';
+import { hasLostActivity } from './lost-activity.js';
 
 /** Half of Temporal's default, so that a killed worker is noticed while the client still waits. */
 const WORKFLOW_TASK_TIMEOUT = '5s';
@@ -44,6 +45,7 @@ export type Found = {
       readonly taskAttempt: number;
       /** One entry per pending activity. Only the activity of a stuck call has no deadline. */
       readonly activities?: readonly { readonly hasDeadline: boolean }[];
+      readonly hasLostActivity?: boolean;
       /** Why the write of the saga's outcome keeps failing. */
       readonly writeError?: string | undefined;
       readonly searchAttributes?: Readonly<Record<string, unknown>>;
@@ -139,7 +141,12 @@ function describeRun(client: Client, workflowId: string, wanted?: string): Promi
       const firstRunId = raw.workflowExecutionInfo?.firstRunId ?? '';
       const run = { memo: memoOf(description), taskQueue, runId, firstRunId: firstRunId || runId };
       if (status.name === 'RUNNING' || status.name === 'PAUSED') {
-        return { kind: 'running', ...run, ...workOf(description) };
+        return {
+          kind: 'running',
+          ...run,
+          ...workOf(description),
+          hasLostActivity: hasLostActivity(description),
+        };
       }
       if (status.name !== 'COMPLETED') return { kind: 'closed-without-result', ...run };
       const result: unknown = await client.workflow.result(workflowId, runId);

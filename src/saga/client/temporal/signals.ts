@@ -14,6 +14,7 @@ import type { OperatorAction, SagaDefinition, SagaProgress, SagaRef } from '../.
 import type { SagaOptions } from '../options.js';
 import { callEngine } from './calls.js';
 import { isIdle, lookUp } from './runs.js';
+import { terminate } from './stop.js';
 
 export type Signals = ReturnType<typeof createSignals>;
 
@@ -48,6 +49,7 @@ export function createSignals<Input>(
     /**
      * Makes a workflow read the row if it waits for an operator at a call that needs none, as it can after a reset.
      * It also wakes a workflow from a wait that the row no longer shows, which the wait checks cannot see.
+     * No signal helps a run whose activity is lost, so that one is terminated.
      *
      * @param settled the names of those calls. Default: all, for a saga that has ended.
      * @returns whether it was waiting.
@@ -58,7 +60,9 @@ export function createSignals<Input>(
       rowWaits = false,
     ): Promise<boolean> => {
       const run = await lookUp(client, workflowId);
-      if (run.kind !== 'running' || run.memo.resourceId !== id || !isIdle(run)) return false;
+      if (run.kind !== 'running' || run.memo.resourceId !== id) return false;
+      if (run.hasLostActivity) return terminate(client, workflowId, run.runId);
+      if (!isIdle(run)) return false;
       const handle = client.workflow.getHandle(workflowId, run.runId);
       const { steps } = await callEngine(client, () =>
         handle.query<SagaProgress>(definition.progressQuery),
