@@ -173,16 +173,20 @@ export async function settleRefund(
   terminal.out(
     action === 'retry'
       ? `${refundId}: the stuck call is repeated now, under the same key.`
-      : `${refundId}: the resolve is stored. ${adviceAfterResolve(accepted)}`,
+      : `${refundId}: the resolve is stored. ${adviceAfterResolve(accepted, paidOutside === true)}`,
   );
   if (action === 'retry' && mayBeDuplicate(accepted)) terminal.out(RETRY_PAYS_BOTH);
   terminal.note(`Next: npx order-saga list-refunds ${orderId} --operator`);
   return EXIT.done;
 }
 
-function adviceAfterResolve({ status, warning, steps = [] }: Partial<RefundDocument>): string {
+function adviceAfterResolve(
+  { status, warning, steps = [] }: Partial<RefundDocument>,
+  paidOutside: boolean,
+): string {
   if (typeof warning === 'string') return plain(warning);
-  if (status === 'succeeded') return 'Return the money by other means.';
+  // A refund that was settled before is `succeeded` too, while its restock can still be resolved.
+  if (paidOutside && status === 'succeeded') return 'Return the money by other means.';
   const isRestock = steps.some(({ name, state }) => name === 'restock' && state === 'stuck');
   return isRestock ? AFTER_STOCK_RESOLVE : AFTER_RESOLVE;
 }

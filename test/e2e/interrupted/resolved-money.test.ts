@@ -294,6 +294,29 @@ describe('the money of an order of 3000 after a person steps in', () => {
     await assertRefused(/returns no money/, { step: 'restock' });
   });
 
+  it('asks for no second payment when the restock of a settled refund is resolved', async () => {
+    await place({});
+    await stack.inventory.faults([{ operation: 'release', orderId, times: 1, ...REJECTS }]);
+    const { json } = await stack.send(`/orders/${orderId}/refunds`, {
+      body: { restock: true },
+      headers: { 'idempotency-key': randomUUID(), prefer: 'respond-async' },
+    });
+    const refundId = String(json['refundId']);
+    const resolveWith = async (...args: string[]) =>
+      (await cli('ops', 'resolve-refund', orderId, refundId, ...args)).out;
+    path = `/orders/${orderId}/refunds/${refundId}`;
+    await until(async () => (await refund()).needsAttention);
+    await atProvider('refund-result', FAILED);
+    await untilRefund('failed');
+
+    assert.match(await resolveWith('--paid-outside', '--why', 'bank'), /Return the money/);
+    assert.match(
+      await resolveWith('--why', 'counted'),
+      /is stored\. Wait until.*settle it by hand/,
+    );
+    await until(async () => !(await refund()).needsAttention);
+  });
+
   it('refuses paidOutside below level 4, and keeps the rules of a resolve from then', async () => {
     await place({ ...SOLD_OUT, ...SLOW });
     const setLevel = (level: number) =>

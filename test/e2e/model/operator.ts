@@ -37,9 +37,10 @@ export function operatorOf(subject: Subject, level: number, way: Start['way']) {
     const { status, text, json } = await stack.send(url, { token: 'ops-token', body });
     log.push(`${action} ${JSON.stringify(body)}: ${status}`);
     assert.ok([202, 404, 409, 503].includes(status), `The API returned ${status}: ${text}`);
-    // The saga had ended, so this has settled a debt that came back.
-    if (status === 202 && ['cancelled', 'succeeded'].includes(String(json['status'])))
-      await pay(money, (await money.balance()).owed);
+    // It has settled a debt that came back. A refund that was settled before can still take actions on its restock.
+    const hasSettled =
+      json['status'] === 'cancelled' || (body.paidOutside && json['status'] === 'succeeded');
+    if (status === 202 && hasSettled) await pay(money, (await money.balance()).owed);
     return status === 202;
   }
 
