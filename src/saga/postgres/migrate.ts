@@ -32,14 +32,13 @@ const BEGIN = `begin isolation level read committed; set local statement_timeout
   select pg_advisory_xact_lock(${MIGRATION_LOCK});
   set local lock_timeout = ${LOCK_TIMEOUT_MS}`;
 
-const LIBRARY: Migrations = {
-  folder: new URL('../../../migrations/saga', import.meta.url),
-  table: 'saga_migrations',
-};
+/** The table as the migrator would create it. */
+const CREATE_VERSIONS = `create table saga_migrations (version bigint primary key, name text, md5 text, run_at timestamptz);
+  insert into saga_migrations (version) values (0)`;
 
 /**
  * Creates or updates the library's tables, whose names begin with `saga_`. Call it at each start or deploy.
- * Concurrent and interrupted calls are safe.
+ * Concurrent and interrupted calls are safe. If the pool's `search_path` has no such tables, they go into its first schema.
  *
  * @returns the versions that this call applied.
  * @example
@@ -47,7 +46,19 @@ const LIBRARY: Migrations = {
  * await migrate(pool);
  */
 export function migrate(pool: pg.Pool): Promise<readonly number[]> {
-  return borrow(pool, (client) => applyMigrations(client, () => Promise.resolve(LIBRARY)));
+  return borrow(pool, (client) => applyMigrations(client, () => prepareVersions(client)));
+}
+
+/** The migrator looks for its table in every schema, so it would not create one in a second schema. */
+async function prepareVersions(client: pg.ClientBase): Promise<Migrations> {
+  const table = 'saga_migrations';
+  // Not `to_regclass`, whose cache may miss a table that was created while this call waited for the lock.
+  const { rowCount } = await client.query(
+    'select from pg_tables where tablename = $1 and schemaname = any (current_schemas(false))',
+    [table],
+  );
+  if (rowCount === 0) await client.query(CREATE_VERSIONS);
+  return { folder: new URL('../../../migrations/saga', import.meta.url), table };
 }
 
 /**

@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import pg from 'pg';
+import { migrate } from '../../src/saga/postgres/index.js';
+import { createDatabase } from '../support/postgres.js';
+import type { TestDatabase } from '../support/postgres.js';
+
+describe("the library's migrate, with its tables in the public schema,", () => {
+  let database: TestDatabase;
+  let versions: readonly number[];
+
+  beforeEach(async () => {
+    database = await createDatabase('payment');
+    versions = await migrate(database.pool);
+    await database.pool.query('create schema "Second"');
+  });
+  afterEach(() => database.drop());
+
+  async function migrateIn(searchPath: string): Promise<readonly number[]> {
+    const options = `-c search_path=${searchPath}`;
+    const pool = new pg.Pool({ connectionString: database.url, options });
+    // Dropping the database may cut a connection that is still closing.
+    pool.on('error', () => undefined);
+    return migrate(pool).finally(() => pool.end());
+  }
+
+  it('applies each version once in a second schema', async () => {
+    const applied = await Promise.all([migrateIn('"Second"'), migrateIn('"Second"')]);
+
+    assert.deepEqual(
+      applied.flat().sort((a, b) => a - b),
+      versions,
+    );
+    await database.pool.query('select from "Second".saga_instances');
+  });
+
+  it('keeps using tables that come later in the search path', async () => {
+    assert.deepEqual(await migrateIn('"Second",public'), []);
+  });
+});
