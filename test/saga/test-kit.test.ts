@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { ApplicationFailure } from '@temporalio/common';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
+import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import { createTestKit, failurePoints, SagaCheckError } from '../../src/saga/testing/index.js';
 import type { TestKit, TestKitOptions } from '../../src/saga/testing/index.js';
 import { sharedTemporal } from '../support/temporal.js';
@@ -37,6 +38,27 @@ function services(mistake?: Mistake) {
     },
   };
   return { activities, effects: { flight: () => stock['flight']!, hotel: () => stock['hotel']! } };
+}
+
+/** Services that keep bookings, which are measured per trip. */
+function bookings(cancelsEveryHotel: boolean) {
+  const live = new Set<string>();
+  const activities: TripActivities = {
+    book: ({ key }) => {
+      live.add(key);
+      return Promise.resolve({ ticket: key });
+    },
+    unbook: ({ stepKey, what }) => {
+      const suffix = cancelsEveryHotel && what === 'hotel' ? ':hotel' : stepKey;
+      for (const key of live) if (key.endsWith(suffix)) live.delete(key);
+      return Promise.resolve();
+    },
+  };
+  const count =
+    (step: string) =>
+    ({ id }: Trip) =>
+      Number(live.has(`${id}:${step}`));
+  return { activities, effects: { flight: count('flight'), hotel: count('hotel') } };
 }
 
 const pointNamed = (name: string) => failurePoints(tripSaga).find((one) => one.name === name)!;
@@ -137,6 +159,44 @@ describe('the test kit', () => {
         (await open('returns too little')).check(pointNamed('late duplicate at step hotel')),
         /did not reverse all of it/,
       );
+    });
+
+    it("reports each time that a compensation cancels other customers' bookings", async () => {
+      const { check } = await open(undefined, bookings(true));
+
+      for (const name of ['cancel at the commit', 'cancel at step hotel']) {
+        await assert.rejects(check(pointNamed(name)), {
+          message: /^[^\n]*step "hotel" changed the effect of another, confirmed saga[^\n]*$/,
+        });
+      }
+    });
+
+    it('accepts a test that deletes the data of earlier sagas', async () => {
+      const { activities, effects } = bookings(false);
+      let newest: string;
+      const { check } = await open(undefined, {
+        activities,
+        input: (id) => ({ id: (newest = id) }),
+        effects: {
+          flight: (trip) => (trip.id === newest ? effects.flight(trip) : 0),
+          hotel: (trip) => (trip.id === newest ? effects.hotel(trip) : assert.fail('no row')),
+        },
+      });
+
+      await check(pointNamed('cancel at the commit'));
+    });
+
+    it("runs the user's interceptors", async () => {
+      const seen = new Set<string>();
+      const note: ActivityInterceptorsFactory = ({ info }) => {
+        seen.add(info.activityType);
+        return {};
+      };
+      const { check } = await open(undefined, { interceptors: { activity: [note] } });
+
+      await check(pointNamed('cancel at the commit'));
+
+      assert.deepEqual([seen.has('book'), seen.has('unbook')], [true, true]);
     });
 
     it('reports a stuck compensation', async () => {

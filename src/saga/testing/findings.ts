@@ -11,7 +11,7 @@ export interface Finding {
     /** The saga was cancelled, but the effect stands. */
     | 'leaked'
     | 'doubled'
-    /** More was compensated than was applied. */
+    /** More was compensated than was applied, or another saga's effect was. */
     | 'over-compensated'
     /** The saga was confirmed without the effect. */
     | 'missing'
@@ -60,7 +60,7 @@ export function judgeWorkflow(point: FailurePoint, ending: Ending, trial: Trial)
   return found(`the saga was ${ending.status}${reason}, but must be ${point.ends}`);
 }
 
-function describeCalls(calls: readonly Call[]): string {
+export function describeCalls(calls: readonly Call[]): string {
   const named = calls.map(({ activity, note }) =>
     note === '' ? activity : `${activity} (${note})`,
   );

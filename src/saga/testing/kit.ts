@@ -4,6 +4,7 @@ import type { WorkerOptions } from '@temporalio/worker';
 import pLimit from 'p-limit';
 import { reasonOf } from '../../util/reason-of.js';
 import type { Limits, SagaDefinition, StepExecution } from '../common/index.js';
+import { judgeBystander } from './bystander.js';
 import { failurePoints, NO_FAILURE } from './failure-points.js';
 import type { FailurePoint } from './failure-points.js';
 import { innerCallId } from './faulty-call.js';
@@ -17,7 +18,7 @@ type Measure<Input> = (input: Input) => number | Promise<number>;
 
 export interface TestKitOptions<Input, Step extends string> extends Pick<
   WorkerOptions,
-  'workflowsPath' | 'workflowBundle'
+  'workflowsPath' | 'workflowBundle' | 'interceptors'
 > {
   readonly saga: SagaDefinition<Input> & { readonly steps: Readonly<Record<Step, unknown>> };
   /** Your real activities, on a test database or a stand-in for each service. */
@@ -27,6 +28,7 @@ export interface TestKitOptions<Input, Step extends string> extends Pick<
   /**
    * For each step, a number that the step changes and its compensation changes back: a balance, a stock level or a
    * row count. The kit reads it before and after each saga, so nothing else may change it meanwhile.
+   * It also reads it for an earlier, confirmed saga, whose effects no compensation may change.
    * The steps in `afterCommit` need one too, and those with `compensate: false` need none.
    */
   readonly effects: Readonly<Partial<Record<NoInfer<Step>, Measure<Input>>>> &
@@ -118,6 +120,8 @@ export async function createTestKit<Input, Step extends string>(
   };
   /** What happens when nothing fails. */
   let calibrated: Promise<Measured> | undefined;
+  /** A confirmed saga whose effects still stand. */
+  let bystander: Measured | undefined;
 
   return {
     check: async (point) => {
@@ -137,12 +141,24 @@ export async function createTestKit<Input, Step extends string>(
   function find(point: FailurePoint): Promise<readonly Finding[]> {
     return inTurn(async () => {
       const normal = await (calibrated ??= calibrate());
-      const findings = findingsOf(await measure(rig, point, false), normal);
+      const findings = await judge(point, normal);
       const inside = normal.trial.innerCalls.get(innerCallId(point.at, point.step));
       const goesInside = inside !== undefined && INNER_FAULTS[inside].includes(point.fault ?? '');
       if (findings.length > 0 || !goesInside) return findings;
-      return findingsOf(await measure(rig, point, true), normal, inside);
+      return judge(point, normal, inside);
     });
+  }
+
+  async function judge(
+    point: FailurePoint,
+    normal: Measured,
+    inside?: keyof typeof INNER_FAULTS,
+  ): Promise<readonly Finding[]> {
+    bystander ??= await measure(rig, NO_FAILURE, false);
+    const measured = await measure(rig, point, inside !== undefined, bystander);
+    const damage = judgeBystander(measured, normal);
+    if (damage.length > 0) bystander = undefined;
+    return [...findingsOf(measured, normal, inside), ...damage];
   }
 
   async function calibrate(): Promise<Measured> {
@@ -160,6 +176,7 @@ export async function createTestKit<Input, Step extends string>(
       if (innerCalls.get(innerCallId('step', step)) === 'remote')
         innerCalls.set(innerCallId('compensation', step), 'remote');
     }
+    bystander = normal;
     return normal;
   }
 }

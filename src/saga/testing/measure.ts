@@ -40,6 +40,10 @@ export interface Measured {
   readonly plan: readonly string[];
   /** By step, the change of its measure. */
   readonly changes: ReadonlyMap<string, number>;
+  /** The same for the measures of an earlier, confirmed saga. NaN if one can no longer be read. */
+  readonly bystanderChanges: ReadonlyMap<string, number>;
+  /** Reads a step's measure for this trial's input. */
+  readonly readEffect: (step: string) => Promise<number>;
   readonly hasLateEffect: boolean;
   readonly problems: readonly Finding[];
 }
@@ -58,6 +62,7 @@ export async function measure<Input>(
   rig: Rig<Input>,
   point: FailurePoint,
   isInside: boolean,
+  bystander?: Measured,
 ): Promise<Measured> {
   const { saga, environment, stepExecution = 'regular' } = rig;
   const id = randomUUID();
@@ -68,6 +73,7 @@ export async function measure<Input>(
   };
   const trial = createTrial({ saga, point, isInside, environment, causeEvent });
   const before = await readEffects();
+  const readBystanderChanges = await watch(bystander);
   let ending = await run(saga, id, input);
   const after = afterCommitOf(saga);
   if (after !== undefined && ending.status === 'confirmed') {
@@ -80,6 +86,8 @@ export async function measure<Input>(
     trial,
     plan: planFor(saga, input),
     changes: new Map(last.map(([step, value]) => [step, value - (before.get(step) ?? 0)])),
+    bystanderChanges: await readBystanderChanges(),
+    readEffect,
     hasLateEffect: last.some(([step, value]) => value !== atEnd.get(step)),
     problems: judgeWorkflow(point, ending, trial),
   };
@@ -104,14 +112,39 @@ export async function measure<Input>(
   }
 
   async function readEffects(): Promise<Map<string, number>> {
-    const entries = measuredSteps(saga).map(async (step): Promise<[string, number]> => {
-      const value = await rig.effects[step]?.(input);
-      if (value !== undefined && Number.isFinite(value)) return [step, value];
-      throw new TypeError(`effects.${step} must return a number, not ${JSON.stringify(value)}.`);
-    });
+    const entries = measuredSteps(saga).map(
+      async (step) => [step, await readEffect(step)] as const,
+    );
     return new Map(await Promise.all(entries));
   }
+
+  async function readEffect(step: string): Promise<number> {
+    const value = await rig.effects[step]?.(input);
+    if (value !== undefined && Number.isFinite(value)) return value;
+    throw new TypeError(`effects.${step} must return a number, not ${JSON.stringify(value)}.`);
+  }
 }
+
+/** Reads an earlier trial's measures. @returns a function that reads how they have changed since. */
+async function watch(earlier?: Measured): Promise<() => Promise<Map<string, number>>> {
+  const read = async (step: string): Promise<number> =>
+    (await earlier?.readEffect(step).catch(() => NaN)) ?? NaN;
+  const before = new Map<string, number>();
+  for (const step of earlier?.changes.keys() ?? []) {
+    const value = await read(step);
+    // A test may delete the data of earlier trials.
+    if (!Number.isNaN(value)) before.set(step, value);
+  }
+  return async () => {
+    const changes = new Map<string, number>();
+    for (const [step, value] of before) changes.set(step, (await read(step)) - value);
+    return changes;
+  };
+}
+
+/** A change in multiples of a step's normal effect, without floating-point noise. */
+export const inUnits = (change: number, unit: number): number =>
+  unit === 0 ? Math.abs(change) : Math.round((change / unit) * 1e6) / 1e6;
 
 /** @param normal the trial in which nothing failed. Its changes are each step's unit. */
 export function findingsOf(
@@ -125,7 +158,7 @@ export function findingsOf(
   const isOtherPath = point.input !== undefined || point.dropsStep === true;
   return [...changes].flatMap(([step, change]) => {
     const unit = normal.changes.get(step) ?? 0;
-    const times = unit === 0 ? Math.abs(change) : Math.round((change / unit) * 1e6) / 1e6;
+    const times = inUnits(change, unit);
     const isCalled = calls.some((call) => call.step === step && call.at === 'step');
     let expected = point.ends === 'confirmed' && unit !== 0 ? 1 : 0;
     if (point.ends === 'confirmed' && isOtherPath) {

@@ -24,7 +24,7 @@ export function createKitWorker(
   options: WorkerOptions,
   started: ReadonlyMap<string, Started>,
 ): Promise<Worker> {
-  const { activities = {} } = options;
+  const { activities = {}, interceptors } = options;
   const after = afterCommitOf(saga);
   requireActivities(saga, activities);
   if (after !== undefined) requireActivities(after, activities);
@@ -82,7 +82,7 @@ export function createKitWorker(
   return Worker.create({
     ...options,
     activities: { ...activities, ...store },
-    interceptors: { activity: [steps, faults] },
+    interceptors: { ...interceptors, activity: [...(interceptors?.activity ?? []), steps, faults] },
     // Every workflow task replays the history, which finds non-deterministic code.
     maxCachedWorkflows: 0,
   });
