@@ -1,5 +1,6 @@
 /** Finds mistakes in a worker's options and sagas, which would otherwise show only in an incident. */
-import { pathToFileURL } from 'node:url';
+import { createRequire } from 'node:module';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { SagaRuntime } from '../client/bound-saga.js';
 import { findStep, similarTo, warn } from '../common/index.js';
 import type { SagaDefinition } from '../common/index.js';
@@ -54,11 +55,26 @@ export async function requireWorkflows(
   types: readonly string[],
 ): Promise<void> {
   if (workflowsPath === undefined) return;
-  const exported = (await import(pathToFileURL(workflowsPath).href).catch(() => undefined)) as
+  const exported = (await load(workflowsPath).catch(() => undefined)) as
     { readonly default?: unknown } | undefined;
   // A default export is either a CommonJS module, or a workflow that serves every type.
   if (exported === undefined || typeof exported.default === 'function') return;
   const missing = types.filter((type) => !(type in exported || type in Object(exported.default)));
   if (missing.length > 0)
     throw new TypeError(`${workflowsPath} must export ${missing.join(', ')}.`);
+}
+
+/** ts-node and Jest compile a file only for `require`. The program's own way comes first, so that the file runs once. */
+async function load(path: string): Promise<unknown> {
+  const url = pathToFileURL(path).href;
+  const requireFile = createRequire(url);
+  const required = (): unknown => requireFile(fileURLToPath(url));
+  const imported = (): Promise<unknown> => import(url);
+  const isCommonJs = requireFile.main !== undefined;
+  const [first, second] = isCommonJs ? [required, imported] : [imported, required];
+  try {
+    return await first();
+  } catch {
+    return second();
+  }
 }
