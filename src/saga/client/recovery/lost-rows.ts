@@ -4,6 +4,7 @@ import { repairWorkflowId } from '../../common/index.js';
 import type { SagaRef } from '../../common/index.js';
 import type { SagaRuntime } from '../bound-saga.js';
 import { withinTimeLimit } from '../temporal/calls.js';
+import { grpcErrorOf } from '../temporal/errors.js';
 import { decodePayload } from '../temporal/history.js';
 
 const PAGE_SIZE = 500;
@@ -64,10 +65,15 @@ export async function restoreLostRows(
   const open: SagaRef[] = [];
   let newestMs = 0;
   let failedPages = 0;
-  for (const [status, time] of LISTS) {
-    const query = `${ours} and ExecutionStatus ${status} and ${time}`;
-    await compare(`${query} >= '${since}'`, Infinity);
-    await compare(`${query} < '${since}'`, comparedUntil === undefined ? FIRST_SAMPLE : SAMPLE);
+  try {
+    for (const [status, time] of LISTS) {
+      const query = `${ours} and ExecutionStatus ${status} and ${time}`;
+      await compare(`${query} >= '${since}'`, Infinity);
+      await compare(`${query} < '${since}'`, comparedUntil === undefined ? FIRST_SAMPLE : SAMPLE);
+    }
+  } catch (error) {
+    if (lacksVisibility(error)) return [];
+    throw error;
   }
   if (newestMs === 0) return open;
   // More lost rows may be listed late, or may fail now. A time in the future would hide new workflows.
@@ -108,6 +114,10 @@ export async function restoreLostRows(
     );
   }
 }
+
+/** The time-skipping test server cannot list workflows. The code UNIMPLEMENTED alone could also be a proxy's 404. */
+const lacksVisibility = (error: unknown): boolean =>
+  grpcErrorOf(error)?.details.includes('ListWorkflowExecutions is unimplemented') === true;
 
 const identified = (page: readonly Listed[]): SagaRef[] =>
   page.flatMap(({ tenant, id, workflowId }) =>
