@@ -9,6 +9,7 @@ export type {
   StepAttempt,
   StepExecution,
   StepRecord,
+  TypedSaga,
 } from '../common/index.js';
 export { bindWorkflow } from './bind-workflow.js';
 export type { WorkflowOptions } from './bind-workflow.js';

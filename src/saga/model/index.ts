@@ -42,4 +42,5 @@ export type {
   StepLabels,
   StepRecord,
   StepState,
+  TypedSaga,
 } from '../common/index.js';
