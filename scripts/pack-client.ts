@@ -12,6 +12,7 @@ const entry = (format: string) => ({
 const MANIFEST = {
   name: '@order-saga/client',
   description: 'A client for the Order Saga API that retries safely, wherever fetch runs',
+  type: 'module',
   files: ['dist'],
   main: entry('commonjs').default,
   types: entry('commonjs').types,

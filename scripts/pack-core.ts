@@ -1,26 +1,34 @@
 /** `npm run pack:core [-- folder]`: packs `src/saga` as `@order-saga/core`, and prints the tarball's path. */
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ENTRY_POINTS from '../src/saga/entry-points.json' with { type: 'json' };
-import { compile, pack, ROOT } from './pack.js';
+import { buildCommonJs, editFiles, vendoredDependencies } from './commonjs.js';
+import { pack, ROOT } from './pack.js';
 import type { AppManifest } from './pack.js';
 
 const SUBPATHS = ENTRY_POINTS.filter((name) => name !== 'client');
-const DEPENDENCIES = [
-  '@types/pg',
-  'canonicalize',
-  'dataloader',
-  'fastify-plugin',
-  'p-limit',
-  'postgrator',
-];
+const DEPENDENCIES = ['canonicalize', 'dataloader', 'fastify-plugin'];
 const TEMPORAL = ['activity', 'client', 'common', 'testing', 'worker', 'workflow'];
 
+/** Each range begins at the oldest version that a project in `test/e2e/packages/projects` installs. */
+const PEERS = {
+  ...Object.fromEntries(TEMPORAL.map((name) => [`@temporalio/${name}`, '^1.21.0'])),
+  fastify: '^5.0.0',
+  pg: '^8.16.0',
+};
+
+/**
+ * A peer, because a pool's type must come from the project's own copy. Also a dependency, for a project that has
+ * none and whose package manager installs no peers.
+ */
+const PG_TYPES = { '@types/pg': '^8.11.0' };
+
 function manifestOf(app: AppManifest): object {
-  const versions = { ...app.devDependencies, ...app.dependencies };
   // The app pins each version. The library accepts any compatible one.
   const ranges = (names: readonly string[]): object =>
-    Object.fromEntries(names.map((name) => [name, versions[name]?.replace(/^(?=\d)/, '^')]));
+    Object.fromEntries(
+      names.map((name) => [name, app.dependencies[name]?.replace(/^(?=\d)/, '^')]),
+    );
   const entry = (folder: string) => ({
     types: `./dist/saga/${folder}/index.d.ts`,
     default: `./dist/saga/${folder}/index.js`,
@@ -28,6 +36,8 @@ function manifestOf(app: AppManifest): object {
   return {
     name: '@order-saga/core',
     description: 'Idempotent HTTP requests and compensating sagas on Temporal and Postgres',
+    type: 'commonjs',
+    main: entry('client').default,
     types: entry('client').types,
     exports: {
       '.': entry('client'),
@@ -36,8 +46,8 @@ function manifestOf(app: AppManifest): object {
     },
     // For TypeScript's `node10` resolution, which ignores `exports`.
     typesVersions: { '*': Object.fromEntries(SUBPATHS.map((name) => [name, [entry(name).types]])) },
-    dependencies: ranges(DEPENDENCIES),
-    peerDependencies: ranges([...TEMPORAL.map((name) => `@temporalio/${name}`), 'fastify', 'pg']),
+    dependencies: { ...PG_TYPES, ...ranges(DEPENDENCIES), ...vendoredDependencies() },
+    peerDependencies: { ...PG_TYPES, ...PEERS },
     peerDependenciesMeta: {
       '@temporalio/testing': { optional: true },
       fastify: { optional: true },
@@ -47,17 +57,13 @@ function manifestOf(app: AppManifest): object {
 
 /** An editor shows `@internal` only in a tooltip. It strikes out a deprecated name, and offers it last. */
 function deprecateInternals(dist: string): void {
-  for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' })) {
-    if (!file.endsWith('.d.ts')) continue;
-    const path = join(dist, file);
-    const tags =
-      '@internal @deprecated For use by Order Saga itself. It is exported only for compatibility.';
-    writeFileSync(path, readFileSync(path, 'utf8').replaceAll('* @internal', `* ${tags}`));
-  }
+  const tags =
+    '@internal @deprecated For use by Order Saga itself. It is exported only for compatibility.';
+  editFiles(dist, '.d.ts', (text) => text.replaceAll('* @internal', `* ${tags}`));
 }
 
 pack(manifestOf, (staging) => {
-  compile(join(ROOT, 'tsconfig.core.json'), join(staging, 'dist'));
+  buildCommonJs(join(staging, 'dist'));
   deprecateInternals(join(staging, 'dist'));
   cpSync(join(ROOT, 'migrations/saga'), join(staging, 'migrations/saga'), { recursive: true });
   cpSync(join(ROOT, 'docs/library.md'), join(staging, 'README.md'));

@@ -15,7 +15,6 @@ export interface AppManifest {
   readonly version: string;
   readonly license: string;
   readonly dependencies: Readonly<Record<string, string>>;
-  readonly devDependencies: Readonly<Record<string, string>>;
 }
 
 export function compile(project: string, outDir: string): void {
@@ -42,7 +41,6 @@ export function pack(
       license,
       engines: ENGINES,
       private: true,
-      type: 'module',
       sideEffects: false,
     };
     const manifest = JSON.stringify({ ...manifestOf(app), ...shared }, undefined, 2);
