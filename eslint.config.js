@@ -128,6 +128,8 @@ export default tseslint.config(
     files: ['**/*.js', ...EXAMPLE_PROJECTS.map((folder) => `${folder}/**`)],
     ...tseslint.configs.disableTypeChecked,
   },
+  // The package tests install and compile these.
+  { files: ['test/e2e/packages/projects/**'], ...tseslint.configs.disableTypeChecked },
   {
     // Plain JavaScript: the packages of the bench's peers are not installed where this is checked.
     files: ['deploy/**', 'bin/**', 'bench/peers/**'],

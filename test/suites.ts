@@ -163,6 +163,7 @@ const SUITES = {
       'e2e/upgrade/staff-tokens',
       'e2e/upgrade/webhook-queue',
       'e2e/packages/app-from-git',
+      'e2e/packages/other-projects',
       'spin/',
     ],
   ],

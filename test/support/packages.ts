@@ -1,8 +1,8 @@
 /** Packs and installs a package as a user does, outside the checkout. */
 import { existsSync } from 'node:fs';
-import { chmod, cp, mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdir, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { basename, delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ROOT } from './build.js';
 import { execute } from './process.js';
@@ -41,10 +41,22 @@ export async function createProject(): Promise<Project> {
   };
 }
 
+let packedCore: { readonly name: string; readonly bytes: Buffer } | undefined;
+
+/** Puts the packed library into a folder. It packs once per test process. @returns the tarball's path. */
+export async function packCore(folder: string): Promise<string> {
+  if (packedCore === undefined) {
+    const path = (await runIn(ROOT, 'npm', 'run', '--silent', 'pack:core', '--', folder)).trim();
+    packedCore = { name: basename(path), bytes: await readFile(path) };
+  }
+  const tarball = join(folder, packedCore.name);
+  await writeFile(tarball, packedCore.bytes);
+  return tarball;
+}
+
 /** Copies a folder of `examples` into a project, and installs the packed library there. @returns the tarball's path. */
 export async function installExample({ folder, install }: Project, name: string): Promise<string> {
-  const output = await runIn(ROOT, 'npm', 'run', 'pack:core', '--', folder);
-  const tarball = output.trim().split('\n').at(-1) ?? '';
+  const tarball = await packCore(folder);
   const example = join(ROOT, 'examples', name);
   for (const file of (await runIn(example, 'git', 'ls-files')).trim().split('\n')) {
     await cp(join(example, file), join(folder, file));

@@ -1,0 +1,7 @@
+import { describeProject } from './existing-project.js';
+
+describeProject('a NestJS project with Jest, CommonJS and SDK 1.21', {
+  name: 'nest',
+  install: ({ install }, tarball) => install(tarball),
+  passes: /Tests: +(\d+) passed, \1 total/,
+});

@@ -1,0 +1,14 @@
+import { runIn } from '../../support/packages.js';
+import { describeProject } from './existing-project.js';
+
+describeProject('a project with pnpm, ts-node and the oldest version of each peer', {
+  name: 'ts-node',
+  install: ({ folder }, tarball) => runIn(folder, 'npx', '--yes', 'pnpm@12', 'add', tarball),
+  passes: /All passed/,
+});
+
+describeProject('an ESM project with Vitest that has no @types/pg and installs no peers', {
+  name: 'vitest',
+  install: ({ install }, tarball) => install('--legacy-peer-deps', tarball),
+  passes: /Tests +2 passed \(2\)/,
+});
