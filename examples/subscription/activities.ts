@@ -1,3 +1,4 @@
+import { pending } from '@order-saga/core';
 import { applyOnce, compensateOnce } from '@order-saga/core/participant';
 import { ApplicationFailure } from '@temporalio/common';
 import { pool } from './database.js';
@@ -15,6 +16,11 @@ export const activities = {
     apply(call, 'update plans set seats = seats - 1 where name = $1 and seats > 0', [plan]),
   freeSeat: (call: Compensation) =>
     compensate(call, 'update plans set seats = seats + 1 where name = $1'),
+
+  checkApproval: async ({ id, plan }: Call<{ plan: string }>) => {
+    const { rowCount } = await pool.query('select from approvals where subscription = $1', [id]);
+    return plan === 'team' && rowCount === 0 ? pending() : {};
+  },
 
   openAccount: ({ email, ...call }: Call<{ email: string }>) =>
     apply(call, 'insert into accounts values ($1, $2) on conflict do nothing', [email, call.id]),

@@ -1,9 +1,9 @@
 import { after, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { createTestKit, failurePoints } from '@order-saga/core/testing';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { activities } from './activities.js';
 import { pool } from './database.js';
+import { workflowsPath } from './worker.js';
 import { subscriptionSaga } from './workflows.js';
 
 const address = process.env['TEMPORAL_ADDRESS'];
@@ -17,7 +17,7 @@ const measure = async (sql: string, value: string) =>
 const kit = await createTestKit({
   environment,
   saga: subscriptionSaga,
-  workflowsPath: fileURLToPath(new URL('workflows.js', import.meta.url)),
+  workflowsPath,
   activities,
   input: (id) => ({ id, email: `${id}@example.com`, plan: 'pro' }),
   effects: {

@@ -12,7 +12,6 @@ type References = { flight: string; hotel: string; tickets: string[]; car: strin
 const booking = {
   run: 'book',
   compensate: 'cancel',
-  compensationInput: (_trip: Trip, stepKey: string) => ({ stepKey }),
   rejections: { SoldOut: 'sold-out' },
   details: ['ref'],
   limits: { stepTimeoutMs: 3_000 },

@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
+import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
+import { runInNewContext } from 'node:vm';
 import { Client, Connection } from '@temporalio/client';
+import { build } from 'esbuild';
 import { freePort } from '../../../src/platform/http/free-port.js';
+import ENTRY_POINTS from '../../../src/saga/entry-points.json' with { type: 'json' };
 import { untilScheduled } from '../../support/background.js';
 import { createProject, installExample, lintTarball, runIn } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
@@ -37,7 +41,39 @@ describe('@order-saga/core, installed in the subscription example,', function ()
     await Promise.all([project.remove(), database.drop()]);
   });
 
-  it('passes publint and arethetypeswrong', () => lintTarball(tarball));
+  it('passes publint and arethetypeswrong', () => lintTarball(tarball, 'strict'));
+
+  it('gives import and require the same values, without require of an ES module', async () => {
+    const names = ENTRY_POINTS.map((name) => `@order-saga/core/${name}`.replace('/client', ''));
+    const script = `for (const name of ${JSON.stringify(names)}) import(name).then((imported) => {
+      for (const [key, value] of Object.entries(require(name))) assert.strictEqual(imported[key], value, key);
+    })`;
+
+    await runIn(project.folder, process.execPath, '--no-experimental-require-module', '-e', script);
+  });
+
+  it('has a model that bundles for a browser', async () => {
+    const contents =
+      "import { isFinal } from '@order-saga/core/model'; globalThis.result = isFinal('confirmed');";
+    const { outputFiles } = await build({
+      stdin: { contents, resolveDir: project.folder },
+      bundle: true,
+      platform: 'browser',
+      write: false,
+    });
+
+    assert.equal(runInNewContext(`${outputFiles[0]!.text}; result`), true);
+  });
+
+  it('has the licence of each package that it bundles', async () => {
+    const files = await readdir(join(project.folder, 'node_modules/@order-saga/core/dist/vendor'));
+
+    assert.deepEqual(files.filter((file) => file.endsWith('.LICENSE')).sort(), [
+      'p-limit.LICENSE',
+      'postgrator.LICENSE',
+      'yocto-queue.LICENSE',
+    ]);
+  });
 
   it('brings no server, CLI or web page, and declares all that it imports', async () => {
     const installed = (path: string) => join(project.folder, 'node_modules', path);
@@ -49,7 +85,7 @@ describe('@order-saga/core, installed in the subscription example,', function ()
       installed('@order-saga/core/dist'),
       'grep',
       '-rhoP',
-      '(from |import\\()[\'"]\\K(?!\\.|node:)[^\'"]+',
+      '(from |import\\(|require\\()[\'"]\\K(?!\\.|node:)[^\'"]+',
       '.',
     );
 
@@ -61,7 +97,7 @@ describe('@order-saga/core, installed in the subscription example,', function ()
       imports
         .trim()
         .split('\n')
-        .filter((name) => !declared.includes(name)),
+        .filter((name) => !declared.includes(name) && !isBuiltin(name)),
       [],
     );
   });
@@ -71,7 +107,7 @@ describe('@order-saga/core, installed in the subscription example,', function ()
 
     assert.match(
       await runIn(project.folder, 'env', ...variables, 'npm', 'test'),
-      /pass 43\n.* fail 0\n/,
+      /pass 54\n.* fail 0\n/,
     );
   });
 
@@ -134,7 +170,7 @@ describe('@order-saga/core, installed in the subscription example,', function ()
     await server.prints('Listening on');
   }
 
-  /** Holds a subscription in its third step while `act` runs. */
+  /** Holds a subscription in its last step while `act` runs. */
   async function interrupt(
     key: string,
     act: (workflowId: string) => Promise<void>,

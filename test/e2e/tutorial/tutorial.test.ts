@@ -7,6 +7,7 @@ import { commitCheckout, createProject, USER_PATH } from '../../support/packages
 import type { Project } from '../../support/packages.js';
 import type { TestProcess } from '../../support/process.js';
 import { openShell } from '../../support/shell.js';
+import { withTestServer } from '../../support/time-skipping-executable.js';
 import { openTerminal, openTutorial, stop } from './reader.js';
 
 // Each test depends on the previous one.
@@ -20,8 +21,10 @@ describe('tutorial.md, pasted into an empty folder,', function () {
   let env: NodeJS.ProcessEnv;
   let port: string;
 
-  const paste = (expected: RegExp): Promise<string> =>
-    openShell({}, env).paste(take(expected).replaceAll(':4000', `:${port}`), { cwd });
+  const paste = (expected: RegExp, more = {}): Promise<string> =>
+    openShell({}, { ...env, ...more }).paste(take(expected).replaceAll(':4000', `:${port}`), {
+      cwd,
+    });
 
   async function begin(expected: RegExp, says: string, more = {}): Promise<void> {
     const terminal = openTerminal(take(expected), cwd, { ...env, ...more });
@@ -66,6 +69,7 @@ describe('tutorial.md, pasted into an empty folder,', function () {
       /database/,
       /activities/,
       /workflows/,
+      /worker\.ts/,
       /server/,
     ]) {
       await paste(block);
@@ -78,14 +82,27 @@ describe('tutorial.md, pasted into an empty folder,', function () {
     assert.match(await paste(/ada-2/), /"reason":"email-taken"/);
   });
 
+  it('confirms a waiting subscription after its approval', async () => {
+    assert.match(await paste(/approvals/), /"status":"confirmed"/);
+  });
+
   it('passes the test kit, which finds the planted mistake', async () => {
     await paste(/saga\.test\.ts/);
 
-    assert.match(await paste(/npm test/), /pass 43\n.* fail 0\n/);
+    assert.match(await paste(/npm test/), /pass 54\n.* fail 0\n/);
     assert.match(
       await paste(/Math\.random/),
       /step "payment" doubled its effect: the step ignores its key/,
     );
+    await paste(/^mv /);
+  });
+
+  it("skips a day's wait", async () => {
+    await paste(/wait\.test\.ts/);
+
+    const output = await withTestServer((path) => paste(/test:wait/, { TEST_SERVER: path }));
+
+    assert.match(output, /pass 1\n.* fail 0\n/);
     assert.deepEqual(left(), []);
   });
 });

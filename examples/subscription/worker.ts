@@ -1,0 +1,19 @@
+import { fileURLToPath } from 'node:url';
+import { bindSaga } from '@order-saga/core';
+import { sagaPlugin } from '@order-saga/core/worker';
+import type { Client } from '@temporalio/client';
+import { Worker } from '@temporalio/worker';
+import type { NativeConnection } from '@temporalio/worker';
+import { activities } from './activities.js';
+import { pool } from './database.js';
+import { subscriptionSaga } from './workflows.js';
+
+const taskQueue = 'subscriptions';
+export const workflowsPath = fileURLToPath(new URL('workflows.js', import.meta.url));
+
+export async function createWorker(client: Client, connection: NativeConnection) {
+  const subscriptions = bindSaga(subscriptionSaga, { client, pool, taskQueue });
+  const plugins = [sagaPlugin({ sagas: [subscriptions] })];
+  const worker = await Worker.create({ connection, taskQueue, workflowsPath, activities, plugins });
+  return { subscriptions, worker };
+}
