@@ -49,6 +49,9 @@ function manifestOf(app: AppManifest): object {
     dependencies: { ...PG_TYPES, ...ranges(DEPENDENCIES), ...vendoredDependencies() },
     peerDependencies: { ...PG_TYPES, ...PEERS },
     peerDependenciesMeta: {
+      // The worker brings these two at its own version. For a required peer, npm would add the newest beside them.
+      '@temporalio/activity': { optional: true },
+      '@temporalio/common': { optional: true },
       '@temporalio/testing': { optional: true },
       fastify: { optional: true },
     },

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { cp } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { createProject, packCore, runIn, USER_PATH } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
@@ -31,6 +32,16 @@ export function describeProject(title: string, { name, install, passes }: Existi
     after(() => project.remove());
 
     it('installs', async () => install(project, await packCore(project.folder)));
+
+    it("uses the project's own copy of the SDK", () => {
+      const own = createRequire(join(project.folder, 'package.json'));
+      const sdkOf = (user: string): string[] =>
+        ['activity', 'common'].map((part) =>
+          createRequire(own.resolve(`${user}/package.json`)).resolve(`@temporalio/${part}`),
+        );
+
+      assert.deepEqual(sdkOf('@order-saga/core'), sdkOf('@temporalio/worker'));
+    });
 
     it('compiles with declarations', () => runIn(project.folder, 'npm', 'run', 'build'));
 
