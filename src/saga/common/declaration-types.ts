@@ -36,7 +36,22 @@ type Compensation<Input, Activities> =
           item: string,
         ): ActivityInput<Activities[Name]>;
       };
-    }[keyof Activities & string];
+    }[keyof Activities & string]
+  | {
+      readonly compensate: TakingDefault<Activities>;
+      /** Default: `{ id, stepKey }`, with the saga's id. */
+      readonly compensationInput?: undefined;
+    };
+
+/** The activities that need no more than a compensation's default input. */
+type TakingDefault<Activities> = {
+  [Name in keyof Activities & string]: Activities[Name] extends (
+    input: { key: string; id: string; stepKey: string },
+    ...rest: never[]
+  ) => unknown
+    ? Name
+    : never;
+}[keyof Activities & string];
 
 /** Steps as `defineSaga` takes them. */
 export type TypedSteps<Input, Activities> = Readonly<
@@ -101,6 +116,7 @@ export type CheckedSteps<Activities, Steps> = string extends keyof Steps
   ? unknown
   : { readonly [Name in keyof Steps]: CheckedStep<Activities, Steps[Name]> };
 
+/** What `defineSaga` returns: a definition that carries the types of its activities and its result. */
 export type TypedSaga<Input, Activities, Steps, Result = unknown> = SagaDefinition<Input> & {
   readonly steps: Steps;
   readonly afterCommit?: TypedAfterCommit<Input, Activities, Result>;

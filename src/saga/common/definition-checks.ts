@@ -69,9 +69,9 @@ function compensationMistakeOf(step: Step, earlier: Earlier): string | undefined
     }
     return step.compensateRejected ? 'needs a compensation for `compensateRejected`' : undefined;
   }
-  return typeof step.compensationInput === 'function'
+  return ['undefined', 'function'].includes(typeof step.compensationInput)
     ? undefined
-    : 'needs the function `compensationInput`';
+    : 'needs a function as `compensationInput`';
 }
 
 function forwardMistakeOf(step: Step, earlier: Earlier): string | undefined {

@@ -40,7 +40,10 @@ export interface StepDefinition<Input> {
   readonly compensate?: string;
   /** Set for a step that was declared with `compensate: false`. */
   readonly hasNoEffect?: boolean;
-  /** Depends only on the saga's input, the key and the item, because a step that timed out has no result. */
+  /**
+   * Depends only on the saga's input, the key and the item, because a step that timed out has no result.
+   * Default: `{ id, stepKey }`, with the saga's id.
+   */
   compensationInput?(input: Input, stepKey: string, item?: string): object;
   /** Also compensates the step after its own rejection. Set it if a rejected call can leave an effect. */
   readonly compensateRejected?: boolean;

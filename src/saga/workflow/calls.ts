@@ -88,6 +88,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
   function persistentCall(name: string, isStuck: boolean, more?: Partial<StepContext>): StepCall {
     const step = stepOf(definition, name);
     const { item } = partsOf(definition, name);
+    const stepKey = progress.of(name).key;
     const deadlineMs = isStuck ? undefined : limitsOf(name).attentionAfterSeconds * 1_000;
     const direction = definition.isForwardOnly ? 'forward' : 'compensation';
     let activityInput: object | undefined;
@@ -95,7 +96,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
     try {
       activityInput = definition.isForwardOnly
         ? step.input?.(input, item)
-        : step.compensationInput?.(input, progress.of(name).key, item);
+        : (step.compensationInput?.(input, stepKey, item) ?? { id, stepKey });
     } catch (error) {
       // The activity is scheduled all the same, so that the history still replays after a fix.
       const thrower = definition.isForwardOnly ? 'input' : 'compensationInput';
