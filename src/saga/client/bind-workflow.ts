@@ -40,7 +40,7 @@ export function bindWorkflow<Input, Result = unknown>(
   const definition = { workflow: workflowType, cancelReason: FAILED, idField: 'id' };
   const options = startOptionsOf<Input>(definition, given);
   const { client, store, taskQueue, limits } = options;
-  const startOrRecover = createStart(options, recover);
+  const startOrRecover = createStart(workflowType, options, recover);
 
   const bound = {
     definition,

@@ -25,7 +25,7 @@ export function createRuntime<Input>(
   const signals = createSignals(definition, options);
   const outcomes = createOutcomes(definition, options, histories, onCommit);
   const recover = createRecovery(definition, options, outcomes, histories, signals);
-  const startOrRecover = createStart(options, recover);
+  const startOrRecover = createStart(definition.workflow, options, recover);
 
   return {
     definition,

@@ -1,6 +1,7 @@
 /** Sagas as their clients and operators see them. It reads only Postgres. */
 import {
   afterCommitId,
+  findStep,
   isFinal,
   pendingSteps,
   SAGA_STATUSES,
@@ -91,7 +92,9 @@ export function createViews<Input, Result>(saga: Rows<Input>, after: Rows<unknow
 }
 
 function runViewOf(definition: SagaDefinition, row: SagaRow): RunView {
-  const steps = withNotes(row.steps ?? pendingSteps(definition, row.id, row.plan ?? []), row);
+  // Another build may have planned steps that this one does not know.
+  const known = (row.plan ?? []).filter((name) => findStep(definition, name));
+  const steps = withNotes(row.steps ?? pendingSteps(definition, row.id, known), row);
   const workflowError = isFinal(row.status) ? '' : row.stepNotes?.[WORKFLOW_NOTE]?.lastError;
   return { status: row.status, steps, ...(workflowError && { workflowError }) };
 }

@@ -40,7 +40,7 @@ type Compensation<Input, Activities> =
   | {
       readonly compensate: TakingDefault<Activities>;
       /** Default: `{ id, stepKey }`, with the saga's id. */
-      readonly compensationInput?: undefined;
+      readonly compensationInput?: never;
     };
 
 /** The activities that need no more than a compensation's default input. */

@@ -76,6 +76,8 @@ export interface StepContext extends RunContext {
   readonly stepState?: StepState;
   /** True for the compensation of a failed optional step. It comes before the decision, and must not follow one. */
   readonly isUndecided?: boolean;
+  /** True if the attempt is to fail without a call, because the service seems to be down. */
+  readonly isPostponed?: boolean;
   /** For a local activity: whether the workflow has seen a cancel. */
   readonly isCancelled?: boolean;
   /** Calls that a local activity made before this activity took over. */
@@ -113,6 +115,11 @@ export interface StepAttempt {
   readonly stepState?: StepState;
   /** The tenant that the saga belongs to. */
   readonly tenant?: string;
+  /**
+   * For a step of a forward-only saga: how often operators have retried it, and the rejections that end the saga.
+   * @internal
+   */
+  readonly retries?: { readonly count: number; readonly finalTypes: readonly string[] };
 }
 
 /** The `ApplicationFailure` types that the library throws. */

@@ -1,5 +1,6 @@
 import type pg from 'pg';
 import { prepared } from '../postgres/prepared.js';
+import { runCallback } from '../postgres/user-callback.js';
 
 type Columns = Readonly<Record<string, unknown>>;
 
@@ -109,7 +110,8 @@ export function participant<Row extends object>(tables: LedgerTables): Participa
       return { status: first?.state === 'rejected' ? 'rejected' : 'voided' };
     }
     await tx.query('savepoint apply_once');
-    if (await apply()) return { status: 'done', row, isFirst: true };
+    if (await runCallback(tx, 'applyOnce', apply, (isApplied) => !isApplied))
+      return { status: 'done', row, isFirst: true };
     await tx.query('rollback to savepoint apply_once');
     await tx.query(`update ${effects} set kind = 'refusal' where ${key} = $1`, [call.key]);
     return { status: 'rejected' };
@@ -128,7 +130,7 @@ export function participant<Row extends object>(tables: LedgerTables): Participa
     if (first.row.kind !== tables.appliedKind) return { status: 'voided', isFirst: false };
     const { rowCount } = await tx.query(prepared(insertCompensation, [call.stepKey, call.key]));
     if (rowCount !== 1) return { status: 'already-compensated', isFirst: false };
-    await compensate?.(first.row);
+    await runCallback(tx, 'compensateOnce', () => compensate?.(first.row));
     return { status: 'compensated', isFirst: true };
   }
 

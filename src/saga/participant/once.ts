@@ -1,6 +1,6 @@
 /** The participant's rules on the library's own tables. */
 import type pg from 'pg';
-import { borrow } from '../postgres/borrow.js';
+import { borrow, commit } from '../postgres/borrow.js';
 import { explainMissingTable } from '../postgres/migrate.js';
 import { withInnerFaults } from './inner-faults.js';
 import { participant } from './ledger.js';
@@ -41,13 +41,16 @@ export function applyOnce<Result>(
   apply: (tx: pg.ClientBase) => Promise<Result>,
 ): Promise<ApplyResult<Exclude<Result, false>>> {
   return atomically(db, call, async (tx) => {
+    let returned: Result | undefined;
     const applied = await ledger.applyOnce(tx, { ...call, columns: {} }, async () => {
-      const result = await withInnerFaults(() => apply(tx), false);
-      const sql = 'update saga_effects set result = $2 where key = $1';
-      await tx.query(sql, [call.key, JSON.stringify(result)]);
-      return result !== false;
+      returned = await withInnerFaults(() => apply(tx), false);
+      return returned !== false;
     });
     if (applied.status !== 'done') return applied;
+    if (applied.isFirst) {
+      const sql = 'update saga_effects set result = $2 where key = $1';
+      await tx.query(sql, [call.key, JSON.stringify(returned)]);
+    }
     const result = await resultOf<Exclude<Result, false>>(tx, call.key);
     return { status: 'done', result, isFirst: applied.isFirst };
   });
@@ -99,6 +102,11 @@ async function atomically<T>(
       `\`${name}\` must be a string that is not empty, not ${JSON.stringify(value)}.`,
     );
   }
+  if (typeof db.query !== 'function') {
+    throw new TypeError(
+      "Pass a pool or a client of pg, and not an ORM's object. In the callback, give `tx` to your ORM.",
+    );
+  }
   const atomic = 'totalCount' in db ? onOwnConnection(db, work) : inSavepoint(db, work);
   return atomic.catch(explainMissingTable);
 }
@@ -111,7 +119,7 @@ function onOwnConnection<T>(pool: pg.Pool, work: (tx: pg.ClientBase) => Promise<
   return borrow(pool, async (tx) => {
     await tx.query('begin isolation level read committed');
     const result = await work(tx);
-    await tx.query('commit');
+    await commit(tx);
     return result;
   });
 }

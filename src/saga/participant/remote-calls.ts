@@ -42,6 +42,9 @@ const SQL = {
     update saga_remote_calls set rejection = coalesce(rejection, $4),
       in_doubt_until = case when calls = $2 then ${fromNow('$3')} else in_doubt_until end
     where key = $1`,
+  clearRejection: `
+    update saga_remote_calls set rejection = null, in_doubt_until = coalesce(in_doubt_until, case when $3 then now() end)
+    where key = $1 and rejection = $2`,
   storeResult: `
     update saga_remote_calls set result = $2 where key = $1 and result is null
     returning compensated_at is not null as "isLate"`,
@@ -77,6 +80,11 @@ export function remoteCalls(pool: pg.Pool) {
     /** Stores that a call has ended without a result. */
     async end({ key, nth }: Begun, doubt: number | null, rejection: string | null): Promise<void> {
       await run(SQL.end, key, nth, doubt, rejection);
+    },
+
+    /** @param isInDoubt makes the next call look for a booking first. */
+    async clearRejection(key: string, rejection: string, isInDoubt: boolean): Promise<void> {
+      await run(SQL.clearRejection, key, rejection, isInDoubt);
     },
 
     /** The first result stays. @returns whether this is one that the finished compensation has missed. */

@@ -8,6 +8,7 @@ import { reasonOf } from '../../util/reason-of.js';
 import { fieldsOf, isPending, SAGA_FAILURES, warn, warnOfUnknown } from '../common/index.js';
 import type { StepAttempt } from '../common/index.js';
 import { innerFaults, withInnerFaults } from './inner-faults.js';
+import { retryOf } from './nothing-happened.js';
 import { remoteCalls } from './remote-calls.js';
 import type { RemoteRow } from './remote-calls.js';
 
@@ -16,18 +17,29 @@ export interface RemoteCall {
   readonly key: string;
   /** Pass it to `fetch`. */
   readonly signal: AbortSignal;
+  /** The tenant that the saga belongs to. */
+  readonly tenant?: string | undefined;
 }
 
 export interface RemoteParty<Input, Result> {
   /**
    * Makes the booking, and returns JSON that identifies it. Throw a non-retryable `ApplicationFailure` only if the
-   * party has definitely booked nothing. After any other error the outcome is unknown.
+   * party has definitely booked nothing. Throw `nothingHappened()` if that holds only for now. After any other error
+   * the outcome is unknown.
    */
   run(input: Input, call: RemoteCall): Promise<Result>;
   /** Cancels the booking. It must also succeed if that is cancelled already. */
   compensate(result: NoInfer<Result>, call: RemoteCall): Promise<unknown>;
-  /** Looks the booking up by the step's key. @returns undefined or null only if there definitely is none. */
-  find?(key: string, call: RemoteCall): Promise<NoInfer<Result> | null | undefined>;
+  /**
+   * Looks the booking up by the step's key.
+   *
+   * @param call `input` is that of `run`. A compensation lacks it if no call is on record.
+   * @returns undefined or null only if there definitely is none.
+   */
+  find?(
+    key: string,
+    call: RemoteCall & { readonly input?: NoInfer<Input> | undefined },
+  ): Promise<NoInfer<Result> | null | undefined>;
   /** For how long the party answers a repeat of a key with the first booking. Default: it has no idempotency keys. */
   readonly keyTtlSeconds?: number;
   /** How long after we gave up on a call it may still take effect, or be missing from `find`. Default 60. */
@@ -91,14 +103,15 @@ export function remoteStep<Input extends object, Result>(
         if (row.isVoided) throw final(SAGA_FAILURES.stepVoided, 'Not called: it was compensated');
         if (row.result !== null) return JSON.parse(row.result) as Result;
         if (row.rejection !== null) {
-          throw ApplicationFailure.create({
-            ...(JSON.parse(row.rejection) as object),
-            nonRetryable: true,
-          });
+          throwUnlessRetried(row.rejection, attempt);
+          // After a restore, the row may not know of a call that followed this rejection.
+          await rows.clearRejection(key, row.rejection, party.find !== undefined);
+          continue;
         }
         const isSafe = !isInDoubt(row, attempt) || canRepeat(row, attempt);
-        if (isSafe || (await isAbsent(key, row, attempt))) {
-          await call(key, row, JSON.stringify(input), attempt);
+        const request = row.request ?? JSON.stringify(input);
+        if (isSafe || (await isAbsent(key, { ...row, request }, attempt))) {
+          await call(key, row, request, attempt);
         }
       }
     },
@@ -110,10 +123,7 @@ export function remoteStep<Input extends object, Result>(
         if (row.isCompensated) return;
         if (row.result !== null) {
           const result = JSON.parse(row.result) as Result;
-          await withInnerFaults(
-            () => party.compensate(result, { key, signal: attempt.signal }),
-            true,
-          );
+          await withInnerFaults(() => party.compensate(result, callOf(key, attempt)), true);
         } else if (isInDoubt(row, attempt)) {
           if (party.find === undefined && canRepeat(row, attempt)) {
             // An earlier call may yet succeed where this one was rejected.
@@ -143,7 +153,8 @@ export function remoteStep<Input extends object, Result>(
           `no \`find\`, nor a \`keyTtlSeconds\` within which to repeat it`,
       );
     }
-    const found = await party.find(key, { key, signal: attempt.signal });
+    const input = row.request === null ? undefined : (JSON.parse(row.request) as Input);
+    const found = await party.find(key, { ...callOf(key, attempt), input });
     if (found !== undefined && found !== null) await rows.storeResult(key, found);
     else if ((row.doubt ?? 0) <= 0) return true;
     else await untilSettled(key, row, attempt);
@@ -171,18 +182,22 @@ export function remoteStep<Input extends object, Result>(
     input: string,
     attempt: StepAttempt,
   ): Promise<boolean> {
-    const { signal } = attempt;
-    signal.throwIfAborted();
+    attempt.signal.throwIfAborted();
     const request = row.request ?? input;
     const begun = await rows.begin(key, row, request, doubtOf(attempt));
     if (begun === undefined) return true;
     let result: Result;
     try {
       result = await withInnerFaults(
-        () => party.run(JSON.parse(request) as Input, { key, signal }),
+        () => party.run(JSON.parse(request) as Input, callOf(key, attempt)),
         true,
       );
     } catch (error) {
+      const retry = retryOf(error, attempt);
+      if (retry !== undefined) {
+        await rows.end(begun, row.doubt, null);
+        throw retry;
+      }
       if (!(error instanceof ApplicationFailure) || error.nonRetryable !== true) {
         await rows.end(begun, Math.max(row.doubt ?? 0, settleSeconds), null).catch(() => undefined);
         throw error;
@@ -190,12 +205,16 @@ export function remoteStep<Input extends object, Result>(
       // Without `find`, the rejection of a repeat is the only evidence about earlier calls that have settled.
       const isProof = party.find === undefined && (row.doubt ?? 0) <= 0;
       const { type, message, details } = error;
-      await rows.end(begun, isProof ? null : row.doubt, JSON.stringify({ type, message, details }));
+      await rows.end(
+        begun,
+        isProof ? null : row.doubt,
+        JSON.stringify({ type, message, details, retries: attempt.retries?.count }),
+      );
       return false;
     }
     if (isPending(result))
       throw final('TypeError', 'A remoteStep cannot be pending. Wait in a later step');
-    if (await rows.storeResult(key, result)) await cancelLate(key, result);
+    if (await rows.storeResult(key, result)) await cancelLate(key, result, attempt);
     else if (keyTtlSeconds === 0) await warnOfSecond(key, result);
     return true;
   }
@@ -211,12 +230,26 @@ export function remoteStep<Input extends object, Result>(
   }
 
   /** The call has outlasted `settleSeconds`, so its saga has ended and nothing else would cancel it. */
-  async function cancelLate(key: string, result: Result): Promise<void> {
-    const call = { key: `${key}:late`, signal: AbortSignal.timeout(DEFAULT_TIMEOUT_MS) };
+  async function cancelLate(key: string, result: Result, { tenant }: StepAttempt): Promise<void> {
+    const call = { key: `${key}:late`, signal: AbortSignal.timeout(DEFAULT_TIMEOUT_MS), tenant };
     await party.compensate(result, call).catch((error: unknown) => {
       warn(`${key} took effect after its compensation. Cancel it by hand: ${reasonOf(error)}`);
     });
   }
+}
+
+const callOf = (key: string, { signal, tenant }: StepAttempt): RemoteCall => ({
+  key,
+  signal,
+  tenant,
+});
+
+/** A stored rejection is replayed, unless it has made a forward-only step stuck and an operator has retried that since. */
+function throwUnlessRetried(rejection: string, attempt: StepAttempt): void {
+  const { retries = 0, ...failure } = JSON.parse(rejection) as { type?: string; retries?: number };
+  const { count = 0, finalTypes = [] } = attempt.retries ?? {};
+  if (count > retries && !finalTypes.includes(failure.type ?? '')) return;
+  throw ApplicationFailure.create({ ...failure, nonRetryable: true });
 }
 
 const final = (type: string, message: string): ApplicationFailure =>

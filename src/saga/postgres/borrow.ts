@@ -56,10 +56,17 @@ export function inTransaction<T>(
   const transact = async (tx: pg.PoolClient): Promise<T> => {
     await tx.query(BEGIN);
     const result = await work(tx);
-    await tx.query('commit');
+    await commit(tx);
     return result;
   };
   return borrow(pool, transact, rollBack);
+}
+
+/** @throws Error after a failed query, for which Postgres turns the commit into a rollback and reports no error. */
+export async function commit(tx: pg.ClientBase): Promise<void> {
+  const { command } = await tx.query('commit');
+  if (command === 'ROLLBACK')
+    throw new Error('Nothing was committed, because a query in the transaction had failed.');
 }
 
 /** @returns whether the connection can be reused. One that hangs, or leads to a standby, would fail the next call too. */

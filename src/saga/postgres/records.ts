@@ -5,6 +5,8 @@ import { batchedRead } from './batched-read.js';
 import { inTransaction } from './borrow.js';
 import { Overloaded } from './errors.js';
 import { prepared } from './prepared.js';
+import type { SagaTable } from './table.js';
+import { runCallback } from './user-callback.js';
 
 /**
  * A request with an idempotency key.
@@ -46,8 +48,19 @@ export type Admit = (tx: pg.ClientBase) => Promise<void>;
 /** @internal */
 export type RecordState =
   | { readonly kind: 'new' | 'unfinished'; readonly resourceId: string }
-  | { readonly kind: 'completed'; readonly resourceId: string; readonly response: StoredResponse }
-  | { readonly kind: 'other-body'; readonly finished: boolean };
+  | {
+      readonly kind: 'completed';
+      readonly resourceId: string;
+      readonly response: StoredResponse;
+      /** Its row is lost, or is in the table of another saga with the same workflow IDs. */
+      readonly lacksRow?: true;
+    }
+  | { readonly kind: 'other-body'; readonly finished: boolean; readonly isOtherSaga?: true };
+
+type Sagas = Pick<SagaTable<unknown>, 'name' | 'id' | 'only'>;
+
+/** The key belongs to another saga in the same scope. */
+export const OTHER_SAGA = { kind: 'other-body', finished: true, isOtherSaga: true } as const;
 
 /** The loser of an insert reads the winner's record in its second round, unless a purge has deleted it. */
 const MAX_ROUNDS = 5;
@@ -88,9 +101,9 @@ export type Records = {
   purge(limit: number): Promise<number>;
 };
 
-/** The idempotency records, in `table`: one row per key, and the first insert wins. */
-export function createRecords(pool: pg.Pool, table: string): Records {
-  const statements = statementsOn(table);
+/** The idempotency records, in `table`: one row per key, and the first insert wins. @param sagas the rows of the saga that asks. */
+export function createRecords(pool: pg.Pool, table: string, sagas?: Sagas): Records {
+  const statements = statementsOn(table, sagas);
   const read: (request: KeyedRequest) => Promise<RecordRow | undefined> = batchedRead(
     pool,
     ['tenant', 'scope', 'keyDigest'],
@@ -141,7 +154,7 @@ export function createRecords(pool: pg.Pool, table: string): Records {
     if (rows.admit === undefined) return insertOn(pool);
     return inTransaction(pool, async (tx) => {
       const isNew = await insertOn(tx);
-      if (isNew) await rows.admit?.(tx);
+      if (isNew) await runCallback(tx, 'admit', () => rows.admit?.(tx));
       return isNew;
     });
   }
@@ -170,14 +183,24 @@ interface RecordRow {
   readonly answer_headers: Readonly<Record<string, string>> | null;
   readonly answer_body: string | null;
   readonly expired: boolean;
+  readonly workflow_id: string;
+  /** Whether the resource's row is this saga's. Null if the saga's table has no such row. */
+  readonly is_own: boolean | null;
 }
 
-function toState(row: RecordRow, { requestHash }: KeyedRequest): RecordState {
+function toState(row: RecordRow, { requestHash, workflowId }: KeyedRequest): RecordState {
+  // The row decides, so that a key still replays after a change of `workflowIdPrefix`.
+  if (!(row.is_own ?? row.workflow_id === workflowId)) return OTHER_SAGA;
   const { answer_status: status, answer_headers: headers, answer_body: body } = row;
   const finished = status !== null && headers !== null && body !== null;
   if (row.request_hash !== requestHash) return { kind: 'other-body', finished };
   if (!finished) return { kind: 'unfinished', resourceId: row.resource_id };
-  return { kind: 'completed', resourceId: row.resource_id, response: { status, headers, body } };
+  return {
+    kind: 'completed',
+    resourceId: row.resource_id,
+    response: { status, headers, body },
+    ...(row.is_own === null && { lacksRow: true }),
+  };
 }
 
 const keyOf = ({ tenant, scope, keyDigest }: KeyedRequest): unknown[] => [tenant, scope, keyDigest];
@@ -190,7 +213,7 @@ const valuesOf = (request: KeyedRequest, resourceId: string): unknown[] => [
   request.workflowId,
 ];
 
-const statementsOn = (table: string) => ({
+const statementsOn = (table: string, sagas: Sagas | undefined) => ({
   insert: `
     insert into ${table} (tenant, scope, key_digest, idempotency_key, request_hash, resource_id, workflow_id)
     values ($1, $2, $3, $4, $5, $6, $7)
@@ -199,8 +222,9 @@ const statementsOn = (table: string) => ({
 
   read: `
     select request_hash, resource_id, answer_status, answer_headers, answer_body,
-      coalesce(expires_at <= now(), false) as expired
-    from ${table} where tenant = k.tenant and scope = k.scope and key_digest = k.keyDigest`,
+      coalesce(expires_at <= now(), false) as expired, workflow_id,
+      ${sagas ? `(select ${sagas.only ?? 'true'} from ${sagas.name} o where o.${sagas.id} = c.resource_id)` : 'true'} as is_own
+    from ${table} c where tenant = k.tenant and scope = k.scope and key_digest = k.keyDigest`,
 
   deleteExpired: `
     delete from ${table} where tenant = $1 and scope = $2 and key_digest = $3 and expires_at <= now()`,

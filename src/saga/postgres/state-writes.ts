@@ -257,6 +257,6 @@ function toDecision(row: DecisionRow | undefined): Decision {
     return { decision: 'undo', reason: row.reason, dealtWith: dealtWith.map(withLatestActions) };
   }
   throw new Error(
-    'The saga has no decision after it was written. Its id belongs to another tenant.',
+    'The saga has no decision after it was written. Its id belongs to another tenant or another saga.',
   );
 }

@@ -11,6 +11,8 @@ export function statementsFor(table: SagaTable<unknown>) {
   const { name, id, only = 'true' } = table;
   const { records, comparisons } = supportOf(table);
   const own = ['plan', ...table.columns].join(', ');
+  // In an upsert, a bare column of `only` could also mean the new row's.
+  const isOwnRow = `o.tenant = excluded.tenant${table.only ? ` and (select ${only} from (select o.*) as own)` : ''}`;
   const hasOwnDate = table.columns.includes('created_at');
   const withRecord = `${columnsOf(table)}, c.scope, c.key_digest, c.request_hash, c.status as record_status`;
   const joinRecord = `left join ${records} c on c.tenant = o.tenant and c.resource_id = o.${id}`;
@@ -59,7 +61,7 @@ export function statementsFor(table: SagaTable<unknown>) {
 
     /** Writes a lost row again, or else changes nothing. */
     insertOrLock: `${insertRow(1)}
-      on conflict (${id}) do update set updated_at = o.updated_at where o.tenant = excluded.tenant
+      on conflict (${id}) do update set updated_at = o.updated_at where ${isOwnRow}
       returning ${STATE}`,
 
     lockRecord: `select from ${records} where tenant = $1 and scope = $2 and key_digest = $3 for update`,
@@ -89,7 +91,7 @@ export function statementsFor(table: SagaTable<unknown>) {
     rewriteInput: `
       update ${name} o set (${own}) = (select ${own} from jsonb_populate_record(o, $3))
         ${hasOwnDate ? '' : `, created_at = least(created_at, ($3::jsonb ->> 'created_at')::timestamptz)`}
-      where tenant = $1 and ${id} = $2 and decision is null`,
+      where tenant = $1 and ${id} = $2 and ${only} and decision is null`,
 
     /**
      * The saga's row decides, and the idempotency record is completed only if the decision matches the outcome.
@@ -135,7 +137,7 @@ export function statementsFor(table: SagaTable<unknown>) {
             $15 and excluded.decision = 'keep' and o.decision is null and o.cancel_requested_at is not null
               as is_cancelled) as found
         )
-        where o.tenant = excluded.tenant
+        where ${isOwnRow}
         returning o.decision, o.reason, o.steps, o.created_at, o.updated_at = now() as ends
       ),
       saved as (

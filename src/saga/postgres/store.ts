@@ -49,7 +49,7 @@ export function sagaStore<Input>(
 
   return {
     pool,
-    records: createRecords(pool, records),
+    records: createRecords(pool, records, table),
     leases: createLeases(pool, leases),
     ...createStateWrites({ pool, definition, table, sql, listener, results, valuesOf, read }),
 
@@ -149,7 +149,7 @@ export function sagaStore<Input>(
 
     async comparedUntil(queue) {
       const { rows } = await pool.query<{ compared_until: Date }>(sql.readCompared, [queue]);
-      return rows[0]?.compared_until;
+      return rows[0] && new Date(rows[0].compared_until);
     },
 
     async setComparedUntil(queue, until, before) {

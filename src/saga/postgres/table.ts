@@ -106,5 +106,13 @@ export const columnsOf = ({ id, columns }: SagaTable<unknown>): string =>
 export function toSagaRow<Input>(table: SagaTable<Input>, row: Columns): SagaRow<Input> {
   const state = Object.entries(STATE_COLUMNS).map(([field, column]) => [field, row[column]]);
   const fields = { ...Object.fromEntries(state), id: row[table.id] } as SagaRow;
-  return { ...fields, input: table.fromRow(row) };
+  // The application may have told `pg` to return timestamps as text.
+  const { createdAt, updatedAt, cancelRequestedAt } = fields;
+  return {
+    ...fields,
+    createdAt: new Date(createdAt),
+    updatedAt: new Date(updatedAt),
+    cancelRequestedAt: cancelRequestedAt && new Date(cancelRequestedAt),
+    input: table.fromRow(row),
+  };
 }

@@ -84,11 +84,10 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
   return {
     name: 'order-saga',
     configureWorker: ({ activities = {}, interceptors, ...rest }) => {
-      const own = {
-        ...createStoreActivities(sagaNamed),
-        ...createMaintenance(options.sagas, options),
-      };
-      requireFreeNames(activities, own);
+      const writes = createStoreActivities(sagaNamed);
+      const own = { ...writes, ...createMaintenance(options.sagas, options) };
+      // Without Schedules, a user's activity may take the place of a maintenance activity.
+      requireFreeNames(activities, schedules ? own : writes);
       for (const saga of sagas) {
         requireActivities(saga.definition, activities);
         requireTaskQueue(saga, rest.taskQueue);

@@ -3,6 +3,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import { within } from '../../util/within.js';
 import {
+  findStep,
   isPending,
   isSettled,
   persistentFieldOf,
@@ -117,7 +118,7 @@ function runStep(
     if (before !== undefined) return skipped(before);
     const leased = await leasing?.lease(context, current);
     if (leased !== undefined && 'settled' in leased) return skipped(leased.settled);
-    const ending = await callOnce(begin, toFailure);
+    const ending = await callOnce(() => ({ ...begin(), ...retriesIn(current) }), toFailure);
     const settled = await leased?.release(ending);
     if (ending.error === undefined) return { attempts, result: ending.result };
     if (settled !== undefined && settled[field] !== 'refused') return skipped(settled);
@@ -131,6 +132,8 @@ function runStep(
     let isCalled = false;
     try {
       if (context.inputError) throw ApplicationFailure.nonRetryable(context.inputError.message);
+      if (context.isPostponed)
+        throw new Error('Not called yet, because other items of this step keep failing');
       // An operator may have cancelled the activity during the read, in order to settle it by other means.
       cancellationSignal().throwIfAborted();
       const stepAttempt = begin();
@@ -141,6 +144,18 @@ function runStep(
     } catch (error) {
       return { error: toFailure(direction === 'forward' ? markRejection(error) : error), isCalled };
     }
+  }
+
+  function retriesIn(row: Row): Pick<StepAttempt, 'retries'> {
+    if (!context.isForwardOnly) return {};
+    const { interventions = [] } = row?.steps?.find(({ name }) => name === step) ?? {};
+    const count = interventions.filter(({ action }) => action === 'retry').length;
+    return {
+      retries: {
+        count,
+        finalTypes: Object.keys(findStep(saga.definition, step)?.rejections ?? {}),
+      },
+    };
   }
 
   /** Only the first run knows that the step was never called. */

@@ -52,6 +52,15 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       const call = persistentCall(name, isStuck);
       return schedule(isRepeat ? asPoll(call) : call);
     },
+    /**
+     * Compensates an item whose siblings are stuck, without holding up the earlier steps. After one sibling it gets one
+     * attempt, and after two it is stuck at once, and so retries in the background.
+     * Only the activity's options and input differ, so workers of any release replay it.
+     */
+    runInOutage: (name: string, stuckItems: number): Promise<StepResult> => {
+      const call = persistentCall(name, false, { isPostponed: stuckItems > 1 });
+      return schedule({ ...call, options: { ...call.options, retry: { maximumAttempts: 1 } } });
+    },
     /** Compensates an optional step while the saga is undecided. */
     compensateEarly: (name: string): Promise<StepResult> =>
       schedule(persistentCall(name, false, { isUndecided: true })),

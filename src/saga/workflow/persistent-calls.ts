@@ -13,6 +13,7 @@ import {
   isSettled,
   isStoredAction,
   OPERATOR_SIGNALS,
+  partsOf,
   persistentFieldOf,
   withAction,
 } from '../common/index.js';
@@ -64,9 +65,16 @@ export function openPersistentCalls(
   /** A stuck call does not hold up the others, but the saga waits for it. */
   return async (steps) => {
     const stuck: Promise<void>[] = [];
+    /** The calls that have failed without a rejection, as in an outage. */
+    const failing: string[] = [];
     for (const name of steps) {
       progress.update(name, { [field]: 'running' });
-      const failure = await attempt(name, false);
+      const { step } = partsOf(definition, name);
+      const stuckItems = failing.filter(
+        (one) => partsOf(definition, one).step === step && progress.of(one)[field] === 'stuck',
+      ).length;
+      const failure = await attempt(name, false, stuckItems);
+      if (failure !== undefined && !isRejection(failure)) failing.push(name);
       if (failure !== undefined && (await markStuck(name, failure))) {
         stuck.push(untilSettled(name, failure));
       }
@@ -75,9 +83,15 @@ export function openPersistentCalls(
   };
 
   /** @returns the failure, or undefined if the call is settled now. */
-  async function attempt(name: string, isStuck: boolean): Promise<TemporalFailure | undefined> {
+  async function attempt(
+    name: string,
+    isStuck: boolean,
+    stuckItems = 0,
+  ): Promise<TemporalFailure | undefined> {
     try {
-      const { before, result } = await run(name, isStuck);
+      const { before, result } = await (stuckItems > 0
+        ? calls.runInOutage(name, stuckItems)
+        : run(name, isStuck));
       const { interventions, ...change } = before ?? { [field]: 'done' };
       progress.update(name, change, { reported: result });
       remember(name, actionsIn([{ ...progress.of(name), interventions: interventions ?? [] }]));
@@ -120,7 +134,7 @@ export function openPersistentCalls(
 
   /** Keeps retrying a failure that may pass. After a rejection, only an operator's signal leads to another call. */
   async function untilSettled(name: string, failure: TemporalFailure): Promise<void> {
-    let isRejected = applicationFailureOf(failure)?.nonRetryable === true;
+    let isRejected = isRejection(failure);
     for (;;) {
       if (isRejected || hasAction(name)) await condition(() => hasAction(name));
       else await retryUntilAction(name);
@@ -152,3 +166,6 @@ export function openPersistentCalls(
     await retrying;
   }
 }
+
+const isRejection = (failure: TemporalFailure): boolean =>
+  applicationFailureOf(failure)?.nonRetryable === true;

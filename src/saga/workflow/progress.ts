@@ -48,7 +48,12 @@ export interface Progress {
  * @throws TypeError if this build cannot run the saga. The task fails until a newer worker takes it.
  */
 export function trackProgress(definition: SagaDefinition, start: SagaStart): Progress {
-  const version: unknown = start.inputVersion;
+  const { inputVersion: version } = Object(start) as { readonly inputVersion?: number };
+  if (version === undefined) {
+    throw new TypeError(
+      `${definition.workflow} is a saga, so it cannot be started as a plain workflow. Start it with bindSaga(…).submit, and terminate this run.`,
+    );
+  }
   if (version !== 2) throw new TypeError(`This build has no input version ${String(version)}.`);
   const pending = pendingSteps(definition, start.id, start.plan);
   const records = new Map(pending.map((step) => [step.name, step]));

@@ -8,6 +8,7 @@ import type {
   RowWrites,
   StoredResponse,
 } from '../../postgres/records.js';
+import { OTHER_SAGA } from '../../postgres/records.js';
 import type { OpenSaga } from '../../postgres/saga-store.js';
 import type { Columns } from '../../postgres/table.js';
 import type { RequestKind, StartHooks, StartOptions } from '../options.js';
@@ -41,7 +42,7 @@ export interface Operation {
 
 /** @internal */
 export type StartResult =
-  | { readonly kind: 'other-body' }
+  | { readonly kind: 'other-body'; readonly isOtherSaga?: true }
   /** The key's workflow belongs to another deployment in the same namespace. Nothing was started. */
   | { readonly kind: 'other-deployment' }
   | ({ readonly resourceId: string } & (
@@ -59,18 +60,25 @@ export type StartResult =
         }
     ));
 
+interface Hooks extends StartHooks {
+  /** Two sagas with one `workflowIdPrefix` have the same workflow ID for a key. */
+  isOtherSaga?(found: Found): Promise<boolean>;
+}
+
 /** Makes an idempotent start that also recovers an interrupted workflow, so a key is never stuck. */
 export function createStart<Input>(
+  workflowType: string,
   options: StartOptions<Input>,
   recover: (saga: OpenSaga<Input>) => Promise<Recovered>,
 ): (request: KeyedRequest, operation: Operation) => Promise<StartResult> {
   const { client, store, taskQueue } = options;
+  const lacksRow = async ({ memo }: Found): Promise<boolean> =>
+    (await store.read(memo.tenant, memo.resourceId)) === undefined;
   const tryStart = createIdempotentStart(store.records, client, {
     ...options,
     // A saga that has a row here began before this deployment changed its task queue.
-    isForeign: async (found) =>
-      found.taskQueue !== taskQueue &&
-      (await store.read(found.memo.tenant, found.memo.resourceId)) === undefined,
+    isForeign: async (found) => found.taskQueue !== taskQueue && (await lacksRow(found)),
+    isOtherSaga: async (found) => found.type !== workflowType && (await lacksRow(found)),
   });
 
   return async (request, operation) => {
@@ -97,7 +105,7 @@ export function createStart<Input>(
  * Turns a keyed request into one workflow: first the idempotency record, then a start that Temporal rejects if it is
  * a duplicate. A request that finds the record unfinished tries the start again, which covers a crash in between.
  */
-export function createIdempotentStart(records: Records, client: Client, hooks: StartHooks = {}) {
+export function createIdempotentStart(records: Records, client: Client, hooks: Hooks = {}) {
   return async (request: KeyedRequest, operation: Operation): Promise<StartResult> => {
     const take = (): Promise<RecordState> =>
       records.take(request, operation.mintId(), operation.rows, (id) => isForgotten(request, id));
@@ -121,16 +129,28 @@ export function createIdempotentStart(records: Records, client: Client, hooks: S
     }
   }
 
+  /** A stored response is replayed while Temporal is down. */
+  async function isOfOtherSaga({ workflowId }: KeyedRequest): Promise<boolean> {
+    const found = await lookUp(client, workflowId).catch(() => undefined);
+    return found !== undefined && 'memo' in found && (await hooks.isOtherSaga?.(found)) === true;
+  }
+
   async function settle(
     request: KeyedRequest,
     operation: Operation,
     record: RecordState,
   ): Promise<StartResult> {
-    if (record.kind === 'completed') return record;
+    if (record.kind === 'completed')
+      return record.lacksRow && (await isOfOtherSaga(request)) ? OTHER_SAGA : record;
     if (record.kind === 'other-body')
       return record.finished ? record : checkConflict(request, operation);
     const { resourceId } = record;
     const isNew = record.kind === 'new';
+    // Another saga may derive the same id, and have its row.
+    if (isNew && operation.isIdDerived && (await records.find(request)) === OTHER_SAGA) {
+      await records.release(request, '', operation.rows);
+      return OTHER_SAGA;
+    }
     try {
       // An unfinished record most likely has a workflow, and a describe is cheaper than a rejected start.
       const seen: LookUp = isNew ? { kind: 'unknown' } : await lookUp(client, request.workflowId);
@@ -174,10 +194,12 @@ export function createIdempotentStart(records: Records, client: Client, hooks: S
   ): Promise<StartResult> {
     const { resourceId, requestHash } = found.memo;
     const isForeign = resourceId !== recordedId && (await hooks.isForeign?.(found));
-    if (isForeign || requestHash !== request.requestHash) {
+    const isOtherSaga = await hooks.isOtherSaga?.(found);
+    if (isForeign || isOtherSaga || requestHash !== request.requestHash) {
       // This request took a key that is in use: its record was lost, or is in another database.
       await records.release(request, resourceId, operation.rows);
-      return { kind: isForeign ? 'other-deployment' : 'other-body' };
+      if (isForeign) return { kind: 'other-deployment' };
+      return isOtherSaga ? OTHER_SAGA : { kind: 'other-body' };
     }
     if (resourceId !== recordedId) {
       const rows = await operation.rowsOfRun(found);
@@ -207,7 +229,7 @@ export function createIdempotentStart(records: Records, client: Client, hooks: S
 }
 
 function kindOf(record: RecordState, { kind }: StartResult): RequestKind {
-  if (record.kind === 'completed') return 'replayed';
+  if (record.kind === 'completed' && kind === 'completed') return 'replayed';
   if (kind === 'other-body' || kind === 'other-deployment') return 'conflict';
   if (kind === 'running') return 'in-progress';
   if (kind === 'completed' || kind === 'abandoned') return 'resumed';

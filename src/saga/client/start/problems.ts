@@ -20,6 +20,8 @@ export interface StartProblem {
   readonly type: keyof typeof PROBLEMS;
   /** The saga that may still start. */
   readonly id?: string;
+  /** In place of the type's usual message. */
+  readonly detail?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly cause?: unknown;
 }
@@ -48,7 +50,16 @@ export const responseOfError = ({
 });
 
 /** @internal */
-export function defaultError({ type, headers = {}, cause }: StartProblem): Error & HttpError {
+export function defaultError({
+  type,
+  detail,
+  headers = {},
+  cause,
+}: StartProblem): Error & HttpError {
   const [statusCode, message] = PROBLEMS[type];
-  return Object.assign(new Error(message, { cause }), { code: type, statusCode, headers });
+  return Object.assign(new Error(detail ?? message, { cause }), {
+    code: type,
+    statusCode,
+    headers,
+  });
 }

@@ -109,7 +109,10 @@ export async function answerOnce<Input>(
   // Opened before the start, so that it hears of a quick end.
   const feed = seconds > 0 ? host.feed() : undefined;
   const result = await saga.start(request, inputOf, options);
-  if (result.kind === 'other-body') return { problem: { type: 'idempotency-key-reused' } };
+  if (result.kind === 'other-body') {
+    const detail = `Another saga has used this key in the scope ${JSON.stringify(request.scope)}, or has the same id. Give each saga its own \`scope\`.`;
+    return { problem: { type: 'idempotency-key-reused', ...(result.isOtherSaga && { detail }) } };
+  }
   if (result.kind === 'other-deployment') return { problem: { type: 'idempotency-key-taken' } };
   const { resourceId: id } = result;
   if (result.kind === 'completed') return final(id, result.response, true);

@@ -36,6 +36,7 @@ export interface Started {
 export type Found = {
   readonly memo: Memo;
   readonly taskQueue: string;
+  readonly type?: string;
   readonly runId: string;
   readonly firstRunId: string;
 } & (
@@ -137,9 +138,15 @@ function describeRun(client: Client, workflowId: string, wanted?: string): Promi
   return callEngine(client, async () => {
     try {
       const description = await client.workflow.getHandle(workflowId, wanted).describe();
-      const { runId, status, taskQueue, raw } = description;
+      const { runId, status, taskQueue, type, raw } = description;
       const firstRunId = raw.workflowExecutionInfo?.firstRunId ?? '';
-      const run = { memo: memoOf(description), taskQueue, runId, firstRunId: firstRunId || runId };
+      const run = {
+        memo: memoOf(description),
+        taskQueue,
+        type,
+        runId,
+        firstRunId: firstRunId || runId,
+      };
       if (status.name === 'RUNNING' || status.name === 'PAUSED') {
         return {
           kind: 'running',

@@ -1,0 +1,128 @@
+/** Runs a user's callback inside one of the library's transactions, which the callback must neither end nor leave aborted. */
+import type pg from 'pg';
+
+const IN_FAILED_TRANSACTION = '25P02';
+
+/** Comments, strings, quoted names and dollar-quoted bodies. */
+const NOT_CODE =
+  /--.*|\/\*[^]*?\*\/|\be'(?:[^'\\]|\\[^]|'')*'|'[^']*'|"[^"]*"|(\$(?:[a-z_]\w*)?\$)[^]*?\1/gi;
+
+const CONTROL =
+  /^(?:begin|start transaction|commit|end|abort|prepare transaction|rollback(?!(?: work| transaction)? to\b))\b/;
+
+/** A savepoint has the modes of its transaction, so only those may be named. */
+const BEGIN =
+  /^(?:begin|start)(?: work| transaction)?(?:,? isolation level read committed|,? read write)*$/;
+const COMMIT = /^(?:commit|end)(?: work| transaction)?$/;
+const ROLLBACK = /^(?:rollback|abort)(?: work| transaction)?$/;
+
+const SAVEPOINT = 'savepoint saga_nested';
+
+type Query = (...args: unknown[]) => unknown;
+
+interface Guard {
+  /** Callbacks can nest or overlap on one client. */
+  callbacks: number;
+  /** The queries that have failed or are open. One without a promise, such as a cursor, stays among them. */
+  unconfirmed: number;
+  remove(): void;
+}
+
+const guards = new WeakMap<pg.ClientBase, Guard>();
+
+/**
+ * While the callback runs, a transaction that it opens on `tx`, as an ORM does, becomes a savepoint, and `release` does
+ * nothing. The client itself is changed, because an ORM may have been given it earlier.
+ *
+ * @param name of the function that takes the callback.
+ * @param isRolledBack whether the caller discards the callback's writes after this result.
+ * @throws Error if the callback has caught a query's error. Postgres would turn the commit into a rollback.
+ */
+export async function runCallback<T>(
+  tx: pg.ClientBase,
+  name: string,
+  callback: () => T | Promise<T>,
+  isRolledBack?: (result: T) => boolean,
+): Promise<T> {
+  const guard = guards.get(tx) ?? guardClient(tx, name);
+  guard.callbacks += 1;
+  try {
+    const result = await callback();
+    if (guard.unconfirmed > 0 && !isRolledBack?.(result)) await requireIntact(tx, name);
+    return result;
+  } finally {
+    guard.callbacks -= 1;
+    if (guard.callbacks === 0) guard.remove();
+  }
+}
+
+function guardClient(tx: pg.ClientBase, name: string): Guard {
+  const send = tx.query.bind(tx) as Query;
+  const nest = createNesting(name);
+  const replaced = ['query', 'release'].map(
+    (key) => [key, Object.getOwnPropertyDescriptor(tx, key)] as const,
+  );
+  const guard: Guard = {
+    callbacks: 0,
+    unconfirmed: 0,
+    remove() {
+      guards.delete(tx);
+      for (const [key, own] of replaced) {
+        if (own === undefined) Reflect.deleteProperty(tx, key);
+        else Object.defineProperty(tx, key, own);
+      }
+    },
+  };
+  const query: Query = (config, ...rest) => {
+    const text =
+      typeof config === 'string' ? config : (Object(config) as Partial<pg.QueryConfig>).text;
+    const result = send(nest(text ?? '') ?? config, ...rest) as
+      Partial<Promise<unknown>> | undefined;
+    guard.unconfirmed += 1;
+    void result?.then?.(() => (guard.unconfirmed -= 1), ignore);
+    return result;
+  };
+  guards.set(Object.assign(tx, { query, release: ignore }), guard);
+  return guard;
+}
+
+/** Makes a function that returns the SQL to send in place of a statement, or undefined to send it as it is. */
+function createNesting(name: string): (sql: string) => string | undefined {
+  let depth = 0;
+  return (sql) => {
+    const statements = sql
+      .replaceAll(NOT_CODE, ' ')
+      .split(';')
+      .map((one) => one.trim().replaceAll(/\s+/g, ' ').toLowerCase())
+      .filter(Boolean);
+    const control = statements.find((one) => CONTROL.test(one));
+    if (control === undefined) return undefined;
+    if (statements.length === 1 && BEGIN.test(control)) {
+      depth += 1;
+      return SAVEPOINT;
+    }
+    if (statements.length === 1 && depth > 0 && (COMMIT.test(control) || ROLLBACK.test(control))) {
+      depth -= 1;
+      return COMMIT.test(control)
+        ? `release ${SAVEPOINT}`
+        : `rollback to ${SAVEPOINT}; release ${SAVEPOINT}`;
+    }
+    throw new TypeError(
+      `The callback of ${name} runs in a read-committed transaction, and cannot send "${control}" here. ` +
+        'It may nest a plain begin with its commit or rollback, each as a query of its own.',
+    );
+  };
+}
+
+async function requireIntact(tx: pg.ClientBase, name: string): Promise<void> {
+  await tx.query('select').catch((cause: unknown) => {
+    if ((cause as pg.DatabaseError).code !== IN_FAILED_TRANSACTION) throw cause;
+    throw new Error(
+      `The callback of ${name} has caught a query's error, which aborts the transaction, so nothing is stored. ` +
+        'Use "on conflict", or run that query in a nested transaction.',
+      { cause },
+    );
+  });
+}
+
+const ignore = (): void => undefined;
