@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { ApplicationFailure } from '@temporalio/common';
 import type { StepAttempt } from '../../src/saga/model/index.js';
-import { remoteStep } from '../../src/saga/participant/index.js';
+import { nothingHappened, remoteStep } from '../../src/saga/participant/index.js';
 import type { RemoteParty } from '../../src/saga/participant/index.js';
 import { migrate } from '../../src/saga/postgres/index.js';
 import { createDatabase } from '../support/postgres.js';
@@ -111,6 +111,64 @@ describe('remoteStep', () => {
       );
     });
   }
+
+  const tooMany = () => Promise.reject(nothingHappened('429', 1_000));
+
+  for (const has of ['find', 'keys', 'nothing'] as const) {
+    it(`with ${has}, calls again at once if nothing happened`, async () => {
+      const { faults, run, vendor } = open(has);
+      faults.push(tooMany);
+
+      await assert.rejects(run(), { nonRetryable: false, nextRetryDelay: 1_000 });
+      await run('room', { stepState: 'unknown' });
+
+      assert.equal(vendor.live(), 1);
+    });
+  }
+
+  it('keeps an earlier call in doubt if nothing happened in a later one', async () => {
+    const { faults, run, lose, compensate, vendor } = open('keys');
+    await lose('response');
+    faults.push(tooMany);
+    await assert.rejects(run(), /429/);
+
+    await compensate();
+
+    assert.equal(vendor.live(), 0);
+  });
+
+  it('calls once more after a rejection for each retry by an operator, unless that rejection ends the saga', async () => {
+    const { faults, run, vendor } = open('find');
+    const after = (count: number, finalTypes: string[] = []) =>
+      run('room', { retries: { count, finalTypes } });
+    faults.push(soldOut, soldOut);
+
+    for (const count of [1, 1, 2, 2]) await assert.rejects(after(count), { type: 'SoldOut' });
+    await assert.rejects(after(3, ['SoldOut']), { type: 'SoldOut' });
+    await after(3);
+
+    assert.equal(vendor.live(), 1);
+  });
+
+  it('gives find the input and the tenant, also in a compensation', async () => {
+    const seen: unknown[] = [];
+    const step = remoteStep(database.pool, {
+      run: ({ seller }: { seller: string }): Promise<string> => Promise.reject(new Error(seller)),
+      compensate: (_booked, { tenant }) => Promise.resolve(seen.push(tenant)),
+      find: (_key, { input, tenant }) => Promise.resolve(String(seen.push(input?.seller, tenant))),
+    });
+    const attempt = {
+      signal: new AbortController().signal,
+      retryDelayMs: () => 1,
+      tenant: 'north',
+    };
+    const key = randomUUID();
+    await assert.rejects(step.run({ key, seller: 'ada' }, attempt));
+
+    await step.compensate({ key: 'comp', stepKey: key }, attempt);
+
+    assert.deepEqual(seen, ['ada', 'north', 'north']);
+  });
 
   it('calls a party without keys again only after a lost request has settled', async () => {
     const { vendor, run, lose, pass } = open('find');

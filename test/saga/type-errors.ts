@@ -33,6 +33,10 @@ define({ ...NAMES, steps: {}, afterCommit: { a: { ...mail, wen: 1 } } });
 // @ts-expect-error -- a misspelt option of a forward-only step
 defineForwardSaga<Tour, TourActivities>()({ ...NAMES, steps: { a: { ...mail, wen: 1 } } });
 
+define({ ...NAMES, steps: { car: { run: 'book', compensate: 'cancel' } } });
+// @ts-expect-error -- a compensation that needs more than the default input
+define({ ...NAMES, steps: { car: { run: 'book', compensate: 'mail' } } });
+
 const withCar = define({
   ...NAMES,
   steps: { car: { ...booking, when: ({ guests }) => guests !== undefined } },

@@ -1,0 +1,131 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import pg from 'pg';
+import { bindSaga, reconcileOnce } from '../../src/saga/client/index.js';
+import type { BoundSaga } from '../../src/saga/client/index.js';
+import { sagaStore } from '../../src/saga/postgres/index.js';
+import { defaultTable } from '../../src/saga/postgres/table.js';
+import { sagaPlugin } from '../../src/saga/worker/index.js';
+import { startTourRig } from '../support/tour-rig.js';
+import type { TourRig } from '../support/tour-rig.js';
+import { staySaga, tourSaga } from '../support/tour-workflows.js';
+import type { Tour } from '../support/tour-workflows.js';
+import { until } from '../support/until.js';
+
+describe('a saga among other code', () => {
+  let rig: TourRig;
+  let key: string;
+  before(async () => {
+    rig = await startTourRig();
+    await rig.pool.query('create table stays (like saga_instances including all)');
+  });
+  beforeEach(() => void (key = randomUUID()));
+  after(() => rig.stop());
+
+  const place = () => ({
+    client: rig.client,
+    pool: rig.pool,
+    taskQueue: rig.tours.options.taskQueue,
+  });
+  const send = (saga: Pick<BoundSaga<Tour>, 'submit'>, more: object = {}, needsApproval = false) =>
+    saga.submit(
+      { tenant: 'me', key, route: 'queue', body: {}, prefer: 'wait=60', ...more },
+      (id) => ({ id, needsApproval }),
+    );
+
+  async function assertRefused(other: BoundSaga<Tour>, more?: object): Promise<void> {
+    const { status, problem, body } = await send(other, more);
+    assert.deepEqual([status, problem], [409, 'idempotency-key-reused']);
+    assert.match(body, /Give each saga its own `scope`/);
+  }
+
+  for (const isOpen of [true, false]) {
+    for (const workflowIdPrefix of ['bookStay-', 'bookTour-']) {
+      for (const name of ['saga_instances', 'stays']) {
+        it(`keeps ${isOpen ? 'an open' : 'a finished'} key from another saga with the prefix ${workflowIdPrefix} in ${name}`, async () => {
+          const first = await send(rig.tours, {}, isOpen);
+          const store = sagaStore<Tour>(rig.pool, staySaga, { ...defaultTable('bookStay'), name });
+
+          await assertRefused(bindSaga(staySaga, { ...place(), store, workflowIdPrefix }));
+
+          assert.equal((await send(rig.tours, {}, isOpen)).body, first.body);
+        });
+      }
+    }
+  }
+
+  it('keeps its row from another saga that derives the same id', async () => {
+    const deriveId = () => key;
+    await send(rig.bind({ deriveId }), {}, true);
+
+    await assertRefused(bindSaga(staySaga, { ...place(), deriveId }), { scope: 'stays' });
+
+    assert.equal((await rig.tours.read('me', key))?.status, 'processing');
+  });
+
+  it('shares a message with a saga in another scope, and replays after a change of its prefix', async () => {
+    const first = await send(rig.tours);
+
+    assert.equal((await send(bindSaga(staySaga, place()), { scope: 'stays' })).status, 201);
+    assert.equal((await send(rig.bind({ workflowIdPrefix: 'new-' }))).body, first.body);
+  });
+
+  it('is not stored if admit fails after a transaction of its own, or has caught an error', async () => {
+    const failsLate = async (tx: pg.ClientBase) => {
+      for (const sql of ['begin', 'commit']) await tx.query(sql);
+      throw new Error('over the cap');
+    };
+    const swallows = (tx: pg.ClientBase) => tx.query('select 1 / 0').catch(() => undefined);
+
+    await assert.rejects(send(rig.tours, { admit: failsLate }), /over the cap/);
+    await assert.rejects(send(rig.tours, { admit: swallows }), /callback of admit has caught/);
+
+    assert.equal(await rig.tours.isRepeat({ tenant: 'me', key, route: 'queue', body: {} }), false);
+  });
+
+  it('is read and reconciled through a pool that returns timestamps as text', async () => {
+    const { id = '' } = await send(rig.tours);
+    const types = new pg.TypeOverrides();
+    types.setTypeParser(pg.types.builtins.TIMESTAMPTZ, String);
+    const pool = new pg.Pool({ ...rig.pool.options, types });
+    const tours = bindSaga(tourSaga, { ...place(), pool });
+    await rig.reconcile();
+
+    const [view] = await Promise.all([tours.read('me', id), reconcileOnce([tours])]).finally(() =>
+      pool.end(),
+    );
+
+    assert.equal(view?.createdAt, (await rig.tours.read('me', id))?.createdAt);
+  });
+
+  it('leaves the name reconcile to a user’s activity if there are no Schedules', () => {
+    const own = () => 'own';
+    const activities = { book: own, cancel: own, check: own, mail: own, reconcile: own };
+    const configure = (more: object) =>
+      sagaPlugin({ sagas: [rig.tours], ...more }).configureWorker?.({
+        taskQueue: place().taskQueue,
+        activities,
+      });
+
+    assert.equal((configure({ schedules: false })?.activities as typeof activities).reconcile, own);
+    assert.throws(() => configure({}), /Rename your activity reconcile/);
+  });
+
+  for (const args of [[], [{ id: 'a' }]]) {
+    it(`names submit if it is started as a plain workflow with ${JSON.stringify(args)}`, async () => {
+      const handle = await rig.client.workflow.start('bookTour', {
+        taskQueue: place().taskQueue,
+        workflowId: key,
+        args,
+      });
+      const failure = async () =>
+        (await handle.fetchHistory()).events?.find((one) => one.workflowTaskFailedEventAttributes)
+          ?.workflowTaskFailedEventAttributes?.failure?.message;
+
+      await until(async () => (await failure()) !== undefined);
+      await handle.terminate();
+
+      assert.match((await failure())!, /Start it with bindSaga.*submit/);
+    });
+  }
+});
