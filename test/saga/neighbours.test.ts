@@ -98,7 +98,7 @@ describe('a saga among other code', () => {
     assert.equal(view?.createdAt, (await rig.tours.read('me', id))?.createdAt);
   });
 
-  it('leaves the name reconcile to a user’s activity if there are no Schedules', () => {
+  it('leaves the name reconcile to a user’s activity if there are no Schedules', async () => {
     const own = () => 'own';
     const activities = { book: own, cancel: own, check: own, mail: own, reconcile: own };
     const configure = (more: object) =>
@@ -107,7 +107,9 @@ describe('a saga among other code', () => {
         activities,
       });
 
-    assert.equal((configure({ schedules: false })?.activities as typeof activities).reconcile, own);
+    const configured = await configure({ schedules: false });
+
+    assert.equal((configured?.activities as typeof activities).reconcile, own);
     assert.throws(() => configure({}), /Rename your activity reconcile/);
   });
 

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { drizzle } from 'drizzle-orm/node-postgres';
 import { pgTable, text } from 'drizzle-orm/pg-core';
 import { Kysely, PostgresDialect } from 'kysely';
-import type pg from 'pg';
+import pg from 'pg';
 import { applyOnce, compensateOnce } from '../../src/saga/participant/index.js';
 import { inTransaction, migrate } from '../../src/saga/postgres/index.js';
 import { createDatabase } from '../support/postgres.js';
@@ -35,27 +35,31 @@ const INSERTS: Record<string, (tx: pg.ClientBase, slug: string) => Promise<unkno
 
 describe('a callback in one of the library’s transactions', () => {
   let database: TestDatabase;
+  /** Drizzle would take the app's own `PooledClient` for a pool, by its name. */
+  let pool: pg.Pool;
   let key: string;
-  const apply = <T>(
-    act: (tx: pg.ClientBase) => Promise<T>,
-    db: pg.Pool | pg.ClientBase = database.pool,
-  ) => applyOnce(db, { key, owner: 'me', request: {} }, act);
+  const apply = <T>(act: (tx: pg.ClientBase) => Promise<T>, db: pg.Pool | pg.ClientBase = pool) =>
+    applyOnce(db, { key, owner: 'me', request: {} }, act);
   const compensate = (act: (tx: pg.ClientBase) => Promise<unknown>) =>
-    compensateOnce(database.pool, { key: `${key}:comp`, owner: 'me', stepKey: key }, act);
+    compensateOnce(pool, { key: `${key}:comp`, owner: 'me', stepKey: key }, act);
   const isStored = async () =>
-    (await database.pool.query('select from orgs where slug = $1', [key])).rowCount === 1;
+    (await pool.query('select from orgs where slug = $1', [key])).rowCount === 1;
   const insertTaken = (tx: pg.ClientBase) => tx.query(`insert into orgs values ('taken')`);
   const succeed = () => Promise.resolve(true);
 
   before(async () => {
     database = await createDatabase('payment');
-    await migrate(database.pool);
-    await database.pool.query(
+    pool = new pg.Pool({ connectionString: database.url });
+    await migrate(pool);
+    await pool.query(
       `create table orgs (slug text primary key); insert into orgs values ('taken')`,
     );
   });
   beforeEach(() => void (key = randomUUID()));
-  after(() => database.drop());
+  after(async () => {
+    await pool.end();
+    await database.drop();
+  });
 
   for (const [orm, insert] of Object.entries(INSERTS)) {
     it(`stays rejected after a transaction of ${orm} has committed`, async () => {
@@ -96,7 +100,7 @@ describe('a callback in one of the library’s transactions', () => {
   }
 
   it('covers an ORM that got the client earlier', async () => {
-    const { status } = await inTransaction(database.pool, (tx) => {
+    const { status } = await inTransaction(pool, (tx) => {
       const db = drizzleOn(tx);
       return apply(() => db.transaction(() => Promise.resolve(false)), tx);
     });
@@ -116,7 +120,7 @@ describe('a callback in one of the library’s transactions', () => {
     await assert.rejects(apply(swallow), /callback of applyOnce has caught a query's error/);
     await apply(succeed);
     await assert.rejects(compensate(swallow), /callback of compensateOnce has caught/);
-    await assert.rejects(inTransaction(database.pool, swallow), /Nothing was committed/);
+    await assert.rejects(inTransaction(pool, swallow), /Nothing was committed/);
   });
 
   for (const sql of [
@@ -142,5 +146,5 @@ describe('a callback in one of the library’s transactions', () => {
   });
 
   it('names the mistake of passing an ORM in place of the pool', () =>
-    assert.rejects(apply(succeed, drizzle(database.pool) as never), /not an ORM's object/));
+    assert.rejects(apply(succeed, drizzle(pool) as never), /not an ORM's object/));
 });
