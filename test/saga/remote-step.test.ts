@@ -137,6 +137,33 @@ describe('remoteStep', () => {
     assert.equal(vendor.live(), 0);
   });
 
+  /** The row is from a backup that was taken between a 429 and the call that booked. */
+  async function restoredToNothingHappened(has: Parameters<typeof open>[0]) {
+    const step = open(has);
+    step.faults.push(tooMany);
+    await assert.rejects(step.run(), /429/);
+    await step.vendor.book(step.key, 'room');
+    return step;
+  }
+
+  for (const has of ['find', 'keys'] as const) {
+    it(`with ${has}, cancels a booking although a restored row says that nothing happened`, async () => {
+      const { compensate, vendor } = await restoredToNothingHappened(has);
+
+      await compensate({ stepState: 'done' });
+
+      assert.equal(vendor.live(), 0);
+    });
+  }
+
+  it('does not book again because a restored row says that nothing happened', async () => {
+    const { run, vendor } = await restoredToNothingHappened('find');
+
+    await run('room', { stepState: 'unknown' });
+
+    assert.equal(vendor.live(), 1);
+  });
+
   it('calls once more after a rejection for each retry by an operator, unless that rejection ends the saga', async () => {
     const { faults, run, vendor } = open('find');
     const after = (count: number, finalTypes: string[] = []) =>

@@ -138,10 +138,13 @@ export function remoteStep<Input extends object, Result>(
     },
   };
 
-  /** A restore of Postgres may have lost a call that the workflow knows of. */
-  function isInDoubt({ doubt, calls }: RemoteRow, { stepState = 'pending' }: StepAttempt): boolean {
+  /** A restore of Postgres may have lost a call that the workflow knows of, also after one in which nothing happened. */
+  function isInDoubt(
+    { doubt, rejection }: RemoteRow,
+    { stepState = 'pending' }: StepAttempt,
+  ): boolean {
     const mayBeLost = party.find ? stepState !== 'pending' : stepState === 'done';
-    return doubt !== null || (calls === 0 && mayBeLost);
+    return doubt !== null || (rejection === null && mayBeLost);
   }
 
   /** @returns true if no earlier call has booked, or can. After false, read the row again. */
