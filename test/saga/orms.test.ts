@@ -15,9 +15,11 @@ interface Tables {
 const orgs = pgTable('orgs', { slug: text().primaryKey() });
 
 // The two recipes of docs/library.md.
+// eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- a pool lends a real client
 const drizzleOn = (tx: pg.ClientBase) => drizzle(tx as pg.PoolClient);
 const kyselyOn = (tx: pg.ClientBase) => {
   const pool = {
+    // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- as above
     connect: () => Promise.resolve(tx as pg.PoolClient),
     end: () => Promise.resolve(),
   };
@@ -98,6 +100,37 @@ describe('a callback in one of the library’s transactions', () => {
       );
     });
   }
+
+  it('stores nothing if a rollback may have reversed an overlapping transaction', async () => {
+    const overlap = (isSecondFailing: boolean) => async (tx: pg.ClientBase) => {
+      await Promise.allSettled([
+        drizzleOn(tx).transaction((db) => db.insert(orgs).values({ slug: key })),
+        drizzleOn(tx).transaction(async (db) => {
+          await db.select().from(orgs);
+          if (isSecondFailing) db.rollback();
+        }),
+      ]);
+    };
+
+    await assert.rejects(apply(overlap(true)), /one after another/);
+
+    assert.deepEqual([(await apply(overlap(false))).status, await isStored()], ['done', true]);
+  });
+
+  it('stores nothing if it returns while its transaction is still running', async () => {
+    const rejectsEarly = (tx: pg.ClientBase) =>
+      Promise.all([
+        drizzleOn(tx).transaction(async (db) => {
+          await db.select().from(orgs);
+          await db.insert(orgs).values({ slug: key });
+        }),
+        tx.query('select').then(() => assert.fail('sold out')),
+      ]).catch(() => false);
+
+    await assert.rejects(apply(rejectsEarly), /one after another/);
+
+    assert.equal(await isStored(), false);
+  });
 
   it('covers an ORM that got the client earlier', async () => {
     const { status } = await inTransaction(pool, (tx) => {

@@ -20,7 +20,17 @@ const SAVEPOINT = 'savepoint saga_nested';
 
 type Query = (...args: unknown[]) => unknown;
 
+/** The callback's own transactions. */
+interface Nesting {
+  depth: number;
+  /** Whether several have been open at once since the depth was 0. They share one stack of savepoints. */
+  isOverlapping: boolean;
+  /** Whether one's rollback may have reversed the writes of another. */
+  mayHaveLostWrites: boolean;
+}
+
 interface Guard {
+  readonly nesting: Nesting;
   /** Callbacks can nest or overlap on one client. */
   callbacks: number;
   /** The queries that have failed or are open. One without a promise, such as a cursor, stays among them. */
@@ -37,6 +47,7 @@ const guards = new WeakMap<pg.ClientBase, Guard>();
  * @param name of the function that takes the callback.
  * @param isRolledBack whether the caller discards the callback's writes after this result.
  * @throws Error if the callback has caught a query's error. Postgres would turn the commit into a rollback.
+ *   Also if a transaction of its own is still open, or may have been rolled back with another.
  */
 export async function runCallback<T>(
   tx: pg.ClientBase,
@@ -48,7 +59,14 @@ export async function runCallback<T>(
   guard.callbacks += 1;
   try {
     const result = await callback();
-    if (guard.unconfirmed > 0 && !isRolledBack?.(result)) await requireIntact(tx, name);
+    const isKept = !isRolledBack?.(result);
+    const { depth, mayHaveLostWrites } = guard.nesting;
+    if ((depth > 0 && guard.callbacks === 1) || (mayHaveLostWrites && isKept)) {
+      throw new Error(
+        `The callback of ${name} must run its transactions one after another, and end each before it returns.`,
+      );
+    }
+    if (guard.unconfirmed > 0 && isKept) await requireIntact(tx, name);
     return result;
   } finally {
     guard.callbacks -= 1;
@@ -58,11 +76,13 @@ export async function runCallback<T>(
 
 function guardClient(tx: pg.ClientBase, name: string): Guard {
   const send = tx.query.bind(tx) as Query;
-  const nest = createNesting(name);
+  const nesting = { depth: 0, isOverlapping: false, mayHaveLostWrites: false };
+  const nest = createNesting(name, nesting);
   const replaced = ['query', 'release'].map(
     (key) => [key, Object.getOwnPropertyDescriptor(tx, key)] as const,
   );
   const guard: Guard = {
+    nesting,
     callbacks: 0,
     unconfirmed: 0,
     remove() {
@@ -87,8 +107,7 @@ function guardClient(tx: pg.ClientBase, name: string): Guard {
 }
 
 /** Makes a function that returns the SQL to send in place of a statement, or undefined to send it as it is. */
-function createNesting(name: string): (sql: string) => string | undefined {
-  let depth = 0;
+function createNesting(name: string, nesting: Nesting): (sql: string) => string | undefined {
   return (sql) => {
     const statements = sql
       .replaceAll(NOT_CODE, ' ')
@@ -98,14 +117,19 @@ function createNesting(name: string): (sql: string) => string | undefined {
     const control = statements.find((one) => CONTROL.test(one));
     if (control === undefined) return undefined;
     if (statements.length === 1 && BEGIN.test(control)) {
-      depth += 1;
+      nesting.isOverlapping = nesting.depth > 0;
+      nesting.depth += 1;
       return SAVEPOINT;
     }
-    if (statements.length === 1 && depth > 0 && (COMMIT.test(control) || ROLLBACK.test(control))) {
-      depth -= 1;
-      return COMMIT.test(control)
-        ? `release ${SAVEPOINT}`
-        : `rollback to ${SAVEPOINT}; release ${SAVEPOINT}`;
+    if (
+      statements.length === 1 &&
+      nesting.depth > 0 &&
+      (COMMIT.test(control) || ROLLBACK.test(control))
+    ) {
+      nesting.depth -= 1;
+      if (COMMIT.test(control)) return `release ${SAVEPOINT}`;
+      nesting.mayHaveLostWrites ||= nesting.isOverlapping;
+      return `rollback to ${SAVEPOINT}; release ${SAVEPOINT}`;
     }
     throw new TypeError(
       `The callback of ${name} runs in a read-committed transaction, and cannot send "${control}" here. ` +
