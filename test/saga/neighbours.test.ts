@@ -54,6 +54,19 @@ describe('a saga among other code', () => {
     }
   }
 
+  it('keeps a key that has no workflow yet from a saga with the same prefix and another table', async () => {
+    const aroundRecord = (take: () => Promise<unknown>) => take().then(() => assert.fail('crash'));
+    await assert.rejects(send(rig.bind({ aroundRecord })), /crash/);
+    const store = sagaStore<Tour>(rig.pool, staySaga, {
+      ...defaultTable('bookStay'),
+      name: 'stays',
+    });
+
+    await assertRefused(bindSaga(staySaga, { ...place(), store, workflowIdPrefix: 'bookTour-' }));
+
+    assert.match((await send(rig.tours)).body, /ref-flight/);
+  });
+
   it('keeps its row from another saga that derives the same id', async () => {
     const deriveId = () => key;
     await send(rig.bind({ deriveId }), {}, true);

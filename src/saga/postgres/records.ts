@@ -47,7 +47,7 @@ export type Admit = (tx: pg.ClientBase) => Promise<void>;
 
 /** @internal */
 export type RecordState =
-  | { readonly kind: 'new' | 'unfinished'; readonly resourceId: string }
+  | { readonly kind: 'new' | 'unfinished'; readonly resourceId: string; readonly lacksRow?: true }
   | {
       readonly kind: 'completed';
       readonly resourceId: string;
@@ -194,13 +194,12 @@ function toState(row: RecordRow, { requestHash, workflowId }: KeyedRequest): Rec
   const { answer_status: status, answer_headers: headers, answer_body: body } = row;
   const finished = status !== null && headers !== null && body !== null;
   if (row.request_hash !== requestHash) return { kind: 'other-body', finished };
-  if (!finished) return { kind: 'unfinished', resourceId: row.resource_id };
-  return {
-    kind: 'completed',
+  const resource = {
     resourceId: row.resource_id,
-    response: { status, headers, body },
-    ...(row.is_own === null && { lacksRow: true }),
+    ...(row.is_own === null && { lacksRow: true as const }),
   };
+  if (!finished) return { kind: 'unfinished', ...resource };
+  return { kind: 'completed', ...resource, response: { status, headers, body } };
 }
 
 const keyOf = ({ tenant, scope, keyDigest }: KeyedRequest): unknown[] => [tenant, scope, keyDigest];

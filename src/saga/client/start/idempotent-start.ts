@@ -154,6 +154,8 @@ export function createIdempotentStart(records: Records, client: Client, hooks: H
     try {
       // An unfinished record most likely has a workflow, and a describe is cheaper than a rejected start.
       const seen: LookUp = isNew ? { kind: 'unknown' } : await lookUp(client, request.workflowId);
+      // A record is written together with its row, so that is in another saga's table.
+      if (seen.kind === 'unknown' && record.lacksRow) return OTHER_SAGA;
       const run =
         seen.kind === 'unknown' ? await start(request, operation, isNew, resourceId) : seen;
       if (!('memo' in run)) return { ...run, resourceId };
