@@ -118,9 +118,13 @@ describe('the manual agrees with the repository:', () => {
       /npm run ([a-z][a-z:-]*[a-z])(?![a-z:<-])/g,
     );
 
+    const ofTutorial = JSON.parse(read('examples/subscription/package.json')) as {
+      scripts: object;
+    };
+
     assert.ok(scripts.length > 5);
     assert.deepEqual(
-      scripts.filter((name) => !(name in packageJson.scripts)),
+      scripts.filter((name) => !(name in packageJson.scripts) && !(name in ofTutorial.scripts)),
       [],
     );
   });

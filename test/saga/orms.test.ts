@@ -178,6 +178,22 @@ describe('a callback in one of the library’s transactions', () => {
     assert.equal((await apply((tx) => tx.query(sql).then(succeed))).status, 'done');
   });
 
+  for (const [end, isAccepted, isKept] of [
+    ['commit', true, true],
+    ['commit', false, false],
+    ['rollback', true, false],
+  ] as const) {
+    it(`can send begin and ${end} in one query, and then return ${String(isAccepted)}`, async () => {
+      const name = `${end}_${String(isAccepted)}`;
+      const sql = `begin; create function ${name}() returns text begin atomic select ';'; end; ${end};`;
+
+      const { status } = await apply((tx) => tx.query(sql).then(() => isAccepted));
+
+      const { rowCount } = await pool.query('select from pg_proc where proname = $1', [name]);
+      assert.deepEqual([status, rowCount === 1], [isAccepted ? 'done' : 'rejected', isKept]);
+    });
+  }
+
   it('names the mistake of passing an ORM in place of the pool', () =>
     assert.rejects(apply(succeed, drizzle(pool) as never), /not an ORM's object/));
 });

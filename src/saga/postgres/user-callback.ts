@@ -5,7 +5,9 @@ const IN_FAILED_TRANSACTION = '25P02';
 
 /** Comments, strings, quoted names and dollar-quoted bodies. */
 const NOT_CODE =
-  /--.*|\/\*[^]*?\*\/|\be'(?:[^'\\]|\\[^]|'')*'|'[^']*'|"[^"]*"|(\$(?:[a-z_]\w*)?\$)[^]*?\1/gi;
+  /--.*|\/\*[^]*?\*\/|\be'[^'\\]*(?:(?:\\[^]|'')[^'\\]*)*'|'[^']*'|"[^"]*"|(\$(?:[a-z_]\w*)?\$)[^]*?\1/gi;
+
+const FUNCTION_BODY = /\bbegin\s+atomic\b[^]*?;\s*end\b/gi;
 
 const CONTROL =
   /^(?:begin|start transaction|commit|end|abort|prepare transaction|rollback(?!(?: work| transaction)? to\b))\b/;
@@ -77,7 +79,6 @@ export async function runCallback<T>(
 function guardClient(tx: pg.ClientBase, name: string): Guard {
   const send = tx.query.bind(tx) as Query;
   const nesting = { depth: 0, isOverlapping: false, mayHaveLostWrites: false };
-  const nest = createNesting(name, nesting);
   const replaced = ['query', 'release'].map(
     (key) => [key, Object.getOwnPropertyDescriptor(tx, key)] as const,
   );
@@ -96,7 +97,8 @@ function guardClient(tx: pg.ClientBase, name: string): Guard {
   const query: Query = (config, ...rest) => {
     const text =
       typeof config === 'string' ? config : (Object(config) as Partial<pg.QueryConfig>).text;
-    const result = send(nest(text ?? '') ?? config, ...rest) as
+    const nested = text && withSavepoints(text, name, nesting);
+    const result = send(nested === text ? config : nested, ...rest) as
       Partial<Promise<unknown>> | undefined;
     guard.unconfirmed += 1;
     void result?.then?.(() => (guard.unconfirmed -= 1), ignore);
@@ -106,36 +108,32 @@ function guardClient(tx: pg.ClientBase, name: string): Guard {
   return guard;
 }
 
-/** Makes a function that returns the SQL to send in place of a statement, or undefined to send it as it is. */
-function createNesting(name: string, nesting: Nesting): (sql: string) => string | undefined {
-  return (sql) => {
-    const statements = sql
-      .replaceAll(NOT_CODE, ' ')
-      .split(';')
-      .map((one) => one.trim().replaceAll(/\s+/g, ' ').toLowerCase())
-      .filter(Boolean);
-    const control = statements.find((one) => CONTROL.test(one));
-    if (control === undefined) return undefined;
-    if (statements.length === 1 && BEGIN.test(control)) {
-      nesting.isOverlapping = nesting.depth > 0;
-      nesting.depth += 1;
-      return SAVEPOINT;
-    }
-    if (
-      statements.length === 1 &&
-      nesting.depth > 0 &&
-      (COMMIT.test(control) || ROLLBACK.test(control))
-    ) {
-      nesting.depth -= 1;
-      if (COMMIT.test(control)) return `release ${SAVEPOINT}`;
-      nesting.mayHaveLostWrites ||= nesting.isOverlapping;
-      return `rollback to ${SAVEPOINT}; release ${SAVEPOINT}`;
-    }
-    throw new TypeError(
-      `The callback of ${name} runs in a read-committed transaction, and cannot send "${control}" here. ` +
-        'It may nest a plain begin with its commit or rollback, each as a query of its own.',
-    );
-  };
+/** Replaces the statements that begin or end a transaction. */
+function withSavepoints(sql: string, name: string, nesting: Nesting): string {
+  const blank = (text: string): string => ' '.repeat(text.length);
+  const code = sql.replaceAll(NOT_CODE, blank).replaceAll(FUNCTION_BODY, blank);
+  return code.replaceAll(/[^;]+/g, (statement, at: number) => {
+    const words = statement.trim().replaceAll(/\s+/g, ' ').toLowerCase();
+    return CONTROL.test(words) ? nest(words, name, nesting) : sql.slice(at, at + statement.length);
+  });
+}
+
+function nest(control: string, name: string, nesting: Nesting): string {
+  if (BEGIN.test(control)) {
+    nesting.isOverlapping = nesting.depth > 0;
+    nesting.depth += 1;
+    return SAVEPOINT;
+  }
+  if (nesting.depth > 0 && (COMMIT.test(control) || ROLLBACK.test(control))) {
+    nesting.depth -= 1;
+    if (COMMIT.test(control)) return `release ${SAVEPOINT}`;
+    nesting.mayHaveLostWrites ||= nesting.isOverlapping;
+    return `rollback to ${SAVEPOINT}; release ${SAVEPOINT}`;
+  }
+  throw new TypeError(
+    `The callback of ${name} runs in a read-committed transaction, and cannot send "${control}" here. ` +
+      'It may nest a plain begin with its commit or rollback.',
+  );
 }
 
 async function requireIntact(tx: pg.ClientBase, name: string): Promise<void> {
