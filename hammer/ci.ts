@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 
 /**
  * `npm run hammer:ci`: runs one fixed seed and one derived from the commit, so that every commit
- * gets a new fault plan. The second run uses local steps, and the third the Stripe adapter.
+ * gets a new fault plan. The second run uses local steps, the third the Stripe adapter, and the fourth a shop's own steps.
  * The last line is "N passed, N failed".
  */
 const FIXED_SEED = 'fixed';
@@ -21,6 +21,7 @@ const MAX_PLANS = 3;
 interface Mode {
   readonly steps: 'regular' | 'local';
   readonly provider: 'demo' | 'stripe';
+  readonly more?: readonly string[];
 }
 
 /** A run on Stripe places fewer orders per minute, and must cover more cases. */
@@ -35,6 +36,7 @@ for (const [seed, mode] of [
   [FIXED_SEED, { steps: 'regular', provider: 'demo' }],
   [drawnSeed(), { steps: 'local', provider: 'demo' }],
   [drawnSeed(), { steps: 'regular', provider: 'stripe' }],
+  [drawnSeed(), { steps: 'regular', provider: 'demo', more: ['--shop-steps', '--rate', '2.5'] }],
 ] as const) {
   if ((await runValid(seed, mode)) === 0) passed += 1;
   else failed += 1;
@@ -61,9 +63,9 @@ function drawnSeed(): string {
   }
 }
 
-function run(seed: string, { steps, provider }: Mode): Promise<number | null> {
+function run(seed: string, { steps, provider, more = [] }: Mode): Promise<number | null> {
   const args = ['--import=tsx', script, '--seed', seed];
-  args.push('--provider', provider, '--minutes', MINUTES[provider]);
+  args.push('--provider', provider, '--minutes', MINUTES[provider], ...more);
   const hammer = spawn(process.execPath, args, {
     env: { ...process.env, STEP_EXECUTION: steps },
     stdio: ['ignore', 'inherit', 'inherit'],

@@ -51,7 +51,7 @@ const MAX_TRIES = 40;
 /** Whether a response is final. Any other tells the client to wait or retry. */
 export function isFinal({ status, body }: Wire): boolean {
   if (status === 201 || status === 402 || status === 502) return true;
-  return status === 422 && /"\/problems\/(out-of-stock|order-cancelled)"/.test(body);
+  return status === 422 && /"\/problems\/(out-of-stock|order-cancelled|order-rejected)"/.test(body);
 }
 
 /** Creates the clients of a run. They know only their responses, and journal each one. */

@@ -55,6 +55,7 @@ export async function collectFinalState(
   recorder.record({ type: 'open-payments', payments: open });
   const inventory = await readLedger<InventoryLine>(product.inventory);
   recorder.record({ type: 'inventory-ledger', lines: inventory });
+  if (product.shop) recorder.record({ type: 'step-ledger', lines: [...product.shop.lines] });
   const stock = await Promise.all(
     Object.values(SKUS).map((sku) => untilRead<Stock>(`${product.inventory}/stock/${sku}`)),
   );

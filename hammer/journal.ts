@@ -83,6 +83,13 @@ export interface InventoryLine {
   readonly createdAt: string;
 }
 
+/** An entry in the records of the shop's own check and steps. */
+export interface StepLine {
+  readonly kind: 'done' | 'rejected' | 'compensated' | 'voided';
+  readonly name: string;
+  readonly orderId: string;
+}
+
 export interface Stock {
   readonly sku: string;
   readonly onHand: number;
@@ -229,6 +236,7 @@ export type Entry =
   | { readonly type: 'provider-changes'; readonly changes: readonly ProviderChanges[] }
   | ({ readonly type: 'audit' } & AuditRun)
   | { readonly type: 'inventory-ledger'; readonly lines: readonly InventoryLine[] }
+  | { readonly type: 'step-ledger'; readonly lines: readonly StepLine[] }
   | { readonly type: 'stock'; readonly stock: readonly Stock[] };
 
 /** An entry with its time, in ms since the run began. */

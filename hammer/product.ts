@@ -17,6 +17,7 @@ import type { TcpProxy } from './faults/tcp-proxy.js';
 import { ask } from './http.js';
 import { TENANTS } from './plan.js';
 import type { Tenant } from './plan.js';
+import type { ShopServices } from './shop-services.js';
 import type { Stripe } from './stripe.js';
 import { tryUntil, until } from './until.js';
 
@@ -80,6 +81,8 @@ export interface Product {
   readonly inventory: string;
   /** Undefined if the payment service is the demo one. */
   readonly stripe: Stripe | undefined;
+  /** Undefined in a run without the shop's own steps. */
+  readonly shop: ShopServices | undefined;
   readonly temporalAddress: string;
   readonly links: Readonly<Record<LinkName, TcpProxy>>;
   readonly tokenOf: (tenant: Tenant | 'operator') => string;
@@ -118,7 +121,7 @@ interface StackFile {
  */
 export async function startProduct(
   root: string,
-  stripe: Stripe | undefined,
+  { stripe, shop }: Pick<Product, 'stripe' | 'shop'>,
   say: (line: string) => void,
   signal: AbortSignal,
 ): Promise<Product> {
@@ -145,6 +148,7 @@ export async function startProduct(
     ...Object.fromEntries(names.map((name) => [name, String(port(name))])),
     TEMPORAL_UI_PORT: String(port('TEMPORAL_UI_PORT')),
     ...stripe?.env,
+    ...shop?.env,
     DATA_DIR: dataDir,
     PAYMENT_TOKEN: SERVICE_TOKEN,
     INVENTORY_TOKEN: SERVICE_TOKEN,
@@ -247,6 +251,7 @@ export async function startProduct(
     payment: local('PAYMENT_PORT'),
     inventory: local('INVENTORY_PORT'),
     stripe,
+shop,
     temporalAddress: `127.0.0.1:${port('TEMPORAL_PORT')}`,
     links,
     tokenOf,

@@ -11,6 +11,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { runAudit, untilMirrored } from './audit.js';
 import { check } from './checks/check.js';
 import { countChanges, missingCoverage } from './checks/coverage.js';
+import { missingStepCoverage } from './checks/shop-steps.js';
 import type { Violation } from './checks/violation.js';
 import { createClients } from './clients.js';
 import type { Clients } from './clients.js';
@@ -18,6 +19,7 @@ import { collectFinalState } from './collect.js';
 import { AS_WORKER, createFaultControl } from './downstream.js';
 import { keepEvidence } from './evidence.js';
 import { createNemesis } from './faults/nemesis.js';
+import { shopStepFaults } from './faults/shop-steps.js';
 import { closeAll, WORKFLOW_TYPES } from './faults/workflows.js';
 import { ask } from './http.js';
 import { openJournal } from './journal.js';
@@ -29,6 +31,7 @@ import type { Product } from './product.js';
 import { openReceiver } from './receiver.js';
 import { heal, recover, recoverRefunds, replayAll } from './recovery.js';
 import { replayFailures } from './replay.js';
+import { startShopServices } from './shop-services.js';
 import { startStripe } from './stripe.js';
 import { tryUntil } from './until.js';
 
@@ -38,6 +41,7 @@ interface Options {
   readonly orders?: number;
   readonly rate: number;
   readonly provider: 'demo' | 'stripe';
+  readonly shopSteps?: true;
   readonly faults: string;
   readonly product: string;
   readonly report?: string;
@@ -69,6 +73,7 @@ const values = new Command('npm run hammer --')
       .choices(['demo', 'stripe'])
       .default('demo'),
   )
+  .option('--shop-steps', 'adds a check and two steps to each order, with faults of their own')
   .option('--faults <pattern>', 'only the faults whose names match; such a run is never valid', '')
   .option(
     '--product <folder>',
@@ -128,7 +133,8 @@ async function hammer(): Promise<number> {
     `seed ${seed}, ${provider}, ${minutes} min of faults; starting the product in ${values.product}`,
   );
   const stripe = provider === 'stripe' ? await startStripe(seed) : undefined;
-  const product = await startProduct(values.product, stripe, say, interrupted.signal);
+  const shop = values.shopSteps && (await startShopServices(shopStepFaults(seed)));
+  const product = await startProduct(values.product, { stripe, shop }, say, interrupted.signal);
   const folder = await mkdtemp(join(tmpdir(), 'order-saga-journal-'));
   const recorder = openJournal(join(folder, 'journal.ndjson'));
   const connection = Connection.lazy({ address: product.temporalAddress });
@@ -141,6 +147,7 @@ async function hammer(): Promise<number> {
     await connection.close();
     await product.stop();
     await stripe?.close();
+    await shop?.close();
     await rm(folder, { recursive: true, force: true });
   }
 }
@@ -246,6 +253,7 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
     violations: check(recorder.entries),
     missing: [
       ...missingCoverage(recorder.entries, clients.orders, calls),
+      ...missingStepCoverage(recorder.entries),
       ...Object.entries(changes).flatMap(([what, count]) => (count === 0 ? what : [])),
       ...WORKFLOW_TYPES.filter((type) => !replayed.has(type)).map((type) => `a ${type} to replay`),
       ...(product.stripe?.missingCoverage() ?? []),

@@ -16,7 +16,7 @@ interface Schema {
   readonly items?: Schema;
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly required?: readonly string[];
-  readonly additionalProperties?: Schema;
+  readonly additionalProperties?: Schema | true;
 }
 
 /** OpenAPI has one object with optional fields, for the sake of client generators. */
@@ -28,7 +28,8 @@ const MAX_LITERALS = 20;
 
 const components = componentSchemas() as Readonly<Record<string, Schema>>;
 
-function typeOf(schema: Schema | undefined): string {
+function typeOf(schema: Schema | true | undefined): string {
+  if (schema === true) return 'unknown';
   if (schema?.$ref) return typeOf(components[schema.$ref.replace(/.*\//, '')]);
   if (schema?.anyOf) return schema.anyOf.map(typeOf).join(' | ');
   if (schema?.enum && schema.enum.length <= MAX_LITERALS)

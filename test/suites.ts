@@ -47,6 +47,7 @@ const SUITES = {
       'services/stripe/stack',
       'launcher/payment-notices',
       'orders/stripe-mirror',
+      'e2e/shop-steps',
       'e2e/upgrade/data-folder',
     ],
     // These share the stack of `npm start`.
@@ -106,6 +107,7 @@ const SUITES = {
       'saga/vendor-outage',
       'saga/wait-checks',
       'saga/waits',
+      'workflows/shop-steps',
       'workflows/traced-replay',
     ],
     // Other slow tests, and those that need Linux, git, ps or openssl.

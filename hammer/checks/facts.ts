@@ -10,6 +10,7 @@ import type {
   ProviderChanges,
   ReceivedEvent,
   RefundDocument,
+  StepLine,
   Stock,
 } from '../journal.js';
 import type { ReplayFailure } from '../replay.js';
@@ -73,6 +74,8 @@ export interface Facts {
   readonly orders: ReadonlyMap<string, OrderFacts>;
   readonly payment: readonly PaymentLine[];
   readonly inventory: readonly InventoryLine[];
+  /** Undefined in a run without the shop's own steps. */
+  readonly stepLines: readonly StepLine[] | undefined;
   readonly stock: readonly Stock[];
   /** By order. */
   readonly changes: ReadonlyMap<string, ProviderChanges>;
@@ -119,6 +122,7 @@ export function factsOf(journal: Journal): Facts {
     inventory,
     orders: orderFacts(journal, payment, inventory, amounts, changes),
     changes,
+    stepLines: journal.find((entry) => entry.type === 'step-ledger')?.lines,
     audits: journal.filter((entry) => entry.type === 'audit'),
     stock: journal.flatMap((entry) => (entry.type === 'stock' ? entry.stock : [])),
     openPayments: journal.flatMap((entry) =>
@@ -212,7 +216,7 @@ export const hasFailedLate = (
 export function endOf({ status, body }: ResponseEntry): string | undefined {
   if (status === 201) return 'confirmed';
   const type = problemOf({ body });
-  return ENDS.has(type ?? '') ? type : undefined;
+  return ENDS.has(type ?? '') || SHOP_ENDS.has(type ?? '') ? type : undefined;
 }
 
 export const problemOf = ({ body }: Pick<ResponseEntry, 'body'>): string | undefined =>
@@ -234,6 +238,9 @@ export const ENDS = new Set([
   'payment-unavailable',
   'inventory-unavailable',
 ]);
+
+/** Those that only the shop's own check and steps lead to. */
+const SHOP_ENDS = new Set(['order-rejected', 'check-unavailable', 'custom-unavailable']);
 
 /** The body that owns the key, according to the responses. Any other body is always rejected. */
 export function ownerOf(requests: readonly Request[]): string | undefined {

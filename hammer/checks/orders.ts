@@ -219,8 +219,8 @@ const RESPONSES: Partial<Record<Invoke['request'], Responses>> = {
     ...OF_KEYED_REQUESTS,
     402: ['payment-declined', 'payment-expired'],
     409: ['request-in-progress', 'idempotency-key-reused'],
-    422: ['out-of-stock', 'order-cancelled'],
-    502: ['payment-unavailable', 'inventory-unavailable'],
+    422: ['out-of-stock', 'order-cancelled', 'order-rejected'],
+    502: ['payment-unavailable', 'inventory-unavailable', 'check-unavailable', 'custom-unavailable'],
   },
   refund: {
     ...OF_KEYED_REQUESTS,

@@ -24,6 +24,7 @@ export type Invariant =
   | 'I20' // An order shows the provider's refunds and dispute. If it keeps a customer's money, it needs an operator.
   | 'I21' // `order-saga audit` has the provider's amounts, and finds exactly the differences that the checker finds.
   | 'I22' // Returned units never exceed the order's, and the order knows how many are still out.
+  | 'I23' // A charged order has passed the shop's check. Each of the shop's steps is in effect once if it is confirmed, and otherwise not at all.
   | 'API'; // Every response keeps the contract: no 500, and no 503 without `Retry-After`.
 
 export interface Violation {

@@ -4,7 +4,10 @@ import { ApplicationFailure } from '@temporalio/common';
 import { FAILURES } from '../domain/failures.js';
 import type { Service } from '../platform/config.js';
 import { callService } from '../platform/downstream/client.js';
+import { flawOfValue } from '../platform/downstream/details.js';
+import type { FlawOf } from '../platform/downstream/details.js';
 import {
+  CONTRACT_FIELDS,
   factsOf,
   isApplied,
   isDefiniteError,
@@ -31,6 +34,10 @@ interface KeyedPost {
   readonly key: string;
   /** Must be the same bytes on every attempt, or the service treats a retry as a different request. */
   readonly body: Body;
+  /** What messages call it. Default: the path. */
+  readonly label?: string;
+  /** By field, a stricter check of a declared detail. */
+  readonly flaws?: Readonly<Record<string, FlawOf>>;
 }
 
 /**
@@ -51,9 +58,10 @@ export async function postStep(
 ): Promise<Facts | Pending> {
   const response = await post(service, call, attempt);
   const { body = {} } = response;
-  if (isApplied(response, call) && call.isDone(body)) return factsOf(body);
+  const reported = (): Facts => reportedIn(body, call, attempt);
+  if (isApplied(response, call) && call.isDone(body)) return reported();
   const isAccepted = response.status === 202 && body['status'] === 'pending';
-  if (isAccepted && call.isPending?.(body)) return pending(factsOf(body));
+  if (isAccepted && call.isPending?.(body)) return pending(reported());
   if (!isDefiniteError(response)) throw unknownOutcome(call, response, attempt);
   if (response.status === 400 && call.olderBody !== undefined) {
     log.warn(`${describe(call, response)}. Sending it without its newer fields.`, {
@@ -70,7 +78,7 @@ export async function postStep(
   throw ApplicationFailure.create({
     type,
     message,
-    details: [factsOf(body)],
+    details: [reported()],
     nonRetryable: true,
     category: 'BENIGN',
   });
@@ -89,15 +97,29 @@ export async function postCompensation(
   if (outcome === undefined) throw unknownOutcome(call, response, attempt);
   if (outcome === repeated)
     log.info(`${call.name} skipped (already compensated)`, { key: call.key });
-  return { ...factsOf(response.body ?? {}), outcome };
+  return { ...reportedIn(response.body ?? {}, call, attempt), outcome };
+}
+
+/** The contract's facts, and the other fields that the step declares in `details`. An unusable one fails no order. */
+function reportedIn(body: Body, call: KeyedPost, { detailFields = [] }: StepAttempt): Facts {
+  const { key, path, label = path, flaws } = call;
+  const usable = Object.entries(body)
+    .filter(([name]) => detailFields.includes(name) && !CONTRACT_FIELDS.includes(name))
+    .filter(([name, value]) => {
+      if (value === null) return false;
+      const flaw = (flaws?.[name] ?? flawOfValue)(value);
+      if (flaw !== undefined) log.warn(`dropped "${name}" of ${label}: it ${flaw}`, { key });
+      return flaw === undefined;
+    });
+  return { ...Object.fromEntries(usable), ...factsOf(body) };
 }
 
 function post(
   service: Service,
-  { path, key, body }: KeyedPost,
+  { path, label = path, key, body }: KeyedPost,
   { signal, tenant }: StepAttempt,
 ): Promise<ServiceResponse> {
-  return inSpan(`POST ${path}`, { isCall: true }, async () => {
+  return inSpan(`POST ${label}`, { isCall: true }, async () => {
     const call = { method: 'POST', path, key, body, headers: traceHeaders() } as const;
     const response = await callService({ ...service, tenant }, call, signal);
     addAttributes({ 'http.request.method': 'POST', 'http.response.status_code': response.status });
@@ -105,8 +127,8 @@ function post(
   });
 }
 
-const describe = ({ path }: KeyedPost, response: ServiceResponse): string =>
-  `${path} returned ${summaryOf(response)}`;
+const describe = ({ path, label = path }: KeyedPost, response: ServiceResponse): string =>
+  `${label} returned ${summaryOf(response)}`;
 
 /** The call may have taken effect, so it is retried under the same key. */
 function unknownOutcome(call: KeyedPost, response: ServiceResponse, attempt: StepAttempt): Error {

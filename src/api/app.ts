@@ -19,9 +19,11 @@ import { createRouteContext } from './routes/context.js';
 import type { ApiDependencies, RouteContext } from './routes/context.js';
 import { addHealthRoutes } from './routes/health.js';
 import { addOrderActionRoutes } from './routes/order-actions.js';
+import { addOrderCancelRoute } from './routes/order-cancel.js';
 import { addOrderEventRoutes } from './routes/order-events.js';
 import { addOrderListRoutes } from './routes/order-lists.js';
 import { addOrderRedactionRoute } from './routes/order-redaction.js';
+import { addOrderWakeRoute } from './routes/order-wake.js';
 import { addOrderRoutes } from './routes/orders.js';
 import { addPaymentNotificationRoutes } from './routes/payment-notifications.js';
 import { addRefundActionRoutes } from './routes/refund-actions.js';
@@ -38,6 +40,8 @@ const ROUTES: readonly ((app: HttpApp, context: RouteContext) => void)[] = [
   addOrderRoutes,
   addOrderEventRoutes,
   addOrderListRoutes,
+  addOrderCancelRoute,
+  addOrderWakeRoute,
   addOrderActionRoutes,
   addOrderRedactionRoute,
   addRefundRoutes,

@@ -1,7 +1,7 @@
-import { Argument, Option } from 'commander';
+import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import { AFTER_RESOLVE } from '../client/advice.js';
-import { STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
+import { STEP_WITH_COMPENSATION, STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
 import type { StepName } from '../workflows/order-saga.js';
 import { addAuditCommand } from './audit/command.js';
 import { withJson } from './command.js';
@@ -13,6 +13,14 @@ import type { RetryOptions } from './orders/ops.js';
 import { addStuckRefundCommands, paidOutsideOption } from './orders/refund-commands.js';
 import type { OperatorAction } from './orders/shop.js';
 import { addStockCommands } from './stock/command.js';
+
+const STEP_CHOICES = STEPS_WITH_COMPENSATION.join(', ');
+const STEP_HELP = `the step whose compensation is stuck: ${STEP_CHOICES}`;
+
+function parseStep(step: string): StepName {
+  if (STEP_WITH_COMPENSATION.test(step)) return step;
+  throw new InvalidArgumentError(`Allowed choices are ${STEP_CHOICES}.`);
+}
 import type { UpgradeOptions } from './upgrade.js';
 
 /** Adds the commands for operators, which reach the orders of all tenants. */
@@ -98,17 +106,11 @@ With --all, a rejected retry does not stop the others. The last rejection sets t
 After ctrl-c, run the same command to retry those that are still stuck.`,
   )
     .argument('[order]', 'an order id, ORD-…')
-    .addArgument(
-      new Argument('[step]', 'the step whose compensation is stuck').choices(
-        STEPS_WITH_COMPENSATION,
-      ),
-    )
-    .addOption(
-      new Option(
+    .argument('[step]', STEP_HELP, parseStep)
+    .option(
         '--all <step>',
         'retry every stuck compensation of this step, for all tenants',
-      ).choices(STEPS_WITH_COMPENSATION),
-    )
+       parseStep)
     .option('-u, --user <id>', 'with --all: only orders of this user')
     .action((order: string | undefined, step: StepName | undefined, options: RetryOptions) =>
       run(options, (context) => retry(context, order, step, options)),
@@ -124,11 +126,7 @@ Example:
   )
     .addOption(paidOutsideOption())
     .argument('<order>', 'an order id, ORD-…')
-    .addArgument(
-      new Argument('<step>', 'the step whose compensation is stuck').choices(
-        STEPS_WITH_COMPENSATION,
-      ),
-    )
+    .argument('<step>', STEP_HELP, parseStep)
     .action((order: string, step: StepName, options: OperatorAction) =>
       run(options, (context) => settle(context, 'resolve', order, step, options)),
     );

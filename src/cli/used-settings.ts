@@ -23,7 +23,8 @@ export const USES = {
   doctor: names(
     ...RECORDS,
     TEMPORAL,
-    'ORDER_SAGA_URL|PORT|.*_KEYS|(?:PAYMENT|INVENTORY|STRIPE)_.*|.*_SECONDS',
+    'ORDER_(?:CHECKS|STEPS)',
+'ORDER_SAGA_URL|PORT|.*_KEYS|(?:PAYMENT|INVENTORY|STRIPE)_.*|.*_SECONDS',
   ),
   conformance: {
     payment: names(PAYMENT, PROXY),

@@ -35,9 +35,16 @@ export function verbsOf(steps: readonly StepDocument[], name: string): ReturnTyp
   if (name !== 'payment' || capture === undefined) return labelsOf(name);
   if (isHold(steps)) return { run: 'Authorize', compensate: 'Release hold' };
   const isCharged =
-    capture.state === 'done' || steps.some((step) => step.compensationOutcome === 'refunded');
+    capture.state === 'done' || steps.some((step) => step.name === name && step.compensationOutcome === 'refunded');
   return { run: 'Authorize', compensate: isCharged ? 'Refund' : 'Release hold or refund' };
 }
+
+/** What a step has reported, as pairs of a name and a text. */
+export const detailTexts = ({ details = {} }: StepDocument): (readonly [string, string])[] =>
+  Object.entries(details).map(([name, value]) => [
+    name,
+    typeof value === 'string' ? value : JSON.stringify(value),
+  ]);
 
 export const isOverdue = (order: OrderDocument | undefined): boolean =>
   order?.attention.includes('overdue') === true;

@@ -54,6 +54,13 @@ export class Orders {
     return this.#api.call({ method: 'POST', path, body, read }, options);
   }
 
+  /** Makes a waiting order repeat its call now. It is safe to repeat, so it needs no key. */
+  async wake(orderId: string, options: Api.CallOptions = {}): Promise<void> {
+    const read = ({ status, json }: Api.ApiResponse): object | undefined =>
+      status === 202 && 'orderId' in json ? json : undefined;
+    await this.#api.call({ method: 'POST', path: `${orderPath(orderId)}/wake`, read }, options);
+  }
+
   /** One page of orders, newest first. */
   async page(params: Api.ListParams = {}, options: Api.CallOptions = {}): Promise<Api.OrderPage> {
     const query = new URLSearchParams();

@@ -42,7 +42,7 @@ export function refundBody(params: Partial<RefundParams> | undefined): object {
 
 export function placeResultOf(response: ApiResponse): PlaceResult | undefined {
   const { status, json } = response;
-  const { orderId, sagaId, nextAction, declineCode, skus, final } = json;
+  const { orderId, sagaId, nextAction, declineCode, skus, step, code, final } = json;
   if (typeof orderId !== 'string') return undefined;
   if (isSuccess(response, 'confirmed', 'processing'))
     return resultOf(response, {
@@ -53,7 +53,7 @@ export function placeResultOf(response: ApiResponse): PlaceResult | undefined {
     }) as PlaceResult;
   const hasEnded = problemOf(response) && (status === 402 || status === 422 || final === true);
   if (!hasEnded) return undefined;
-  const why = { reason: slugOf(json), declineCode, skus };
+  const why = { reason: slugOf(json), declineCode, skus, step, code };
   return resultOf(response, { orderId, sagaId, status: 'cancelled', ...why }) as PlaceResult;
 }
 

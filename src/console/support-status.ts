@@ -1,3 +1,5 @@
+import { stateOf } from '../client/order.js';
+import { isAddedStep } from '../domain/added-steps.js';
 import { rulesOutRefunds } from '../domain/dispute.js';
 import type { OrderDocument } from './documents.js';
 import type { Tone } from './order/timeline.js';
@@ -15,11 +17,12 @@ export function supportStatus(order: OrderDocument): readonly [label: string, to
   // An order has its reason only once it has ended, and an operator's resolve replaces it.
   const rejected = steps.find(({ state }) => state === 'refused')?.name;
   if (reason === 'out-of-stock' || rejected === 'inventory') return ['Sold out', 'calm'];
+  if (order.failure?.code ?? (rejected && isAddedStep(rejected))) return ['Rejected', 'calm'];
   if (reason === 'payment-declined' || (reason === null && rejected !== undefined))
     return ['Declined', 'calm'];
   if (status === 'cancelled') return ['Cancelled', 'calm'];
   if (status !== 'processing' || order.cancelRequest !== null) return ['Cancelling', 'busy'];
-  const payment = steps.find(({ name }) => name === 'payment');
-  const isWaiting = payment?.state === 'running' && payment.waitingSince !== undefined;
-  return [isWaiting ? 'Waiting for customer' : 'Processing', 'busy'];
+  const waiting = steps.find((step) => stateOf(step) === 'waiting')?.name;
+  if (waiting === undefined) return ['Processing', 'busy'];
+  return [`Waiting for ${waiting === 'payment' ? 'customer' : waiting}`, 'busy'];
 }

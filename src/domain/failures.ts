@@ -4,6 +4,7 @@ import { SAGA_FAILURES } from '../saga/model/index.js';
 export const FAILURES = {
   paymentDeclined: 'PaymentDeclined',
   outOfStock: 'OutOfStock',
+  orderRejected: 'OrderRejected',
   refundFailed: 'RefundFailed',
   ...SAGA_FAILURES,
   /** The service does not understand the request: a bug on our side. */

@@ -1,4 +1,5 @@
 import type { SagaStatus, StepRecord } from '../saga/model/index.js';
+import { isAddedStep } from './added-steps.js';
 import { rulesOutRefunds } from './dispute.js';
 import { totalOf } from './money-facts.js';
 import { formatMoney } from './money.js';
@@ -135,11 +136,15 @@ function stepStatement(order: OrderMoney): string {
   if (payment === 'authorized') return `Authorized ${amount}, not charged yet`;
   // The stored steps of a processing order lag behind its workflow, so "not started" proves nothing yet.
   if (payment === 'not started' && order.status !== 'processing') return 'Never charged';
+  if (payment === 'not started' && order.steps.some(isRunningAddedStep))
+    return `Payment of ${amount} follows the checks`;
   if (order.steps.some(({ state }) => state === 'unknown'))
     return `May have been charged ${amount}`;
   const isWaiting = step?.state === 'running' && step.waitingSince !== undefined;
   return `Payment of ${amount} ${isWaiting ? 'pending' : 'in progress'}`;
 }
+
+const isRunningAddedStep = ({ name, state }: Call): boolean => state === 'running' && isAddedStep(name);
 
 /** The same statement from a saga's own steps, for the Web UI and the log. */
 export function sagaMoneyStatement(
@@ -165,8 +170,10 @@ export function sagaMoneyStatement(
 }
 
 /** `refunded`, `released` or `voided`, also if the service reported a repeated call. */
-export const compensationOutcomeOf = ({ details }: StepRecord): string | undefined =>
-  (details?.['outcome'] as string | undefined)?.replace(/^already-/, '');
+export function compensationOutcomeOf({ details }: StepRecord): string | undefined {
+  const outcome = details?.['outcome'];
+  return typeof outcome === 'string' ? outcome.replace(/^already-/, '') : undefined;
+}
 
 /** Whether the payment is a hold that no capture can have turned into a charge. */
 export const isOnlyHeld = (steps: readonly Call[]): boolean =>

@@ -26,6 +26,10 @@ export interface Order {
   readonly description?: string;
   /** Set if the payment is only authorized at first, and captured once the items are reserved. */
   readonly capture?: 'manual';
+  /** The names in `ORDER_CHECKS` when the order was placed. Only the workers need the URLs. */
+  readonly checks?: readonly string[];
+  /** The same for `ORDER_STEPS`. */
+  readonly customSteps?: readonly string[];
   /** Selects the texts and fields of the final response, so that every worker stores the same bytes. Set from level 3. */
   readonly responseVersion?: 2;
 }

@@ -23,7 +23,7 @@ import {
   ordersEnded,
   requestLabel,
 } from './metrics.js';
-import { pendingResponse, responseOf } from './responses.js';
+import { declaredReasonOf, pendingResponse, responseOf } from './responses.js';
 import { ORDERS_TABLE } from './store/order-rows.js';
 import { ORDER_WORKFLOW_PREFIX } from './workflow-id.js';
 
@@ -73,7 +73,7 @@ function orderListener(logger: FastifyBaseLogger): StoreListener<Order> {
     onEnded: (order, { outcome, steps }, seconds) => {
       const { orderId, amountMinor, currency } = order;
       const reason = outcome.status === 'cancelled' ? outcome.reason : undefined;
-      ordersEnded.inc({ outcome: outcome.status, reason: reason ?? 'none' });
+      ordersEnded.inc({ outcome: outcome.status, reason: reason ? declaredReasonOf(reason) : 'none' });
       orderSeconds.observe({ outcome: outcome.status }, seconds);
       const money = (): string => sagaMoneyStatement(order, steps);
       const hadOperator = steps.some(({ interventions }) => interventions?.length);
@@ -126,11 +126,12 @@ function shownSku(sku: string): string {
   return characters.slice(0, MAX_SHOWN_SKU_LENGTH).join('') + more;
 }
 
-/** Reads pending payments in place of their workflows. If the service cannot find a charge, the workflow asks. */
+/** Reads pending payments in place of their workflows. For any other wait, or a charge that is not found, the workflow asks. */
 function paymentCheck({ payment, payments }: Config): WaitSweep<Order> | undefined {
   if (!payments.capabilities.includes('pending')) return undefined;
   return {
-    isPending: async ({ tenant, id }) =>
+    isPending: async ({ tenant, id, step }) =>
+      step === 'payment' &&
       (await readCharge({ ...payment, tenant }, keyOf(id, 'payment')))?.isPending === true,
     ...(payments.capabilities.includes('changes') && BESIDE_FEED),
   };

@@ -39,7 +39,7 @@ export const StepSchema = Type.Object({
   // Not an enum, so that a new step does not break generated clients.
   name: Type.String({
     description: 'Steps are listed in the order in which they run. Later releases may add steps.',
-    examples: STEP_NAMES,
+    examples: [...STEP_NAMES, 'check#fraud', 'custom#points'],
   }),
   key: Type.String({ description: 'The idempotency key of the step’s call to its service.' }),
   state: oneOf<StepState>(STEP_STATES, '`unknown` means that the call got no definite response.'),
@@ -74,10 +74,25 @@ export const StepSchema = Type.Object({
     Type.String({
       description:
         '`voided` means that the step had not taken effect, or that a hold was released.',
-      examples: ['refunded', 'released', 'voided'],
+      examples: ['refunded', 'released', 'compensated', 'voided'],
+    }),
+  ),
+  details: Type.Optional(
+    Type.Unsafe<Readonly<Record<string, unknown>>>({
+      type: 'object',
+      additionalProperties: true,
+      description: 'What one of the shop’s own checks or steps has reported.',
     }),
   ),
 });
+
+/** What an order that ends with `order-rejected` says about it. */
+export const REJECTION_FIELDS = {
+  step: Type.Optional(
+    Type.String({ description: 'The check or step that rejected the order, such as `check#fraud`.' }),
+  ),
+  code: Type.Optional(Type.String({ description: 'Why it did so, in the shop’s own words.' })),
+};
 
 export const NextActionSchema = Type.Unsafe<NextAction>(
   Type.Object(
@@ -162,6 +177,7 @@ export const OrderSchema = Type.Object({
       skus: Type.Optional(
         Type.Array(Type.String(), { description: 'The unavailable SKUs, at most 100.' }),
       ),
+      ...REJECTION_FIELDS,
     }),
   ),
   cancelRequest: orNull(

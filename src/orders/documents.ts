@@ -5,8 +5,9 @@ import { isPaidOutside } from '../domain/resolve-terms.js';
 import { withNotes } from '../saga/model/index.js';
 import type { Intervention, StepRecord } from '../saga/model/index.js';
 import type { OrderSchema, RefundSchema, StepSchema } from './document-schemas.js';
+import { rejectionOf } from './responses.js';
 import type { DocumentOf } from './schema-parts.js';
-import { detailsOf, stepsOf } from './steps.js';
+import { detailsOf, shownDetailsOf, stepsOf } from './steps.js';
 import type { OrderRow } from './store/order-rows.js';
 
 export interface TemporalUi {
@@ -23,7 +24,7 @@ export type ActionDocument = NonNullable<StepDocument['interventions']>[number];
 export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
   const { input: order, workflowId, status, cancelRequestedAt } = row;
   const steps = withNotes(stepsOf(row), row);
-  const { paymentId, declineCode, skus } = detailsOf(steps);
+  const { paymentId } = detailsOf(steps);
   const { amountRefunded, amountPending, amountKept, amountSettled, dispute } = row.money;
   return {
     orderId: order.orderId,
@@ -48,16 +49,23 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     nextAction: null,
     steps: steps.map((step) => documentOfStep(withSettlements(step, row.payment?.settlements))),
     reason: status === 'cancelled' ? row.reason : null,
-    failure:
-      (declineCode ?? skus) === undefined
-        ? null
-        : { ...(declineCode && { declineCode }), ...(skus && { skus }) },
+    failure: failureOf(row, steps),
     cancelRequest: cancelRequestedAt && { at: cancelRequestedAt.toISOString(), ...row.cancelledBy },
     createdAt: row.createdAt.toISOString(),
     updatedAt: row.updatedAt.toISOString(),
     ...(row.redactedAt && { redactedAt: row.redactedAt.toISOString() }),
     temporalUi: linkTo(ui, workflowId),
   };
+}
+
+function failureOf({ reason }: OrderRow, steps: readonly StepRecord[]): OrderDocument['failure'] {
+  const { declineCode, skus } = detailsOf(steps);
+  const failure = {
+    ...(declineCode && { declineCode }),
+    ...(skus && { skus }),
+    ...(reason !== null && rejectionOf(reason, steps)),
+  };
+  return Object.keys(failure).length > 0 ? failure : null;
 }
 
 /** A resolve of `money-kept` comes after the saga has ended, so the step's own record does not have it. */
@@ -68,11 +76,12 @@ function withSettlements(step: StepRecord, settlements: readonly Settlement[] = 
 }
 
 export function documentOfStep(step: StepRecord): StepDocument {
-  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the details have fields of their own in the document
-  const { details, ...shown } = step;
+  const { details: stored, ...shown } = step;
+  const details = stored && shownDetailsOf(step);
   const outcome = compensationOutcomeOf(step);
   return {
     ...shown,
+    ...(details && { details }),
     ...(step.interventions && { interventions: step.interventions.map(documentOfAction) }),
     ...(outcome !== undefined && { compensationOutcome: outcome }),
   };

@@ -1,10 +1,12 @@
+import { ORDER_REJECTED } from '../domain/added-steps.js';
 import { mintedAtMs } from '../domain/order-id.js';
 import type { Order } from '../domain/order.js';
 import { expiredReason, stepOf, unavailableReason } from '../saga/model/index.js';
-import type { SagaOutcome, StepRecord } from '../saga/model/index.js';
+import type { SagaOutcome } from '../saga/model/index.js';
 import type { StoredResponse } from '../saga/postgres/index.js';
-import { orderSaga, STEP_NAMES } from '../workflows/order-saga.js';
+import { orderSaga } from '../workflows/order-saga.js';
 import { detailsOf } from './steps.js';
+import type { ReportedStep } from './steps.js';
 
 interface OutcomeProblem {
   readonly slug: string;
@@ -40,6 +42,8 @@ const PAYMENT_UNAVAILABLE: OutcomeProblem = {
   final: true,
 };
 
+const COMPENSATED = 'Everything done for the order was compensated. To try again, use a new key.';
+
 /** Stored responses contain these texts, so they never change. */
 const PROBLEMS = {
   'payment-declined': PAYMENT_DECLINED,
@@ -57,6 +61,12 @@ const PROBLEMS = {
     title: 'An item is out of stock',
     detail:
       'The items could not be reserved and the charge was refunded. To order something else use a new key.',
+  },
+  [ORDER_REJECTED]: {
+    slug: ORDER_REJECTED,
+    status: 422,
+    title: 'The shop rejected the order',
+    detail: COMPENSATED,
   },
   'order-cancelled': ORDER_CANCELLED,
   'resolved-by-operator': ORDER_CANCELLED,
@@ -79,10 +89,8 @@ const OUT_OF_STOCK_WITH_HOLD: OutcomeProblem = {
     'The items could not be reserved. The hold on the payment was released, and nothing was charged. To order something else, use a new key.',
 };
 
-const COMPENSATED = 'Everything done for the order was compensated. To try again, use a new key.';
-
 /** The problems for reasons that have no text above. */
-const DEFAULT_PROBLEMS = STEP_NAMES.flatMap((name): OutcomeProblem[] => [
+const DEFAULT_PROBLEMS = Object.keys(orderSaga.steps).flatMap((name): OutcomeProblem[] => [
   ...Object.values(stepOf(orderSaga, name).rejections ?? {}).map((slug) => ({
     slug,
     status: 422,
@@ -112,6 +120,22 @@ export const OUTCOME_PROBLEMS: Readonly<Record<string, OutcomeProblem>> = {
   ),
 };
 
+/** `saga.reject` takes any reason. One that no step declares counts as `order-rejected`. */
+export const declaredReasonOf = (reason: string): string =>
+  Object.hasOwn(OUTCOME_PROBLEMS, reason) ? reason : ORDER_REJECTED;
+
+/** The fields of `order-rejected`. Empty for any other problem. */
+export function rejectionOf(
+  reason: string,
+  steps: readonly ReportedStep[],
+): { readonly step?: string; readonly code?: string } {
+  if (declaredReasonOf(reason) !== reason) return { code: reason };
+  const step = steps.findLast(({ state }) => state === 'refused');
+  if (reason !== ORDER_REJECTED || step === undefined) return {};
+  const code = step.details?.['code'];
+  return { step: step.name, ...(typeof code === 'string' && { code }) };
+}
+
 /** The 202 of an open order. `Retry-After` is a tenth of the order's age, from 1 s to a minute. */
 export function pendingResponse(orderId: string, workflowId: string) {
   const seconds = Math.floor((Date.now() - mintedAtMs(orderId)) / 10_000);
@@ -130,7 +154,7 @@ export function responseOf(
   orderId: string,
   workflowId: string,
   { capture, responseVersion }: Pick<Order, 'capture' | 'responseVersion'>,
-  steps: readonly Pick<StepRecord, 'details'>[] = [],
+  steps: readonly ReportedStep[] = [],
 ): StoredResponse {
   const location = `/orders/${orderId}`;
   if (outcome.status === 'confirmed') {
@@ -142,9 +166,8 @@ export function responseOf(
   }
   const wasHeld =
     outcome.reason === 'out-of-stock' && capture === 'manual' && responseVersion === 2;
-  const known = wasHeld ? OUT_OF_STOCK_WITH_HOLD : OUTCOME_PROBLEMS[outcome.reason];
-  if (known === undefined) throw new TypeError(`This build has no reason "${outcome.reason}".`);
-  const { slug, status, title, detail, final } = known;
+  const known = wasHeld ? OUT_OF_STOCK_WITH_HOLD : OUTCOME_PROBLEMS[declaredReasonOf(outcome.reason)];
+  const { slug, status, title, detail, final } = known ?? PROBLEMS[ORDER_REJECTED];
   const problem = { type: `/problems/${slug}`, title, status, detail };
   const { declineCode, skus } = detailsOf(responseVersion === 2 ? steps : []);
   return {
@@ -157,6 +180,7 @@ export function responseOf(
       sagaId: workflowId,
       ...(slug === 'payment-declined' && { declineCode }),
       ...(slug === 'out-of-stock' && { skus }),
+      ...rejectionOf(outcome.reason, steps),
     }),
   };
 }

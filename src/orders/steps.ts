@@ -1,4 +1,5 @@
-import { pendingSteps } from '../saga/model/index.js';
+import { declaredNameOf, isAddedStep, isShopStep } from '../domain/added-steps.js';
+import { isWaiting, pendingSteps } from '../saga/model/index.js';
 import type { StepRecord } from '../saga/model/index.js';
 import type { SagaRow } from '../saga/postgres/index.js';
 import { orderSaga } from '../workflows/order-saga.js';
@@ -6,7 +7,7 @@ import { VERSION_1_PLAN } from './legacy/input.js';
 
 /** The stored steps. If the row has none yet, the planned steps that this build knows. */
 export function stepsOf({ id, plan, steps }: SagaRow): readonly StepRecord[] {
-  const known = (plan ?? VERSION_1_PLAN).filter((name) => name in orderSaga.steps);
+  const known = (plan ?? VERSION_1_PLAN).filter((name) => declaredNameOf(name) in orderSaga.steps);
   return steps ?? pendingSteps(orderSaga, id, known);
 }
 
@@ -18,5 +19,26 @@ interface Details {
   readonly skus?: readonly string[];
 }
 
-export const detailsOf = (steps: readonly Pick<StepRecord, 'details'>[]): Details =>
-  Object.assign({}, ...steps.map(({ details }) => details)) as Details;
+export type ReportedStep = Pick<StepRecord, 'name' | 'state' | 'details'>;
+
+/** Leaves out the added steps, or a gift card's `paymentId` would replace the charge's. */
+export const detailsOf = (steps: readonly ReportedStep[]): Details =>
+  Object.assign(
+    {},
+    ...steps.filter(({ name }) => !isAddedStep(name)).map(({ details }) => details),
+  ) as Details;
+
+/** What an added step shows as its `details`. Those of the other steps have fields of their own in a document. */
+export function shownDetailsOf({ name, details = {} }: ReportedStep): StepRecord['details'] {
+  if (!isAddedStep(name)) return undefined;
+  if (isShopStep(name)) return details['details'] as StepRecord['details'];
+  const fields = Object.entries(details).filter(([field]) => field !== 'outcome');
+  return fields.length > 0 ? Object.fromEntries(fields) : undefined;
+}
+
+/** The name of the step that an order waits for. */
+export const waitingStepOf = ({ status, steps }: Pick<SagaRow, 'status' | 'steps'>): string | undefined =>
+  status === 'processing' ? steps?.find(isWaiting)?.name : undefined;
+
+export const isPaymentPending = (order: Pick<SagaRow, 'status' | 'steps'>): boolean =>
+  waitingStepOf(order) === 'payment';

@@ -1,17 +1,11 @@
 /** Builds the configuration from the table of settings, with the rules that involve more than one of them. */
 import { toService } from './downstream/service.js';
 import type { Service } from './downstream/service.js';
+import type { ShopService } from './downstream/shop-services.js';
 import { readPaymentConfig } from './payment-config.js';
 import { CLIENTS, COMMAND_LINE, ORDERS } from './settings/orders.js';
-import {
-  DATABASES,
-  LAUNCHER,
-  LISTENING,
-  REVERSE_PROXY,
-  TEMPORAL,
-  TEMPORAL_SWITCHES,
-} from './settings/servers.js';
-import { DOWNSTREAM } from './settings/services.js';
+import { DATABASES, LAUNCHER, LISTENING, REVERSE_PROXY, TEMPORAL, TEMPORAL_SWITCHES } from './settings/servers.js';
+import { DOWNSTREAM, SHOP_STEPS } from './settings/services.js';
 import { readSection } from './settings/setting.js';
 import { LOGS_AND_METRICS, TRACES } from './settings/telemetry.js';
 import type { Variables } from './variables.js';
@@ -42,6 +36,8 @@ export function readConfig(variables: Variables) {
   };
   const payment = service('payment');
   const inventory = service('inventory');
+  const { check, custom } = readSection(SHOP_STEPS, variables);
+  const withProxy = (one: ShopService): ShopService => ({ ...one, proxy: values.outboundProxy });
   const payments = readPaymentConfig(variables, {
     [CLIENTS.apiKeys.name]: values.apiKeys,
     [CLIENTS.operatorKeys.name]: values.operatorKeys,
@@ -64,6 +60,7 @@ export function readConfig(variables: Variables) {
     payment,
     inventory,
     payments,
+    shopServices: { check: check.map(withProxy), custom: custom.map(withProxy) },
     /** Safe to print. To call a service, pass `payment` or `inventory` to the downstream client. */
     paymentUrl: payment.url,
     inventoryUrl: inventory.url,

@@ -4,10 +4,10 @@ import { decodeText } from './http/text.js';
 
 /** By name, so that the token of a user's own service counts too. These URLs may hold a password. */
 const SECRET =
-  /^(?:\w+_(?:TOKEN|KEYS?|SECRET|HEADERS)|\w*DATABASE_URL|(?:PAYMENT|INVENTORY)_URL|HTTPS?_PROXY)$/;
+  /^(?:\w+_(?:TOKEN|KEYS?|SECRET|HEADERS)|\w*DATABASE_URL|(?:PAYMENT|INVENTORY)_URL|ORDER_(?:CHECKS|STEPS)|HTTPS?_PROXY)$/;
 
 /** A comma-separated list. Its file may also have one entry per line. */
-const LIST = /_(?:KEYS|HEADERS)$/;
+const LIST = /_(?:KEYS|HEADERS|CHECKS|STEPS)$/;
 
 /** Node's own message repeats the path, which may be the secret itself, set in the wrong variable. */
 const FLAWS: Readonly<Record<string, string>> = {

@@ -143,7 +143,7 @@ export function readVariables<T>(
 
 export const ENCODE_PASSWORD = ' In a password, write / as %2F, ? as %3F and # as %23.';
 
-const hintFor = (value: string): string =>
+export const hintFor = (value: string): string =>
   /^["']|\s#/.test(value)
     ? ' Remove quotes and comments: the env files of Docker and Kubernetes keep them in the value.'
     : '';

@@ -1,10 +1,13 @@
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
 import { Counter, Histogram } from 'prom-client';
+import { declaredNameOf } from '../domain/added-steps.js';
 import { FAILURES } from '../domain/failures.js';
+import { byPlannedName } from '../platform/downstream/shop-services.js';
+import type { ShopServices } from '../platform/downstream/shop-services.js';
 import { DURATION_BUCKETS_SECONDS, registry } from '../platform/metrics/registry.js';
 import { isPending, stepOf } from '../saga/model/index.js';
 import type { AttemptReport } from '../saga/worker/index.js';
-import { orderSaga, STEP_NAMES, STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
+import { hasCompensation, orderSaga, STEP_NAMES } from '../workflows/order-saga.js';
 
 const attemptSeconds = new Histogram({
   name: 'order_saga_step_duration_seconds',
@@ -22,7 +25,7 @@ const compensations = new Counter({
 });
 
 const RESULTS: ReadonlyMap<unknown, string> = new Map([
-  ...STEP_NAMES.flatMap((name) => Object.keys(stepOf(orderSaga, name).rejections ?? {})).map(
+  ...Object.keys(orderSaga.steps).flatMap((name) => Object.keys(stepOf(orderSaga, name).rejections ?? {})).map(
     (type) => [type, 'refused'] as const,
   ),
   [FAILURES.refundFailed, 'refused'],
@@ -33,16 +36,23 @@ const RESULTS: ReadonlyMap<unknown, string> = new Map([
   [FAILURES.stepUnknown, 'unknown'],
 ]);
 
-// A rate needs a value before the first event.
-for (const step of STEP_NAMES) {
-  for (const result of RESULTS.values())
-    attemptSeconds.zero({ step, direction: 'forward', result });
-}
-for (const step of STEPS_WITH_COMPENSATION) {
-  for (const outcome of ['voided', 'refused']) compensations.inc({ step, outcome }, 0);
-}
-for (const [step, done] of Object.entries({ payment: 'refunded', inventory: 'released' })) {
-  for (const outcome of [done, `already-${done}`]) compensations.inc({ step, outcome }, 0);
+/** By declared step, the outcome of a compensation that takes effect. */
+const OUTCOMES: Readonly<Record<string, string>> = {
+  payment: 'refunded',
+  inventory: 'released',
+  custom: 'compensated',
+};
+
+/** Starts each series at 0, because a rate needs a value before the first event. */
+export function startStepMetrics(services: ShopServices): void {
+  for (const step of [...STEP_NAMES, ...byPlannedName(services).keys()]) {
+    for (const result of RESULTS.values())
+      attemptSeconds.zero({ step, direction: 'forward', result });
+    if (!hasCompensation(step)) continue;
+    const done = OUTCOMES[declaredNameOf(step)];
+    for (const outcome of ['voided', 'refused', ...(done ? [done, `already-${done}`] : [])])
+      compensations.inc({ step, outcome }, 0);
+  }
 }
 
 export function measureAttempt({ step, direction, seconds, result, error }: AttemptReport): void {

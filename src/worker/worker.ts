@@ -2,11 +2,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import type { FastifyBaseLogger } from 'fastify';
+import type pg from 'pg';
+import { shopStepActivities } from '../activities/checks-and-steps.js';
+import type { ReadOrder } from '../activities/checks-and-steps.js';
 import { createActivities } from '../activities/index.js';
 import { bindOrders } from '../orders/bind-orders.js';
 import { bindRefunds } from '../orders/bind-refunds.js';
 import { bindMirror } from '../orders/mirror/bind-mirror.js';
-import { processEnvironment, required, serviceOf } from '../platform/config.js';
+import { stepsOf } from '../orders/steps.js';
+import { createOrderReader } from '../orders/store/orders.js';
+import { limitsOf, processEnvironment, required, serviceOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
 import { sdkMetrics } from '../platform/metrics/temporal.js';
@@ -19,11 +24,12 @@ import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js
 import { watchRetention } from '../platform/temporal/retention.js';
 import { installRuntime } from '../platform/temporal/runtime.js';
 import { keepRegistering } from '../platform/temporal/search-attributes.js';
-import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.js';
+import { ATTEMPT_OVERHEAD_MS, withNotes } from '../saga/model/index.js';
 import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
 import { withGuardedRefund } from './guarded-refund.js';
 import { workerOptions } from './options.js';
+import { startStepMetrics } from './step-metrics.js';
 
 /** Lets a running call end during a shutdown, so that it is not aborted and sent again. */
 const GRACE_MARGIN_MS = ATTEMPT_OVERHEAD_MS + 1_000;
@@ -72,10 +78,14 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   const checkStartup = createStartupCheck(pool, 'orders', logger, levelGuard);
   const graceMs = config.stepTimeoutMs + GRACE_MARGIN_MS;
   const { taskQueue } = config;
-  const activities = createActivities(
+  const activities = {
+    ...createActivities(
     (name) => serviceOf(config, name),
     config.payments.capabilities,
-  );
+  ),
+    ...shopStepActivities(config.shopServices, orderReader(config, pool)),
+  };
+  startStepMetrics(config.shopServices);
   const webhooks = createWebhookWorker(config, logger, pool, client);
   const orders = bindOrders(config, logger, pool, client);
   const refunds = bindRefunds(config, logger, pool, client);
@@ -168,6 +178,14 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
       }
     }
   }
+}
+
+function orderReader(config: Config, pool: pg.Pool): ReadOrder {
+  const reader = createOrderReader(pool, limitsOf(config));
+  return async (tenant, orderId) => {
+    const row = await reader.read(tenant, orderId);
+    return row && { ...row, steps: withNotes(stepsOf(row), row) };
+  };
 }
 
 /** Resolves shortly after the worker has stopped. It never resolves without a worker. */

@@ -1,4 +1,5 @@
 import type { Activities } from '../activities/index.js';
+import { declaredNameOf, ORDER_REJECTED } from '../domain/added-steps.js';
 import { FAILURES } from '../domain/failures.js';
 import { isOnlyHeld, sagaMoneyStatement } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
@@ -19,6 +20,14 @@ export const orderSaga = defineSaga<Order, Activities>()({
   workflow: 'placeOrder',
   repair: 'repairOrder',
   steps: {
+    check: {
+      each: ({ checks = [] }) => checks,
+      run: 'runCheck',
+      compensate: false,
+      rejections: { [FAILURES.orderRejected]: ORDER_REJECTED },
+      details: ['details', 'code'],
+      labels: { run: 'Run' },
+    },
     payment: {
       key: 'pay',
       run: 'chargePayment',
@@ -40,6 +49,17 @@ export const orderSaga = defineSaga<Order, Activities>()({
       details: ['skus', 'outcome'],
       labels: { run: 'Reserve', compensate: 'Release' },
       subject: ({ items }) => itemsInWords(items),
+    },
+    custom: {
+      each: ({ customSteps = [] }) => customSteps,
+      run: 'runCustomStep',
+      compensate: 'compensateCustomStep',
+      compensationInput: ({ orderId }, stepKey, name) => ({ orderId, name, stepKey }),
+      rejections: { [FAILURES.orderRejected]: ORDER_REJECTED },
+      // The sweep can read only payments.
+      wait: { deadlineSeconds: 86_400, ignoresSweep: true },
+      details: ['details', 'code', 'outcome'],
+      labels: { run: 'Run', compensate: 'Compensate' },
     },
     capture: {
       key: 'cap',
@@ -63,10 +83,25 @@ export const orderSaga = defineSaga<Order, Activities>()({
 
 export type StepName = keyof (typeof orderSaga)['steps'];
 
-export const STEP_NAMES: readonly StepName[] = Object.keys(orderSaga.steps);
+/** The names that every deployment has. Those of a step with `each`, such as `check#fraud`, are only in an order's plan. */
+export const STEP_NAMES: readonly StepName[] = Object.keys(orderSaga.steps).filter(
+  (name) => !orderSaga.steps[name]?.each,
+);
 
-export const STEPS_WITH_COMPENSATION = STEP_NAMES.filter(
-  (name) => orderSaga.steps[name]?.compensate,
+/** A step that this release does not know may have one. */
+export function hasCompensation(name: string): boolean {
+  const step = orderSaga.steps[declaredNameOf(name)];
+  return step === undefined || step.compensate !== undefined;
+}
+
+/** As people read them, such as `payment` and `custom#NAME`. */
+export const STEPS_WITH_COMPENSATION = Object.keys(orderSaga.steps)
+  .filter(hasCompensation)
+  .map((name) => (STEP_NAMES.includes(name) ? name : `${name}#NAME`));
+
+/** Matches those names. Only an order's plan says which of them it has. */
+export const STEP_WITH_COMPENSATION = new RegExp(
+  `^(?:${STEPS_WITH_COMPENSATION.join('|').replaceAll('#NAME', '#[!-~]+')})$`,
 );
 
 /** The idempotency key of an order's step. */

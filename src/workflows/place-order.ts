@@ -9,8 +9,10 @@ export async function placeOrder(start: SagaStart<Order>): Promise<SagaOutcome> 
   const { orderId } = charge;
   const saga = openSaga(orderSaga, start);
   try {
+    await saga.step('check', (name) => ({ orderId, name })); // each of ORDER_CHECKS
     await saga.step('payment', charge); // chargePayment; waits for 3-D Secure
     await saga.step('inventory', { orderId, items }); // reserveInventory
+    await saga.step('custom', (name) => ({ orderId, name })); // each of ORDER_STEPS
     if (charge.capture === 'manual') {
       await saga.step('capture', { orderId, chargeKey: keyOf(orderId, 'payment') });
     }
@@ -18,7 +20,7 @@ export async function placeOrder(start: SagaStart<Order>): Promise<SagaOutcome> 
   } catch (error) {
     saga.abort(error); // notes the reason; rethrows a bug, which only fails the workflow task
   } finally {
-    // Unless committed: releaseInventory, then refundPayment, shielded from cancellation.
+    // Unless committed: each step's compensation, in reverse order and shielded from cancellation.
     // A step that timed out may have taken effect, so it is compensated too.
     await saga.compensate();
   }

@@ -302,14 +302,17 @@ describe('/openapi.json', () => {
       'refund-not-stuck': () => send(id),
     });
     /** Sends a request to an API with other payment settings. */
-    const withPayments = async (
+    const withSettings = async (
       env: Record<string, string>,
       act: (other: ApiStack) => Promise<ApiResponse>,
     ) => {
-      const other = await startApi({ config: { payments: parseConfig(env).payments } });
+      const { payments, shopServices } = parseConfig(env);
+      const other = await startApi({ config: { payments, shopServices } });
       await other.startWorker();
       return act(other).finally(other.stop);
     };
+    const withEntry = (setting: string, name: string) => () =>
+      withSettings({ [setting]: `${name}=http://127.0.0.1/unused` }, (other) => other.post());
     const special: Readonly<Record<string, Readonly<Record<string, Provoke>>>> = {
       placeOrder: {
         'idempotency-key-missing': () =>
@@ -344,7 +347,7 @@ describe('/openapi.json', () => {
         },
         'engine-unavailable': async () => (await withoutTemporal())['placeOrder']!,
         'payment-expired': () =>
-          withPayments({ PAYMENT_ACTION_TIMEOUT_SECONDS: '1' }, async (other) => {
+          withSettings({ PAYMENT_ACTION_TIMEOUT_SECONDS: '1' }, async (other) => {
             const post = { key: randomUUID(), body: { ...A_BODY, paymentMethod: 'pm_pending' } };
             const { headers } = await other.post(post);
             await until(
@@ -352,6 +355,10 @@ describe('/openapi.json', () => {
             );
             return other.post(post);
           }),
+        'order-rejected': withEntry('ORDER_CHECKS', 'rejects'),
+        'check-unavailable': withEntry('ORDER_CHECKS', 'fails'),
+        'custom-unavailable': withEntry('ORDER_STEPS', 'fails'),
+        'custom-expired': withEntry('ORDER_STEPS', 'expires'),
         'payment-declined': () => outcome({ paymentMethod: 'pm_declined' }),
         'out-of-stock': () => outcome({ items: [{ sku: 'SOLD-OUT', quantity: 1 }] }),
         'payment-unavailable': () => outcome({ paymentMethod: 'pm_lost' }),
@@ -416,7 +423,7 @@ describe('/openapi.json', () => {
           sendBody('refundOrder', { restock: true, items: [{ sku: 'DEFAULT', quantity: 1 }] }),
         'refund-failed': () => sendBody('refundOrder', { amount: REFUND_AMOUNTS.rejected }),
         'refunds-not-supported': () =>
-          withPayments({}, async (other) =>
+          withSettings({}, async (other) =>
             other.inject(valid('refundOrder', (await other.post()).headers['location'])),
           ),
       },

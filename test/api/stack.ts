@@ -184,7 +184,7 @@ function configFor(taskQueue: string, change: Partial<Config>): Config {
   };
 }
 
-/** Fake activities. The payment method, SKU or refund amount selects the result. */
+/** Fake activities. The payment method, SKU, refund amount or name of a shop's step selects the result. */
 function fakeServices(): Activities {
   const lost = (): Error => ApplicationFailure.nonRetryable('no answer', FAILURES.stepUnknown);
   const rejection = (type: string, ...facts: object[]): Error =>
@@ -192,7 +192,16 @@ function fakeServices(): Activities {
   const done = { outcome: '' };
   const untilCancelled = (): Promise<never> => Context.current().cancelled;
   /* eslint-disable @typescript-eslint/require-await -- activities are asynchronous by contract */
+  const shopStep: Activities['runCheck'] = async ({ name }) => {
+    if (name === 'rejects') throw rejection(FAILURES.orderRejected, { code: 'too-risky' });
+    // As the workflow ends a wait after its day.
+    if (name === 'expires') throw rejection(FAILURES.waitExpired);
+    throw lost();
+  };
   return {
+    runCheck: shopStep,
+    runCustomStep: shopStep,
+    compensateCustomStep: async () => done,
     chargePayment: async ({ paymentMethod }) => {
       if (paymentMethod === 'pm_declined') throw rejection(FAILURES.paymentDeclined);
       if (paymentMethod === 'pm_no_funds')

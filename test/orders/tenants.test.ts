@@ -141,6 +141,7 @@ const INTRUSIONS: {
     readOfAnyTenant: () => Promise.resolve(),
     countByStatus: () => Promise.resolve(),
     countByAttention: () => Promise.resolve(),
+    plannedSteps: () => Promise.resolve(),
     mirrorHealth: () => Promise.resolve(),
   },
   changes: {
@@ -227,6 +228,7 @@ const OF_ALL_TENANTS = [
   'purge',
   'countByStatus',
   'countByAttention',
+  'plannedSteps',
   'mirrorHealth',
   'withoutRow',
   'comparedUntil',
@@ -356,6 +358,7 @@ describe('every statement on idempotency records and orders', () => {
     await stores.sagas.decideToCompensate(anInput(owned), [], 'order-cancelled', 'repair');
     await stores.orders.countByStatus();
     await stores.orders.countByAttention();
+    await stores.orders.plannedSteps();
     await stores.orders.mirrorHealth();
     await createPaymentStore(recording(database.pool, executed), LIMITS).requestOutdated();
     await stores.claims.purge(1);

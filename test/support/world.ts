@@ -22,6 +22,9 @@ export const BEHAVIOURS = [
 export type Behaviour = (typeof BEHAVIOURS)[number];
 
 export type Operation =
+  | 'check'
+  | 'custom'
+  | 'compensate custom'
   | 'charge'
   | 'reserve'
   | 'capture'
@@ -47,6 +50,8 @@ export interface Scenario {
   readonly storedSteps?: readonly StepRecord[];
   readonly payment: Behaviour;
   readonly inventory: Behaviour;
+  readonly check?: Behaviour;
+  readonly custom?: Behaviour;
   readonly capture?: Behaviour;
   /** Of the refund of a confirmed order. */
   readonly refund?: Behaviour;
@@ -77,6 +82,8 @@ const WRITES: Readonly<Record<string, Operation>> = {
 };
 
 const FORWARD = {
+  check: ['check', FAILURES.orderRejected],
+  custom: ['custom', FAILURES.orderRejected],
   payment: ['charge', FAILURES.paymentDeclined],
   inventory: ['reserve', FAILURES.outOfStock],
   capture: ['capture', FAILURES.paymentDeclined],
@@ -135,6 +142,9 @@ export async function createWorld() {
   }
 
   const activities: Activities = {
+    runCheck: ({ orderId, key }) => forward(orderId, key, 'check'),
+    runCustomStep: ({ orderId, key }) => forward(orderId, key, 'custom'),
+    compensateCustomStep: ({ orderId, key, stepKey }) => compensate(orderId, 'compensate custom', key, stepKey),
     chargePayment: ({ orderId, key }) => forward(orderId, key, 'payment'),
     reserveInventory: ({ orderId, key }) => forward(orderId, key, 'inventory'),
     capturePayment: ({ orderId, key }) => forward(orderId, key, 'capture'),

@@ -38,7 +38,7 @@ export const linksTo = (operationIds: readonly string[], pointer = '/orderId'): 
   );
 
 /** The operations that can follow a read of an order. */
-export const AFTER_READ = ['watchOrder', 'cancelOrder', 'retryUndo', 'resolveUndo'];
+export const AFTER_READ = ['watchOrder', 'cancelOrder', 'wakeOrder', 'retryUndo', 'resolveUndo'];
 
 const ORDER_LINKS = linksTo(['readOrder', 'watchOrder', 'cancelOrder']);
 

@@ -1,4 +1,5 @@
 /** The rules for a new order that depend on the deployment, and so are not in the schema. */
+import { SHOP_SETTINGS, SHOP_STEP_KINDS } from '../../domain/added-steps.js';
 import { VERSION_1_LIMITS } from '../../domain/limits.js';
 import type { Orders } from '../../orders/bind-orders.js';
 import type { Config } from '../../platform/config.js';
@@ -6,7 +7,7 @@ import type { FeatureCheck } from '../../platform/postgres/upgrade-level.js';
 import { UNTIL_UPGRADE } from '../problems.js';
 import type { PlaceOrderBody } from '../schemas/place-order.js';
 
-export type OrderRules = Pick<Config, 'maxAmount' | 'orderDefaults' | 'payments'>;
+export type OrderRules = Pick<Config, 'maxAmount' | 'orderDefaults' | 'payments' | 'shopServices'>;
 
 /** `ORDER_DEFAULTS=off` makes these required. */
 export const FIELDS_WITH_DEFAULTS = ['currency', 'items', 'paymentMethod'] as const;
@@ -14,7 +15,7 @@ export const FIELDS_WITH_DEFAULTS = ['currency', 'items', 'paymentMethod'] as co
 /** @returns the detail of the error, or undefined if the order is within all limits. */
 export async function exceededLimit(
   body: PlaceOrderBody,
-  { maxAmount, orderDefaults, payments }: OrderRules,
+  { maxAmount, orderDefaults, payments, shopServices }: OrderRules,
   orders: Orders,
   isOn: FeatureCheck,
 ): Promise<string | undefined> {
@@ -25,6 +26,10 @@ export async function exceededLimit(
   }
   if (body.description !== undefined && !(await isOn('orderDescriptions'))) {
     return 'body/description must be left out until an operator has run "order-saga upgrade".';
+  }
+  const kind = SHOP_STEP_KINDS.find((one) => shopServices[one].length > 0);
+  if (kind !== undefined && !(await isOn('shopSteps'))) {
+    return `An API with ${SHOP_SETTINGS[kind]} takes no orders until an operator has run "order-saga upgrade".`;
   }
   const exceeded =
     payments.capture === 'manual'

@@ -4,10 +4,10 @@ import { NextActionSchema } from '../../orders/document-schemas.js';
 import { documentOfRow } from '../../orders/documents.js';
 import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { oneOf, orderId, orNull, sagaId } from '../../orders/schema-parts.js';
+import { isPaymentPending } from '../../orders/steps.js';
 import { PRIVATE_FIELDS } from '../../orders/store/order-rows.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
-import { isWaiting } from '../../saga/model/index.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';
 import { AFTER_READ, jsonResponse, linksTo, orderResponse } from '../openapi/responses.js';
@@ -17,13 +17,7 @@ import { invalid } from '../problems.js';
 import { NoQuery, OrderParams } from '../schemas/common.js';
 import { OrderResponse } from '../schemas/documents.js';
 import { inFieldOrder, isShopId, requireDistinctSkus } from '../schemas/items.js';
-import {
-  DEFAULT_CURRENCY,
-  DEFAULT_ITEMS,
-  DEFAULT_PAYMENT_METHOD,
-  PlaceOrderBody,
-  placeOrderBody,
-} from '../schemas/place-order.js';
+import { DEFAULT_CURRENCY, DEFAULT_ITEMS, DEFAULT_PAYMENT_METHOD, placeOrderBody, PlaceOrderBody } from '../schemas/place-order.js';
 import type { RouteContext } from './context.js';
 
 // 201 and 202 share a schema, because many generated clients read every success into one type.
@@ -93,7 +87,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
       const texts = (await isOn('responseVersion2')) && ({ responseVersion: 2 } as const);
       return reply.startOnce(orders, (id) => ({ ...orderOf(body, id, tenant, rules), ...texts }), {
         columns: PRIVATE_FIELDS.toColumns(body),
-        whileWaiting: (order) => payments.actionOf(order),
+        whileWaiting: async (order) => (isPaymentPending(order) ? payments.actionOf(order) : {}),
       });
     },
   );
@@ -122,7 +116,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
       const row = await readOrder(request, request.params.orderId);
       const document = documentOfRow(documents, row);
       const isOwner = authentication.operatorOf(request) === undefined;
-      const mustAct = isOwner && document.status === 'processing' && document.steps.some(isWaiting);
+      const mustAct = isOwner && isPaymentPending(document);
       return mustAct ? { ...document, ...(await payments.actionOf(row)) } : document;
     },
   );
@@ -136,6 +130,7 @@ function documentedBody({ maxAmount, orderDefaults }: OrderRules): object {
 /** Fills in the defaults. The fingerprint is of the body without them. */
 function orderOf(body: PlaceOrderBody, orderId: string, tenant: string, rules: OrderRules): Order {
   const { paymentCustomer, returnUrl, description } = body;
+  const { check, custom } = rules.shopServices;
   return {
     orderId,
     tenant,
@@ -147,5 +142,7 @@ function orderOf(body: PlaceOrderBody, orderId: string, tenant: string, rules: O
     ...(returnUrl !== undefined && { returnUrl }),
     ...(description !== undefined && { description }),
     ...(rules.payments.capture === 'manual' && { capture: 'manual' }),
+    ...(check.length > 0 && { checks: check.map(({ name }) => name) }),
+    ...(custom.length > 0 && { customSteps: custom.map(({ name }) => name) }),
   };
 }

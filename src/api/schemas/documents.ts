@@ -1,6 +1,6 @@
 /** The response schemas that several route files share. */
 import { Type } from 'typebox';
-import { OrderSchema, RefundSchema } from '../../orders/document-schemas.js';
+import { OrderSchema, RefundSchema, REJECTION_FIELDS } from '../../orders/document-schemas.js';
 import { orderId, orNull, refundId, sagaId } from '../../orders/schema-parts.js';
 import { component } from '../openapi/components.js';
 
@@ -58,6 +58,7 @@ export const ProblemResponse = component(
         description: 'Up to 100 SKUs that are out of stock, if the inventory service named them.',
       }),
     ),
+    ...REJECTION_FIELDS,
     final: Type.Optional(
       Type.Boolean({
         description: 'True on a 502 that ended the order. A retry with the same key replays it.',

@@ -15,6 +15,7 @@ import type { Check } from './check.js';
 import { inventoryCheck } from './inventory-checks.js';
 import { paymentChecks } from './payment-checks.js';
 import { postgresChecks } from './postgres-checks.js';
+import { shopStepChecks } from './shop-step-checks.js';
 import { temporalChecks } from './temporal-checks.js';
 
 const COLOURS: Readonly<Record<Check['state'], Style>> = {
@@ -40,6 +41,7 @@ export async function doctor({ env: given, terminal }: Context): Promise<ExitCod
       inventoryCheck(config),
       ...postgresChecks(config),
       ...attentionChecks(config),
+      shopStepChecks(config),
       ...temporalChecks(client, namespace, config),
     ]);
     return report(terminal, [...addressCheck(deployment), ...checks.flat()]);

@@ -9,6 +9,7 @@ import { ledgerContradictions } from './ledger-contradictions.js';
 import { mirrorContradictions } from './mirror-contradictions.js';
 import { refundContradictions } from './refund-contradictions.js';
 import { returnContradictions } from './return-contradictions.js';
+import { stepContradictions } from './step-contradictions.js';
 
 /** If an order ends while its records are read, they can disagree. So a contradiction causes another read. */
 export const MAX_READS = 3;
@@ -28,6 +29,7 @@ export function contradictionsIn(evidence: Evidence): readonly string[] {
     ...refundContradictions(evidence),
     ...mirrorContradictions(evidence),
     ...returnContradictions(evidence),
+    ...stepContradictions(evidence),
   ];
 }
 

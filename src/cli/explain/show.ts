@@ -1,30 +1,22 @@
-import { compensationAdvice, moneyAdvice, refundAdvice } from '../../client/advice.js';
+import { adviceFor, compensationAdvice, moneyAdvice, refundAdvice } from '../../client/advice.js';
 import { actionOf, actorOf, money, stateOf, verbsOf } from '../../client/order.js';
+import { isAddedStep } from '../../domain/added-steps.js';
 import { unitsInWords } from '../../domain/items.js';
 import { moneyStatement } from '../../domain/money-statement.js';
 import { returnsGoods } from '../../domain/refund.js';
-import { documentOfRow, documentOfStep } from '../../orders/documents.js';
-import type { RefundDocument } from '../../orders/documents.js';
-import { documentOfAction } from '../../orders/documents.js';
+import { documentOfAction, documentOfRow, documentOfStep } from '../../orders/documents.js';
+import type { RefundDocument, StepDocument } from '../../orders/documents.js';
 import { refundDocuments } from '../../orders/refund-documents.js';
 import { stepsOf } from '../../orders/steps.js';
 import { refundStatusOf } from '../../orders/store/refund-rows.js';
 import { stepKeys } from '../../saga/model/index.js';
 import type { StepRecord } from '../../saga/model/index.js';
-import { orderSaga } from '../../workflows/order-saga.js';
-import { paintedStatus } from '../orders/order-text.js';
+import { hasCompensation, orderSaga } from '../../workflows/order-saga.js';
+import { detailLines, errorLines, paintedStatus } from '../orders/order-text.js';
 import { paintedRefundStatus, refundLines as listedRefundLines } from '../orders/refund-text.js';
 import { indented, plain, table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
-import type {
-  BundledStep,
-  Evidence,
-  LedgerEntry,
-  RefundEvidence,
-  RecordedCall,
-  ServiceEvidence,
-  WorkflowEvidence,
-} from './evidence.js';
+import type { BundledStep, Evidence, LedgerEntry, RecordedCall, RefundEvidence, ServiceEvidence, WorkflowEvidence } from './evidence.js';
 import { refundStep } from './refund-contradictions.js';
 
 /** An order's records as text, from the idempotency record to the refunds. */
@@ -34,6 +26,7 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
   const ui = { namespace: '', temporalUiUrl: undefined };
   const [document, listed] = [documentOfRow(ui, order), refundDocuments(ui, order, refunds)];
   const outside = listed.filter(({ refundId }) => !refunds.some(({ id }) => id === refundId));
+  const added = document.steps.filter(({ name }) => isAddedStep(name));
   const head = (title: string): string => paint('bold', title);
   return [
     head('Idempotency record'),
@@ -57,6 +50,8 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
     ...indented([...stepLines(evidence, 'payment'), ...chargeLines(evidence)].map(plain)),
     head('Inventory'),
     ...indented(stepLines(evidence, 'inventory').map(plain)),
+    ...(added.length > 0 ? [head('Added steps, as the order has recorded them')] : []),
+    ...indented(added.flatMap(addedStepLines).map(plain)),
     ...(listed.length > 0 ? [head('Refunds')] : []),
     ...indented(
       refunds.flatMap((refund) =>
@@ -122,6 +117,19 @@ function stepLines({ order, ...services }: Evidence, name: BundledStep): readonl
     ]),
     ...(record ? operatorLines(record, advice) : []),
     ...ledgerLines(service.ledger),
+  ];
+}
+
+function addedStepLines(step: StepDocument): readonly string[] {
+  const { name, key, compensationState, compensationKey } = step;
+  return [
+    ...table([
+      [name, stateOf(step), key],
+      ...(hasCompensation(name) ? [['  compensation', compensationState, compensationKey]] : []),
+    ]),
+    ...detailLines(step),
+    ...errorLines(step),
+    ...operatorLines(step, adviceFor(step, 'compensationState')),
   ];
 }
 

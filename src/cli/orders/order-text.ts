@@ -1,12 +1,12 @@
 import { compensationAdvice, moneyAdvice, overdueAdvice } from '../../client/advice.js';
-import { actionOf, actorOf, isOverdue, money, stateOf, STATUS_WORDS } from '../../client/order.js';
+import { actionOf, actorOf, detailTexts, isOverdue, money, stateOf, STATUS_WORDS } from '../../client/order.js';
 import { moneyStatement } from '../../domain/money-statement.js';
 import type { NextAction } from '../../domain/payment.js';
-import type { RefundDocument, StepDocument } from '../../orders/documents.js';
-import type { OrderDocument } from '../../orders/documents.js';
-import { isFinal, isWaiting } from '../../saga/model/index.js';
+import type { OrderDocument, RefundDocument, StepDocument } from '../../orders/documents.js';
+import { waitingStepOf } from '../../orders/steps.js';
+import { isFinal } from '../../saga/model/index.js';
 import type { SagaStatus } from '../../saga/model/index.js';
-import { orderSaga } from '../../workflows/order-saga.js';
+import { hasCompensation } from '../../workflows/order-saga.js';
 import { indented, plain, table } from '../terminal.js';
 import type { Style, Terminal } from '../terminal.js';
 import { refundLines } from './refund-text.js';
@@ -33,10 +33,11 @@ export function orderLines(
   order: OrderDocument,
   refunds: readonly RefundDocument[],
 ): readonly string[] {
-  const reason = order.reason === null ? '' : `, ${order.reason}`;
+  const reason = order.reason === null ? '' : `, ${plain(order.reason)}`;
   const sections = [
     table(factsOf(order)),
     table(order.steps.flatMap(stepRows).map((row) => row.map(plain))),
+    order.steps.flatMap(detailLines),
     order.steps.flatMap(errorLines),
     order.steps.flatMap((step) => adviceLines(step, order)),
     refundLines(terminal, refunds),
@@ -74,6 +75,8 @@ function factsOf(order: OrderDocument): readonly (readonly string[])[] {
     ),
     ['payment id', order.paymentId],
     ['decline code', failure?.declineCode],
+    ['rejected by', failure?.step],
+    ['code', failure?.code],
     ['unavailable', failure?.skus?.join(', ')],
     ['cancel', cancelRequest && `requested at ${cancelRequest.at}${by}`],
     ['workflow', order.sagaId],
@@ -86,11 +89,9 @@ function factsOf(order: OrderDocument): readonly (readonly string[])[] {
 
 function stepRows(step: StepDocument): readonly (readonly string[])[] {
   const { name, compensationState, compensationKey, compensationOutcome = '' } = step;
-  // A step that this release does not know may have a compensation.
-  const hasCompensation = !(name in orderSaga.steps) || orderSaga.steps[name]?.compensate;
   return [
     [name, stateOf(step), step.key, callsOf(step.attempts)],
-    ...(hasCompensation
+    ...(hasCompensation(name)
       ? [['  compensation', compensationState, compensationKey, compensationOutcome]]
       : []),
     ...(step.interventions ?? []).map((one) => [
@@ -102,7 +103,10 @@ function stepRows(step: StepDocument): readonly (readonly string[])[] {
   ];
 }
 
-const errorLines = ({ name, lastError, compensationLastError }: StepDocument): readonly string[] =>
+export const detailLines = (step: StepDocument): readonly string[] =>
+  detailTexts(step).map(([name, text]) => plain(`${name} of ${step.name}: ${text}`));
+
+export const errorLines = ({ name, lastError, compensationLastError }: StepDocument): readonly string[] =>
   [
     ...(lastError ? [`last error of ${name}: ${lastError}`] : []),
     ...(compensationLastError
@@ -128,11 +132,10 @@ function nextLines(order: OrderDocument): readonly string[] {
   if (isOverdue(order)) {
     return [overdueAdvice(isFinal(order.status) ? 'refund' : 'order')];
   }
-  return isPaymentPending(order) ? pendingPaymentLines(order.orderId, order.nextAction) : [];
+  const step = waitingStepOf(order);
+  if (step === 'payment') return pendingPaymentLines(order.orderId, order.nextAction);
+  return step === undefined ? [] : [`The order waits for the service of ${plain(step)}.`];
 }
-
-export const isPaymentPending = ({ status, steps }: OrderDocument): boolean =>
-  status === 'processing' && steps.some(isWaiting);
 
 /** What to do about a pending payment. Whoever has a client secret can pay or read the payment, so it is not shown. */
 export function pendingPaymentLines(
@@ -170,7 +173,7 @@ export function listLines(
       money(order.amount, order.currency),
       plain(order.userId ?? '-'),
       order.createdAt,
-      order.reason ?? '-',
+      plain(order.reason ?? '-'),
       plain(order.reference ?? '-'),
       ...(withTenant ? [order.tenant || '-'] : []),
       plain(order.attention.join() || '-'),

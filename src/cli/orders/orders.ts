@@ -2,18 +2,13 @@ import { hasResolve } from '../../client/advice.js';
 import { OrderSagaError } from '../../client/index.js';
 import type { CallOptions, ListParams, Order, OrderSaga } from '../../client/index.js';
 import { changes, timeOf } from '../../client/order.js';
+import { isPaymentPending } from '../../orders/steps.js';
 import { isFinal } from '../../saga/model/index.js';
 import type { Context } from '../command.js';
 import { CommandFailure, EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
 import { plain } from '../terminal.js';
-import {
-  isPaymentPending,
-  listLines,
-  orderLines,
-  paintedStatus,
-  pendingPaymentLines,
-} from './order-text.js';
+import { listLines, orderLines, paintedStatus, pendingPaymentLines } from './order-text.js';
 import { retryRefundHints } from './refund-text.js';
 import { refundsOf } from './refunds.js';
 import { apiFor, ask, callerOf, requireOperator } from './shop.js';

@@ -2,7 +2,7 @@ import type { PlaceParams, PlaceResult } from '../../client/index.js';
 import type { Context } from '../command.js';
 import { EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
-import { indented } from '../terminal.js';
+import { indented, plain } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
 import { keyedJson, withKey } from './keyed-options.js';
 import type { KeyedOptions } from './keyed-options.js';
@@ -64,6 +64,8 @@ function show(terminal: Terminal, key: string, result: PlaceResult): void {
     out(`  ${String(json['title'])}.`);
     out(`  ${String(json['detail'])}`);
   }
+  if (result.step) out(`  step      ${plain(result.step)}`);
+  if (result.code) out(`  code      ${plain(result.code)}`);
   out(`  key       ${key}`);
   out(`  workflow  ${sagaId}`);
   if (result.replayed) out('  replayed  the key was used before, so no second order was placed');

@@ -17,7 +17,7 @@ import {
   KeptNotice,
   unreplacedRefunds,
 } from './money-notices.js';
-import { Customer, Items, Metadata, Timeline } from './order-sections.js';
+import { Customer, Items, Metadata, StepDetails, Timeline } from './order-sections.js';
 import { RedactDialog } from './redact-dialog.js';
 import { RefundDialog } from './refund-dialog.js';
 import { StuckDialog } from './stuck-dialog.js';
@@ -153,6 +153,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
             )}
           </Customer>
           <Items order={order} />
+          <StepDetails order={order} />
           <Metadata order={order} />
         </div>
         <Timeline

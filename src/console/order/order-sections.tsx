@@ -1,5 +1,6 @@
 /** The read-only sections of an order's page. */
 import type { ComponentChildren } from 'preact';
+import { detailTexts } from '../../client/order.js';
 import type { DeliveryDocument, OrderDocument } from '../documents.js';
 import { Facts, Folded, Time } from '../labels.js';
 import { LINKS } from '../route.js';
@@ -74,6 +75,8 @@ export function Customer({
           Ordered: <Time at={order.createdAt} />,
           'Cancel reason': reason && reasonText(reason),
           'Decline reason': failure?.declineCode && reasonText(failure.declineCode),
+          'Rejected by': failure?.step,
+          'Rejection code': failure?.code,
           'Out of stock': failure?.skus?.join(', '),
         }}
       />
@@ -123,6 +126,17 @@ export function Items({ order: { status, items, returnable } }: OrderProps) {
       </table>
     </Card>
   );
+}
+
+/** What the shop's own checks and steps have reported, such as a tracking number. */
+export function StepDetails({ order: { steps } }: OrderProps) {
+  return steps
+    .filter((step) => detailTexts(step).length > 0)
+    .map((step) => (
+      <Card key={step.name} title={`${step.name}${step.compensationState === 'done' ? ' (compensated)' : ''}`}>
+        <Facts facts={Object.fromEntries(detailTexts(step))} />
+      </Card>
+    ));
 }
 
 export function Metadata({ order: { metadata } }: OrderProps) {

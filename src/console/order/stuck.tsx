@@ -5,6 +5,7 @@ import {
   mayBeDuplicate,
   overdueAdvice,
 } from '../../client/advice.js';
+import { isAddedStep } from '../../domain/added-steps.js';
 import { paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
 import { isFinal } from '../../saga/model/index.js';
@@ -93,7 +94,7 @@ export function StuckNotice({ stuck, canOperate, onAction }: StuckNoticeProps) {
   return (
     <div class="card stuck">
       <h2>{name} needs an operator</h2>
-      <p>The {stuck.isMoney ? 'payment' : 'inventory'} service has not confirmed it.</p>
+      <p>The {serviceOf(stuck)} service has not confirmed it.</p>
       {warning !== undefined && <p>{warning}</p>}
       {lastAction?.action === 'retry' && (
         <p>
@@ -117,6 +118,11 @@ export function StuckNotice({ stuck, canOperate, onAction }: StuckNoticeProps) {
       )}
     </div>
   );
+}
+
+function serviceOf({ step, isMoney }: Stuck): string {
+  if (isAddedStep(step)) return step;
+  return isMoney ? 'payment' : 'inventory';
 }
 
 interface OverdueNoticeProps {

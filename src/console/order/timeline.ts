@@ -39,6 +39,11 @@ const RESULTS: Readonly<Record<string, readonly [string, Tone]>> = {
   resolved: ['resolved by an operator', 'calm'],
 };
 
+const WAITS_FOR: Readonly<Record<string, string>> = {
+  payment: 'the customer',
+  refund: 'the provider',
+};
+
 const REASONS: Readonly<Record<string, string>> = {
   'order-cancelled': 'Cancelled on request',
   'resolved-by-operator': 'Resolved by an operator',
@@ -114,7 +119,7 @@ function ofStep(name: string, step: StepDocument, advice?: string): Entry[] {
   };
   const end = { at: endedAt ?? startedAt, title: `${name} ${result}`, tone, facts, details };
   if (waitingSince === undefined) return [end];
-  const whom = step.name === 'payment' ? 'the customer' : 'the provider';
+  const whom = WAITS_FOR[step.name] ?? 'its service';
   const wait = { at: waitingSince, title: `${name} waiting for ${whom}` };
   return state === 'running' ? [{ ...end, ...wait }] : [{ ...wait, tone: 'calm' }, end];
 }

@@ -9,6 +9,7 @@ import type { SagaRef } from '../../saga/model/index.js';
 import { keyOf } from '../../workflows/order-saga.js';
 import type { Orders } from '../bind-orders.js';
 import type { Refunds } from '../bind-refunds.js';
+import { waitingStepOf } from '../steps.js';
 import type { OrderRow } from '../store/order-rows.js';
 import { toOwnRefund } from '../store/refund-rows.js';
 import type { RefundRow } from '../store/refund-rows.js';
@@ -71,7 +72,8 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
       isAfterCharge: boolean,
       { isStrict = false } = {},
     ): Promise<boolean> {
-      const isWoken = order.decision !== null || (await wake(orders, order)) || !isStrict;
+      const mayWait = order.decision === null && (waitingStepOf(order) ?? 'payment') === 'payment';
+      const isWoken = !mayWait || (await wake(orders, order)) || !isStrict;
       const needsRead = isAfterCharge && (hasChanges || order.decision !== null);
       if (order.decision !== 'undo' && !needsRead) return isWoken;
       try {

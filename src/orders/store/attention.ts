@@ -1,8 +1,9 @@
 /** The definition of `attention`, in SQL. Documents, lists, metrics and `doctor` all read it from here. */
+import pg from 'pg';
 import type { Attention } from '../../domain/attention.js';
-import { ATTEMPT_OVERHEAD_MS, waitDeadlineMs } from '../../saga/model/index.js';
+import { ATTEMPT_OVERHEAD_MS, stepOf, waitDeadlineMs } from '../../saga/model/index.js';
 import type { Limits, SagaDefinition } from '../../saga/model/index.js';
-import { orderSaga, STEPS_WITH_COMPENSATION } from '../../workflows/order-saga.js';
+import { hasCompensation, orderSaga } from '../../workflows/order-saga.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
 
 /** The time that a workflow gets, beyond the deadlines of its calls, to run its tasks and store its progress. */
@@ -14,12 +15,31 @@ const VERSION_1_STEPS = 2;
 /** The condition of the indexes `orders_open` and `order_refunds_open`. */
 const isOpen = (row: string): string => `${row}.status not in ('confirmed', 'cancelled')`;
 
-export const isWaitingRow = (row: string): string =>
-  `${row}.steps @? '$[*] ? (exists(@.waitingSince) && !exists(@.endedAt))'`;
+const WAITING_STEP = `'$[*] ? (exists(@.waitingSince) && !exists(@.endedAt))'`;
+
+export const isWaitingRow = (row: string): string => `${row}.steps @? ${WAITING_STEP}`;
+
+/** As `declaredNameOf`. */
+const declaredName = (name: string): string => `split_part(${name}, '#', 1)`;
+
+const asJson = (value: object): string => `${pg.escapeLiteral(JSON.stringify(value))}::jsonb`;
+
+const WITHOUT_COMPENSATION = Object.keys(orderSaga.steps).filter((name) => !hasCompensation(name));
+
+/** How many compensations the order `o` has. */
+const COMPENSATIONS = `case when o.plan is null then ${VERSION_1_STEPS} else (
+  select count(*) from unnest(o.plan) as step where not ${asJson(WITHOUT_COMPENSATION)} ? ${declaredName('step')}) end`;
 
 export const interval = (ms: number | string): string => `(${ms}) * interval '1 millisecond'`;
 
-export const orderWaitMs = (limits: Limits): number => longestWaitMs(orderSaga, limits);
+/** The SQL of how long an order may wait at the step that it waits for. */
+export function orderWaitMs(row: string, limits: Limits): string {
+  const byStep = Object.keys(orderSaga.steps).map(
+    (name) => [name, waitDeadlineMs(stepOf(orderSaga, name).wait, limits)] as const,
+  );
+  const step = declaredName(`jsonb_path_query_first(${row}.steps, ${WAITING_STEP}) ->> 'name'`);
+  return `coalesce((${asJson(Object.fromEntries(byStep))} ->> ${step})::float8, ${waitDeadlineMs(undefined, limits)})`;
+}
 
 /** The order's own value, or null, for the alias `o`. @param at the SQL of the time at which it is judged. */
 export function attentionOfOrder(limits: Limits, at = 'now()'): string {
@@ -27,8 +47,8 @@ export function attentionOfOrder(limits: Limits, at = 'now()'): string {
   const compensationMs = callMs(limits.attentionAfterSeconds * 1_000, limits);
   // A poll may be in flight at the wait's deadline, and one more follows it. The end of the wait is stored.
   const allowedMs = `case
-    when o.status = 'compensating' then ${STEPS_WITH_COMPENSATION.length * compensationMs}
-    when ${isWaitingRow('o')} then ${orderWaitMs(limits) + 2 * stepMs}
+    when o.status = 'compensating' then ${COMPENSATIONS} * ${compensationMs}
+    when ${isWaitingRow('o')} then ${orderWaitMs('o', limits)} + ${2 * stepMs}
     else coalesce(cardinality(o.plan), ${VERSION_1_STEPS})::bigint * ${stepMs} end`;
   return valueOf('o', 'compensation-stuck', allowedMs, at);
 }

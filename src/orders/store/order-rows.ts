@@ -1,3 +1,5 @@
+import { entriesIn } from '../../domain/added-steps.js';
+import type { ShopStepKind } from '../../domain/added-steps.js';
 import type { Attention } from '../../domain/attention.js';
 import { withoutUnits } from '../../domain/items.js';
 import type { PaymentRecord, SettledRefund } from '../../domain/money-facts.js';
@@ -13,6 +15,12 @@ import { column, derived, mappingOf, nullable, optional, required } from './colu
 import { PAYMENT_COLUMN, refundKeyOf, toOwnRefund, toRefundRow } from './refund-rows.js';
 import type { Actor, RefundRow } from './refund-rows.js';
 import { SUPPORT_TABLES } from './support-tables.js';
+
+const plannedEntries = (kind: ShopStepKind) =>
+  derived((row) => {
+    const entries = entriesIn((row['plan'] ?? []) as string[], kind);
+    return entries.length > 0 ? entries : undefined;
+  });
 
 /** The workflow's input. The API builds it with its fields in this same order. */
 const INPUT = mappingOf<Order>({
@@ -32,6 +40,8 @@ const INPUT = mappingOf<Order>({
   capture: derived((row) =>
     (row['plan'] as string[] | null)?.includes('capture') ? 'manual' : undefined,
   ),
+  checks: plannedEntries('check'),
+  customSteps: plannedEntries('custom'),
   responseVersion: column('response_version', (stored) => (stored === 2 ? 2 : undefined)),
 });
 

@@ -48,10 +48,16 @@ export function createOrderReader(pool: pg.Pool, limits: Limits) {
     /** Counts across all tenants. A value that no order has is left out. */
     countByAttention: async (): Promise<readonly AttentionCount[]> =>
       (await pool.query<AttentionCount>(countByAttention(limits))).rows,
+    /** The names of the steps that the open orders of all tenants were placed with. */
+    plannedSteps: async (): Promise<readonly string[]> =>
+      (await pool.query<{ step: string }>(PLANNED_STEPS)).rows.map(({ step }) => step),
     mirrorHealth: async (): Promise<MirrorHealth> =>
       (await pool.query<MirrorHealth>(MIRROR_HEALTH)).rows[0] ?? { kept: {}, lagSeconds: 0 },
   };
 }
+
+const PLANNED_STEPS = `
+  select distinct unnest(plan) as step from orders where status not in ('confirmed', 'cancelled') order by 1`;
 
 const MIRROR_HEALTH = `
   select (select coalesce(jsonb_object_agg(currency, total), '{}')
@@ -71,7 +77,7 @@ const countByAttention = (limits: Limits): string => `
  */
 const processingSince = (limits: Limits): string => `
   select least(never_waited.since, (
-    select min(w.updated_at + ${interval(`case when ${isWaitingRow('w')} then ${orderWaitMs(limits)} else 0 end`)})
+    select min(w.updated_at + ${interval(`case when ${isWaitingRow('w')} then ${orderWaitMs('w', limits)} else 0 end`)})
     from orders w where w.status = 'processing'
       and w.created_at > '-infinity' and w.created_at < coalesce(never_waited.since, 'infinity')))
   from (select min(n.created_at) as since from orders n where n.status = 'processing' and n.steps is null) never_waited`;

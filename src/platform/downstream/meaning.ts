@@ -83,9 +83,14 @@ export interface Facts {
 
 const MAX_SKUS = 100;
 
+const CODE_FIELDS = ['paymentId', 'declineCode', 'failureCode'];
+
+/** The fields that `factsOf` and `outcomeOf` read. */
+export const CONTRACT_FIELDS: readonly string[] = [...CODE_FIELDS, 'skus', 'outcome'];
+
 /** Ignores a field of another form: the facts go into a workflow history, and must not hold a service's free text. */
 export function factsOf(body: Body): Facts {
-  const codes = ['paymentId', 'declineCode', 'failureCode']
+  const codes = CODE_FIELDS
     .map((name) => [name, body[name]] as const)
     .filter(([, value]) => typeof value === 'string' && /^[\w.:-]{1,255}$/.test(value));
   const skus = [body['skus']].flat().filter(isSku).slice(0, MAX_SKUS);

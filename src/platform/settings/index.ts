@@ -7,7 +7,7 @@
 import type { Names } from '../variables.js';
 import { CLIENTS, COMMAND_LINE, ORDERS } from './orders.js';
 import { DATABASES, LAUNCHER, LISTENING, REVERSE_PROXY, TEMPORAL } from './servers.js';
-import { DOWNSTREAM, PAYMENTS } from './services.js';
+import { DOWNSTREAM, PAYMENTS, SHOP_STEPS } from './services.js';
 import { ALL_SERVERS } from './setting.js';
 import type { Section, Setting } from './setting.js';
 import { LOGS_AND_METRICS, TRACES } from './telemetry.js';
@@ -21,6 +21,7 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
   'Your own Temporal; `npm start` then starts none': TEMPORAL,
   'Downstream services (docs/downstream.md)': DOWNSTREAM,
   'Payments (docs/downstream.md)': PAYMENTS,
+  'Your own checks and steps (docs/your-shop.md)': SHOP_STEPS,
   Clients: CLIENTS,
   'The `order-saga` command; without these it uses the stack that runs on DATA_DIR': COMMAND_LINE,
   Orders: ORDERS,

@@ -1,5 +1,7 @@
 /** Settings for the downstream services and for payments. */
+import { SHOP_SETTINGS } from '../../domain/added-steps.js';
 import { readProxy } from '../downstream/service.js';
+import { readShopServices } from '../downstream/shop-services.js';
 import { HTTP } from '../variables.js';
 import type { Variables } from '../variables.js';
 import {
@@ -82,6 +84,21 @@ export const DOWNSTREAM = {
     usedBy: ['api', 'payment', 'inventory'],
     description:
       'Switch: open the fault endpoints of the bundled services. `npm start` turns it on if HOST is loopback.',
+  }),
+};
+
+const shopServices = { read: readShopServices };
+
+/** These are the fields of `config.shopServices`. */
+export const SHOP_STEPS = {
+  check: setting(SHOP_SETTINGS.check, shopServices, {
+    usedBy: API_AND_WORKER,
+    description:
+      'Services that may reject an order before its payment: up to ten name=URL, separated by commas.',
+  }),
+  custom: setting(SHOP_SETTINGS.custom, shopServices, {
+    usedBy: API_AND_WORKER,
+    description: 'The same for steps that follow the reservation. They are compensated, and may wait.',
   }),
 };
 

@@ -23,6 +23,11 @@ export interface StepWait {
   readonly deadlineSeconds?: number;
   /** The time between two calls if no wake signal comes. Default 60. The first calls come sooner. */
   readonly pollSeconds?: number;
+  /**
+   * The workflow polls even if the saga has a `sweep`.
+   * @internal
+   */
+  readonly ignoresSweep?: boolean;
 }
 
 /** The verbs that the Web UI shows for a step's two activities. */

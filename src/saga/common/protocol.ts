@@ -120,6 +120,11 @@ export interface StepAttempt {
    * @internal
    */
   readonly retries?: { readonly count: number; readonly finalTypes: readonly string[] };
+  /**
+   * The fields that the step declares in `details`.
+   * @internal
+   */
+  readonly detailFields?: readonly string[] | undefined;
 }
 
 /** The `ApplicationFailure` types that the library throws. */

@@ -23,19 +23,28 @@ export function pendingSteps(
 /**
  * The steps as far as the outcome alone tells them. A forward-only saga is confirmed whether a service or an operator
  * has settled a step, so those are `unknown`. If an operator has resolved a compensation, any of them may be the one.
+ *
+ * @param known what the histories say. If several steps can give the reason, it tells which one has.
  */
 export function stepsAfter(
   saga: SagaDefinition,
   id: string,
   plan: readonly string[],
   outcome: SagaOutcome,
+  known: readonly StepRecord[] = [],
 ): readonly StepRecord[] {
   const reason = outcome.status === 'cancelled' ? outcome.reason : '';
-  const rejected = plan.findIndex((name) => {
+  const isDone = (name: string): boolean =>
+    known.some((step) => step.name === name && step.state === 'done');
+  const indexOfFailed = (givesReason: (name: string) => boolean): number => {
+    const names = plan.filter(givesReason);
+    return plan.indexOf(names.find((name) => !isDone(name)) ?? names[0] ?? '');
+  };
+  const rejected = indexOfFailed((name) => {
     const { optional, rejections = {} } = stepOf(saga, name);
     return !optional && Object.values(rejections).includes(reason);
   });
-  const timedOut = plan.findIndex((name) => {
+  const timedOut = indexOfFailed((name) => {
     const { step } = partsOf(saga, name);
     return [unavailableReason(step), expiredReason(step)].includes(reason);
   });

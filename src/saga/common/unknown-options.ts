@@ -47,7 +47,7 @@ const AFTER_COMMIT_STEP = fieldsOf<AfterCommitStep<never>>({
   labels: 1,
 });
 const NESTED = {
-  wait: ['deadlineSeconds', 'pollSeconds'],
+  wait: ['deadlineSeconds', 'pollSeconds', 'ignoresSweep'],
   limits: STEP_LIMITS,
   labels: ['run', 'compensate'],
 };

@@ -175,11 +175,12 @@ type Upkeep<Input> = {
   takeWaiting: (everySeconds: number, limit: number) => Rows<Input>;
   /**
    * The waiting sagas that are cancelled or past their deadline, and a few of the others.
+   * @param deadlineSeconds by declared step. A wait of any other step counts as late.
    * @internal
    */
   suspectWaiting: (
     forSeconds: number,
-    deadlineSeconds: number,
+    deadlineSeconds: Readonly<Record<string, number>>,
     limit: number,
     onUnreadable?: OnUnreadable,
   ) => Rows<Input>;

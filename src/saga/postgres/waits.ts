@@ -1,9 +1,12 @@
 /** The SQL on sagas that wait for an outside event. A row's `updated_at` is when its wait began. */
+import { ITEM_SEPARATOR } from '../common/index.js';
 import type { SagaTable } from './table.js';
+
+const WAITING_STEP = '$[*] ? (@.state == "running" && exists(@.waitingSince) && !exists(@.endedAt))';
 
 /** A stuck step may wait too, but without a deadline. Its workflow keeps polling. */
 export const IS_WAITING = `(status = 'processing' and decision is null
-  and coalesce(steps @? '$[*] ? (@.state == "running" && exists(@.waitingSince) && !exists(@.endedAt))', false))`;
+  and coalesce(steps @? '${WAITING_STEP}', false))`;
 
 /** A workflow that Temporal has lost is on no list. This many per round find it early if few sagas wait. */
 const SAMPLE = 5;
@@ -18,6 +21,8 @@ export function waitStatements(
     and ${IS_WAITING}`;
   const lastCheck = 'greatest(checked_at, updated_at)';
   const waited = `(${lastCheck} - updated_at)`;
+  const step = `split_part(jsonb_path_query_first(steps, '${WAITING_STEP}') ->> 'name', '${ITEM_SEPARATOR}', 1)`;
+  const deadline = `make_interval(secs => coalesce(($2::jsonb ->> ${step})::float8, 0))`;
   return {
     /**
      * The pause doubles up to the interval. It is at least a sixtieth of the wait so far, so that a check that always
@@ -37,7 +42,7 @@ export function waitStatements(
      */
     suspect: `
       with idle as (
-        select ${id} as id, cancel_requested_at is not null or updated_at < now() - make_interval(secs => $2) as is_late
+        select ${id} as id, cancel_requested_at is not null or updated_at < now() - ${deadline} as is_late
         from ${name} where ${waiting} and least(created_at, updated_at) not between now() - make_interval(secs => $1) and now()
       )
       ${selectFrom(name)} where o.${id} = any(array(

@@ -3,7 +3,7 @@ import pLimit from 'p-limit';
 import { within } from '../../util/within.js';
 import type { SagaRuntime } from '../client/bound-saga.js';
 import type { MaintenanceOptions } from '../client/recovery/reconciler.js';
-import { isWaiting } from '../common/index.js';
+import { findStep, isWaiting } from '../common/index.js';
 import type { OpenSaga } from '../postgres/saga-store.js';
 
 export const WAIT_ROUND_SECONDS = 2;
@@ -39,6 +39,7 @@ export async function checkWaits<Input>(
 
   async function check({ tenant, id, input, steps }: OpenSaga<Input>): Promise<boolean> {
     const step = steps?.find(isWaiting)?.name ?? '';
+    if (findStep(definition, step)?.wait?.ignoresSweep) return true;
     return within(limits.stepTimeoutMs, sweep.isPending({ tenant, id, input, step }));
   }
 }

@@ -88,11 +88,12 @@ export function openWaits(
         () => (deadline.hasPassed = true),
         () => undefined,
       );
+    const isChecked = isSwept && !wait?.ignoresSweep;
     let isDown = false;
     for (;;) {
       const waitedMs = Date.now() - begunMs;
       // Released workers expect a timer here, so a wait with checks sets one that the deadline overtakes.
-      const isQuiet = isSwept && timer && !isDown && waitedMs >= FIRST_POLL_MS;
+      const isQuiet = isChecked && timer && !isDown && waitedMs >= FIRST_POLL_MS;
       const delayMs = isQuiet ? waitDeadlineMs(wait, limits) : pollDelayMs(wait, waitedMs);
       await condition(() => isWoken || deadline.hasPassed, delayMs, {
         summary: `Until the next poll: ${name}`,

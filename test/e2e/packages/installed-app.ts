@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { startShopServices } from '../../../hammer/shop-services.js';
+import type { Behavior, ShopServices } from '../../../hammer/shop-services.js';
 import { freeStackPorts } from '../../../src/launcher/ports.js';
-import packageJson from '../../../package.json' with { type: 'json' };
 import { launchPayment } from '../../cli/lone-service.js';
 import { living, pidsOf, stackOf } from '../../support/launched-stack.js';
 import { runIn, USER_PATH } from '../../support/packages.js';
@@ -11,11 +12,15 @@ import { startProcess } from '../../support/process.js';
 import type { TestProcess } from '../../support/process.js';
 import { stopStack } from '../../support/stack.js';
 import { temporalCli } from '../../support/temporal-cli.js';
+import { apiClient } from '../../support/wire.js';
+import packageJson from '../../../package.json' with { type: 'json' };
 
 /** One user's session with the app that a `before` hook has installed into the project. */
 export function itRunsAsInstalled(project: () => Project): void {
   let launcher: TestProcess | undefined;
   let api: string;
+  let services: ShopServices | undefined;
+  let behaviors: Record<string, Behavior> = {};
   let installed: readonly string[];
 
   const inProject = (...path: string[]): string => join(project().folder, ...path);
@@ -25,6 +30,7 @@ export function itRunsAsInstalled(project: () => Project): void {
     (await readdir(inProject(folder), { recursive: true })).sort();
 
   after(async () => {
+    await services?.close();
     if (launcher === undefined || (await living([launcher.pid])).length === 0) return;
     process.kill(launcher.pid, 'SIGTERM');
     await launcher.exitCode;
@@ -47,7 +53,8 @@ export function itRunsAsInstalled(project: () => Project): void {
     await stopStack();
     const ports = await freeStackPorts();
     api = `http://127.0.0.1:${ports['PORT'] ?? ''}`;
-    const env = { ...ports, PATH: USER_PATH, TEMPORAL_CLI_PATH: (await temporalCli()).path };
+    services = await startShopServices(({ name }) => behaviors[name] ?? 'works');
+    const env = { ...ports, ...services.env, PATH: USER_PATH, TEMPORAL_CLI_PATH: (await temporalCli()).path };
     launcher = startProcess(bin(), ['start'], { cwd: project().folder, env });
     await launcher.prints('Ctrl-c drains');
 
@@ -66,6 +73,23 @@ export function itRunsAsInstalled(project: () => Project): void {
 
     assert.match(placed, /^ORD-\w+ +confirmed$/m);
     assert.equal(await cli('stock', 'get', 'BOOK'), 'BOOK: 5 on hand, 2 reserved, 3 available\n');
+  });
+
+  it('runs the checks and steps that its settings name', async () => {
+    const { post, send } = apiClient(api);
+    const place = () => post({ userId: 'ada', amount: 100 }, { headers: { prefer: 'wait=60' } });
+    behaviors = { fraud: 'rejects' };
+    assert.equal((await place()).json['step'], 'check#fraud');
+    behaviors = { label: 'waits' };
+    const { status, json } = await place();
+    const orderId = String(json['orderId']);
+    assert.equal(status, 202);
+
+    behaviors = {};
+    await send(`/orders/${orderId}/wake`);
+
+    assert.match(await cli('watch', orderId), /Order confirmed/);
+    assert.match(await cli('status', orderId), /receipt of custom#label: ORD-/);
   });
 
   it('stops cleanly, with its data in the current folder and node_modules unchanged', async () => {

@@ -20,6 +20,8 @@ OTEL_EXPORTER_OTLP_HEADERS: { to: [api, worker, payment, inventory], mayBePlain:
 # For URLs with a password. The first two replace payment.url and inventory.url.
 PAYMENT_URL: { to: [api, worker] }
 INVENTORY_URL: { to: [api, worker] }
+ORDER_CHECKS: { to: [api, worker], mayBePlain: true }
+ORDER_STEPS: { to: [api, worker], mayBePlain: true }
 HTTPS_PROXY: { to: [api, worker, payment], mayBePlain: true }
 HTTP_PROXY: { to: [api, worker, payment], mayBePlain: true }
 TEMPORAL_API_KEY: { to: [api, worker, migrate] }

@@ -144,6 +144,7 @@ export function createOutcomes<Input>(
       saga.id,
       planOf(saga),
       isExplained ? cancelledOutcome(reason) : outcome,
+      recalled,
     );
     if (!isExplained) return steps;
     // Legacy code shows in the history only that a compensation was due. If nobody has resolved it, it has succeeded.

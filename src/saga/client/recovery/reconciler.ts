@@ -61,7 +61,7 @@ export async function reconcileOnce(
     await recoverAll(saga, rows);
     if (!('restoreRows' in saga)) continue;
     // Thousands of sagas may wait. Wait checks notice a lost workflow, so Temporal is asked only about suspects.
-    const seconds = shortestWaitSeconds(saga);
+    const seconds = waitSecondsByStep(saga);
     const suspects = hasWaitChecks
       ? await store.suspectWaiting(untouchedSeconds, seconds, MAX_SAGAS, onUnreadable)
       : [];
@@ -155,10 +155,10 @@ export async function reconcileOnce(
   }
 }
 
-/** 0 if no step has `wait`, as a row may still wait under an earlier definition. */
-function shortestWaitSeconds({ definition, options }: SagaRuntime): number {
-  const deadlines = Object.values(definition.steps).flatMap(({ wait }) =>
-    wait ? waitDeadlineMs(wait, options.limits) / 1_000 : [],
+function waitSecondsByStep({ definition, options }: SagaRuntime): Record<string, number> {
+  return Object.fromEntries(
+    Object.entries(definition.steps).flatMap(([name, { wait }]) =>
+      wait ? [[name, waitDeadlineMs(wait, options.limits) / 1_000]] : [],
+    ),
   );
-  return deadlines.length === 0 ? 0 : Math.min(...deadlines);
 }

@@ -69,6 +69,8 @@ export async function readRunFacts(
   const open = new Map<string, Call | { readonly activityId: string }>();
   const inDoubt = new Set<string>();
   const called = new Set<string>();
+  /** By activity type, how many local calls there were. */
+  const markers = new Map<string, number>();
   let reason: string | undefined;
   const decode = (payloads?: Payload[] | null, activityId?: string, index = 0): Promise<unknown> =>
     decodePayload(client, run.workflowId, payloads?.[index], activityId);
@@ -177,11 +179,8 @@ export async function readRunFacts(
     if (ABORTS.includes(activity.type))
       onAborted(await decodeLocal(marker?.['result']?.payloads?.[0]));
 
-    // The marker has no key, so only the activity identifies the step.
-    const [record, other] = planned.filter(
-      ({ name }) => findStep(definition, name)?.run === activity.type,
-    );
-    const step = record && !other ? findStep(definition, record.name) : undefined;
+    const record = stepOfMarker(activity.type);
+    const step = record && findStep(definition, record.name);
     const thrown = failure?.applicationFailureInfo ?? failure?.cause?.applicationFailureInfo;
     if (!record || !step || (failure && step.rejections?.[thrown?.type ?? ''] === undefined))
       return;
@@ -190,6 +189,17 @@ export async function readRunFacts(
       : (Object(await decodeLocal(marker?.['result']?.payloads?.[0])) as StepResult).result;
     const details = detailsOf(reported, step.details);
     if (details) update(record.name, { details });
+    // Items share their reasons, so the outcome does not say which of them have succeeded.
+    if (step.each && !failure && !isPending(reported)) update(record.name, { state: 'done' });
+  }
+
+  /** A marker has no key, so only its activity identifies the step. The items of a step leave one each, in turn. */
+  function stepOfMarker(activity: string): StepRecord | undefined {
+    const records = planned.filter(({ name }) => findStep(definition, name)?.run === activity);
+    const earlier = markers.get(activity) ?? 0;
+    markers.set(activity, earlier + 1);
+    const declared = new Set(records.map(({ name }) => findStep(definition, name)));
+    return declared.size === 1 ? records[earlier] : undefined;
   }
 
   /** A repair learns here of the actions from before its start. Version 1 nests the decision. */

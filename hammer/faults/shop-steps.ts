@@ -1,0 +1,19 @@
+import { createRandom } from '../random.js';
+import type { Behavior, ShopCall } from '../shop-services.js';
+
+/** Longer than the step deadline, and than the time after which a compensation is stuck. */
+const OUTAGE_MS = 8_000;
+
+/** Chooses how the shop's services treat each call. Every fault passes by itself. */
+export function shopStepFaults(seed: string): (call: ShopCall) => Behavior {
+  const random = createRandom(seed, 'shop steps');
+  /** By key. */
+  const outageEnds = new Map<string, number>();
+  return ({ name, key, isCompensation }) => {
+    if (!outageEnds.has(key)) outageEnds.set(key, random.chance(0.015) ? Date.now() + OUTAGE_MS : 0);
+    if (Date.now() < (outageEnds.get(key) ?? 0)) return random.pick(['fails', 'is late']);
+    if (random.chance(0.02)) return 'rejects';
+    if (random.chance(0.05)) return random.pick(['fails', 'loses its response']);
+    return name !== 'fraud' && !isCompensation && random.chance(0.05) ? 'waits' : 'works';
+  };
+}

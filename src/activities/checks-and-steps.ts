@@ -1,0 +1,96 @@
+/** Calls the services in `ORDER_CHECKS` and `ORDER_STEPS`. */
+import { log } from '@temporalio/activity';
+import { ORDER_REJECTED, plannedNameOf, SHOP_SETTINGS } from '../domain/added-steps.js';
+import type { ShopStepKind } from '../domain/added-steps.js';
+import { FAILURES } from '../domain/failures.js';
+import type { Order } from '../domain/order.js';
+import { SHOP_FIELD_FLAWS } from '../platform/downstream/details.js';
+import type { ShopService, ShopServices } from '../platform/downstream/shop-services.js';
+import type { StepAttempt, StepRecord } from '../saga/model/index.js';
+import { postCompensation, postStep } from './downstream.js';
+import type { Keyed } from './downstream.js';
+
+export type ShopCall = Keyed & { readonly name: string };
+
+/** An order's row. No history has its user, reference and metadata. */
+export interface StoredOrder {
+  readonly input: Order;
+  readonly userId: string | null;
+  readonly reference: string | null;
+  readonly metadata: Readonly<Record<string, string>>;
+  readonly steps: readonly StepRecord[];
+}
+
+export type ReadOrder = (tenant: string, orderId: string) => Promise<StoredOrder | undefined>;
+
+export function shopStepActivities(services: ShopServices, read: ReadOrder) {
+  return {
+    /**
+     * A check need not repeat its result. If it rejected an order that it had passed before a restore of Temporal, the
+     * workflow would not know of the charge. So it is not called once the row shows that it has passed.
+     */
+    async runCheck(call: ShopCall, attempt: StepAttempt): Promise<object> {
+      const order = await orderOf(call, attempt);
+      const [own, ...later] = order.steps.slice(order.steps.findIndex(({ key }) => key === call.key));
+      const hasPassed = own?.state === 'done' || later.some(({ startedAt }) => startedAt);
+      return hasPassed ? { ...own?.details } : run('check', call, order, attempt);
+    },
+
+    runCustomStep: async (call: ShopCall, attempt: StepAttempt): Promise<object> =>
+      run('custom', call, await orderOf(call, attempt), attempt),
+
+    /** Reverses the step, or blocks it if it has not arrived. The step keeps its details. */
+    async compensateCustomStep(
+      { key, orderId, name, stepKey }: ShopCall & { readonly stepKey: string },
+      attempt: StepAttempt,
+    ): Promise<{ outcome: string }> {
+      const label = `${plannedNameOf('custom', name)} compensation`;
+      const { outcome } = await postCompensation(serviceOf('custom', name), attempt, {
+        path: '/compensations',
+        label,
+        key,
+        body: { orderId, stepKey },
+        name: label,
+        outcome: 'compensated',
+      });
+      return { outcome };
+    },
+  };
+
+  function run(
+    kind: ShopStepKind,
+    { key, orderId, name }: ShopCall,
+    { input, userId, reference, metadata }: StoredOrder,
+    attempt: StepAttempt,
+  ): Promise<object> {
+    const { amountMinor: amount, currency, items } = input;
+    const service = serviceOf(kind, name);
+    return postStep(service, attempt, {
+      path: service.path,
+      label: plannedNameOf(kind, name),
+      key,
+      body: { orderId, amount, currency, items, userId, reference, metadata },
+      isDone: (body) => body['stepKey'] === key,
+      isPending: (body) => kind === 'custom' && body['stepKey'] === key,
+      rejections: { [ORDER_REJECTED]: FAILURES.orderRejected },
+      flaws: SHOP_FIELD_FLAWS,
+    });
+  }
+
+  /** @throws Error, which is retried. The reconciler brings back a row that a restore has lost. */
+  async function orderOf({ orderId }: ShopCall, attempt: StepAttempt): Promise<StoredOrder> {
+    const order = await read(attempt.tenant ?? '', orderId);
+    if (order === undefined) throw new Error('Postgres does not have the order');
+    attempt.signal.throwIfAborted();
+    return order;
+  }
+
+  /** @throws Error, which is retried, because another worker may have the entry. */
+  function serviceOf(kind: ShopStepKind, name: string): ShopService {
+    const service = services[kind].find((one) => one.name === name);
+    if (service !== undefined) return service;
+    const message = `${SHOP_SETTINGS[kind]} of this worker has no entry "${name}", which the order needs`;
+    log.error(message);
+    throw new Error(message);
+  }
+}

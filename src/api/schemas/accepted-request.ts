@@ -1,0 +1,28 @@
+import { Type } from 'typebox';
+import type { Static } from 'typebox';
+import { Warning } from '../../orders/document-schemas.js';
+import { oneOf, orderId, sagaId } from '../../orders/schema-parts.js';
+import type { SagaRow } from '../../saga/postgres/index.js';
+import { component } from '../openapi/components.js';
+
+export const AcceptedRequest = component(
+  'AcceptedRequest',
+  Type.Object({
+    orderId,
+    sagaId,
+    status: oneOf(
+      ['processing', 'cancelled'],
+      '`cancelled` means that the order has already ended.',
+    ),
+    warning: Type.Optional(Warning),
+  }),
+);
+
+/** Like every 202, it says only `processing`, unless the order has ended. */
+export function stateOf({ id, workflowId, status }: SagaRow): Static<typeof AcceptedRequest> {
+  return {
+    orderId: id,
+    sagaId: workflowId,
+    status: status === 'cancelled' ? status : 'processing',
+  };
+}

@@ -1,0 +1,71 @@
+/** Checks `ORDER_CHECKS` and `ORDER_STEPS`. A deployment that does not use them gets no line. */
+import { entriesIn, SHOP_SETTINGS, SHOP_STEP_KINDS } from '../../domain/added-steps.js';
+import type { ShopStepKind } from '../../domain/added-steps.js';
+import { createOrderReader } from '../../orders/store/orders.js';
+import { limitsOf } from '../../platform/config.js';
+import type { Config, Service } from '../../platform/config.js';
+import { callService } from '../../platform/downstream/client.js';
+import { byPlannedName } from '../../platform/downstream/shop-services.js';
+import { commandPool } from '../../platform/postgres/pool.js';
+import { levelOf, LEVELS } from '../../platform/postgres/upgrade-level.js';
+import { TIMEOUT_MS } from './api-checks.js';
+import { check, fail, ok, warn } from './check.js';
+import type { Check, Result } from './check.js';
+
+/** Wrong credentials, or a gateway without its service. */
+const SUSPECT_STATUSES = new Set([401, 407, 502, 503, 504]);
+
+interface Stored {
+  readonly level: number;
+  /** The steps of the open orders. */
+  readonly planned: readonly string[];
+}
+
+export async function shopStepChecks(config: Config): Promise<readonly Check[]> {
+  const services = [...byPlannedName(config.shopServices)].map(([name, service]) =>
+    check(name, `Start the service at ${service.url}, or correct its URL.`, () => probe(service)),
+  );
+  const stored = await readStored(config);
+  const settings = stored ? SHOP_STEP_KINDS.flatMap((kind) => ofSetting(config, kind, stored)) : [];
+  return [...settings, ...(await Promise.all(services))];
+}
+
+function ofSetting(config: Config, kind: ShopStepKind, { level, planned }: Stored): Check[] {
+  const name = SHOP_SETTINGS[kind];
+  const entries = config.shopServices[kind].map((service) => service.name);
+  const used = entriesIn(planned, kind);
+  const missing = used.filter((entry) => !entries.includes(entry));
+  if (missing.length > 0) {
+    const todo = `Keep an entry in ${name} of the workers until its orders have ended.`;
+    return [{ name, ...fail(`lacks ${missing.join(', ')}, which open orders need`, todo) }];
+  }
+  if (entries.length === 0) return [];
+  if (level < LEVELS.shopSteps) {
+    const detail = `needs level ${LEVELS.shopSteps}, so the API refuses new orders`;
+    return [{ name, ...fail(detail, 'Run: npx order-saga upgrade') }];
+  }
+  return [{ name, ...ok(`${entries.join(', ')}; open orders need ${used.join(', ') || 'none'}`) }];
+}
+
+/** The contract has no call without an effect, so any response to a GET counts, also a 404. */
+async function probe(service: Service): Promise<Result> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const { status } = await callService(service, { method: 'GET', path: '' }, signal);
+  return SUSPECT_STATUSES.has(status)
+    ? warn(`${service.url} returns ${status}`, 'Check the service, and the credentials in its URL.')
+    : ok(`${service.url} responds`);
+}
+
+/** @returns undefined if Postgres cannot be read, which "schema of orders" reports. */
+async function readStored(config: Config): Promise<Stored | undefined> {
+  if (config.databaseUrl === undefined) return undefined;
+  const pool = commandPool('doctor', config.databaseUrl, { connectTimeoutMs: TIMEOUT_MS });
+  try {
+    const planned = await createOrderReader(pool, limitsOf(config)).plannedSteps();
+    return { planned, level: await levelOf(pool) };
+  } catch {
+    return undefined;
+  } finally {
+    await pool.end();
+  }
+}

@@ -1,0 +1,62 @@
+/** The lists `ORDER_CHECKS` and `ORDER_STEPS`. */
+import { plannedNameOf, SHOP_STEP_KINDS } from '../../domain/added-steps.js';
+import type { ShopStepKind } from '../../domain/added-steps.js';
+import { ENCODE_PASSWORD, hintFor } from '../variables.js';
+import type { Variables } from '../variables.js';
+import { toService } from './service.js';
+import type { Service } from './service.js';
+
+const MAX_ENTRIES = 10;
+
+export interface ShopService extends Service {
+  readonly name: string;
+  /** Of the forward call: the slash at the end of the URL, if it has one. Django, for one, needs it. */
+  readonly path: string;
+}
+
+export type ShopServices = Readonly<Record<ShopStepKind, readonly ShopService[]>>;
+
+/** All services by their names on an order, such as `check#fraud`. */
+export const byPlannedName = (services: ShopServices): ReadonlyMap<string, ShopService> =>
+  new Map(
+    SHOP_STEP_KINDS.flatMap((kind) =>
+      services[kind].map((service) => [plannedNameOf(kind, service.name), service]),
+    ),
+  );
+
+/** Reports only the first bad entry, because the next may be the rest of a password with a comma. */
+export function readShopServices(variables: Variables, setting: string): readonly ShopService[] {
+  const entries = (variables.text(setting) ?? '').split(/[,\r\n]/).flatMap((one) => one.trim() || []);
+  const services: ShopService[] = [];
+  for (const [index, entry] of entries.entries()) {
+    const [, name = '', url = ''] = /^([^=]*?)\s*=\s*(.*)$/s.exec(entry) ?? [];
+    const isShown = /^[\p{L}\w .-]{1,64}$/u.test(name) && (url.includes('://') || !url.includes('@'));
+    const where = `${setting}: entry ${index + 1}${isShown ? ` (${name})` : ''}`;
+    const flaw = flawOfName(name, services) ?? flawOfUrl(url);
+    if (flaw !== undefined) {
+      variables.reject(`${where} ${flaw}${hintFor(entry)}`);
+      break;
+    }
+    const service = toService(variables, { url: where, token: '' }, url, undefined);
+    services.push({ ...service, name, path: trailingSlashOf(url) });
+  }
+  return services;
+}
+
+export const trailingSlashOf = (url: string): string =>
+  new URL(url).pathname.endsWith('/') ? '/' : '';
+
+function flawOfName(name: string, earlier: readonly ShopService[]): string | undefined {
+  if (!/^[a-z0-9-]{1,64}$/.test(name))
+    return 'must be name=URL, the name 1–64 lower-case letters, digits and hyphens.';
+  if (earlier.some((one) => one.name === name)) return 'has the name of an earlier entry.';
+  return earlier.length < MAX_ENTRIES ? undefined : `is past the limit of ${MAX_ENTRIES} entries.`;
+}
+
+function flawOfUrl(url: string): string | undefined {
+  // A second entry would pass for a part of this URL, and never run.
+  if (/\s|[;|][\w-]+=https?:/i.test(url))
+    return 'has more text after its URL. Separate entries with commas.';
+  if (/^https?:\/\//i.test(url) && URL.canParse(url)) return undefined;
+  return `must have a URL with a host, that begins with http:// or https://.${ENCODE_PASSWORD} Write a comma as %2C.`;
+}

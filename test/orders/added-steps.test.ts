@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { MockActivityEnvironment } from '@temporalio/testing';
+import { postStep } from '../../src/activities/downstream.js';
+import { responseOf } from '../../src/orders/responses.js';
+import { detailsOf, shownDetailsOf } from '../../src/orders/steps.js';
+import { cancelledOutcome } from '../../src/saga/model/index.js';
+import { startServer } from '../support/local-server.js';
+
+describe('a step in the code of the workflow', () => {
+  for (const reason of ['an-undeclared-reason', 'constructor']) {
+    it(`ends its order with 422 after saga.reject('${reason}')`, () => {
+      const { status, body } = responseOf(cancelledOutcome(reason), 'ORD-1', 'order-1', {});
+
+      const { type, code } = JSON.parse(body) as Record<string, unknown>;
+      assert.deepEqual([status, type, code], [422, '/problems/order-rejected', reason]);
+    });
+  }
+
+  it('reports the fields of a response that it declares', async () => {
+    const { url, close } = await startServer((_request, response) =>
+      response.writeHead(201).end('{"score":0,"caseId":"c 1","other":1}'),
+    );
+    const { signal } = new AbortController();
+    const attempt = { signal, retryDelayMs: () => undefined, detailFields: ['score', 'caseId'] };
+    const call = { path: '/', key: 'k', body: {}, isDone: () => true };
+
+    const result = await new MockActivityEnvironment()
+      .run(() => postStep({ url, token: undefined }, attempt, call))
+      .finally(close);
+
+    assert.deepEqual(result, { score: 0, caseId: 'c 1' });
+  });
+
+  it('shows its details, which replace none of the payment', () => {
+    const steps = [
+      { name: 'payment', state: 'done', details: { paymentId: 'pi_1' } },
+      { name: 'giftCard', state: 'done', details: { paymentId: 'gc_1', outcome: 'voided' } },
+    ] as const;
+
+    assert.deepEqual(detailsOf(steps), { paymentId: 'pi_1' });
+    assert.deepEqual(steps.map(shownDetailsOf), [undefined, { paymentId: 'gc_1' }]);
+  });
+});
