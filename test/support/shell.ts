@@ -1,7 +1,7 @@
 import { execute } from './process.js';
 
 /** The variables that replace the manual's ports 3000, 3001 and so on. */
-const PORTS = ['PORT', 'PAYMENT_PORT', 'INVENTORY_PORT', 'POINTS_PORT'] as const;
+const PORTS = ['PORT', 'PAYMENT_PORT', 'INVENTORY_PORT', 'POINTS_PORT', 'FRAUD_PORT'] as const;
 
 export interface Shell {
   /** The last value that a block gave `ORDER_ID`. */

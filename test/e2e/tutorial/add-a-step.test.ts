@@ -25,7 +25,7 @@ import type { World } from '../../support/world.js';
 import { openTerminal, openTutorial, stop } from './reader.js';
 
 // Each test depends on the previous one.
-describe('the last section of tutorial.md, pasted into a clone,', function () {
+describe('the sections of your-shop.md on steps, pasted into a clone,', function () {
   this.timeout(240_000);
   this.bail(true);
   const running: TestProcess[] = [];
@@ -34,7 +34,7 @@ describe('the last section of tutorial.md, pasted into a clone,', function () {
   let directory: string;
   let shell: Shell;
   let soldOut: string;
-  const { take, left } = openTutorial('added step');
+  const { take, left } = openTutorial('docs/your-shop.md', '## Your checks and steps');
 
   before(async () => {
     const { DATA_DIR, ...base } = await stackEnvironment();
@@ -43,7 +43,7 @@ describe('the last section of tutorial.md, pasted into a clone,', function () {
     const pointsPort = String(await freePort());
     folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-tutorial-')));
     chmodSync(folder, 0o711);
-    env = { ...base, HOME: folder, POINTS_PORT: pointsPort };
+    env = { ...base, HOME: folder, POINTS_PORT: pointsPort, FRAUD_PORT: String(await freePort()) };
     directory = join(folder, 'order-saga');
     shell = openShell(env, env);
     // Replaces the tutorial's first section, which tutorial.test.ts runs.
@@ -56,8 +56,19 @@ describe('the last section of tutorial.md, pasted into a clone,', function () {
     await rm(folder, { recursive: true, force: true });
   });
 
+  it('rejects an order at the fraud check, with settings alone', async () => {
+    await begin(/fraud-check/, 'Listening on');
+    await begin(/loyalty-points/, 'Listening on');
+    assert.match(await paste(/conformance -- check/), / kept, 0 broken.* kept, 0 broken/s);
+    await begin(/^ORDER_CHECKS=/, 'Order Saga runs.');
+    const risky = take(/risky-1/);
+
+    assert.match(await run(risky), /"step":"check#fraud","code":"too-risky"/);
+    assert.match(await run(risky.replace('risky-1', 'small').replace('500000', '500')), /confirmed/);
+    await stop(running.at(-1)!);
+  });
+
   it('has a service that keeps the contract, and breaks it without its tombstone', async () => {
-    await begin(/service\.ts/, 'Listening on');
     const check = take(/npm run conformance/);
 
     assert.match(await run(check), / kept, 0 broken/);
@@ -116,6 +127,10 @@ describe('the last section of tutorial.md, pasted into a clone,', function () {
         ['inventory', `${shell.orderId}:inv`, 'done'],
       ],
     );
+  });
+
+  it('passes its time-skipping test', async () => {
+    assert.match(await paste(/points\.test/), /1 passing/);
   });
 
   it('has no block that was not pasted', () => {

@@ -9,14 +9,11 @@ import { blocksOf } from '../../support/shell.js';
 /** The first `npm start` of a clone builds it. */
 const START_MS = 200_000;
 
-const LAST_SECTION = '\n## Add a step to the order saga\n';
-
-/** The shell blocks of one part of the tutorial, in their order. The two parts together are the whole page. */
-export function openTutorial(part: 'new saga' | 'added step') {
-  const page = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');
-  const at = page.indexOf(LAST_SECTION);
-  assert.notEqual(at, -1);
-  const blocks = [...blocksOf(part === 'new saga' ? page.slice(0, at) : page.slice(at))];
+/** The shell blocks of a page, in their order. @param from the heading to begin at. */
+export function openTutorial(file: string, from = '# ') {
+  const page = readFileSync(join(ROOT, file), 'utf8');
+  assert.ok(page.includes(from));
+  const blocks = [...blocksOf(page.slice(page.indexOf(from)))];
   return {
     /** Returns the next block, which must match `expected`. */
     take: (expected: RegExp): string => {

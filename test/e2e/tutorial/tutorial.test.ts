@@ -14,7 +14,7 @@ import { openTerminal, openTutorial, stop } from './reader.js';
 describe('tutorial.md, pasted into an empty folder,', function () {
   this.timeout(400_000);
   this.bail(true);
-  const { take, left } = openTutorial('new saga');
+  const { take, left } = openTutorial('docs/tutorial.md');
   const running: TestProcess[] = [];
   let project: Project;
   let cwd: string;

@@ -22,7 +22,8 @@ describe('the tutorial', () => {
 
   it('shows a line of a patch that still applies', () => {
     const patch = 'examples/loyalty-points/add-step.patch';
-    const [, line = ''] = /^```ts\n(await saga\.step\('points'.*)$/m.exec(page) ?? [];
+    const guide = readFileSync(join(ROOT, 'docs/your-shop.md'), 'utf8');
+    const [, line = ''] = /^```ts\n(await saga\.step\('points'.*)$/m.exec(guide) ?? [];
     const text = readFileSync(join(ROOT, patch), 'utf8');
 
     assert.ok(line !== '' && text.includes(line));
