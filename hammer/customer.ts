@@ -29,7 +29,9 @@ export async function actAsCustomer(
   if (order === undefined || url === undefined) return;
   if (new URL(url).hostname !== '127.0.0.1')
     throw new Error(`The redirect leaves loopback: ${url}`);
-  const waitingSince = Date.parse(order.steps.find(({ name }) => name === 'payment')?.waitingSince ?? '');
+  const waitingSince = Date.parse(
+    order.steps.find(({ name }) => name === 'payment')?.waitingSince ?? '',
+  );
   const rivalInMs = {
     nothing: 0,
     cancel: 100,

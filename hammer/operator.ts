@@ -57,7 +57,8 @@ export function createOperator(product: Product, clients: Clients, seed: string)
 
   async function help(document: OrderDocument, step: string): Promise<void> {
     const { orderId } = document;
-    if (step.startsWith('custom#') || random.chance(0.65)) await tell('retry-undo', orderId, step, 'the service is fixed');
+    if (step.startsWith('custom#') || random.chance(0.65))
+      await tell('retry-undo', orderId, step, 'the service is fixed');
     // Resolve only after a certain success. Otherwise a cancelled order could keep its money.
     else if (await settleByHand(document, step))
       await tell('resolve-undo', orderId, step, 'settled by hand');

@@ -251,7 +251,7 @@ export async function startProduct(
     payment: local('PAYMENT_PORT'),
     inventory: local('INVENTORY_PORT'),
     stripe,
-shop,
+    shop,
     temporalAddress: `127.0.0.1:${port('TEMPORAL_PORT')}`,
     links,
     tokenOf,

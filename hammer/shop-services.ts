@@ -41,21 +41,23 @@ export async function startShopServices(
   const lines: StepLine[] = [];
   const states = new Map<string, StepLine['kind']>();
 
-  const { url, close } = await serveOnLoopback(({ method, url: path = '', headers }, text, response) => {
-    if (method !== 'POST') return void response.writeHead(405).end();
-    const [, name = '', action] = path.split('/');
-    const key = String(headers['idempotency-key']);
-    const body = JSON.parse(text) as ShopCall['body'];
-    const call = { name, isCompensation: action === 'compensations', key, headers, body };
-    const behavior = behaviorOf(call);
-    const respond = (): void => {
-      const [status, reply] = replyTo(call, behavior);
-      if (behavior === 'loses its response') response.destroy();
-      else response.writeHead(status).end(JSON.stringify(reply));
-    };
-    if (behavior === 'is late') setTimeout(respond, LATE_MS).unref();
-    else respond();
-  });
+  const { url, close } = await serveOnLoopback(
+    ({ method, url: path = '', headers }, text, response) => {
+      if (method !== 'POST') return void response.writeHead(405).end();
+      const [, name = '', action] = path.split('/');
+      const key = String(headers['idempotency-key']);
+      const body = JSON.parse(text) as ShopCall['body'];
+      const call = { name, isCompensation: action === 'compensations', key, headers, body };
+      const behavior = behaviorOf(call);
+      const respond = (): void => {
+        const [status, reply] = replyTo(call, behavior);
+        if (behavior === 'loses its response') response.destroy();
+        else response.writeHead(status).end(JSON.stringify(reply));
+      };
+      if (behavior === 'is late') setTimeout(respond, LATE_MS).unref();
+      else respond();
+    },
+  );
   const entry = (name: string): string => `${name}=${url.replace('//', '//shop:s3cret@')}/${name}`;
   const env = { ORDER_CHECKS: entry('fraud'), ORDER_STEPS: `${entry('points')},${entry('label')}` };
   return { env, lines, close };
@@ -85,7 +87,11 @@ export async function startShopServices(
     return [200, { outcome: write(call, stepKey, state === 'done' ? 'compensated' : 'voided') }];
   }
 
-  function write({ name, body }: ShopCall, stepKey: string, kind: StepLine['kind']): StepLine['kind'] {
+  function write(
+    { name, body }: ShopCall,
+    stepKey: string,
+    kind: StepLine['kind'],
+  ): StepLine['kind'] {
     states.set(stepKey, kind);
     lines.push({ orderId: body.orderId, name, kind });
     return kind;

@@ -8,7 +8,14 @@ import { SHOP_STEP_RULES } from './shop-steps.js';
 import type { Violation } from './violation.js';
 import { WEBHOOK_RULES } from './webhooks.js';
 
-const RULES = [...LEDGER_RULES, ...ORDER_RULES, ...REFUND_RULES, ...WEBHOOK_RULES, ...MONEY_RULES, ...SHOP_STEP_RULES];
+const RULES = [
+  ...LEDGER_RULES,
+  ...ORDER_RULES,
+  ...REFUND_RULES,
+  ...WEBHOOK_RULES,
+  ...MONEY_RULES,
+  ...SHOP_STEP_RULES,
+];
 
 /**
  * Checks a run against the clients' responses, the ledgers and the history replays. The checker

@@ -119,7 +119,9 @@ const RESPONSES: readonly (readonly [string, RegExp])[] = [
 const isConfirmedAfterWait = (entry: Entry): boolean =>
   entry.type === 'order' &&
   entry.document?.status === 'confirmed' &&
-  entry.document.steps.some(({ name, waitingSince }) => name === 'payment' && waitingSince !== undefined);
+  entry.document.steps.some(
+    ({ name, waitingSince }) => name === 'payment' && waitingSince !== undefined,
+  );
 
 const ENTRIES: readonly (readonly [string, (entry: Entry) => boolean])[] = [
   ['a pending payment that was confirmed', isConfirmedAfterWait],

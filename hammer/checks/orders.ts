@@ -220,7 +220,12 @@ const RESPONSES: Partial<Record<Invoke['request'], Responses>> = {
     402: ['payment-declined', 'payment-expired'],
     409: ['request-in-progress', 'idempotency-key-reused'],
     422: ['out-of-stock', 'order-cancelled', 'order-rejected'],
-    502: ['payment-unavailable', 'inventory-unavailable', 'check-unavailable', 'custom-unavailable'],
+    502: [
+      'payment-unavailable',
+      'inventory-unavailable',
+      'check-unavailable',
+      'custom-unavailable',
+    ],
   },
   refund: {
     ...OF_KEYED_REQUESTS,

@@ -13,7 +13,8 @@ export const SHOP_STEP_RULES: readonly Rule[] = [
     for (const orderId of new Set([...orders.keys(), ...byOrder.keys()])) {
       const { document, charges = [] } = orders.get(orderId) ?? {};
       const count = (name: string, kind: StepLine['kind']): number =>
-        byOrder.get(orderId)?.filter((line) => line.name === name && line.kind === kind).length ?? 0;
+        byOrder.get(orderId)?.filter((line) => line.name === name && line.kind === kind).length ??
+        0;
       if (charges.length > 0 && count('fraud', 'done') === 0)
         yield broken('I23', 'it was charged without passing the check', orderId);
       for (const name of STEPS) {

@@ -10,7 +10,8 @@ export function shopStepFaults(seed: string): (call: ShopCall) => Behavior {
   /** By key. */
   const outageEnds = new Map<string, number>();
   return ({ name, key, isCompensation }) => {
-    if (!outageEnds.has(key)) outageEnds.set(key, random.chance(0.015) ? Date.now() + OUTAGE_MS : 0);
+    if (!outageEnds.has(key))
+      outageEnds.set(key, random.chance(0.015) ? Date.now() + OUTAGE_MS : 0);
     if (Date.now() < (outageEnds.get(key) ?? 0)) return random.pick(['fails', 'is late']);
     if (random.chance(0.02)) return 'rejects';
     if (random.chance(0.05)) return random.pick(['fails', 'loses its response']);

@@ -31,7 +31,9 @@ export function shopStepActivities(services: ShopServices, read: ReadOrder) {
      */
     async runCheck(call: ShopCall, attempt: StepAttempt): Promise<object> {
       const order = await orderOf(call, attempt);
-      const [own, ...later] = order.steps.slice(order.steps.findIndex(({ key }) => key === call.key));
+      const [own, ...later] = order.steps.slice(
+        order.steps.findIndex(({ key }) => key === call.key),
+      );
       const hasPassed = own?.state === 'done' || later.some(({ startedAt }) => startedAt);
       return hasPassed ? { ...own?.details } : run('check', call, order, attempt);
     },

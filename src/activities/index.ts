@@ -3,7 +3,8 @@ import type { shopStepActivities } from './checks-and-steps.js';
 import { inventoryActivities } from './inventory.js';
 import { paymentActivities } from './payment.js';
 
-export type Activities = ReturnType<typeof createActivities> & ReturnType<typeof shopStepActivities>;
+export type Activities = ReturnType<typeof createActivities> &
+  ReturnType<typeof shopStepActivities>;
 
 /**
  * @param service reads `<NAME>_URL` and `<NAME>_TOKEN` from the configuration.

@@ -108,9 +108,10 @@ After ctrl-c, run the same command to retry those that are still stuck.`,
     .argument('[order]', 'an order id, ORD-…')
     .argument('[step]', STEP_HELP, parseStep)
     .option(
-        '--all <step>',
-        'retry every stuck compensation of this step, for all tenants',
-       parseStep)
+      '--all <step>',
+      'retry every stuck compensation of this step, for all tenants',
+      parseStep,
+    )
     .option('-u, --user <id>', 'with --all: only orders of this user')
     .action((order: string | undefined, step: StepName | undefined, options: RetryOptions) =>
       run(options, (context) => retry(context, order, step, options)),

@@ -24,7 +24,7 @@ export const USES = {
     ...RECORDS,
     TEMPORAL,
     'ORDER_(?:CHECKS|STEPS)',
-'ORDER_SAGA_URL|PORT|.*_KEYS|(?:PAYMENT|INVENTORY|STRIPE)_.*|.*_SECONDS',
+    'ORDER_SAGA_URL|PORT|.*_KEYS|(?:PAYMENT|INVENTORY|STRIPE)_.*|.*_SECONDS',
   ),
   conformance: {
     payment: names(PAYMENT, PROXY),

@@ -35,7 +35,8 @@ export function verbsOf(steps: readonly StepDocument[], name: string): ReturnTyp
   if (name !== 'payment' || capture === undefined) return labelsOf(name);
   if (isHold(steps)) return { run: 'Authorize', compensate: 'Release hold' };
   const isCharged =
-    capture.state === 'done' || steps.some((step) => step.name === name && step.compensationOutcome === 'refunded');
+    capture.state === 'done' ||
+    steps.some((step) => step.name === name && step.compensationOutcome === 'refunded');
   return { run: 'Authorize', compensate: isCharged ? 'Refund' : 'Release hold or refund' };
 }
 

@@ -144,7 +144,8 @@ function stepStatement(order: OrderMoney): string {
   return `Payment of ${amount} ${isWaiting ? 'pending' : 'in progress'}`;
 }
 
-const isRunningAddedStep = ({ name, state }: Call): boolean => state === 'running' && isAddedStep(name);
+const isRunningAddedStep = ({ name, state }: Call): boolean =>
+  state === 'running' && isAddedStep(name);
 
 /** The same statement from a saga's own steps, for the Web UI and the log. */
 export function sagaMoneyStatement(

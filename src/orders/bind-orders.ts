@@ -73,7 +73,10 @@ function orderListener(logger: FastifyBaseLogger): StoreListener<Order> {
     onEnded: (order, { outcome, steps }, seconds) => {
       const { orderId, amountMinor, currency } = order;
       const reason = outcome.status === 'cancelled' ? outcome.reason : undefined;
-      ordersEnded.inc({ outcome: outcome.status, reason: reason ? declaredReasonOf(reason) : 'none' });
+      ordersEnded.inc({
+        outcome: outcome.status,
+        reason: reason ? declaredReasonOf(reason) : 'none',
+      });
       orderSeconds.observe({ outcome: outcome.status }, seconds);
       const money = (): string => sagaMoneyStatement(order, steps);
       const hadOperator = steps.some(({ interventions }) => interventions?.length);

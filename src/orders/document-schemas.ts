@@ -89,7 +89,9 @@ export const StepSchema = Type.Object({
 /** What an order that ends with `order-rejected` says about it. */
 export const REJECTION_FIELDS = {
   step: Type.Optional(
-    Type.String({ description: 'The check or step that rejected the order, such as `check#fraud`.' }),
+    Type.String({
+      description: 'The check or step that rejected the order, such as `check#fraud`.',
+    }),
   ),
   code: Type.Optional(Type.String({ description: 'Why it did so, in the shop’s own words.' })),
 };

@@ -166,7 +166,9 @@ export function responseOf(
   }
   const wasHeld =
     outcome.reason === 'out-of-stock' && capture === 'manual' && responseVersion === 2;
-  const known = wasHeld ? OUT_OF_STOCK_WITH_HOLD : OUTCOME_PROBLEMS[declaredReasonOf(outcome.reason)];
+  const known = wasHeld
+    ? OUT_OF_STOCK_WITH_HOLD
+    : OUTCOME_PROBLEMS[declaredReasonOf(outcome.reason)];
   const { slug, status, title, detail, final } = known ?? PROBLEMS[ORDER_REJECTED];
   const problem = { type: `/problems/${slug}`, title, status, detail };
   const { declineCode, skus } = detailsOf(responseVersion === 2 ? steps : []);

@@ -37,7 +37,10 @@ export function shownDetailsOf({ name, details = {} }: ReportedStep): StepRecord
 }
 
 /** The name of the step that an order waits for. */
-export const waitingStepOf = ({ status, steps }: Pick<SagaRow, 'status' | 'steps'>): string | undefined =>
+export const waitingStepOf = ({
+  status,
+  steps,
+}: Pick<SagaRow, 'status' | 'steps'>): string | undefined =>
   status === 'processing' ? steps?.find(isWaiting)?.name : undefined;
 
 export const isPaymentPending = (order: Pick<SagaRow, 'status' | 'steps'>): boolean =>

@@ -4,7 +4,14 @@ import type { Service } from './downstream/service.js';
 import type { ShopService } from './downstream/shop-services.js';
 import { readPaymentConfig } from './payment-config.js';
 import { CLIENTS, COMMAND_LINE, ORDERS } from './settings/orders.js';
-import { DATABASES, LAUNCHER, LISTENING, REVERSE_PROXY, TEMPORAL, TEMPORAL_SWITCHES } from './settings/servers.js';
+import {
+  DATABASES,
+  LAUNCHER,
+  LISTENING,
+  REVERSE_PROXY,
+  TEMPORAL,
+  TEMPORAL_SWITCHES,
+} from './settings/servers.js';
 import { DOWNSTREAM, SHOP_STEPS } from './settings/services.js';
 import { readSection } from './settings/setting.js';
 import { LOGS_AND_METRICS, TRACES } from './settings/telemetry.js';

@@ -25,9 +25,9 @@ const compensations = new Counter({
 });
 
 const RESULTS: ReadonlyMap<unknown, string> = new Map([
-  ...Object.keys(orderSaga.steps).flatMap((name) => Object.keys(stepOf(orderSaga, name).rejections ?? {})).map(
-    (type) => [type, 'refused'] as const,
-  ),
+  ...Object.keys(orderSaga.steps)
+    .flatMap((name) => Object.keys(stepOf(orderSaga, name).rejections ?? {}))
+    .map((type) => [type, 'refused'] as const),
   [FAILURES.refundFailed, 'refused'],
   [FAILURES.sagaCommitted, 'done'],
   [FAILURES.stepVoided, 'voided'],

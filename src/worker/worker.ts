@@ -79,10 +79,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   const graceMs = config.stepTimeoutMs + GRACE_MARGIN_MS;
   const { taskQueue } = config;
   const activities = {
-    ...createActivities(
-    (name) => serviceOf(config, name),
-    config.payments.capabilities,
-  ),
+    ...createActivities((name) => serviceOf(config, name), config.payments.capabilities),
     ...shopStepActivities(config.shopServices, orderReader(config, pool)),
   };
   startStepMetrics(config.shopServices);

@@ -15,7 +15,12 @@ import { startReceiver } from '../webhooks/support.js';
 import type { Receiver } from '../webhooks/support.js';
 
 const ORDER = { userId: 'ada', amount: 1_000, reference: 'r-1', metadata: { city: 'Oslo' } };
-const DETAILS = { tracking: '<b>1Z-999</b>', paymentId: 'gift-1', code: 'gift-code', box: { kg: [1] } };
+const DETAILS = {
+  tracking: '<b>1Z-999</b>',
+  paymentId: 'gift-1',
+  code: 'gift-code',
+  box: { kg: [1] },
+};
 
 describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
   let stack: RunningStack;
@@ -29,10 +34,14 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
   const nameOf = ({ name, isCompensation }: ShopCall) => (isCompensation ? `undo ${name}` : name);
   const callsOf = (id: string) => calls.filter(({ body }) => body.orderId === id);
   const effectsOf = (id: string) =>
-    services.lines.filter(({ orderId }) => orderId === id).map(({ name, kind }) => `${name} ${kind}`);
+    services.lines
+      .filter(({ orderId }) => orderId === id)
+      .map(({ name, kind }) => `${name} ${kind}`);
   const read = async (id: string) => (await stack.get(`/orders/${id}`)).json as Order;
-  const untilIs = (id: string, status: string) => until(async () => (await read(id)).status === status);
-  const cli = (args: string[], env = {}) => command({ DATA_DIR: stack.env['DATA_DIR'], ...env }, args);
+  const untilIs = (id: string, status: string) =>
+    until(async () => (await read(id)).status === status);
+  const cli = (args: string[], env = {}) =>
+    command({ DATA_DIR: stack.env['DATA_DIR'], ...env }, args);
   const eventsOf = (id: string) =>
     receiver.received
       .map(({ body }) => JSON.parse(body) as { type: string; data: Order })
@@ -43,7 +52,12 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
     const key = randomUUID();
     const repeat = () => stack.post(ORDER, { key, api, headers });
     const response = await repeat();
-    return { ...response, repeat, id: String(response.json['orderId']), workflowId: String(response.json['sagaId']) };
+    return {
+      ...response,
+      repeat,
+      id: String(response.json['orderId']),
+      workflowId: String(response.json['sagaId']),
+    };
   }
 
   before(async function () {
@@ -53,11 +67,19 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
         calls.push(call);
         return behaviors[nameOf(call)] ?? 'works';
       },
-      ({ name }) => ({ fraud: { score: 3 }, points: { tooLong: 'x'.repeat(3_000) }, label: DETAILS })[name],
+      ({ name }) =>
+        ({ fraud: { score: 3 }, points: { tooLong: 'x'.repeat(3_000) }, label: DETAILS })[name],
     );
-    stack = await startStack({ ...services.env, SPLIT_ROLES: 'off', RECONCILE_INTERVAL_SECONDS: '1' });
+    stack = await startStack({
+      ...services.env,
+      SPLIT_ROLES: 'off',
+      RECONCILE_INTERVAL_SECONDS: '1',
+    });
     url = apis['regular steps'] = `http://127.0.0.1:${stack.env['PORT'] ?? ''}`;
-    apis['local steps and manual capture'] = await stack.startApi({ STEP_EXECUTION: 'local', PAYMENT_CAPTURE: 'manual' });
+    apis['local steps and manual capture'] = await stack.startApi({
+      STEP_EXECUTION: 'local',
+      PAYMENT_CAPTURE: 'manual',
+    });
     receiver = await startReceiver();
     await stack.send('/webhook-endpoints', { body: { url: receiver.url } });
   });
@@ -85,7 +107,10 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
           [`${id}:check#fraud`, 'demo', `Basic ${btoa('shop:s3cret')}`],
         );
         const history = await stack.temporal.workflow.getHandle(workflowId).fetchHistory();
-        const payloads = JSON.stringify(history).match(/(?<="data":")[^"]+/g)!.map(atob).join();
+        const payloads = JSON.stringify(history)
+          .match(/(?<="data":")[^"]+/g)!
+          .map(atob)
+          .join();
         assert.doesNotMatch(payloads, /s3cret|Oslo/);
         assert.notEqual((await read(id)).paymentId, DETAILS.paymentId);
         const shown = async () => (await read(id)).steps.flatMap(({ details }) => details ?? []);
@@ -99,9 +124,15 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
         const { id, status, json } = await place({ fraud: 'rejects' }, apis[mode]);
 
         const failure = { step: 'check#fraud', code: 'no-fraud' };
-        assert.deepEqual([status, json], [422, { ...json, ...failure, type: '/problems/order-rejected' }]);
+        assert.deepEqual(
+          [status, json],
+          [422, { ...json, ...failure, type: '/problems/order-rejected' }],
+        );
         assert.deepEqual((await read(id)).failure, failure);
-        assert.deepEqual((await stack.payment.kinds(id)).filter((kind) => kind !== 'void'), []);
+        assert.deepEqual(
+          (await stack.payment.kinds(id)).filter((kind) => kind !== 'void'),
+          [],
+        );
         assert.match((await cli(['status', id])).out, /rejected by +check#fraud.*Never charged/s);
       });
 
@@ -119,7 +150,10 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
       });
 
       it('waits for a review without asking the customer, and only a wake signals it', async () => {
-        const { id, status, json, repeat, workflowId } = await place({ points: 'waits' }, apis[mode]);
+        const { id, status, json, repeat, workflowId } = await place(
+          { points: 'waits' },
+          apis[mode],
+        );
         const signals = async () =>
           (await stack.temporal.workflow.getHandle(workflowId).fetchHistory()).events!.filter(
             (event) => event.workflowExecutionSignaledEventAttributes,
@@ -134,7 +168,10 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
         behaviors = {};
         assert.equal((await stack.send(`/orders/${id}/wake`, { token: 'ops-token' })).status, 202);
         await until(() => eventsOf(id).length > 0);
-        assert.deepEqual(eventsOf(id).map(({ type }) => type), ['order.confirmed']);
+        assert.deepEqual(
+          eventsOf(id).map(({ type }) => type),
+          ['order.confirmed'],
+        );
       });
     });
   }
@@ -152,7 +189,10 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
     const { id, workflowId } = await place({ label: 'waits' });
     behaviors = { label: 'waits', fraud: 'rejects' };
 
-    await stack.temporal.workflowService.deleteWorkflowExecution({ namespace: 'default', workflowExecution: { workflowId } });
+    await stack.temporal.workflowService.deleteWorkflowExecution({
+      namespace: 'default',
+      workflowExecution: { workflowId },
+    });
 
     await until(() => callsOf(id).filter(({ name }) => name === 'points').length > 1);
     behaviors = {};
@@ -160,9 +200,14 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
     assert.deepEqual(effectsOf(id), ['fraud done', 'points done', 'label done']);
   });
 
-  for (const [action, state] of [['retry', 'done'], ['resolve', 'resolved']] as const) {
+  for (const [action, state] of [
+    ['retry', 'done'],
+    ['resolve', 'resolved'],
+  ] as const) {
     it(`lets an operator ${action} a stuck compensation, which holds up no refund`, async () => {
-      const { id } = await place({ label: 'rejects', 'undo points': 'rejects' }, url, { prefer: 'respond-async' });
+      const { id } = await place({ label: 'rejects', 'undo points': 'rejects' }, url, {
+        prefer: 'respond-async',
+      });
       await until(async () => (await stack.payment.kinds(id)).includes('refund'));
       behaviors = {};
 
@@ -182,7 +227,10 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
       const page = await browser.newPage();
       await page.goto(url);
       await page.getByRole('link', { name: id.slice(-8) }).click();
-      await page.getByRole('region', { name: 'custom#label' }).getByText(DETAILS.tracking).waitFor();
+      await page
+        .getByRole('region', { name: 'custom#label' })
+        .getByText(DETAILS.tracking)
+        .waitFor();
     } finally {
       await browser.close();
     }
@@ -213,11 +261,15 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
     );
 
     assert.match((await cli(['audit'])).out, /custom#points was not compensated/);
-    assert.match(await metricsAt(stack.env['PORT']), /undos_total\{step="custom#points",outcome="compensated".*\} [1-9]/);
+    assert.match(
+      await metricsAt(stack.env['PORT']),
+      /undos_total\{step="custom#points",outcome="compensated".*\} [1-9]/,
+    );
   });
 
   it('refuses new orders below level 4, and never skips a step that its worker lacks', async () => {
-    const setLevel = (level: number) => stack.ordersPool.query('update settings set workflow_version = $1', [level]);
+    const setLevel = (level: number) =>
+      stack.ordersPool.query('update settings set workflow_version = $1', [level]);
     const earlier = await place({});
     const ORDER_STEPS = services.env.ORDER_STEPS.replace('label=', 'gift=');
     await setLevel(3);
@@ -230,12 +282,16 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
     const { id } = await place({}, api, { prefer: 'respond-async' });
 
     await until(async () => (await read(id)).steps[4]?.lastError !== undefined);
-    assert.match((await read(id)).steps[4]!.lastError!, /ORDER_STEPS of this worker has no entry "gift"/);
+    assert.match(
+      (await read(id)).steps[4]!.lastError!,
+      /ORDER_STEPS of this worker has no entry "gift"/,
+    );
     const { out } = await cli(['doctor']);
     assert.match(out, /fail +ORDER_STEPS +lacks gift.*ok +check#fraud/s);
     assert.doesNotMatch(out + (await stack.log('worker')), /s3cret/);
     await stack.whileDown('worker', async () => {
-      const isConfirmed = async () => (await apiClient(api).get(`/orders/${id}`)).json['status'] === 'confirmed';
+      const isConfirmed = async () =>
+        (await apiClient(api).get(`/orders/${id}`)).json['status'] === 'confirmed';
       await stack.startWorker({ ORDER_STEPS }, 'worker is running', () => until(isConfirmed));
     });
   });

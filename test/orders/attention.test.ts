@@ -16,7 +16,9 @@ const COMPENSATING = { status: 'compensating', decision: 'undo', reason: 'out-of
 const STUCK = { ...COMPENSATING, status: 'needs_attention' };
 const WAITING = { steps: [{ name: 'payment', state: 'running', waitingSince: 'then' }] };
 const WAITED = { steps: [{ ...WAITING.steps[0], state: 'done', endedAt: 'later' }] };
-const WITH_SHOP_STEPS = { plan: ['check#fraud', 'payment', 'inventory', 'custom#review', 'custom#label'] };
+const WITH_SHOP_STEPS = {
+  plan: ['check#fraud', 'payment', 'inventory', 'custom#review', 'custom#label'],
+};
 const IN_REVIEW = { steps: [{ ...WAITING.steps[0], name: 'custom#review' }] };
 const OPEN_REFUND = { status: 'processing', decision: null, plan: ['refund'] };
 const STUCK_REFUND = { ...OPEN_REFUND, status: 'needs_attention' };
@@ -71,9 +73,24 @@ describe('what needs an operator', () => {
     ['a waiting order', 'orders', { ...PROCESSING, ...WAITING }, WAIT + 2 * STEP],
     ['an order that has waited', 'orders', { ...PROCESSING, ...WAITED }, 2 * STEP],
     ['a compensating order', 'orders', COMPENSATING, 2 * PERSISTENT_CALL],
-    ['an order with a review whose payment waits', 'orders', { ...PROCESSING, ...WITH_SHOP_STEPS, ...WAITING }, WAIT + 2 * STEP],
-    ['an order in review', 'orders', { ...PROCESSING, ...WITH_SHOP_STEPS, ...IN_REVIEW }, 86_400 + 2 * STEP],
-    ['a compensating order with a check and two steps', 'orders', { ...COMPENSATING, ...WITH_SHOP_STEPS }, 4 * PERSISTENT_CALL],
+    [
+      'an order with a review whose payment waits',
+      'orders',
+      { ...PROCESSING, ...WITH_SHOP_STEPS, ...WAITING },
+      WAIT + 2 * STEP,
+    ],
+    [
+      'an order in review',
+      'orders',
+      { ...PROCESSING, ...WITH_SHOP_STEPS, ...IN_REVIEW },
+      86_400 + 2 * STEP,
+    ],
+    [
+      'a compensating order with a check and two steps',
+      'orders',
+      { ...COMPENSATING, ...WITH_SHOP_STEPS },
+      4 * PERSISTENT_CALL,
+    ],
     ['a refund', 'order_refunds', OPEN_REFUND, PERSISTENT_CALL],
     [
       'a refund with a restock',

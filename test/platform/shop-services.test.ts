@@ -31,7 +31,10 @@ describe('ORDER_CHECKS and ORDER_STEPS', () => {
     const { custom } = parseConfig({ ORDER_STEPS_FILE }).shopServices;
 
     await rm(folder, { recursive: true });
-    assert.deepEqual(custom.map(({ name }) => name), ['a', 'b']);
+    assert.deepEqual(
+      custom.map(({ name }) => name),
+      ['a', 'b'],
+    );
   });
 
   for (const [list, expected] of [
@@ -46,12 +49,16 @@ describe('ORDER_CHECKS and ORDER_STEPS', () => {
     ['a=http://a.test/x b=http://b.test', /Separate entries with commas/],
     ['a=http://a.test/x;b=http://b.test', /Separate entries with commas/],
     ['"a=http://a.test"', /Remove quotes/],
-    [Array.from({ length: 11 }, (_, n) => `s${n}=http://a`).join(), /entry 11 \(s10\) is past the limit of 10/],
+    [
+      Array.from({ length: 11 }, (_, n) => `s${n}=http://a`).join(),
+      /entry 11 \(s10\) is past the limit of 10/,
+    ],
   ] as const) {
     it(`refuse ${list}, and print no secret`, () => {
       assert.throws(
         () => parseConfig({ ORDER_STEPS: list }),
-        ({ message }: Error) => expected.test(message) && message.includes('ORDER_STEPS') && !message.includes('SECRET'),
+        ({ message }: Error) =>
+          expected.test(message) && message.includes('ORDER_STEPS') && !message.includes('SECRET'),
       );
     });
   }
@@ -64,7 +71,14 @@ describe('the details of a step', () => {
   });
 
   it('are unusable if they would not be stored as they were sent', () => {
-    for (const details of ['a', [], { a: 'é'.repeat(1_021) }, { 'a\0': 1 }, { a: ['\uD800'] }, { a: 9.4e21 }])
+    for (const details of [
+      'a',
+      [],
+      { a: 'é'.repeat(1_021) },
+      { 'a\0': 1 },
+      { a: ['\uD800'] },
+      { a: 9.4e21 },
+    ])
       assert.ok(SHOP_FIELD_FLAWS.details(details), JSON.stringify(details));
   });
 });

@@ -18,7 +18,7 @@ export const blocksOf = (markdown: string): readonly string[] =>
 export const moved = (block: string, env: Readonly<Record<string, string>>): string =>
   // One pass, because a replacement may itself begin with 3001.
   block.replaceAll(
-    /(?<=127\.0\.0\.1:)300([0-3])(?!\d)/g,
+    /(?<=127\.0\.0\.1:)300([0-4])(?!\d)/g,
     (port, index: string) => env[PORTS[Number(index)] ?? ''] ?? port,
   );
 

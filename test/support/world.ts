@@ -144,7 +144,8 @@ export async function createWorld() {
   const activities: Activities = {
     runCheck: ({ orderId, key }) => forward(orderId, key, 'check'),
     runCustomStep: ({ orderId, key }) => forward(orderId, key, 'custom'),
-    compensateCustomStep: ({ orderId, key, stepKey }) => compensate(orderId, 'compensate custom', key, stepKey),
+    compensateCustomStep: ({ orderId, key, stepKey }) =>
+      compensate(orderId, 'compensate custom', key, stepKey),
     chargePayment: ({ orderId, key }) => forward(orderId, key, 'payment'),
     reserveInventory: ({ orderId, key }) => forward(orderId, key, 'inventory'),
     capturePayment: ({ orderId, key }) => forward(orderId, key, 'capture'),

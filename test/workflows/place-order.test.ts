@@ -247,7 +247,11 @@ describe('placeOrder', () => {
   });
 
   for (const [what, change, message] of [
-    ['a step in its plan', { plan: ['payment', 'of-a-newer-build', 'inventory'] }, /has no step "of-a-newer-build"/],
+    [
+      'a step in its plan',
+      { plan: ['payment', 'of-a-newer-build', 'inventory'] },
+      /has no step "of-a-newer-build"/,
+    ],
     ['its input version', { inputVersion: 3 }, /has no input version 3/],
   ] as const) {
     for (const type of ['placeOrder', 'repairOrder']) {

@@ -17,7 +17,9 @@ describe('an order with a step of the shop, under time skipping,', () => {
     it(`holds every effect or none if the step is ${custom}`, async () => {
       const { ends, seen } = await runs.run({ ...DONE, custom }, input());
 
-      const expected = { done: ['confirmed', 3], refused: ['order-rejected', 0] }[custom.replace('-later', '')];
+      const expected = { done: ['confirmed', 3], refused: ['order-rejected', 0] }[
+        custom.replace('-later', '')
+      ];
       assert.deepEqual([ends, effectsHeld(seen)], expected ?? ['custom-unavailable', 0]);
     });
   }
@@ -29,7 +31,10 @@ describe('an order with a step of the shop, under time skipping,', () => {
     );
 
     assert.equal(ends, 'custom-expired');
-    assert.equal(operationsOf(seen), 'charge reserve custom decide compensate custom release refund save');
+    assert.equal(
+      operationsOf(seen),
+      'charge reserve custom decide compensate custom release refund save',
+    );
     const { waitingSince, endedAt } = (await progressOf(handle)).steps.at(-1)!;
     assert.equal(Math.round((Date.parse(endedAt!) - Date.parse(waitingSince!)) / 3_600_000), 24);
     assert.ok(countOf(seen, 'custom') > 100 && countOf(seen, 'custom') < 130);

@@ -65,8 +65,9 @@ function exampleOf(type: ProblemType): string {
     const outcome = cancelledOutcome(type.slug);
     const order = { responseVersion: 2 } as const;
     return responseOf(outcome, EXAMPLE_ORDER_ID, EXAMPLE_SAGA_ID, order, [
-{ name: 'payment', state: 'refused', details },
-{ name: 'check#fraud', state: 'refused', details: { code: 'too-risky' } }]).body;
+      { name: 'payment', state: 'refused', details },
+      { name: 'check#fraud', state: 'refused', details: { code: 'too-risky' } },
+    ]).body;
   }
   if (type === REFUND_FAILED) {
     const refund = {

@@ -7,15 +7,31 @@ import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import type { Intervention } from '../../saga/model/index.js';
 import type { SagaRow } from '../../saga/postgres/index.js';
-import { hasCompensation, STEP_WITH_COMPENSATION, STEPS_WITH_COMPENSATION } from '../../workflows/order-saga.js';
+import {
+  hasCompensation,
+  STEP_WITH_COMPENSATION,
+  STEPS_WITH_COMPENSATION,
+} from '../../workflows/order-saga.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { orderResponse } from '../openapi/responses.js';
-import { isAsStored, NO_MONEY, refusePaidOutside, termsFor, whyNotCompensation } from '../orders/resolve-rules.js';
+import {
+  isAsStored,
+  NO_MONEY,
+  refusePaidOutside,
+  termsFor,
+  whyNotCompensation,
+} from '../orders/resolve-rules.js';
 import { compensationWarning, warningField } from '../orders/resolve-warnings.js';
 import { API_PROBLEMS, invalid } from '../problems.js';
 import { AcceptedRequest, stateOf } from '../schemas/accepted-request.js';
 import { closed, NoQuery, OrderParams } from '../schemas/common.js';
-import { ACTION_PROBLEMS, ACTION_STORED, AFTER_RESOLVE, OperatorBody, RESOLVE_FIELDS } from '../schemas/operator-actions.js';
+import {
+  ACTION_PROBLEMS,
+  ACTION_STORED,
+  AFTER_RESOLVE,
+  OperatorBody,
+  RESOLVE_FIELDS,
+} from '../schemas/operator-actions.js';
 import type { RouteContext } from './context.js';
 
 const RetryBody = Type.Object(
@@ -127,11 +143,12 @@ async function resolvePayment(
 }
 
 function requirePlanned(order: SagaRow, step: string): void {
-  const planned = stepsOf(order).map(({ name }) => name).filter(hasCompensation);
+  const planned = stepsOf(order)
+    .map(({ name }) => name)
+    .filter(hasCompensation);
   if (!planned.includes(step))
     throw invalid(`body/step must be one of ${planned.join(', ')} for this order.`);
 }
 
 const notStuck = ({ id: orderId }: SagaRow): Problem =>
   new Problem(API_PROBLEMS['undo-not-stuck'], { fields: { orderId } });
-

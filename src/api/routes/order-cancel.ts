@@ -69,7 +69,6 @@ export function addOrderCancelRoute(app: HttpApp, context: RouteContext): void {
       return cancel(orders, row, reply);
     },
   );
-
 }
 
 /** Stores the request first, so that the reconciler sends the cancel again if it gets lost. */
@@ -106,4 +105,3 @@ const unknownOrder = (orderId: string, cause: unknown): Problem =>
     headers: { location: `/orders/${orderId}`, 'retry-after': String(RETRY_AFTER_SECONDS) },
     cause,
   });
-

@@ -17,7 +17,13 @@ import { invalid } from '../problems.js';
 import { NoQuery, OrderParams } from '../schemas/common.js';
 import { OrderResponse } from '../schemas/documents.js';
 import { inFieldOrder, isShopId, requireDistinctSkus } from '../schemas/items.js';
-import { DEFAULT_CURRENCY, DEFAULT_ITEMS, DEFAULT_PAYMENT_METHOD, placeOrderBody, PlaceOrderBody } from '../schemas/place-order.js';
+import {
+  DEFAULT_CURRENCY,
+  DEFAULT_ITEMS,
+  DEFAULT_PAYMENT_METHOD,
+  placeOrderBody,
+  PlaceOrderBody,
+} from '../schemas/place-order.js';
 import type { RouteContext } from './context.js';
 
 // 201 and 202 share a schema, because many generated clients read every success into one type.

@@ -16,7 +16,15 @@ import { detailLines, errorLines, paintedStatus } from '../orders/order-text.js'
 import { paintedRefundStatus, refundLines as listedRefundLines } from '../orders/refund-text.js';
 import { indented, plain, table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
-import type { BundledStep, Evidence, LedgerEntry, RecordedCall, RefundEvidence, ServiceEvidence, WorkflowEvidence } from './evidence.js';
+import type {
+  BundledStep,
+  Evidence,
+  LedgerEntry,
+  RecordedCall,
+  RefundEvidence,
+  ServiceEvidence,
+  WorkflowEvidence,
+} from './evidence.js';
 import { refundStep } from './refund-contradictions.js';
 
 /** An order's records as text, from the idempotency record to the refunds. */

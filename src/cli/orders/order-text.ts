@@ -1,5 +1,13 @@
 import { compensationAdvice, moneyAdvice, overdueAdvice } from '../../client/advice.js';
-import { actionOf, actorOf, detailTexts, isOverdue, money, stateOf, STATUS_WORDS } from '../../client/order.js';
+import {
+  actionOf,
+  actorOf,
+  detailTexts,
+  isOverdue,
+  money,
+  stateOf,
+  STATUS_WORDS,
+} from '../../client/order.js';
 import { moneyStatement } from '../../domain/money-statement.js';
 import type { NextAction } from '../../domain/payment.js';
 import type { OrderDocument, RefundDocument, StepDocument } from '../../orders/documents.js';
@@ -106,7 +114,11 @@ function stepRows(step: StepDocument): readonly (readonly string[])[] {
 export const detailLines = (step: StepDocument): readonly string[] =>
   detailTexts(step).map(([name, text]) => plain(`${name} of ${step.name}: ${text}`));
 
-export const errorLines = ({ name, lastError, compensationLastError }: StepDocument): readonly string[] =>
+export const errorLines = ({
+  name,
+  lastError,
+  compensationLastError,
+}: StepDocument): readonly string[] =>
   [
     ...(lastError ? [`last error of ${name}: ${lastError}`] : []),
     ...(compensationLastError

@@ -133,7 +133,10 @@ export function StepDetails({ order: { steps } }: OrderProps) {
   return steps
     .filter((step) => detailTexts(step).length > 0)
     .map((step) => (
-      <Card key={step.name} title={`${step.name}${step.compensationState === 'done' ? ' (compensated)' : ''}`}>
+      <Card
+        key={step.name}
+        title={`${step.name}${step.compensationState === 'done' ? ' (compensated)' : ''}`}
+      >
         <Facts facts={Object.fromEntries(detailTexts(step))} />
       </Card>
     ));

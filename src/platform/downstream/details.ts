@@ -19,7 +19,10 @@ function flawOfParts(value: unknown): string | undefined {
   if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
     return 'has a number that loses digits; send it as a string';
   if (typeof value !== 'object' || value === null) return undefined;
-  return Object.entries(value as Body).flat().map(flawOfParts).find(Boolean);
+  return Object.entries(value as Body)
+    .flat()
+    .map(flawOfParts)
+    .find(Boolean);
 }
 
 /** For the two fields of a service in `ORDER_CHECKS` or `ORDER_STEPS`. */

@@ -90,9 +90,9 @@ export const CONTRACT_FIELDS: readonly string[] = [...CODE_FIELDS, 'skus', 'outc
 
 /** Ignores a field of another form: the facts go into a workflow history, and must not hold a service's free text. */
 export function factsOf(body: Body): Facts {
-  const codes = CODE_FIELDS
-    .map((name) => [name, body[name]] as const)
-    .filter(([, value]) => typeof value === 'string' && /^[\w.:-]{1,255}$/.test(value));
+  const codes = CODE_FIELDS.map((name) => [name, body[name]] as const).filter(
+    ([, value]) => typeof value === 'string' && /^[\w.:-]{1,255}$/.test(value),
+  );
   const skus = [body['skus']].flat().filter(isSku).slice(0, MAX_SKUS);
   return { ...Object.fromEntries(codes), ...(skus.length > 0 && { skus }) };
 }

@@ -26,11 +26,14 @@ export const byPlannedName = (services: ShopServices): ReadonlyMap<string, ShopS
 
 /** Reports only the first bad entry, because the next may be the rest of a password with a comma. */
 export function readShopServices(variables: Variables, setting: string): readonly ShopService[] {
-  const entries = (variables.text(setting) ?? '').split(/[,\r\n]/).flatMap((one) => one.trim() || []);
+  const entries = (variables.text(setting) ?? '')
+    .split(/[,\r\n]/)
+    .flatMap((one) => one.trim() || []);
   const services: ShopService[] = [];
   for (const [index, entry] of entries.entries()) {
     const [, name = '', url = ''] = /^([^=]*?)\s*=\s*(.*)$/s.exec(entry) ?? [];
-    const isShown = /^[\p{L}\w .-]{1,64}$/u.test(name) && (url.includes('://') || !url.includes('@'));
+    const isShown =
+      /^[\p{L}\w .-]{1,64}$/u.test(name) && (url.includes('://') || !url.includes('@'));
     const where = `${setting}: entry ${index + 1}${isShown ? ` (${name})` : ''}`;
     const flaw = flawOfName(name, services) ?? flawOfUrl(url);
     if (flaw !== undefined) {

@@ -98,7 +98,8 @@ export const SHOP_STEPS = {
   }),
   custom: setting(SHOP_SETTINGS.custom, shopServices, {
     usedBy: API_AND_WORKER,
-    description: 'The same for steps that follow the reservation. They are compensated, and may wait.',
+    description:
+      'The same for steps that follow the reservation. They are compensated, and may wait.',
   }),
 };
 

@@ -2,7 +2,8 @@
 import { ITEM_SEPARATOR } from '../common/index.js';
 import type { SagaTable } from './table.js';
 
-const WAITING_STEP = '$[*] ? (@.state == "running" && exists(@.waitingSince) && !exists(@.endedAt))';
+const WAITING_STEP =
+  '$[*] ? (@.state == "running" && exists(@.waitingSince) && !exists(@.endedAt))';
 
 /** A stuck step may wait too, but without a deadline. Its workflow keeps polling. */
 export const IS_WAITING = `(status = 'processing' and decision is null

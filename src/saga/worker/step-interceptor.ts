@@ -2,8 +2,27 @@ import { activityInfo, cancellationSignal, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import { within } from '../../util/within.js';
-import { findStep, isPending, isSettled, persistentFieldOf, RESTORED_AFTER_MS, ROW_CHECK_MS, SAGA_FAILURES, stepOf, withLatestActions } from '../common/index.js';
-import type { RejectionDetails, SagaDefinition, SagaRef, StepAttempt, StepContext, StepRecord, StepResult, StepState } from '../common/index.js';
+import {
+  findStep,
+  isPending,
+  isSettled,
+  persistentFieldOf,
+  RESTORED_AFTER_MS,
+  ROW_CHECK_MS,
+  SAGA_FAILURES,
+  stepOf,
+  withLatestActions,
+} from '../common/index.js';
+import type {
+  RejectionDetails,
+  SagaDefinition,
+  SagaRef,
+  StepAttempt,
+  StepContext,
+  StepRecord,
+  StepResult,
+  StepState,
+} from '../common/index.js';
 import { noteOfError, noteOfResult, noteOfStart } from './attempt-notes.js';
 import { runAttempt } from './attempt.js';
 import { isReset } from './execution.js';
@@ -119,7 +138,12 @@ function runStep(
       cancellationSignal().throwIfAborted();
       const stepAttempt = begin();
       isCalled = true;
-      const result = await call({ ...stepAttempt, detailFields: findStep(saga.definition, step)?.details, stepState: stepState(), tenant: context.tenant });
+      const result = await call({
+        ...stepAttempt,
+        detailFields: findStep(saga.definition, step)?.details,
+        stepState: stepState(),
+        tenant: context.tenant,
+      });
       if (!isPending(result) || context.canWait) return { result, isCalled };
       throw new Error('The result is pending, and this call cannot wait');
     } catch (error) {

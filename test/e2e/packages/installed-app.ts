@@ -54,7 +54,12 @@ export function itRunsAsInstalled(project: () => Project): void {
     const ports = await freeStackPorts();
     api = `http://127.0.0.1:${ports['PORT'] ?? ''}`;
     services = await startShopServices(({ name }) => behaviors[name] ?? 'works');
-    const env = { ...ports, ...services.env, PATH: USER_PATH, TEMPORAL_CLI_PATH: (await temporalCli()).path };
+    const env = {
+      ...ports,
+      ...services.env,
+      PATH: USER_PATH,
+      TEMPORAL_CLI_PATH: (await temporalCli()).path,
+    };
     launcher = startProcess(bin(), ['start'], { cwd: project().folder, env });
     await launcher.prints('Ctrl-c drains');
 

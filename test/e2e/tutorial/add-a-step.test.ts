@@ -64,7 +64,10 @@ describe('the sections of your-shop.md on steps, pasted into a clone,', function
     const risky = take(/risky-1/);
 
     assert.match(await run(risky), /"step":"check#fraud","code":"too-risky"/);
-    assert.match(await run(risky.replace('risky-1', 'small').replace('500000', '500')), /confirmed/);
+    assert.match(
+      await run(risky.replace('risky-1', 'small').replace('500000', '500')),
+      /confirmed/,
+    );
     await stop(running.at(-1)!);
   });
 
