@@ -9,7 +9,7 @@ import {
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
 import type { Contract } from './contract.js';
 import { assertEntryMatches } from './ledger-entry.js';
-import { checksOn, newOrder, textOf } from './run-checks.js';
+import { checksOn, newOrder, NO_LEDGER, textOf } from './run-checks.js';
 import type { Check } from './run-checks.js';
 import type { ServiceUnderCheck, TestOrder } from './service.js';
 
@@ -17,13 +17,13 @@ import type { ServiceUnderCheck, TestOrder } from './service.js';
 export const CONCURRENCY = 10;
 
 /** A service that reads before it writes passes most races, so each race is repeated. */
-const RACES = 20;
+export const RACES = 20;
 
 /** Delays between a step and its compensation. They catch the step in transit, running, at a provider, or done. */
 export const COMPENSATE_AFTER_MS = [0, 1, 2, 4, 8, 16, 32, 64, 100];
 
 /** A worker disconnects after one second at most, and sooner if it is stopped or killed. */
-const DISCONNECT_AFTER_MS = [1, 4, 16, 64, 250, 1_000];
+export const DISCONNECT_AFTER_MS = [1, 4, 16, 64, 250, 1_000];
 
 /** The clauses that make a step and its compensation take effect exactly once. */
 export function checksOf(service: ServiceUnderCheck, contract: Contract): readonly Check[] {
@@ -53,20 +53,13 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
       }
       return requireEffects(order, 1, expectedBody);
     }),
-    check('key-required', 'rejects a call without a key', async (order) => {
-      const response = await service.stepWithoutKey(order);
-      assert.equal(response.status, 400, textOf(response));
-      assert.ok(response.body?.['type'], `no problem document: ${textOf(response)}`);
-    }),
+    keyRequiredCheck(service),
     check('repeat', 'returns the same response to a repeated call', async (order) => {
       const first = await service.step(order);
       const second = await service.step(order);
       const seen = `first ${textOf(first)}, then ${textOf(second)}`;
       assert.ok(first.isApplied && second.isApplied, seen);
-      for (const [name, value] of Object.entries(first.body ?? {})) {
-        // A flag may mark the replay.
-        if (typeof value !== 'boolean') assert.deepEqual(second.body?.[name], value, seen);
-      }
+      assertSameFields(first, second);
       return requireEffects(order, 1);
     }),
     raceCheck('race', `applies ${CONCURRENCY} concurrent calls once`, async (order) => {
@@ -153,11 +146,7 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
       await requireVoided(service.step(order));
       return requireEffects(order, 2);
     }),
-    check('tombstone', 'blocks a step that arrives after its compensation', async (order) => {
-      await requireOutcome(service.compensate(order), 'voided');
-      await requireVoided(service.step(order));
-      await requireOutcome(service.compensate(order), 'voided');
-    }),
+    tombstoneCheck(service),
     overtakingCheck(
       'overtaking',
       'leaves no effect when a step and its compensation race',
@@ -177,25 +166,13 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
     ),
   ];
 
-  async function requireOutcome(
-    responding: Promise<ServiceResponse>,
-    ...accepted: string[]
-  ): Promise<void> {
-    const response = await responding;
-    assert.ok(accepted.includes(String(outcomeOf(response))), textOf(response));
-  }
-
-  async function requireVoided(responding: Promise<ServiceResponse>): Promise<void> {
-    assertVoided(await responding);
-  }
-
   async function requireEffects(
     { orderId }: TestOrder,
     expected: number,
     expectedBody: Body = step.body,
   ): Promise<string | undefined> {
     const effects = await service.effects(orderId);
-    if (effects === undefined) return 'the effects, because the service has no ledger';
+    if (effects === undefined) return NO_LEDGER;
     const { length } = effects;
     assert.equal(length, expected, `the ledger has ${length} entries instead of ${expected}`);
     const [missing] = effects.flatMap((entry) => assertEntryMatches(entry, expectedBody));
@@ -212,6 +189,46 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
       expected?.length,
       `a voided step left the ledger entries ${JSON.stringify(left)}`,
     );
+  }
+}
+
+export function keyRequiredCheck(service: ServiceUnderCheck): Check {
+  return checksOn(service)('key-required', 'rejects a call without a key', async (order) => {
+    const response = await service.stepWithoutKey(order);
+    assert.equal(response.status, 400, textOf(response));
+    assert.ok(response.body?.['type'], `no problem document: ${textOf(response)}`);
+  });
+}
+
+export function tombstoneCheck(service: ServiceUnderCheck): Check {
+  const check = checksOn(service);
+  return check('tombstone', 'blocks a step that arrives after its compensation', async (order) => {
+    await requireOutcome(service.compensate(order), 'voided');
+    await requireVoided(service.step(order));
+    await requireOutcome(service.compensate(order), 'voided');
+  });
+}
+
+/** @returns the outcome of a compensation, which must be one of those accepted. */
+export async function requireOutcome(
+  responding: Promise<ServiceResponse>,
+  ...accepted: string[]
+): Promise<string> {
+  const response = await responding;
+  const outcome = String(outcomeOf(response));
+  assert.ok(accepted.includes(outcome), `${textOf(response)} instead of ${accepted.join(' or ')}`);
+  return outcome;
+}
+
+async function requireVoided(responding: Promise<ServiceResponse>): Promise<void> {
+  assertVoided(await responding);
+}
+
+export function assertSameFields(first: ServiceResponse, repeat: ServiceResponse): void {
+  const seen = `first ${textOf(first)}, then ${textOf(repeat)}`;
+  for (const [name, value] of Object.entries(first.body ?? {})) {
+    // A flag may mark the replay.
+    if (typeof value !== 'boolean') assert.deepEqual(repeat.body?.[name], value, seen);
   }
 }
 

@@ -13,14 +13,20 @@ orders named CHECK-…, and compensates each order afterwards. Run it against a 
 Services:
   payment    POST /charges and POST /refunds
   inventory  POST /reservations and POST /releases
-  step       the service of your own step; it needs --url and each step option that is not marked optional
+  check      a service in ORDER_CHECKS; it needs only --url
+  custom     a service in ORDER_STEPS; it needs only --url
+  step       a step in the workflow's own code; it needs --url and each step option that is not marked optional
 
 With payment or inventory, the step options replace the defaults, for example to use your own SKUs.
+With check or custom, --step-body changes fields of the sample order, and --refused-body tests a rejection.
 The check sends PAYMENT_TOKEN to a payment service and INVENTORY_TOKEN to an inventory service, as a bearer token.
-It sends no token to your own step. OUTBOUND_PROXY applies as it does to the worker.
+It sends no token to any other service. OUTBOUND_PROXY applies as it does to the worker.
 
 Examples:
   npx order-saga conformance payment --url http://127.0.0.1:3001 --capabilities pending,capture,refunds,changes
+  npx order-saga conformance inventory --url http://127.0.0.1:3005 --step-body '{"items":[{"sku":"BOOK","quantity":1}]}'
+  npx order-saga conformance check --url http://127.0.0.1:3004/check
+  npx order-saga conformance custom --url http://127.0.0.1:3003/awards
   npx order-saga conformance step --url http://127.0.0.1:3003 --step-path /awards --step-body '{"points":10}' \\
     --other-body '{"points":20}' --undo-path /revocations --key-member awardKey --undone revoked
 
@@ -31,7 +37,13 @@ export function addConformanceCommand(program: Command, run: Run): void {
     .description('Check a service against the downstream contract.')
     .usage('<service> [options]')
     .addArgument(
-      new Argument('<service>', 'the service to check').choices(['payment', 'inventory', 'step']),
+      new Argument('<service>', 'the service to check').choices([
+        'payment',
+        'inventory',
+        'check',
+        'custom',
+        'step',
+      ]),
     )
     .option(
       '--url <url>',

@@ -1,3 +1,4 @@
+import type { OrderItem } from '../../domain/order.js';
 import type { Body } from '../../platform/downstream/response.js';
 
 /** Describes a service's step and compensation: the requests to send, and the responses to expect. */
@@ -30,9 +31,22 @@ export interface Contract {
   readonly ledgerPath: string | undefined;
   /** The payment method that stays pending. Default `pm_requires_action`. */
   readonly pendingMethod?: string;
+  /** What follows the order's ID in a step key. Default `step`. */
+  readonly keyName?: string;
 }
 
 const DEFAULT = { sku: 'DEFAULT', quantity: 1 };
+
+/** The requests for an inventory service that has this item in stock. */
+export const reservationsOf = (item: OrderItem) => ({
+  body: { items: [item] },
+  otherBody: { items: [{ ...item, quantity: item.quantity + 1 }] },
+  rejectedBodies: [
+    // The first item is in stock, so a service that reserves item by item leaves a partial reservation.
+    { items: [item, { sku: 'SOLD-OUT', quantity: 1 }] },
+    { items: [{ sku: 'NO-SUCH-SKU', quantity: 1 }] },
+  ],
+});
 
 /** The contracts of the two bundled services. */
 export const CONTRACTS = {
@@ -58,13 +72,7 @@ export const CONTRACTS = {
   inventory: {
     step: {
       path: '/reservations',
-      body: { items: [DEFAULT] },
-      otherBody: { items: [{ ...DEFAULT, quantity: 2 }] },
-      rejectedBodies: [
-        // The first item is in stock, so a service that reserves item by item leaves a partial reservation.
-        { items: [DEFAULT, { sku: 'SOLD-OUT', quantity: 1 }] },
-        { items: [{ sku: 'NO-SUCH-SKU', quantity: 1 }] },
-      ],
+      ...reservationsOf(DEFAULT),
       rejectionProblem: 'out-of-stock',
       needsKey: false,
       echoedFields: [],
@@ -78,3 +86,41 @@ export const CONTRACTS = {
     ledgerPath: '/ledger',
   },
 } as const satisfies Readonly<Record<string, Contract>>;
+
+/** A service in ORDER_CHECKS or in ORDER_STEPS. */
+export type ShopService = 'check' | 'custom';
+
+export const isShopService = (name: string): name is ShopService =>
+  name === 'check' || name === 'custom';
+
+/** The contract of the service at this URL, with paths from its origin. A check's compensation is never called. */
+export function shopContract(service: ShopService, url: string): Contract {
+  const path = new URL(url).pathname.replace(/\/+$/, '');
+  return {
+    step: {
+      path,
+      body: {
+        amount: 1000,
+        currency: 'JPY',
+        items: [DEFAULT],
+        userId: 'conformance',
+        reference: 'CHECK-1',
+        metadata: { source: 'conformance' },
+      },
+      // What a repeat carries after a restore of the orders database has lost these fields.
+      otherBody: { userId: null, reference: null, metadata: {} },
+      rejectedBodies: [],
+      rejectionProblem: 'order-rejected',
+      needsKey: true,
+      echoedFields: [],
+    },
+    compensation: {
+      path: `${path}/compensations`,
+      keyField: 'stepKey',
+      outcome: 'compensated',
+      repeatOutcome: 'already-compensated',
+    },
+    ledgerPath: undefined,
+    keyName: `${service}#conformance`,
+  };
+}

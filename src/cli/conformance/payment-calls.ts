@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { outcomeOf, rejectionOf } from '../../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
 import type { Contract } from './contract.js';
-import { textOf } from './run-checks.js';
+import { NO_LEDGER, textOf } from './run-checks.js';
 import type { ServiceUnderCheck, TestOrder } from './service.js';
 
 export type Calls = ReturnType<typeof paymentCalls>;
@@ -44,7 +44,7 @@ export function paymentCalls(service: ServiceUnderCheck, contract: Contract) {
     /** @param expected such as `charge 1000`, in any order. A `void` moves nothing, and is ignored. */
     async requireEntries({ orderId }: TestOrder, expected: readonly string[]) {
       const entries = await service.effects(orderId);
-      if (entries === undefined) return 'the effects, because the service has no ledger';
+      if (entries === undefined) return NO_LEDGER;
       const found = entries
         .map((entry) => Object(entry) as Body)
         .filter(({ kind }) => kind !== 'void')

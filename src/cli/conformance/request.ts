@@ -11,12 +11,12 @@ import {
 import { ConfigError, readVariables } from '../../platform/variables.js';
 import type { Environment, Variables } from '../../platform/variables.js';
 import { usageError } from '../exit-codes.js';
-import { CONTRACTS } from './contract.js';
-import type { Contract } from './contract.js';
+import { CONTRACTS, isShopService, reservationsOf, shopContract } from './contract.js';
+import type { Contract, ShopService } from './contract.js';
 
 /** The service and the options of `conformance`, as commander parses them. */
 export interface ConformanceOptions {
-  readonly service: 'payment' | 'inventory' | 'step';
+  readonly service: 'payment' | 'inventory' | 'step' | ShopService;
   readonly url?: string;
   readonly patience: number;
   readonly capabilities?: string;
@@ -47,11 +47,25 @@ const CAPABILITIES = { payment: PAYMENT_CAPABILITIES, inventory: INVENTORY_CAPAB
 
 export type Capability = (typeof CAPABILITIES)[keyof typeof CAPABILITIES][number];
 
-const PAYMENT_FLAGS = {
-  '--good-method': 'goodMethod',
-  '--declined-method': 'declinedMethod',
-  '--pending-method': 'pendingMethod',
-} as const;
+/** The services whose paths and fields the options may change. */
+const DESCRIBED = ['payment', 'inventory', 'step'];
+
+/** Each option that applies only to some services. */
+const LIMITED_FLAGS: readonly (readonly [string, keyof ConformanceOptions, readonly string[]])[] = [
+  ['--good-method', 'goodMethod', ['payment']],
+  ['--declined-method', 'declinedMethod', ['payment']],
+  ['--pending-method', 'pendingMethod', ['payment']],
+  ['--step-path', 'stepPath', DESCRIBED],
+  ['--other-body', 'otherBody', DESCRIBED],
+  ['--undo-path', 'undoPath', DESCRIBED],
+  ['--key-member', 'keyMember', DESCRIBED],
+  ['--undone', 'undone', DESCRIBED],
+  ['--ledger', 'ledger', [...DESCRIBED, 'custom']],
+];
+
+/** Whether the settings hold this service's URL and token. */
+export const isConfigured = (service: string): service is keyof typeof CONTRACTS =>
+  service in CONTRACTS;
 
 /** The refund clauses split a charge into parts. */
 const MIN_REFUNDABLE_AMOUNT = 20;
@@ -62,17 +76,21 @@ const invalid = (message: string): Error =>
 /** @throws CommandFailure for a usage error, as do the other functions in this file. */
 export function requestOf(options: ConformanceOptions): CheckRequest {
   const { service, capabilities } = options;
-  for (const [flag, name] of Object.entries(PAYMENT_FLAGS)) {
-    if (service !== 'payment' && name in options) throw invalid(`${flag} applies only to payment.`);
+  for (const [flag, name, services] of LIMITED_FLAGS) {
+    if (name in options && !services.includes(service)) {
+      throw invalid(`${flag} applies only to ${services.join(', ')}.`);
+    }
   }
-  const url = service === 'step' ? required('--url', options.url) : options.url;
+  const url = isConfigured(service) ? options.url : required('--url', options.url);
   if (url !== undefined && (!/^https?:\/\//.test(url) || !URL.canParse(url))) {
     // Not an argument parser: commander would print the value, which may hold a password.
     throw invalid('--url must be a URL that begins with http:// or https://.');
   }
   return {
     service,
-    contract: contractOf(options, service === 'step' ? undefined : CONTRACTS[service]),
+    contract: isShopService(service)
+      ? shopContractOf(service, options)
+      : contractOf(options, defaultsOf(options)),
     url,
     ...(capabilities !== undefined && { capabilities: capabilitiesOf(service, capabilities) }),
     patienceMs: options.patience * 1_000,
@@ -81,14 +99,15 @@ export function requestOf(options: ConformanceOptions): CheckRequest {
 
 /** The service at `--url`, or else the configured one, with the token and the proxy that a worker would use. */
 export function serviceToCheck({ service, url }: CheckRequest, config: Config): Service {
-  if (url === undefined && service !== 'step') {
+  if (url === undefined && isConfigured(service)) {
     if (service === 'inventory' || !config.payments.isLive) return config[service];
     throw invalid('STRIPE_SECRET_KEY is a live key, and the check charges. Use a test key.');
   }
   const names = { url: '--url', token: `${service.toUpperCase()}_TOKEN` };
-  const given = { '--url': url, [names.token]: service === 'step' ? '' : config[service].token };
+  const given = { '--url': url, [names.token]: isConfigured(service) ? config[service].token : '' };
   const address = readFlags(given, (variables) => readService(variables, names));
-  return { ...address, proxy: config.outboundProxy };
+  const base = isShopService(service) ? new URL(address.url).origin : address.url;
+  return { ...address, url: base, proxy: config.outboundProxy };
 }
 
 export function capabilitiesToCheck(
@@ -109,7 +128,7 @@ export function capabilitiesToCheck(
 
 function capabilitiesOf(service: CheckRequest['service'], text: string): readonly Capability[] {
   const flag = '--capabilities';
-  if (service === 'step') throw invalid(`${flag} applies only to payment and inventory.`);
+  if (!isConfigured(service)) throw invalid(`${flag} applies only to payment and inventory.`);
   const known: readonly Capability[] = CAPABILITIES[service];
   return readFlags({ [flag]: text }, (variables) => readCapabilities(variables, flag, known)) ?? [];
 }
@@ -121,6 +140,31 @@ function readFlags<T>(given: Environment, read: (variables: Variables) => T): T 
   } catch (error) {
     throw error instanceof ConfigError ? invalid(error.problems.join('\n')) : error;
   }
+}
+
+function shopContractOf(
+  service: ShopService,
+  { url, stepBody, refusedBody, ledger }: ConformanceOptions,
+): Contract {
+  const { step, ...rest } = shopContract(service, required('--url', url));
+  return {
+    ...rest,
+    step: {
+      ...step,
+      body: { ...step.body, ...stepBody },
+      rejectedBodies: refusedBody === undefined ? [] : [refusedBody],
+    },
+    ledgerPath: ledger || undefined,
+  };
+}
+
+/** An inventory's other requests use the first item of `--step-body`, so that one option sets the SKU. */
+function defaultsOf({ service, stepBody }: ConformanceOptions): Contract | undefined {
+  if (service !== 'inventory') return service === 'payment' ? CONTRACTS.payment : undefined;
+  const { inventory } = CONTRACTS;
+  const { sku, quantity } = Object([stepBody?.['items']].flat()[0]) as Body;
+  if (typeof sku !== 'string' || typeof quantity !== 'number') return inventory;
+  return { ...inventory, step: { ...inventory.step, ...reservationsOf({ sku, quantity }) } };
 }
 
 /** @param defaults the contract of a bundled service. Undefined for a step that only the options describe. */

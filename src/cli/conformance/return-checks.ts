@@ -7,7 +7,7 @@ import type { Body } from '../../platform/downstream/response.js';
 import { assertReused, CONCURRENCY } from './checks.js';
 import type { Contract } from './contract.js';
 import { assertOutcome } from './payment-calls.js';
-import { checksOn, textOf } from './run-checks.js';
+import { checksOn, NO_LEDGER, textOf } from './run-checks.js';
 import type { Check } from './run-checks.js';
 import type { ServiceUnderCheck, StepResponse, TestOrder } from './service.js';
 
@@ -85,7 +85,7 @@ export function returnChecks(service: ServiceUnderCheck, { step }: Contract): Ch
 
   async function requireReleases({ orderId }: TestOrder, quantity: number, count?: number) {
     const entries = (await service.effects(orderId))?.map((entry) => Object(entry) as Body);
-    if (entries === undefined) return 'the effects, because the service has no ledger';
+    if (entries === undefined) return NO_LEDGER;
     const releases = entries.filter(({ kind }) => kind === 'release');
     const found = totalUnits(releases.flatMap(({ items }) => (items ?? []) as OrderItem[]));
     const isRight =

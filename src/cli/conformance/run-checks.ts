@@ -10,11 +10,17 @@ export interface Check {
   /** As docs/downstream.md names it. */
   readonly clause: string;
   readonly promises: string;
-  /** How many orders it runs on. 0 if the contract has no request for this clause. */
+  /** How many orders it runs on. 0 if the clause cannot be tried. */
   readonly rounds: number;
+  /** Reported if `rounds` is 0. */
+  readonly whyUntried?: string;
+  /** Whether the text that `run` returns is a warning instead. */
+  readonly isAdvisory?: boolean;
   /** @returns what could not be checked, if anything. @throws Error that describes the violation. */
   readonly run: () => Promise<string | undefined>;
 }
+
+export const NO_LEDGER = 'the effects, because the service has no ledger';
 
 /** Resolves with a string if something could not be checked. */
 type Attempt = (order: TestOrder, round: number) => Promise<unknown>;
@@ -31,7 +37,7 @@ export function checksOn(service: ServiceUnderCheck, rounds = 1) {
     run: async () => {
       const unchecked = new Set<string>();
       for (let round = 0; round < rounds; round += 1) {
-        const order = newOrder();
+        const order = newOrder(service.keyName);
         const broken: string[] = [];
         await attempt(order, round).then(
           (what) => typeof what === 'string' && unchecked.add(what),
@@ -55,10 +61,16 @@ export function checksOn(service: ServiceUnderCheck, rounds = 1) {
   }
 }
 
-export function newOrder(): TestOrder {
+export function newOrder(keyName = 'step'): TestOrder {
   const orderId = `CHECK-${randomUUID()}`;
-  return { orderId, key: `${orderId}:step`, compensationKey: `${orderId}:comp:step` };
+  return { orderId, key: `${orderId}:${keyName}`, compensationKey: `${orderId}:comp:${keyName}` };
 }
+
+export const untried = (check: Check, whyUntried: string): Check => ({
+  ...check,
+  rounds: 0,
+  whyUntried,
+});
 
 export const textOf = ({ status, excerpt }: ServiceResponse): string =>
   `it returned ${status} ${excerpt()}`;
@@ -88,11 +100,13 @@ export async function runChecks(
   return findings;
 }
 
-async function resultOf({ rounds, run }: Check): Promise<Pick<Finding, 'isKept' | 'seen'>> {
-  if (rounds === 0) return { isKept: null, seen: 'not tried: it needs a --refused-body' };
+async function resultOf(check: Check): Promise<Pick<Finding, 'isKept' | 'seen'>> {
+  const { rounds, run, isAdvisory, whyUntried = 'not tried: it needs a --refused-body' } = check;
+  if (rounds === 0) return { isKept: null, seen: whyUntried };
   try {
-    const unchecked = await run();
-    return { isKept: true, ...(unchecked !== undefined && { seen: `not checked: ${unchecked}` }) };
+    const note = await run();
+    if (note === undefined) return { isKept: true };
+    return { isKept: true, seen: `${isAdvisory ? 'warning' : 'not checked'}: ${note}` };
   } catch (error) {
     return { isKept: false, seen: messageOf(error) };
   }

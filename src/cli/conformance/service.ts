@@ -37,6 +37,7 @@ export function createCaller(service: Service, contract: Contract, patienceMs: n
   const { step, compensation, ledgerPath } = contract;
   return {
     patienceMs,
+    keyName: contract.keyName,
     /** @param overrides replace fields of the contract's body. @param timeoutMs when the caller disconnects. */
     async step(
       { key, orderId }: TestOrder,
@@ -53,10 +54,10 @@ export function createCaller(service: Service, contract: Contract, patienceMs: n
     },
     call: (call: ServiceCall) => untilDefinite(call),
     /** Returns a 202 instead of retrying it. */
-    callAllowingPending: (call: ServiceCall) =>
+    callAllowingPending: (call: ServiceCall, timeoutMs?: number) =>
       untilDefinite(
         call,
-        undefined,
+        timeoutMs,
         (response) => response.status !== 202 && isTransient(response),
       ),
     /** One attempt, without a key. */

@@ -1,0 +1,73 @@
+/** The calls and assertions that the checks of a service in ORDER_CHECKS or ORDER_STEPS share. */
+import assert from 'node:assert/strict';
+import { isApplied, isVoided, rejectionOf } from '../../platform/downstream/meaning.js';
+import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
+import type { Contract } from './contract.js';
+import { textOf } from './run-checks.js';
+import type { ServiceUnderCheck, TestOrder } from './service.js';
+
+/** The worker drops larger details. */
+const MAX_DETAILS_BYTES = 2_048;
+
+/** The sample, and an order that was placed without the optional fields. */
+export const ORDER_VARIANTS: readonly Body[] = [{}, { reference: null, metadata: {} }];
+
+export const NEEDS_REJECTION = 'not checked: it needs a --refused-body';
+
+const STATES = {
+  done: '200 or 201 with its stepKey',
+  pending: '202 with its stepKey and the status "pending"',
+  rejected: '422 order-rejected',
+  voided: '409 step-voided',
+};
+
+type State = keyof typeof STATES;
+
+export interface ShopResponse extends ServiceResponse {
+  /** As the worker reads it. Undefined for a response outside the contract. */
+  readonly state: State | undefined;
+}
+
+export function shopCalls(service: ServiceUnderCheck, { step }: Contract) {
+  const through =
+    (post: ServiceUnderCheck['callAllowingPending']) =>
+    async (
+      { key, orderId }: TestOrder,
+      overrides: Body = {},
+      timeoutMs?: number,
+    ): Promise<ShopResponse> => {
+      const body = { orderId, ...step.body, ...overrides };
+      const response = await post({ method: 'POST', path: step.path, key, body }, timeoutMs);
+      return { ...response, state: stateOf(response, key, body) };
+    };
+  return {
+    call: through(service.callAllowingPending),
+    /** Repeats a pending call until the patience runs out. */
+    settle: through(service.call),
+  };
+}
+
+function stateOf(response: ServiceResponse, key: string, body: Body): State | undefined {
+  if (rejectionOf(response) === 'order-rejected') return 'rejected';
+  if (isVoided(response)) return 'voided';
+  if (response.body?.['stepKey'] !== key) return undefined;
+  if (response.status === 202 && response.body['status'] === 'pending') return 'pending';
+  return isApplied(response, { key, body }) ? 'done' : undefined;
+}
+
+export function assertState(response: ShopResponse, ...accepted: readonly State[]): void {
+  const expected = accepted.map((state) => STATES[state]).join(', or ');
+  assert.ok(
+    accepted.some((state) => state === response.state),
+    `expected ${expected}, but ${textOf(response)}`,
+  );
+}
+
+/** @returns a warning if the worker would drop the response's details. */
+export function detailsWarning({ state, body }: ShopResponse): string | undefined {
+  if (state !== 'done') return undefined;
+  const details = body?.['details'] ?? {};
+  const isObject = typeof details === 'object' && !Array.isArray(details);
+  if (isObject && Buffer.byteLength(JSON.stringify(details)) <= MAX_DETAILS_BYTES) return undefined;
+  return `the worker drops these details, because they are not a JSON object of up to ${MAX_DETAILS_BYTES} bytes`;
+}

@@ -1,0 +1,63 @@
+/** The clauses of a service in ORDER_CHECKS. It need not store keys, so each call only has to return a verdict. */
+import type { Body } from '../../platform/downstream/response.js';
+import { CONCURRENCY } from './checks.js';
+import type { Contract } from './contract.js';
+import { newOrder, untried } from './run-checks.js';
+import type { Check } from './run-checks.js';
+import type { ServiceUnderCheck, TestOrder } from './service.js';
+import {
+  assertState,
+  detailsWarning,
+  NEEDS_REJECTION,
+  ORDER_VARIANTS,
+  shopCalls,
+} from './shop-calls.js';
+import type { ShopResponse } from './shop-calls.js';
+
+export function verdictChecks(service: ServiceUnderCheck, contract: Contract): readonly Check[] {
+  const { call } = shopCalls(service, contract);
+  const { otherBody: lostFields, rejectedBodies } = contract.step;
+  const refusal = check('refusal', 'rejects with 422 order-rejected', async (order) => {
+    assertState(await call(order, rejectedBodies[0]), 'rejected');
+  });
+  const details = check('details', 'returns details that an order can show', async (order) =>
+    detailsWarning(await call(order)),
+  );
+  return [
+    check('step', 'passes or rejects an order, and does not wait', async () => {
+      const verdicts = await Promise.all(
+        ORDER_VARIANTS.map((fields) => verdict(newOrder(service.keyName), fields)),
+      );
+      if (verdicts.some(({ state }) => state === 'done')) return undefined;
+      return 'an order that passes, which needs a --step-body that the service accepts';
+    }),
+    check('repeat', 'decides a repeated call', async (order) => {
+      await verdict(order);
+      await verdict(order);
+    }),
+    check('race', `decides ${CONCURRENCY} concurrent calls`, async (order) => {
+      await Promise.all(Array.from({ length: CONCURRENCY }, () => verdict(order)));
+    }),
+    check('restore', 'decides a repeat without userId, reference and metadata', async (order) => {
+      await verdict(order);
+      await verdict(order, lostFields);
+    }),
+    rejectedBodies.length > 0 ? refusal : untried(refusal, NEEDS_REJECTION),
+    { ...details, isAdvisory: true },
+  ];
+
+  /** Unlike `checksOn`, it sends no compensation. */
+  function check(
+    clause: string,
+    promises: string,
+    attempt: (order: TestOrder) => Promise<string | undefined>,
+  ): Check {
+    return { clause, promises, rounds: 1, run: () => attempt(newOrder(service.keyName)) };
+  }
+
+  async function verdict(order: TestOrder, overrides?: Body): Promise<ShopResponse> {
+    const response = await call(order, overrides);
+    assertState(response, 'done', 'rejected');
+    return response;
+  }
+}
