@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createExampleProvider } from '../../examples/payment-adapter/provider.js';
 import { findDeployment } from '../../src/cli/deployment.js';
+import { httpChecks } from '../../src/cli/doctor/api-checks.js';
 import { inventoryCheck } from '../../src/cli/doctor/inventory-checks.js';
 import { paymentChecks } from '../../src/cli/doctor/payment-checks.js';
 import { OLDEST_TESTED, versionResult } from '../../src/cli/doctor/versions.js';
 import { USES } from '../../src/cli/used-settings.js';
 import { createLogger } from '../../src/platform/logger.js';
 import { buildInventoryApp } from '../../src/services/inventory/app.js';
+import { buildAdapterApp } from '../../src/services/payment/adapter/app.js';
 import { buildPaymentApp } from '../../src/services/payment/app.js';
 import { ROOT } from '../support/build.js';
 import { startServer } from '../support/local-server.js';
@@ -37,6 +40,59 @@ describe('doctor', () => {
       assert.ok(page.includes(`${server} ${version} or newer`), server);
     }
   });
+
+  const deploymentAt = (url: string, env = {}) =>
+    findDeployment(
+      { ...env, ORDER_SAGA_URL: url, PAYMENT_URL: url, INVENTORY_URL: url },
+      USES.doctor,
+    );
+
+  for (const [status, body, expected] of [
+    [404, '', 'warn'],
+    [200, '{}', 'warn'],
+    [200, '[]', 'ok'],
+  ] as const) {
+    it(`says ${expected} to a ledger that returns ${status} ${body}`, async () => {
+      const { url, close } = await startServer((request, response) =>
+        response.writeHead(request.url === '/readyz' ? 200 : status).end(body),
+      );
+
+      const checks = await Promise.all(httpChecks(await deploymentAt(url))).finally(close);
+
+      for (const service of ['payment', 'inventory']) {
+        assert.equal(checks.find(({ name }) => name === service)?.state, expected);
+      }
+    });
+  }
+
+  const events = () => Promise.resolve({ events: [] });
+  for (const [title, traits, env, expected] of [
+    ['warns of a provider without events', {}, {}, ['provider events']],
+    ['warns of defaults with a live provider', { events, isLive: true }, {}, ['order defaults']],
+    ['accepts one without defaults', { events, isLive: true }, { ORDER_DEFAULTS: 'off' }, []],
+  ] as const) {
+    it(title, async () => {
+      const { pool, drop } = await createDatabase('payment');
+      const logger = createLogger('payment', 'silent');
+      const app = buildAdapterApp(
+        { pool, logger, token: undefined, faults: false },
+        { ...createExampleProvider(), ...traits },
+      );
+      try {
+        const url = await app.listen({ host: '127.0.0.1', port: 0 });
+
+        const [, ...checks] = await paymentChecks(await deploymentAt(url, env));
+
+        assert.deepEqual(
+          checks.filter(({ state }) => state === 'warn').map(({ name }) => name),
+          expected,
+        );
+      } finally {
+        await app.close();
+        await drop();
+      }
+    });
+  }
 
   describe('on capabilities,', () => {
     const bundled: Record<string, string> = {};

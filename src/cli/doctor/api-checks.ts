@@ -54,7 +54,16 @@ async function downstream(service: Service, name: string): Promise<Result> {
   const ready = await get(service, '/readyz');
   const found = obstacle(service, name, ready) ?? readiness(service, ready);
   if (found.state !== 'ok') return found;
-  return obstacle(service, name, await get(service, '/ledger?orderId=none')) ?? found;
+  const ledger = await get(service, '/ledger?orderId=none');
+  return obstacle(service, name, ledger) ?? missingLedger(service, ledger) ?? found;
+}
+
+function missingLedger({ url }: Service, response: ServiceResponse): Result | undefined {
+  if (response.status < 300 && Array.isArray(response.json)) return undefined;
+  return warn(
+    `no ledger: ${url}/ledger returns ${summaryOf(response)}, and no JSON array`,
+    'Orders work without it, but "explain" and "audit" fail. See docs/downstream.md#what-the-tools-ask-for.',
+  );
 }
 
 /** A response that would stop every call of the worker. */

@@ -30,8 +30,32 @@ export async function paymentChecks({ config, api }: Deployment): Promise<readon
     check('payment provider', 'See "payment".', async () => providerResult(payment, await reading)),
     ...(isStripe ? [check('Stripe webhooks', 'See "API".', () => webhooks(api))] : []),
   ]);
-  const findings = findingChecks(await reading.catch(() => undefined));
-  return [settings, ...checks, ...findings];
+  const report = await reading.catch(() => undefined);
+  return [
+    settings,
+    ...checks,
+    ...findingChecks(report),
+    ...eventsCheck(report),
+    ...defaultsCheck(report, config.orderDefaults),
+  ];
+}
+
+function eventsCheck(report: Body | undefined): readonly Check[] {
+  if (report?.['hasEvents'] !== false) return [];
+  const found = warn(
+    'the provider has no "events" method, so refunds and disputes at the provider go unnoticed',
+    'Implement it, or run "audit" regularly. See docs/your-shop.md#your-payment-provider.',
+  );
+  return [{ name: 'provider events', ...found }];
+}
+
+function defaultsCheck(report: Body | undefined, hasDefaults: boolean): readonly Check[] {
+  if (!hasDefaults || report?.['livemode'] !== true) return [];
+  const found = warn(
+    'ORDER_DEFAULTS is on with a live provider, so an order without a currency is charged in JPY',
+    'Set ORDER_DEFAULTS=off here and at the API.',
+  );
+  return [{ name: 'order defaults', ...found }];
 }
 
 /** What each finding of the payment service means, and whether checkout or refunds fail because of it. */

@@ -39,7 +39,11 @@ export async function reportIfInvalid(
 }
 
 export async function checkProvider({ pool, provider }: Context): Promise<object> {
-  const identity = { provider: provider.name, livemode: provider.isLive };
+  const identity = {
+    provider: provider.name,
+    livemode: provider.isLive,
+    ...(provider.events === undefined && { hasEvents: false }),
+  };
   try {
     await provider.list(new Date());
     const findings = [

@@ -140,7 +140,10 @@ export interface Provider {
   refunds(id: string): Promise<readonly ProviderRefund[]>;
   /** A payment's dispute. Undefined if it has none, or if the key may not read disputes. */
   dispute?(id: string): Promise<Dispute | undefined>;
-  /** The events since a time, in any order. Undefined if the key may not read them. */
+  /**
+   * The events since a time, in any order. Undefined if the key may not read them. Without this method, nothing polls
+   * for refunds and disputes at the provider.
+   */
   events?(query: EventQuery, cursor?: string): Promise<EventPage | undefined>;
   /** The id of the payment that a refund, a dispute or a charge belongs to. */
   paymentOf?(objectId: string): Promise<string | undefined>;
