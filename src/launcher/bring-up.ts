@@ -1,6 +1,7 @@
 import { freePort } from '../platform/http/free-port.js';
 import { bringUpDatabases } from './bring-up-databases.js';
 import { bringUpTemporal } from './bring-up-temporal.js';
+import type { LaunchPlan } from './bundled-services.js';
 import { logFile, writeTemporalProfile } from './data-folder.js';
 import { joiningEnvironment, childEnvironment } from './environment.js';
 import type { StackSettings } from './environment.js';
@@ -21,7 +22,7 @@ const STOP_GRACE_MS = 30_000;
 /** Starts the embedded servers, then the app's processes. Resolves when all are ready. */
 export async function bringUp(
   stack: OpenStack,
-  settings: StackSettings,
+  settings: LaunchPlan,
   options: LaunchOptions,
 ): Promise<Addresses> {
   const { config, dataDir, host } = settings;
@@ -49,7 +50,7 @@ export async function bringUp(
   const start = (name: AppProcess): Promise<void> =>
     bringUpProcess(stack, name, urls[name], environment, settings, options);
   const before = config.splitRoles ? [start('worker')] : [];
-  await allOrFirstError([start('payment'), start('inventory'), ...before]);
+  await allOrFirstError([...settings.services.map(start), ...before]);
   // The API starts last, so a ready API means that the whole stack is ready.
   await start(config.splitRoles ? 'api' : 'app');
   return {

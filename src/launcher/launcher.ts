@@ -1,9 +1,10 @@
 import { mkdir } from 'node:fs/promises';
 import { reasonOf } from '../util/reason-of.js';
 import { bringUp } from './bring-up.js';
+import { servicesToStart } from './bundled-services.js';
+import type { LaunchPlan } from './bundled-services.js';
 import { resolvedFolder } from './data-folder.js';
 import { stackSettings } from './environment.js';
-import type { StackSettings } from './environment.js';
 import { greeting, alreadyRunning } from './greeting.js';
 import type { LaunchOptions } from './launch-options.js';
 import { runningLauncher, releaseLock, takeLock } from './launcher-lock.js';
@@ -54,14 +55,15 @@ async function lockFolder(dataDir: string): Promise<boolean> {
   }
 }
 
-async function usableSettings(options: LaunchOptions): Promise<StackSettings | undefined> {
+async function usableSettings(options: LaunchOptions): Promise<LaunchPlan | undefined> {
   const { say } = options;
   const settings = await resolvedFolder(stackSettings(options.env));
   if (await sayRunning(settings.dataDir, say)) return undefined;
   await stopOrphans(settings.dataDir, say);
-  const problems = await portProblems(wantedPorts(settings));
+  const plan = { ...settings, services: await servicesToStart(settings, say) };
+  const problems = await portProblems(wantedPorts(plan));
   if (problems.length > 0) throw new Error(['Nothing was started:', ...problems].join('\n  '));
-  return settings;
+  return plan;
 }
 
 async function sayRunning(dataDir: string, say: (line: string) => void): Promise<boolean> {
@@ -71,7 +73,7 @@ async function sayRunning(dataDir: string, say: (line: string) => void): Promise
   return true;
 }
 
-async function run(settings: StackSettings, options: LaunchOptions): Promise<number> {
+async function run(settings: LaunchPlan, options: LaunchOptions): Promise<number> {
   const { say, signal } = options;
   const failed = new AbortController();
   // After a failed start, the supervisors must not restart the processes that are being stopped.
@@ -96,7 +98,7 @@ async function run(settings: StackSettings, options: LaunchOptions): Promise<num
   return exitCode;
 }
 
-function wantedPorts({ config }: StackSettings): readonly WantedPort[] {
+function wantedPorts({ config, services }: LaunchPlan): readonly WantedPort[] {
   const local = (variable: string, port: number): WantedPort => ({
     variable,
     host: '127.0.0.1',
@@ -105,8 +107,11 @@ function wantedPorts({ config }: StackSettings): readonly WantedPort[] {
   const databases = [config.databaseUrl, config.paymentDatabaseUrl, config.inventoryDatabaseUrl];
   return [
     { variable: 'PORT', host: config.host, port: config.port },
-    { variable: 'PAYMENT_PORT', host: config.host, port: config.paymentPort },
-    { variable: 'INVENTORY_PORT', host: config.host, port: config.inventoryPort },
+    ...services.map((name) => ({
+      variable: `${name.toUpperCase()}_PORT`,
+      host: config.host,
+      port: config[`${name}Port`],
+    })),
     ...(config.splitRoles && config.workerPort !== 0
       ? [{ variable: 'WORKER_PORT', host: config.host, port: config.workerPort }]
       : []),

@@ -12,6 +12,7 @@ import {
   stackEnvironment,
   stackOf,
 } from '../support/launched-stack.js';
+import { startServer } from '../support/local-server.js';
 import type { TestProcess } from '../support/process.js';
 import { until } from '../support/until.js';
 
@@ -149,6 +150,29 @@ describe('the embedded stack', function () {
 
 describe('a start of the embedded stack', function () {
   this.timeout(180_000);
+
+  it('leaves out a bundled service only if the shop’s own has its port', async () => {
+    const own = await startServer((_request, response) => response.end());
+    const env = await stackEnvironment();
+    const launcher = launchStack({
+      ...env,
+      PAYMENT_PORT: new URL(own.url).port,
+      PAYMENT_URL: own.url,
+      INVENTORY_URL: own.url,
+    });
+    try {
+      await launcher.prints(READY);
+
+      const { roles } = await stackOf(env.DATA_DIR);
+      assert.equal(roles.payment, undefined);
+      assert.ok(roles.inventory);
+      assert.match(launcher.output(), /bundled payment service is not started/);
+    } finally {
+      await launcher.stop();
+      own.close();
+      await removeFolders(env);
+    }
+  });
 
   it('leaves nothing running if ctrl-c interrupts it', async () => {
     const env = await stackEnvironment();
