@@ -1,6 +1,9 @@
 /**
- * The points service of docs/tutorial.md#add-a-step-to-the-order-saga. It awards points once per key, and revokes them
- * once. Its ledger is a file, so run only one process. A real service needs a database with a primary key.
+ * Awards loyalty points once per key, and revokes them once. Its ledger is a file, so run only one process. A real
+ * service needs a database with a primary key.
+ *
+ * It works as ORDER_STEPS=points=http://127.0.0.1:3003/awards. It also serves the step of
+ * docs/tutorial.md#add-a-step-to-the-order-saga, which sends `points` and compensates at /revocations.
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -11,8 +14,20 @@ interface Entry {
   readonly kind: 'award' | 'revoke' | 'void';
   readonly awardKey: string;
   readonly orderId: string;
+  readonly userId?: string | null;
   readonly points?: number;
   readonly compensationKey?: string;
+}
+
+interface Order {
+  readonly orderId: string;
+  readonly amount: number;
+  readonly userId: string | null;
+}
+
+interface Compensation {
+  readonly orderId: string;
+  readonly stepKey: string;
 }
 
 interface Award {
@@ -28,6 +43,8 @@ interface Revocation {
 type Reply = readonly [status: number, body: object];
 
 const { POINTS_LEDGER = 'points.jsonl', POINTS_PORT = '3003' } = process.env;
+
+const POST_PATHS = ['/awards', '/awards/compensations', '/revocations'];
 
 const entries = (existsSync(POINTS_LEDGER) ? readFileSync(POINTS_LEDGER, 'utf8') : '')
   .split('\n')
@@ -48,6 +65,21 @@ function write(entry: Entry): void {
   entries.push(entry);
 }
 
+/** Awards a point per 100 minor units. The key alone identifies a repeat, because a restore can lose `userId`. */
+function awardForOrder(stepKey: string, { orderId, amount, userId }: Order): Reply {
+  if (find('void', stepKey) ?? find('revoke', stepKey)) return problem(409, 'step-voided');
+  const earlier = find('award', stepKey);
+  if (earlier) return [200, { stepKey, details: { points: earlier.points } }];
+  if (!Number.isInteger(amount) || amount < 0) return problem(400, 'validation-failed');
+  const points = Math.floor(amount / 100);
+  write({ kind: 'award', awardKey: stepKey, orderId, userId, points });
+  return [201, { stepKey, details: { points } }];
+}
+
+function compensate(compensationKey: string, { orderId, stepKey }: Compensation): Reply {
+  return revoke(compensationKey, { orderId, awardKey: stepKey }, 'compensated');
+}
+
 function award(awardKey: string, { orderId, points }: Award): Reply {
   if (find('void', awardKey) ?? find('revoke', awardKey)) return problem(409, 'award-voided');
   const earlier = find('award', awardKey);
@@ -58,12 +90,16 @@ function award(awardKey: string, { orderId, points }: Award): Reply {
   return [201, { awardKey, orderId, points }];
 }
 
-function revoke(compensationKey: string, { orderId, awardKey }: Revocation): Reply {
-  if (find('revoke', awardKey)) return [200, { outcome: 'already-revoked' }];
+function revoke(
+  compensationKey: string,
+  { orderId, awardKey }: Revocation,
+  outcome: string,
+): Reply {
+  if (find('revoke', awardKey)) return [200, { outcome: `already-${outcome}` }];
   const awarded = find('award', awardKey);
   if (awarded) {
     write({ ...awarded, kind: 'revoke', compensationKey });
-    return [200, { outcome: 'revoked' }];
+    return [200, { outcome }];
   }
   // The award has not arrived. This tombstone blocks it if it comes later.
   if (!find('void', awardKey)) write({ kind: 'void', awardKey, compensationKey, orderId });
@@ -75,14 +111,16 @@ async function route(request: IncomingMessage): Promise<Reply> {
   if (request.method === 'GET' && pathname === '/ledger') {
     return [200, entries.filter(({ orderId }) => orderId === searchParams.get('orderId'))];
   }
-  if (request.method !== 'POST' || !['/awards', '/revocations'].includes(pathname)) {
+  if (request.method !== 'POST' || !POST_PATHS.includes(pathname)) {
     return problem(404, 'not-found');
   }
   const key = request.headers['idempotency-key'];
   if (typeof key !== 'string' || key === '') return problem(400, 'idempotency-key-missing');
   const body = await json(request).catch(() => undefined);
   if (typeof body !== 'object' || body === null) return problem(400, 'malformed-json');
-  return pathname === '/awards' ? award(key, body as Award) : revoke(key, body as Revocation);
+  if (pathname === '/awards/compensations') return compensate(key, body as Compensation);
+  if (pathname === '/revocations') return revoke(key, body as Revocation, 'revoked');
+  return 'points' in body ? award(key, body as Award) : awardForOrder(key, body as Order);
 }
 
 createServer((request, response) => {

@@ -1,4 +1,7 @@
-/** A provider that keeps its payments in memory. Replace the body of each method with a call to your processor. */
+/**
+ * A provider that keeps its payments in memory. Replace the body of each method with a call to your processor. It has
+ * only the required methods: docs/your-shop.md#your-payment-provider says which to add before you go live.
+ */
 import { randomUUID } from 'node:crypto';
 import { Rejected } from 'order-saga/payment-adapter';
 import type { Provider, ProviderPayment, ProviderRefund } from 'order-saga/payment-adapter';

@@ -1,4 +1,4 @@
-/** A payment service for a provider of your own. docs/downstream.md explains how to run and check it. */
+/** A payment service for a provider of your own. docs/your-shop.md explains how to run and check it. */
 import { runPaymentService } from 'order-saga/payment-adapter';
 import { createExampleProvider } from './provider.js';
 

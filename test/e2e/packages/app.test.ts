@@ -41,8 +41,10 @@ describe('the app, installed from its tarball without install scripts,', functio
     assert.ok(!existsSync(join(project.folder, 'node_modules/order-saga/dist/deleted.js')));
   });
 
-  it('has the alerts, the dashboard and the deployment files', async () => {
-    const files = (await runIn(ROOT, 'git', 'ls-files', 'deploy', 'grafana')).trim().split('\n');
+  it('has the alerts, the dashboard, the deployment files and the example services', async () => {
+    const examples = ['fraud-check', 'loyalty-points/service.ts', 'payment-adapter', 'stock-table'];
+    const paths = ['deploy', 'grafana', ...examples.map((name) => `examples/${name}`)];
+    const files = (await runIn(ROOT, 'git', 'ls-files', ...paths)).trim().split('\n');
 
     assert.ok(files.includes('grafana/alerts.yaml'));
     assert.deepEqual(
