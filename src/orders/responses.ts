@@ -169,7 +169,7 @@ export function responseOf(
   const known = wasHeld
     ? OUT_OF_STOCK_WITH_HOLD
     : OUTCOME_PROBLEMS[declaredReasonOf(outcome.reason)];
-  const { slug, status, title, detail, final } = known ?? PROBLEMS[ORDER_REJECTED];
+  const { slug, status, title, detail, final }: OutcomeProblem = known ?? PROBLEMS[ORDER_REJECTED];
   const problem = { type: `/problems/${slug}`, title, status, detail };
   const { declineCode, skus } = detailsOf(responseVersion === 2 ? steps : []);
   return {

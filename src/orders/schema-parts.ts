@@ -2,7 +2,11 @@
 import { Type } from 'typebox';
 import type { Static, TSchema } from 'typebox';
 
-type DeepReadonly<T> = T extends Date ? T : { readonly [Key in keyof T]: DeepReadonly<T[Key]> };
+type DeepReadonly<T> = unknown extends T
+  ? T
+  : T extends Date
+    ? T
+    : { readonly [Key in keyof T]: DeepReadonly<T[Key]> };
 
 /** The TypeScript type of a document that matches a schema. */
 export type DocumentOf<Schema extends TSchema> = DeepReadonly<Static<Schema>>;

@@ -10,7 +10,7 @@ import { loseRows } from '../support/records.js';
 import { startStack, stopStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
-import { apiClient, bytesOf, metricsAt } from '../support/wire.js';
+import { apiClient, bytesOf, isUp, metricsAt } from '../support/wire.js';
 import { startReceiver } from '../webhooks/support.js';
 import type { Receiver } from '../webhooks/support.js';
 
@@ -246,7 +246,7 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
       [id],
     );
     assert.match(JSON.stringify(rows), /custom#label/);
-    assert.doesNotMatch(JSON.stringify(rows), /1Z|gift-|score/);
+    assert.doesNotMatch(JSON.stringify(rows), /1Z-|gift-|score/);
   });
 
   it('has metrics by step, and an audit that finds a step without its compensation', async () => {
@@ -294,5 +294,6 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
         (await apiClient(api).get(`/orders/${id}`)).json['status'] === 'confirmed';
       await stack.startWorker({ ORDER_STEPS }, 'worker is running', () => until(isConfirmed));
     });
+    await until(() => isUp(`${url}/readyz`));
   });
 });

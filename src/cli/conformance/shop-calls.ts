@@ -1,13 +1,11 @@
 /** The calls and assertions that the checks of a service in ORDER_CHECKS or ORDER_STEPS share. */
 import assert from 'node:assert/strict';
+import { SHOP_FIELD_FLAWS } from '../../platform/downstream/details.js';
 import { isApplied, isVoided, rejectionOf } from '../../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
 import type { Contract } from './contract.js';
 import { textOf } from './run-checks.js';
 import type { ServiceUnderCheck, TestOrder } from './service.js';
-
-/** The worker drops larger details. */
-const MAX_DETAILS_BYTES = 2_048;
 
 /** The sample, and an order that was placed without the optional fields. */
 export const ORDER_VARIANTS: readonly Body[] = [{}, { reference: null, metadata: {} }];
@@ -66,8 +64,6 @@ export function assertState(response: ShopResponse, ...accepted: readonly State[
 /** @returns a warning if the worker would drop the response's details. */
 export function detailsWarning({ state, body }: ShopResponse): string | undefined {
   if (state !== 'done') return undefined;
-  const details = body?.['details'] ?? {};
-  const isObject = typeof details === 'object' && !Array.isArray(details);
-  if (isObject && Buffer.byteLength(JSON.stringify(details)) <= MAX_DETAILS_BYTES) return undefined;
-  return `the worker drops these details, because they are not a JSON object of up to ${MAX_DETAILS_BYTES} bytes`;
+  const flaw = SHOP_FIELD_FLAWS.details(body?.['details'] ?? {});
+  return flaw && `the worker drops these details, because the value ${flaw}`;
 }

@@ -17,7 +17,7 @@ import type { Actor, RefundRow } from './refund-rows.js';
 import { SUPPORT_TABLES } from './support-tables.js';
 
 const plannedEntries = (kind: ShopStepKind) =>
-  derived((row) => {
+  derived((row): readonly string[] | undefined => {
     const entries = entriesIn((row['plan'] ?? []) as string[], kind);
     return entries.length > 0 ? entries : undefined;
   });

@@ -1,7 +1,7 @@
 /** What a service may report about its step. It goes into every later write of the order, and into its history. */
 import type { Body } from './response.js';
 
-export const MAX_DETAILS_BYTES = 2_048;
+const MAX_DETAILS_BYTES = 2_048;
 
 /** Says why a value is unusable, such as "is not an object". @returns undefined for a usable one. */
 export type FlawOf = (value: unknown) => string | undefined;
