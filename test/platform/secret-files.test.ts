@@ -32,6 +32,8 @@ describe('a secret in a file', () => {
     HTTP_PROXY: 'http://u:p@proxy:2',
     STRIPE_SECRET_KEY: 'sk_test_1',
     STRIPE_WEBHOOK_SECRET: 'whsec_1',
+    ORDER_CHECKS: 'fraud=http://u:p@fraud',
+    ORDER_STEPS: 'a=http://u:p@a,b=http://b',
     API_KEYS: 'a:1,b:2',
     OPERATOR_KEYS: 'ops:3',
     ORDER_SAGA_TOKEN: 'tenant',

@@ -80,10 +80,13 @@ describe('webhooks in Postgres:', () => {
       await subscribe();
       const orderId = await order(OPEN);
 
-      await update(orderId, `steps = '[{"waitingSince": "a", "endedAt": "b"}, {}]'`);
+      await update(
+        orderId,
+        `steps = '[{"name": "payment", "waitingSince": "a", "endedAt": "b"}, {"name": "custom#review", "waitingSince": "b"}]'`,
+      );
       assert.deepEqual(await typesOf(orderId), []);
       for (const set of [
-        `steps = '[{"waitingSince": "a"}]'`,
+        `steps = '[{"name": "payment", "waitingSince": "a"}]'`,
         `status = 'compensating', decision = 'undo', reason = 'payment-expired'`,
         `status = 'needs_attention'`,
         `status = 'cancelled'`,
