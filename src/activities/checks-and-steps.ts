@@ -59,7 +59,7 @@ export function shopStepActivities(services: ShopServices, read: ReadOrder) {
     },
   };
 
-  function run(
+  async function run(
     kind: ShopStepKind,
     { key, orderId, name }: ShopCall,
     { input, userId, reference, metadata }: StoredOrder,
@@ -67,16 +67,18 @@ export function shopStepActivities(services: ShopServices, read: ReadOrder) {
   ): Promise<object> {
     const { amountMinor: amount, currency, items } = input;
     const service = serviceOf(kind, name);
-    return postStep(service, attempt, {
+    const result = await postStep(service, attempt, {
       path: service.path,
       label: plannedNameOf(kind, name),
       key,
       body: { orderId, amount, currency, items, userId, reference, metadata },
-      isDone: (body) => body['stepKey'] === key,
+      isDone: (body) => body['stepKey'] === key && body['status'] !== 'pending',
       isPending: (body) => kind === 'custom' && body['stepKey'] === key,
       rejections: { [ORDER_REJECTED]: FAILURES.orderRejected },
       flaws: SHOP_FIELD_FLAWS,
     });
+    // Only a rejection has a code. One from a pending response would pass for it.
+    return Object.fromEntries(Object.entries(result).filter(([field]) => field !== 'code'));
   }
 
   /** @throws Error, which is retried. The reconciler brings back a row that a restore has lost. */

@@ -13,6 +13,7 @@ import type { RetryOptions } from './orders/ops.js';
 import { addStuckRefundCommands, paidOutsideOption } from './orders/refund-commands.js';
 import type { OperatorAction } from './orders/shop.js';
 import { addStockCommands } from './stock/command.js';
+import type { UpgradeOptions } from './upgrade.js';
 
 const STEP_CHOICES = STEPS_WITH_COMPENSATION.join(', ');
 const STEP_HELP = `the step whose compensation is stuck: ${STEP_CHOICES}`;
@@ -21,7 +22,6 @@ function parseStep(step: string): StepName {
   if (STEP_WITH_COMPENSATION.test(step)) return step;
   throw new InvalidArgumentError(`Allowed choices are ${STEP_CHOICES}.`);
 }
-import type { UpgradeOptions } from './upgrade.js';
 
 /** Adds the commands for operators, which reach the orders of all tenants. */
 export function addOperatorCommands(program: Command, run: Run): void {

@@ -1,4 +1,5 @@
 /** What the CLI and the console tell an operator to do. It follows the runbook in docs/operations.md. */
+import { isAddedStep } from '../domain/added-steps.js';
 import type { Attention } from '../domain/attention.js';
 import { rulesOutRefunds } from '../domain/dispute.js';
 import { isKnownCharged } from '../domain/money-statement.js';
@@ -25,7 +26,7 @@ const WHO_PAYS =
 export const AFTER_RESOLVE = `Wait until the step is no longer stuck. If it is done, the service has settled it. ${WHO_PAYS} If the outcome is unknown, check the provider first.`;
 
 export const AFTER_STOCK_RESOLVE =
-  'Wait until the step is no longer stuck. If it is done, the service has settled it. If it is resolved, settle it by hand, but check the service first if its outcome is unknown.';
+  'Wait until the step is no longer stuck. If it is done, the service has settled it. If it is resolved, settle it by hand, but check the service first if its outcome is unknown, or if the step itself never succeeded.';
 
 export const keptAdvice = (amountKept: number, currency: string): string =>
   `The order is cancelled, but the provider holds ${formatMoney(amountKept, currency)} of the customer's money. Unless someone has returned it by hand, refund it. If that fails too, resolve the payment and return it by other means.`;
@@ -121,6 +122,9 @@ export function adviceFor(step: StepRecord, field: StateField): string | undefin
       ? 'The outcome is unknown. Check the provider once calls in flight have ended, and pay by hand only if it has not returned the money.'
       : 'The outcome is unknown. Check the service once calls in flight have ended, and settle it by hand only if no call took effect.';
   }
+  // A compensation also runs for a step that may never have been called.
+  if (state === 'resolved' && isAddedStep(step.name) && step.state !== 'done')
+    return 'The step is not known to have taken effect. Check its service, and reverse it by hand only if it has.';
   const act = isMoney ? 'return the money by hand' : 'settle it by hand';
   if (state === 'resolved') return `Unless someone already has, ${act}.`;
   if (!hasResolve(step)) return undefined;

@@ -1,4 +1,5 @@
 /** Orders as clients see them: in responses, in event streams and in webhooks. */
+import { isShopStep, ORDER_REJECTED } from '../domain/added-steps.js';
 import type { Settlement } from '../domain/money-facts.js';
 import { compensationOutcomeOf } from '../domain/money-statement.js';
 import { isPaidOutside } from '../domain/resolve-terms.js';
@@ -60,10 +61,12 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
 
 function failureOf({ reason }: OrderRow, steps: readonly StepRecord[]): OrderDocument['failure'] {
   const { declineCode, skus } = detailsOf(steps);
+  // An operator's resolve replaces the reason.
+  const isRejected = steps.some(({ name, state }) => isShopStep(name) && state === 'refused');
   const failure = {
     ...(declineCode && { declineCode }),
     ...(skus && { skus }),
-    ...(reason !== null && rejectionOf(reason, steps)),
+    ...(reason !== null && rejectionOf(isRejected ? ORDER_REJECTED : reason, steps)),
   };
   return Object.keys(failure).length > 0 ? failure : null;
 }

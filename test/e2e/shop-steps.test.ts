@@ -217,6 +217,7 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
       assert.match(wrong.err, /one of payment, inventory, custom#points, custom#label/);
       await untilIs(id, 'cancelled');
       assert.equal((await read(id)).steps[3]?.compensationState, state);
+      assert.deepEqual((await read(id)).failure, { step: 'custom#label', code: 'no-label' });
     });
   }
 

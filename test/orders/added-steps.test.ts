@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import { MockActivityEnvironment } from '@temporalio/testing';
+import { shopStepActivities } from '../../src/activities/checks-and-steps.js';
 import { postStep } from '../../src/activities/downstream.js';
+import { adviceFor } from '../../src/client/advice.js';
 import { responseOf } from '../../src/orders/responses.js';
 import { detailsOf, shownDetailsOf } from '../../src/orders/steps.js';
-import { cancelledOutcome } from '../../src/saga/model/index.js';
+import { parseConfig } from '../../src/platform/config.js';
+import { cancelledOutcome, pending } from '../../src/saga/model/index.js';
 import { startServer } from '../support/local-server.js';
+import { anOrder } from '../support/orders.js';
 
 describe('a step in the code of the workflow', () => {
   for (const reason of ['an-undeclared-reason', 'constructor']) {
@@ -39,5 +43,38 @@ describe('a step in the code of the workflow', () => {
 
     assert.deepEqual(detailsOf(steps), { paymentId: 'pi_1' });
     assert.deepEqual(steps.map(shownDetailsOf), [undefined, { paymentId: 'gc_1' }]);
+  });
+});
+
+describe('a step of ORDER_STEPS', () => {
+  async function resultOf(status: number, body: object): Promise<unknown> {
+    const { url, close } = await startServer((_request, response) =>
+      response.writeHead(status).end(JSON.stringify({ stepKey: 'k', ...body })),
+    );
+    const order = { input: anOrder(), userId: 'ada', reference: null, metadata: {}, steps: [] };
+    const { shopServices } = parseConfig({ ORDER_STEPS: `review=${url}` });
+    const { runCustomStep } = shopStepActivities(shopServices, () => Promise.resolve(order));
+    const { signal } = new AbortController();
+    const attempt = { signal, retryDelayMs: () => undefined, detailFields: ['details', 'code'] };
+    return new MockActivityEnvironment()
+      .run(() => runCustomStep({ key: 'k', orderId: 'ORD-1', name: 'review' }, attempt))
+      .finally(close);
+  }
+
+  it('is not done after a 201 that says "pending"', () =>
+    assert.rejects(resultOf(201, { status: 'pending' }), /does not confirm the call/));
+
+  it('takes no code from a pending response', async () => {
+    assert.deepEqual(await resultOf(202, { status: 'pending', code: 'queued' }), pending());
+  });
+
+  it('is not to be reversed by hand, unchecked, if it was never called', () => {
+    const step = { name: 'custom#gift', key: 'k', compensationKey: 'c' };
+    const advice = adviceFor(
+      { ...step, state: 'pending', compensationState: 'resolved' },
+      'compensationState',
+    );
+
+    assert.match(advice ?? '', /not known to have taken effect/);
   });
 });

@@ -49,7 +49,7 @@ function stateOf(response: ServiceResponse, key: string, body: Body): State | un
   if (rejectionOf(response) === 'order-rejected') return 'rejected';
   if (isVoided(response)) return 'voided';
   if (response.body?.['stepKey'] !== key) return undefined;
-  if (response.status === 202 && response.body['status'] === 'pending') return 'pending';
+  if (response.body['status'] === 'pending') return response.status === 202 ? 'pending' : undefined;
   return isApplied(response, { key, body }) ? 'done' : undefined;
 }
 
