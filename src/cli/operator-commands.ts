@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from 'commander';
+import { Argument, InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
 import { AFTER_RESOLVE } from '../client/advice.js';
 import { STEP_WITH_COMPENSATION, STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
@@ -14,14 +14,6 @@ import { addStuckRefundCommands, paidOutsideOption } from './orders/refund-comma
 import type { OperatorAction } from './orders/shop.js';
 import { addStockCommands } from './stock/command.js';
 import type { UpgradeOptions } from './upgrade.js';
-
-const STEP_CHOICES = STEPS_WITH_COMPENSATION.join(', ');
-const STEP_HELP = `the step whose compensation is stuck: ${STEP_CHOICES}`;
-
-function parseStep(step: string): StepName {
-  if (STEP_WITH_COMPENSATION.test(step)) return step;
-  throw new InvalidArgumentError(`Allowed choices are ${STEP_CHOICES}.`);
-}
 
 /** Adds the commands for operators, which reach the orders of all tenants. */
 export function addOperatorCommands(program: Command, run: Run): void {
@@ -107,11 +99,15 @@ With --all, a rejected retry does not stop the others. The last rejection sets t
 After ctrl-c, run the same command to retry those that are still stuck.`,
   )
     .argument('[order]', 'an order id, ORD-…')
-    .argument('[step]', STEP_HELP, parseStep)
-    .option(
-      '--all <step>',
-      'retry every stuck compensation of this step, for all tenants',
-      parseStep,
+    .addArgument(
+      new Argument('[step]', 'the step whose compensation is stuck')
+        .choices(STEPS_WITH_COMPENSATION)
+        .argParser(parseStep),
+    )
+    .addOption(
+      new Option('--all <step>', 'retry every stuck compensation of this step, for all tenants')
+        .choices(STEPS_WITH_COMPENSATION)
+        .argParser(parseStep),
     )
     .option('-u, --user <id>', 'with --all: only orders of this user')
     .action((order: string | undefined, step: StepName | undefined, options: RetryOptions) =>
@@ -128,10 +124,20 @@ Example:
   )
     .addOption(paidOutsideOption())
     .argument('<order>', 'an order id, ORD-…')
-    .argument('<step>', STEP_HELP, parseStep)
+    .addArgument(
+      new Argument('<step>', 'the step whose compensation is stuck')
+        .choices(STEPS_WITH_COMPENSATION)
+        .argParser(parseStep),
+    )
     .action((order: string, step: StepName, options: OperatorAction) =>
       run(options, (context) => settle(context, 'resolve', order, step, options)),
     );
 
   addStuckRefundCommands(ops, run);
+}
+
+/** Replaces commander's check of the choices, because `custom#NAME` stands for any name. */
+function parseStep(step: string): StepName {
+  if (STEP_WITH_COMPENSATION.test(step)) return step;
+  throw new InvalidArgumentError(`Allowed choices are ${STEPS_WITH_COMPENSATION.join(', ')}.`);
 }
