@@ -29,7 +29,8 @@ const GROUP = { passengers: ['Ada', 'Zoë', 'Bo Li'] };
 const OPERATOR = { authorization: 'Bearer secret' };
 
 describe('@order-saga/core, installed in the trip example,', function () {
-  this.timeout(400_000);
+  // The kit checks 73 failure points, which can take over 7 minutes beside the other groups.
+  this.timeout(900_000);
   this.bail(true);
   let project: Project;
   let database: TestDatabase;
