@@ -349,7 +349,7 @@ describe('every statement on idempotency records and orders', () => {
     await stores.periods.byIdsOfAnyTenant([]);
     await stores.sagas.takeUntouched(1, 1);
     await stores.sagas.takeWaiting(1, 1);
-    await stores.sagas.suspectWaiting(1, {}, 1);
+    await stores.sagas.suspectWaiting(1, 1, 1);
     await stores.sagas.waitingAmong(['ORD-1']);
     await stores.sagas.needingAttention(1);
     await stores.sagas.deleteFinished(['ORD-1']);

@@ -175,14 +175,15 @@ type Upkeep<Input> = {
   takeWaiting: (everySeconds: number, limit: number) => Rows<Input>;
   /**
    * The waiting sagas that are cancelled or past their deadline, and a few of the others.
-   * @param deadlineSeconds by declared step. A wait of any other step counts as late.
+   * @param byStep the deadlines of declared steps, in place of `deadlineSeconds`.
    * @internal
    */
   suspectWaiting: (
     forSeconds: number,
-    deadlineSeconds: Readonly<Record<string, number>>,
+    deadlineSeconds: number,
     limit: number,
     onUnreadable?: OnUnreadable,
+    byStep?: Readonly<Record<string, number>>,
   ) => Rows<Input>;
   /** @internal */
   waitingAmong: (ids: readonly string[], onUnreadable?: OnUnreadable) => Rows<Input>;

@@ -115,8 +115,8 @@ export function sagaStore<Input>(
 
     takeWaiting: (everySeconds, limit) => readAll(sql.waits.takeDue, [everySeconds, limit]),
 
-    suspectWaiting: (forSeconds, deadlineSeconds, limit, onUnreadable) =>
-      readAll(sql.waits.suspect, [forSeconds, deadlineSeconds, limit], onUnreadable),
+    suspectWaiting: (forSeconds, deadlineSeconds, limit, onUnreadable, byStep = {}) =>
+      readAll(sql.waits.suspect, [forSeconds, deadlineSeconds, limit, byStep], onUnreadable),
 
     waitingAmong: (ids, onUnreadable) => readAll(sql.waits.among, [ids], onUnreadable),
 

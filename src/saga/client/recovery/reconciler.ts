@@ -63,7 +63,7 @@ export async function reconcileOnce(
     // Thousands of sagas may wait. Wait checks notice a lost workflow, so Temporal is asked only about suspects.
     const seconds = waitSecondsByStep(saga);
     const suspects = hasWaitChecks
-      ? await store.suspectWaiting(untouchedSeconds, seconds, MAX_SAGAS, onUnreadable)
+      ? await store.suspectWaiting(untouchedSeconds, 0, MAX_SAGAS, onUnreadable, seconds)
       : [];
     await recoverAll(saga, suspects);
     const open = await restoreLostRows(
@@ -155,6 +155,7 @@ export async function reconcileOnce(
   }
 }
 
+/** A row may still wait at another step, under an earlier definition. That one is always a suspect. */
 function waitSecondsByStep({ definition, options }: SagaRuntime): Record<string, number> {
   return Object.fromEntries(
     Object.entries(definition.steps).flatMap(([name, { wait }]) =>
