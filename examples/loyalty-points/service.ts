@@ -71,6 +71,8 @@ function awardForOrder(stepKey: string, { orderId, amount, userId }: Order): Rep
   const earlier = find('award', stepKey);
   if (earlier) return [200, { stepKey, details: { points: earlier.points } }];
   if (!Number.isInteger(amount) || amount < 0) return problem(400, 'validation-failed');
+  // A restore has lost the user before the first call, so the points would go to nobody.
+  if (userId === null) return problem(422, 'order-rejected');
   const points = Math.floor(amount / 100);
   write({ kind: 'award', awardKey: stepKey, orderId, userId, points });
   return [201, { stepKey, details: { points } }];

@@ -46,8 +46,7 @@ export function readShopServices(variables: Variables, setting: string): readonl
   return services;
 }
 
-export const trailingSlashOf = (url: string): string =>
-  new URL(url).pathname.endsWith('/') ? '/' : '';
+const trailingSlashOf = (url: string): string => (new URL(url).pathname.endsWith('/') ? '/' : '');
 
 function flawOfName(name: string, earlier: readonly ShopService[]): string | undefined {
   if (!/^[a-z0-9-]{1,64}$/.test(name))

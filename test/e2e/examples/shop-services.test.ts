@@ -66,6 +66,16 @@ describe('examples/loyalty-points', () => {
     ]);
   });
 
+  it('rejects an order whose user was lost before its first call', async () => {
+    const [status] = await service.post('/awards', 'b', {
+      orderId: 'B',
+      amount: 100,
+      userId: null,
+    });
+
+    assert.equal(status, 422);
+  });
+
   it('passes conformance as the tutorial’s step', async () => {
     const options = ['--ledger', '/ledger', '--step-path', '/awards', '--undone', 'revoked'];
     options.push('--step-body', '{"points":10}', '--other-body', '{"points":20}');
