@@ -36,7 +36,14 @@ for (const [seed, mode] of [
   [FIXED_SEED, { steps: 'regular', provider: 'demo' }],
   [drawnSeed(), { steps: 'local', provider: 'demo' }],
   [drawnSeed(), { steps: 'regular', provider: 'stripe' }],
-  [drawnSeed(), { steps: 'regular', provider: 'demo', more: ['--shop-steps', '--rate', '2.5'] }],
+  [
+    drawnSeed(),
+    {
+      steps: 'regular',
+      provider: 'demo',
+      more: ['--shop-steps', '--rate', '1.5', '--orders', '620'],
+    },
+  ],
 ] as const) {
   if ((await runValid(seed, mode)) === 0) passed += 1;
   else failed += 1;

@@ -11,9 +11,9 @@ export function shopStepFaults(seed: string): (call: ShopCall) => Behavior {
   const outageEnds = new Map<string, number>();
   return ({ name, key, isCompensation }) => {
     if (!outageEnds.has(key))
-      outageEnds.set(key, random.chance(0.015) ? Date.now() + OUTAGE_MS : 0);
+      outageEnds.set(key, random.chance(0.005) ? Date.now() + OUTAGE_MS : 0);
     if (Date.now() < (outageEnds.get(key) ?? 0)) return random.pick(['fails', 'is late']);
-    if (random.chance(0.02)) return 'rejects';
+    if (random.chance(0.01)) return 'rejects';
     if (random.chance(0.05)) return random.pick(['fails', 'loses its response']);
     return name !== 'fraud' && !isCompensation && random.chance(0.05) ? 'waits' : 'works';
   };

@@ -13,11 +13,30 @@ import {
 import { orderId, place, refund, release, remove, reserve, SOLD_OUT } from './clean-run.js';
 import type { Run } from './clean-run.js';
 
+/** Gives the run a check that every order has passed, and these effects of `points` in the confirmed order. */
+const withPoints =
+  (...kinds: readonly ('done' | 'compensated')[]) =>
+  (run: Run) =>
+    run.others.push({
+      type: 'step-ledger',
+      lines: [
+        ...run.payment.map(({ orderId }) => ({ kind: 'done' as const, name: 'fraud', orderId })),
+        { kind: 'done', name: 'label', orderId: CONFIRMED },
+        ...kinds.map((kind) => ({ kind, name: 'points', orderId: CONFIRMED })),
+      ],
+    });
+
 /** Each planted violation, with the invariants that must catch it. */
 const PLANTED: Readonly<Record<string, readonly [readonly Invariant[], (run: Run) => void]>> = {
   'a double charge': [
     ['I1', 'I2', 'I3'],
     (run) => run.payment.push({ ...charge(1, 101), key: `${CONFIRMED}:pay:again` }),
+  ],
+  'a shop’s step that took effect twice': [['I23'], withPoints('done', 'done')],
+  'a shop’s step that was skipped': [['I23'], withPoints()],
+  'a shop’s step that was compensated in a confirmed order': [
+    ['I23'],
+    withPoints('done', 'compensated'),
   ],
   'a double refund': [
     ['I2', 'I3', 'I5'],
