@@ -99,6 +99,9 @@ describe('the demo payment service’s capabilities', () => {
     for (const [returnUrl, expected] of [
       ['https://shop.test/done?a=b%20c#top', 'https://shop.test/done?a=b%20c&orderId=ID#top'],
       ['my-shop://checkout/完了', 'my-shop://checkout/%E5%AE%8C%E4%BA%86?orderId=ID'],
+      ['https://shop.test/?orderId=1042', 'https://shop.test/?orderId=1042'],
+      ['my-shop://done?a=b%20c&order%49d=', 'my-shop://done?a=b%20c&order%49d='],
+      ['https://shop.test/?my_orderId=1', 'https://shop.test/?my_orderId=1&orderId=ID'],
       ['JavaScript://%0Aalert(1)', undefined],
       ['data://text/html,hello', undefined],
     ] as const) {

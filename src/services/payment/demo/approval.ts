@@ -64,10 +64,11 @@ export function addApprovalRoutes(app: HttpApp, { pool, notify }: ServiceDeps): 
 /** Schemes that run code or open local content. Any other one may belong to an app. */
 const UNSAFE_SCHEME = /^(?:javascript|vbscript|data|blob|file|filesystem|about|view-source):$/;
 
-/** The order's return URL with `orderId` appended. The shop's own query keeps its encoding. */
+/** The order's return URL with `orderId` appended, unless it has one. The shop's own query keeps its encoding. */
 function shopUrlOf({ returnUrl, orderId }: StoredCharge): string | undefined {
   const url = URL.parse(returnUrl ?? '');
   if (url === null || UNSAFE_SCHEME.test(url.protocol)) return undefined;
+  if (url.searchParams.has('orderId')) return url.href;
   url.search += `${url.search && '&'}orderId=${encodeURIComponent(orderId)}`;
   return url.href;
 }
