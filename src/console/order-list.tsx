@@ -43,8 +43,7 @@ export function OrderList({ tokens, query }: OrderListProps) {
   const cursor = value('cursor');
   const search = queryString({
     ...others,
-    // An order ID may be copied as `OrderLink` shortens it.
-    search: q.replace(/^ORD-(?:…|\.{3})/i, ''),
+    search: q,
     createdFrom: localTime(from, '00:00:00.000'),
     createdTo: localTime(to, '23:59:59.999'),
     cursor,

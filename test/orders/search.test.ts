@@ -32,6 +32,19 @@ const CASES: readonly (readonly [object, readonly string[], readonly string[]])[
   [{ user_id: 'İPEK TITLE ılık' }, ['ipek', 'title', 'ILIK'], []],
   [{ user_id: '山田太郎' }, ['田太郎'], ['山本太']],
   [{ metadata: { cart: '#Blue Cart', n: 'x' } }, ['blue cart', 'X'], ['blue', 'cart']],
+  [{ user_id: "pat.o'neil@example.com" }, ['o’neil', 'O‘Neil', 'oʼneil'], ['oneil']],
+  [{ user_id: 'D’Arcy' }, ["d'arcy", 'd’arcy', 'd´arcy'], []],
+  [
+    { reference: 'INV-553' },
+    ['\u200eINV-553', '\u202a#INV-553\u202c', 'INV\u2011553', 'IN\u00adV–553\u200b'],
+    ['\u200e'],
+  ],
+  [{ reference: 'x–y\u200cz' }, ['x–y\u200cz'], []],
+  [
+    { order_id: `ORD-${'0'.repeat(24)}fedcba98` },
+    ['ORD-…fedcba98', '\u200eord-...FEDCBA98'],
+    ['ORD-…'],
+  ],
   [paid('pi_3AbC'), ['pi_3AbC', 'PI_3ABC'], ['pi_3A']],
   [
     { order_id: 'ORD-0123456789abcdef0123456789abcdef' },
@@ -165,6 +178,32 @@ describe('the forgiving search', () => {
         wanted.map((index) => ids[index]),
         JSON.stringify(filter),
       );
+    }
+  });
+
+  it('pages through the orders of both apostrophes, newest first', async () => {
+    const ids: string[] = [];
+    for (const user_id of ["o'hara", 'o’hara', 'o’hara', "o'hara", "o'hara"])
+      ids.unshift(await insertOrder(database.pool, 'e', { user_id }));
+
+    assert.deepEqual(await search(database.pool, { search: 'O’Hara' }), ids);
+  });
+
+  it('finds an apostrophe in an encoding that has only one', async () => {
+    const name = `search_${randomUUID().slice(0, 8)}`;
+    await database.pool.query(
+      `create database ${name} template template0 encoding 'LATIN1' locale 'C'`,
+    );
+    const { href } = Object.assign(new URL(database.url), { pathname: name });
+    const pool = openPool(href);
+    try {
+      await migrate('orders', href);
+      const id = await insertOrder(pool, 'shop', { user_id: "o'hara" });
+
+      assert.deepEqual(await search(pool, { search: 'o’hara' }), [id]);
+    } finally {
+      await pool.end();
+      await database.pool.query(`drop database ${name} with (force)`);
     }
   });
 

@@ -6,7 +6,7 @@ import { orderWorkflowId } from '../workflow-id.js';
 import { attentionCases } from './attention.js';
 import { orderColumns, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
-import { bareText, createOrderSearch } from './order-search.js';
+import { createOrderSearch, spellingsOf } from './order-search.js';
 import type { ListSql } from './order-search.js';
 
 /** A cursor between two orders of a list. New orders do not move it. */
@@ -64,7 +64,7 @@ export function createOrderLists(pool: pg.Pool, limits: Limits) {
     const orderId = q?.toLowerCase().replace(/^ord-/, 'ORD-');
     const withQ = [...values, q, orderId, await workflowIds(q === undefined ? [] : [q], tenant)];
     if (search === undefined) return pool.query<ListRow>(sql.exact, withQ);
-    const keys = [search.trim(), bareText(search), bareText(search).toLowerCase()];
+    const keys = [search.trim(), ...spellingsOf(search).flatMap((one) => [one, one.toLowerCase()])];
     const found = [await findIds(search, withQ), await workflowIds(keys, tenant)];
     return pool.query<ListRow>(sql.found, [...withQ, ...found]);
   }

@@ -1,5 +1,6 @@
 /** The forgiving search of a list. migrations/orders/0017.do.forgiving-search.sql explains its table. */
 import type pg from 'pg';
+import { plainSpelling } from '../../domain/spelling.js';
 
 /** A shorter text matches only whole values. */
 const MIN_PART_LENGTH = 3;
@@ -7,8 +8,11 @@ const MIN_PART_LENGTH = 3;
 /** How many pages of the newest orders are tried before the index. */
 const RECENT_PAGES = 100;
 
-/** The end of an order ID, perhaps copied with the ellipsis before it. */
-const ID_END = /^(?:…|\.{3})?((?:o?r?d?-)?[0-9a-f]{8,32})$/;
+/** The end of an order ID, perhaps copied as the console shortens it. */
+const ID_END = /^(?:(?:ord-)? ?(?:…|\.{3}) ?)?((?:o?r?d?-)?[0-9a-f]{8,32})$/;
+
+/** Postgres's error for a character that the database's encoding lacks. No order can have such a text. */
+const UNTRANSLATABLE = '22P05';
 
 /** The SQL of a list. Its parameters are $1 to $13: the tenant first, $5 to $8 for the period and cursor, $9 the limit. */
 export interface ListSql {
@@ -20,23 +24,40 @@ export interface ListSql {
 }
 
 /** Removes what people add when they type or paste. `search_fold` reads the wide and the small # as # too. */
-export const bareText = (text: string): string => text.replace(/^[\s#＃﹟]+/, '').trimEnd();
+const bareText = (text: string): string => text.replace(/^[\s#＃﹟]+/, '').trimEnd();
+
+/** The index has the punctuation that the shop sent, so a search tries each likely form. Most texts have only one. */
+export function spellingsOf(text: string): readonly string[] {
+  const plain = bareText(plainSpelling(text));
+  return [...new Set([bareText(text), plain, plain.replaceAll("'", '’')])];
+}
 
 /**
- * Makes a function that finds the IDs of a page.
+ * Makes a function that finds the IDs of a page for each spelling of a text.
  *
  * The index returns all matches, unsorted, which is slow for a common text such as "example.com". Such a text fills its
  * page from the newest orders, so those are tried first.
  */
 export function createOrderSearch(pool: pg.Pool, list: ListSql) {
   const sql = statementsFor(list);
-  return async (text: string, listValues: readonly unknown[]): Promise<readonly string[]> => {
-    const bare = bareText(text);
+  async function find(bare: string, listValues: readonly unknown[]): Promise<readonly string[]> {
     const isPart = Array.from(bare).length >= MIN_PART_LENGTH;
     const values = [...listValues, bare, isPart, ID_END.exec(bare.toLowerCase())?.[1]];
     const [recent] = (await pool.query<Found>(sql.recent, values)).rows;
     if (recent?.ids) return recent.ids;
     return (await pool.query<Found>(sql.indexed, [...values, recent?.grams])).rows[0]?.ids ?? [];
+  }
+
+  return async (text: string, listValues: readonly unknown[]): Promise<readonly string[]> => {
+    const ids: string[] = [];
+    for (const spelling of spellingsOf(text)) {
+      try {
+        ids.push(...(await find(spelling, listValues)));
+      } catch (error) {
+        if ((error as { code?: string }).code !== UNTRANSLATABLE) throw error;
+      }
+    }
+    return ids;
   };
 }
 
