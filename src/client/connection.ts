@@ -1,5 +1,12 @@
 /** Sends requests, and repeats them by the rules in docs/api.md. */
 import { invalid, OrderSagaError, problemOf, problemText, slugOf } from './errors.js';
+import {
+  certificateProblem,
+  isRenderSignal,
+  MAX_CERTIFICATE_FAILURES,
+  unreachableText,
+  withoutCache,
+} from './fetching.js';
 import { backoffMs, pause, retryAfterMs, withTimeout } from './timing.js';
 import type { ApiResponse, CallOptions } from './types.js';
 
@@ -46,7 +53,8 @@ export interface Connection {
 }
 
 export function connect(client: ClientOptions): Connection {
-  const { token, fetch: fetchOnce = (url: string, init: RequestInit) => fetch(url, init) } = client;
+  const { token } = client;
+  const fetchOnce = withoutCache(client.fetch ?? ((url, init) => fetch(url, init)));
   const base = String(client.url).replace(/\/+$/, '');
   if (!/^https?:\/\/[^\s/?#@]+(\/[^?#]*)?$/i.test(base))
     throw invalid('url must be an http or https address, without credentials or a query.');
@@ -66,19 +74,22 @@ export function connect(client: ClientOptions): Connection {
     });
   const send: Connection['send'] = async (path, request) => readResponse(await open(path, request));
 
-  function timeoutOf({ timeoutMs = client.timeoutMs ?? DEFAULT_TIMEOUT_MS }: CallOptions): number {
+  function timeoutOf(options: CallOptions): number {
+    const timeoutMs = options.timeoutMs ?? client.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     if (typeof timeoutMs === 'number' && timeoutMs >= 0) return timeoutMs;
     throw invalid('timeoutMs must be a number of at least 0.');
   }
 
   async function call<T>(request: Call<T>, options: CallOptions): Promise<T> {
     const { path, method, idempotencyKey, waitSeconds = 0, read } = request;
-    const { signal, maxRetries = client.maxRetries ?? Infinity } = options;
+    const { signal } = options;
+    const maxRetries = options.maxRetries ?? client.maxRetries ?? Infinity;
     // A copy, so that each attempt sends the same body even if the caller changes theirs.
     const body: unknown = request.body && JSON.parse(JSON.stringify(request.body));
     const deadline = Date.now() + timeoutOf(options);
     let orderId: string | undefined;
     let mayHaveActed = false;
+    let isUntrusted = true;
     for (let retries = 0; ; retries += 1) {
       const leftMs = deadline - Date.now();
       // The wait ends before the deadline, so that an open order is a result and not an unknown outcome.
@@ -91,6 +102,7 @@ export function connect(client: ClientOptions): Connection {
         signal,
         (attempt) => send(path, { method, body, headers, signal: attempt }),
       ).catch((error: unknown) => void (cause = error));
+      if (isRenderSignal(cause)) throw cause;
       const result = lastResponse && read(lastResponse);
       if (result !== undefined) return result;
 
@@ -112,11 +124,13 @@ export function connect(client: ClientOptions): Connection {
       mayHaveActed ||= method !== undefined && problem?.status !== 429;
 
       const delayMs = Math.max(backoffMs(retries), retryAfterMs(lastResponse?.headers));
-      const isLast = retries >= maxRetries || Date.now() + delayMs >= deadline;
+      isUntrusted &&= certificateProblem(cause) !== undefined;
+      const isFutile = isUntrusted && retries + 1 >= MAX_CERTIFICATE_FAILURES;
+      const isLast = isFutile || retries >= maxRetries || Date.now() + delayMs >= deadline;
       if (!isLast) await pause(delayMs, signal);
       if (!isLast && !signal?.aborted) continue;
       if (signal?.aborted) cause = signal.reason;
-      const last = lastResponse ? problemText(lastResponse) : 'The API cannot be reached.';
+      const last = lastResponse ? problemText(lastResponse) : unreachableText(cause);
       const attempts = retries > 0 ? ` Gave up after ${retries + 1} attempts.` : '';
       const detour = lastResponse?.redirected ? ' The request was redirected: check the url.' : '';
       const why = signal?.aborted ? 'The call was aborted.' : `${last}${detour}${attempts}`;

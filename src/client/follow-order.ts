@@ -3,6 +3,13 @@ import { isRejection, readResponse } from './connection.js';
 import type { Connection } from './connection.js';
 import { completeOrder } from './documents.js';
 import { OrderSagaError, problemOf, problemText, slugOf } from './errors.js';
+import {
+  certificateProblem,
+  isRenderSignal,
+  MAX_CERTIFICATE_FAILURES,
+  textOf,
+  unreachableText,
+} from './fetching.js';
 import { orderPath } from './paths.js';
 import type { Order } from './schemas.js';
 import { backoffMs, pause, retryAfterMs, withTimeout } from './timing.js';
@@ -28,10 +35,13 @@ export async function followOrder(
 ): Promise<Order | undefined> {
   const path = `${orderPath(orderId)}/events`;
   let lastId: string | undefined;
+  let isUntrusted = true;
   for (let retries = 0; !signal?.aborted; retries += 1) {
     let lastResponse: ApiResponse | undefined;
     const headers = lastId === undefined ? {} : { 'last-event-id': lastId };
     for await (const item of connectOnce(api, path, headers, signal)) {
+      const cause = item !== 'live' && 'cause' in item ? item.cause : undefined;
+      isUntrusted &&= certificateProblem(cause) !== undefined;
       if (item === 'live') onConnection?.(item);
       else if ('order' in item) {
         [lastId, retries] = [item.id, 0];
@@ -42,6 +52,10 @@ export async function followOrder(
         if (lastResponse && isRejection(lastResponse)) {
           const details = { lastResponse, problem: problemOf(lastResponse) };
           throw new OrderSagaError(slugOf(lastResponse.json), problemText(lastResponse), details);
+        }
+        if (isUntrusted && retries + 1 >= MAX_CERTIFICATE_FAILURES) {
+          const details = { orderId, cause, outcomeUnknown: true };
+          throw new OrderSagaError('outcome-unknown', unreachableText(cause), details);
         }
         // After a 204, a request without the ID gets the final state.
         if (lastResponse?.status === 204) lastId = undefined;
@@ -54,7 +68,10 @@ export async function followOrder(
 }
 
 /** A failure is an item, so that an error in the caller's callback is not taken for a lost connection. */
-type Item = 'live' | { id: string; order: Order } | { lastResponse: ApiResponse | undefined };
+type Item =
+  | 'live'
+  | { id: string; order: Order }
+  | { lastResponse: ApiResponse | undefined; cause?: unknown };
 
 async function* connectOnce(
   api: Connection,
@@ -73,14 +90,17 @@ async function* connectOnce(
     const response = await unlessSilent(() =>
       api.open(path, { headers, signal: connection.signal }),
     );
-    if (!response.body || !response.headers.get('content-type')?.includes('event-stream')) {
+    if (
+      response.status === 204 ||
+      !response.headers.get('content-type')?.includes('event-stream')
+    ) {
       yield { lastResponse: await unlessSilent(() => readResponse(response)) };
       return;
     }
     yield 'live';
-    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+    const chunks = textOf(response);
     for (let text = ''; ;) {
-      const { done, value } = await unlessSilent(() => reader.read());
+      const { done, value } = await unlessSilent(() => chunks.next());
       // The API ends each stream after some minutes.
       if (done) return;
       const blocks = (text + value).split('\n\n');
@@ -90,8 +110,9 @@ async function* connectOnce(
         if (id && data) yield { id, order: completeOrder(JSON.parse(data) as Order) };
       }
     }
-  } catch {
-    yield { lastResponse: undefined };
+  } catch (cause) {
+    if (isRenderSignal(cause)) throw cause;
+    yield { lastResponse: undefined, cause };
   } finally {
     connection.abort();
   }

@@ -8,6 +8,9 @@ import type * as Api from './types.js';
 import { waitFor } from './wait-for.js';
 import { keyed, placeResultOf, refundBody, refundResultOf } from './writes.js';
 
+/** Null is absent, so a `nextCursor` or the result of `URLSearchParams.get` can be passed on. */
+type Filters = { [Name in keyof Api.ListParams]: Api.ListParams[Name] | null };
+
 export class Orders {
   readonly #api: Connection;
 
@@ -62,10 +65,10 @@ export class Orders {
   }
 
   /** One page of orders, newest first. */
-  async page(params: Api.ListParams = {}, options: Api.CallOptions = {}): Promise<Api.OrderPage> {
+  async page(params: Filters = {}, options: Api.CallOptions = {}): Promise<Api.OrderPage> {
     const query = new URLSearchParams();
     for (const [name, value] of Object.entries(params)) {
-      if (value !== undefined) query.set(name, String(value));
+      if (value !== undefined && value !== null) query.set(name, String(value));
     }
     const read = ({ status, json }: Api.ApiResponse): Api.OrderPage | undefined => {
       if (status !== 200 || !Array.isArray(json['orders'])) return undefined;
@@ -76,7 +79,7 @@ export class Orders {
   }
 
   /** All matching orders, newest first. It reads pages of `limit` orders on demand, each with its own deadline. */
-  async *list(params: Api.ListParams = {}, options: Api.CallOptions = {}): AsyncGenerator<Order> {
+  async *list(params: Filters = {}, options: Api.CallOptions = {}): AsyncGenerator<Order> {
     let { cursor } = params;
     do {
       const page = await this.page({ ...params, limit: params.limit ?? 100, cursor }, options);
@@ -95,7 +98,7 @@ export class Orders {
 
   /** Reports each change of the order until it ends, and reconnects if necessary. By default it has no deadline. */
   async watch(orderId: string, options: WatchOptions): Promise<Order> {
-    const { timeoutMs = Infinity } = options;
+    const timeoutMs = options.timeoutMs ?? Infinity;
     return waitFor(this.#api, orderId, { ...options, timeoutMs }, (limits) =>
       followOrder(this.#api, orderId, { ...options, ...limits }),
     );

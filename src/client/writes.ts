@@ -15,7 +15,8 @@ const DEFAULT_WAIT_SECONDS = 10;
 export function keyed(
   options: Partial<WriteOptions> | undefined,
 ): Pick<Call<unknown>, 'method' | 'idempotencyKey' | 'waitSeconds'> {
-  const { idempotencyKey, waitSeconds = DEFAULT_WAIT_SECONDS } = options ?? {};
+  const idempotencyKey = options?.idempotencyKey;
+  const waitSeconds = options?.waitSeconds ?? DEFAULT_WAIT_SECONDS;
   if (!idempotencyKey) {
     const message = 'idempotencyKey is required. Use the same key for each retry of one attempt.';
     throw new OrderSagaError('idempotency-key-missing', message);

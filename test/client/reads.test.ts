@@ -100,4 +100,13 @@ describe('the client’s reads', () => {
     });
     assert.equal(received.length, 3);
   });
+
+  it('take null for absent, in filters and in options', async () => {
+    const { shop, received } = await stub(dropped, json(200, { orders: [], nextCursor: null }));
+    const options: object = { timeoutMs: null, maxRetries: null, signal: null };
+
+    await shop.orders.page({ search: null, cursor: null, attention: false }, options);
+
+    assert.equal(received[1]?.url, '/orders?attention=false');
+  });
 });

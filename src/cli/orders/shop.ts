@@ -1,5 +1,6 @@
 /** Gives the commands a client, and turns its errors into messages and exit codes. */
 import { slugOf } from '../../client/errors.js';
+import { certificateProblem } from '../../client/fetching.js';
 import { OrderSaga, OrderSagaError } from '../../client/index.js';
 import type { ApiResponse, ListParams, Order } from '../../client/index.js';
 import { pause, retryAfterMs } from '../../client/timing.js';
@@ -108,7 +109,8 @@ function failureOf(
   }
   const hasTimedOut = cause instanceof Error && cause.name === 'TimeoutError';
   const why = hasTimedOut ? 'does not respond' : 'can not be reached';
-  return new CommandFailure(EXIT.unreachable, `The API at ${base} ${why}.`, {
+  const what = `The API at ${base} ${why}. ${certificateProblem(cause) ?? ''}`.trimEnd();
+  return new CommandFailure(EXIT.unreachable, what, {
     todo: `Nothing is lost: see "npx order-saga doctor". ${repeatHint ?? 'Then run the command again.'}`,
   });
 }
