@@ -205,6 +205,28 @@ describe('redaction', () => {
       assert.equal((await run(['redact', '--user', user])).exitCode, 0);
     });
 
+    it('names the near matches that remain, and erases none of them', async () => {
+      const user = 'sam.roe@example.com';
+      const exact = await add('tenant-a', user);
+      const near = [
+        await add('tenant-a', 'Sam.Roe@example.com'),
+        await add('tenant-a', `\u200e${user} `),
+        await add('tenant-a', `Sam <${user}>`),
+        await add('tenant-a', 'guest', { metadata: { email: user } }),
+      ];
+      await add('tenant-a', `not.${user}`);
+      await add('tenant-b', 'SAM.ROE@example.com');
+
+      const first = await run(['redact', '--user', user, '--json']);
+      const again = await run(['redact', '--user', user, '--tenant', 'tenant-a']);
+
+      assert.deepEqual(JSON.parse(first.out), { redacted: [exact], failed: [] });
+      for (const { exitCode, err } of [first, again]) {
+        assert.deepEqual([exitCode, err.match(/ORD-\w+/g)], [0, near.toReversed()]);
+        assert.match(err, /"\\u\{200e\}sam.roe@example.com ".*\n.*"Sam.Roe@example.com"/);
+      }
+    });
+
     it('needs a tenant for an operator’s token, in either variable', async () => {
       const id = await add('tenant-a', 'kept');
 

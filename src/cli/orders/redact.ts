@@ -2,6 +2,7 @@ import { orderPath } from '../../client/paths.js';
 import type { Context } from '../command.js';
 import { EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
+import { noteNearUsers } from './near-users.js';
 import { apiFor, ask, asRejection, callerOf, listedOrders, requireOperator } from './shop.js';
 import type { AsOperator } from './shop.js';
 
@@ -52,6 +53,7 @@ export async function redact(context: Context, options: RedactOptions): Promise<
     const advice = failed.length > 0 ? ' Run the command again once those have finished.' : '';
     terminal.note(`${redacted.length} redacted, ${failed.length} rejected.${advice}`);
   }
+  await noteNearUsers(api, userId, tenant);
   if (terminal.json) terminal.out(JSON.stringify({ redacted, failed }));
   return exitCode;
 }
