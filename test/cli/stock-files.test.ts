@@ -196,4 +196,108 @@ describe('order-saga stock, with counts and files,', () => {
       assert.match((await load(content)).err, says);
     });
   }
+
+  for (const [known, written] of [
+    ['40117', "'40117"],
+    ['40117', '40117.0'],
+    ['MUG-1', 'MUG-1 '],
+    ['MUG-1 ', 'MUG-1'],
+    ['MUG-5', 'mug-5'],
+    ['MUG-5', 'ＭＵＧ–5\u200b'],
+    ['CAFÉ', 'CAFE\u0301'],
+    ['0042', '42'],
+    ['42', "'0042"],
+  ] as const) {
+    it(`imports "${written}" as written, and names the known "${known}"`, async () => {
+      await put([{ sku: known, available: 5 }]);
+
+      for (const flags of [['--dry-run'], ['--json']]) {
+        const { exitCode, err } = await load(`sku,available\n\n"${written}",0`, ...flags);
+
+        assert.match(err, new RegExp(`^warning: line 3 .* known "${known}".*\n$`));
+        assert.equal(exitCode, 0);
+      }
+      assert.deepEqual(await available(), { [known]: 5, [written]: 0 });
+    });
+  }
+
+  it('warns about similar SKUs in one file only while they are new', async () => {
+    const file = "sku,available\n0042,1\n42,2\n'7,3";
+
+    assert.match((await load(file)).err, /line 3 .*"0042" on line 2.*\n.*line 4 .*apostrophe/);
+    assert.equal((await load(file)).err, '');
+  });
+
+  it('warns again about an apostrophe that an earlier import has stored', async () => {
+    await load("sku,available\n'40117,1\n40117,1");
+
+    assert.match((await load("sku,available\n'40117,0")).err, /known "40117"/);
+    assert.equal((await load('sku,available\n40117,0')).err, '');
+  });
+
+  for (const [content, lines] of [
+    ['sku,available,name\nA,1,000', ['line 2']],
+    ['sku,available,name,note\nB,2,Mug\nA,1,250,Pen\nC,3,1984', ['line 3']],
+    ['sku,available,price\nA,1,000\nB,2,250', ['line 2']],
+    ['sku,available,Preis\nA,1,250\nB,2,99', null],
+    ['sku;available;name\nA;1;000', null],
+    ['available,sku\n1,A\n1,007', null],
+  ] as const) {
+    it(`suspects a split count on ${lines?.[0] ?? 'no line'} of ${JSON.stringify(content)}`, async () => {
+      const { err } = await load(content);
+
+      assert.deepEqual([err.match(/line \d+/g), (await available())['A']], [lines, 1]);
+    });
+  }
+
+  it('stops at the row after the limit, before a later error', async () => {
+    const rows = Array.from({ length: 250_001 }, (_, index) => `A${index},1\n`).join('');
+
+    assert.match((await load(`sku,available\n${rows}"B`)).err, /more than 250000 rows/);
+  });
+
+  it('counts empty rows as lines only, and meets a late quote or encoding', async () => {
+    const empty = '\r\n,,\r\n'.repeat(130_000);
+
+    const { err } = await load(Buffer.from(`sku,available\nA,1\n${empty}a,2\n1" É,3`, 'latin1'));
+
+    assert.match(err, /line 260003 \("a"\)/);
+    assert.deepEqual(await available(), { A: 1, a: 2, '1" É': 3 });
+  });
+
+  for (const [sku, count] of [
+    ['Variant SKU', 'Variant Inventory Qty'],
+    ['SKU', 'Available (not editable)'],
+    ['SKU', 'Available'],
+  ] as const) {
+    it(`suggests the column options for "${count}", and then skips rows without a SKU`, async () => {
+      const file = `Handle,${sku},${count}\nmug,MUG,4\nmug,,\n,,\ncard," ",7\n`;
+      const flags = ['--sku-column', sku, '--available-column', count.toUpperCase()];
+
+      const rejected = await load(file);
+      const imported = await load(file, ...flags);
+
+      assert.match(rejected.err, /--sku-column NAME and --available-column NAME/);
+      assert.equal(
+        imported.out,
+        'Imported: 1 new, 0 changed, 0 unchanged, 2 skipped without a SKU.\n',
+      );
+      assert.equal(jsonOf(await load(file, ...flags, '--json'))['skipped'], 2);
+      assert.deepEqual([rejected.exitCode, await available()], [2, { MUG: 4 }]);
+    });
+  }
+
+  for (const [column, says] of [
+    ['Available', /two different columns/],
+    ['', /two different columns/],
+    ['Code', /no header row with the columns Code and available/],
+    ['Barcode', /Barcode is empty in every row/],
+  ] as const) {
+    it(`rejects --sku-column "${column}"`, async () => {
+      const { exitCode, err } = await load('sku,available,barcode\nA,1,', '--sku-column', column);
+
+      assert.match(err, says);
+      assert.equal(exitCode, 2);
+    });
+  }
 });

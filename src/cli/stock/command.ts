@@ -47,6 +47,12 @@ Examples:
     .argument('<file>', 'CSV with the columns sku and available; - for standard input')
     .option('--dry-run', 'show the changes, and apply none')
     .option('--encoding <name>', 'such as shift_jis or windows-1250; default: detected')
+    .option('--sku-column <name>', 'the column of the SKUs; default: sku')
+    .option('--available-column <name>', 'the column of the counts; default: available')
+    .addHelpText(
+      'after',
+      '\nWith either column option, rows without a SKU are skipped and counted.',
+    )
     .action((file: string, options: ImportOptions) =>
       run(options, async (context) => (await load()).importStock(context, file, options)),
     );

@@ -1,12 +1,25 @@
 /** Reads a table as people and spreadsheets save it. Each function throws an Error that says what to fix. */
-import { isUtf8 } from 'node:buffer';
-import { CsvError, parse } from 'csv-parse/sync';
-import { utf16Of } from '../../platform/http/text.js';
+import { pipeline } from 'node:stream/promises';
+import { CsvError, Parser } from 'csv-parse';
+import { parse } from 'csv-parse/sync';
+import type { Chunks } from './text-file.js';
 
 export interface Row {
   /** The line on which it begins, from 1. */
   readonly line: number;
   readonly cells: readonly string[];
+}
+
+export interface Header extends Row {
+  readonly delimiter: string;
+  /** How many characters come before it. */
+  readonly offset: number;
+}
+
+export interface RowReader<T> {
+  /** An error ends the reading at once. */
+  readonly add: (row: Row) => void;
+  readonly finish: () => T;
 }
 
 const SEPARATORS = [',', ';', '\t', '|'];
@@ -15,45 +28,29 @@ const MAX_TITLE_ROWS = 100;
 const MAX_TOP_LENGTH = 65_536;
 const FORMAT = { record_delimiter: ['\r\n', '\n', '\r'], relax_column_count: true, trim: true };
 
-/** The last resort, which accepts any bytes. */
-export const WESTERN = 'windows-1252';
-
-export function encodingOf(bytes: Buffer): string {
-  if (['504b0304', 'd0cf11e0'].includes(bytes.toString('hex', 0, 4)))
-    throw new Error('It is a workbook. Save it as CSV.');
-  const zeroAt = bytes.indexOf(0);
-  const isWide = zeroAt >= 0 && bytes[zeroAt + 2] === 0 && bytes[zeroAt + 1] !== 0;
-  const utf16 = utf16Of(bytes) ?? (isWide ? (zeroAt % 2 ? 'utf-16le' : 'utf-16be') : undefined);
-  if (utf16 !== undefined) return utf16;
-  if (isUtf8(bytes) || bytes.toString('hex', 0, 3) === 'efbbbf') return 'utf-8';
-  // The bytes of kana are rare signs in other code pages.
-  const japanese = decode(bytes, 'shift_jis');
-  return /[ぁ-ヶー]{2}/.test(japanese) && !japanese.includes('\ufffd') ? 'shift_jis' : WESTERN;
-}
-
-/** Invalid bytes become U+FFFD. Without `stream`, some versions of Node read windows-1252 as Latin-1. */
-export function decode(bytes: Buffer, encoding: string): string {
-  const decoder = new TextDecoder(encoding);
-  return decoder.decode(bytes, { stream: true }) + decoder.decode();
-}
-
 export const columnName = (cell: string): string => cell.normalize('NFKC').trim().toLowerCase();
 
-/** @returns the header, which is the first row with all these columns, and the rows below it that are not empty. */
-export function readTable(text: string, columns: readonly string[]): readonly Row[] {
-  const top = text.slice(0, MAX_TOP_LENGTH);
+/** @returns the first row with all these columns. */
+export async function findHeader(
+  text: Chunks<string>,
+  columns: readonly string[],
+): Promise<Header | undefined> {
+  let top = '';
+  for await (const chunk of text()) {
+    top += chunk;
+    if (top.length >= MAX_TOP_LENGTH) break;
+  }
   const starts = [0, ...Array.from(top.matchAll(LINE_BREAK), (end) => end.index + end[0].length)];
   // A title need not be valid CSV, so each line is tried as the start of the table.
-  for (const [index, start] of starts.slice(0, MAX_TITLE_ROWS).entries()) {
-    const delimiter = SEPARATORS.find((one) => {
-      const names = firstRow(top.slice(start), one).map(columnName);
-      return columns.every((name) => names.includes(name));
-    });
-    if (delimiter === undefined) continue;
-    const rows = rowsOf(text.slice(start), delimiter, index + 1);
-    return rows.filter(({ cells }) => cells.some((cell) => cell.trim()));
+  for (const [index, offset] of starts.slice(0, MAX_TITLE_ROWS).entries()) {
+    for (const delimiter of SEPARATORS) {
+      const cells = firstRow(top.slice(offset), delimiter);
+      const names = cells.map(columnName);
+      if (columns.every((name) => names.includes(columnName(name))))
+        return { line: index + 1, cells, delimiter, offset };
+    }
   }
-  throw new Error(`It has no header row with the columns ${columns.join(' and ')}.`);
+  return undefined;
 }
 
 function firstRow(text: string, delimiter: string): readonly string[] {
@@ -64,31 +61,47 @@ function firstRow(text: string, delimiter: string): readonly string[] {
   }
 }
 
-/** @param isRelaxed allows a quote inside a cell, as in `12" pipe`. */
-function rowsOf(
-  text: string,
-  delimiter: string,
-  firstLine: number,
+/**
+ * Gives a reader each row below the header that is not empty, and keeps none.
+ *
+ * @param isRelaxed allows a quote inside a cell, as in `12" pipe`. Such a cell restarts the table with a new reader.
+ */
+export async function readRows<T>(
+  text: Chunks<string>,
+  header: Header,
+  createReader: () => RowReader<T>,
   isRelaxed = false,
-): readonly Row[] {
-  const rows: Row[] = [];
-  let line = firstLine;
+): Promise<T> {
+  const reader = createReader();
+  const { delimiter, offset } = header;
+  let { line } = header;
   const unclosed = (): Error =>
     new Error(`line ${line}: a quote is not closed at the end of its cell.`);
   const add = (cells: string[]): null => {
     // The relaxed parser lets an unclosed quote swallow the rows up to the next quote.
     if (isRelaxed && cells.some((cell) => /^".*[\r\n]/s.test(cell))) throw unclosed();
-    rows.push({ line, cells });
+    if (line > header.line && cells.some((cell) => cell.trim())) reader.add({ line, cells });
     line += 1 + (cells.join().match(LINE_BREAK)?.length ?? 0);
+    // The parser builds a costly Error for each row of another length than its first. This makes every row the first.
+    Object.assign(parser.info, { records: 0 });
     return null;
   };
+  const parser = new Parser({ ...FORMAT, delimiter, relax_quotes: isRelaxed, on_record: add });
   try {
-    parse(text, { ...FORMAT, delimiter, relax_quotes: isRelaxed, on_record: add });
-    return rows;
+    await pipeline(textFrom(text, offset), parser.resume());
   } catch (error) {
     if (!(error instanceof CsvError)) throw error;
     if (error.code === 'INVALID_OPENING_QUOTE' && !isRelaxed)
-      return rowsOf(text, delimiter, firstLine, true);
+      return readRows(text, header, createReader, true);
     throw unclosed();
+  }
+  return reader.finish();
+}
+
+async function* textFrom(text: Chunks<string>, offset: number): AsyncGenerator<string> {
+  let passed = 0;
+  for await (const chunk of text()) {
+    yield chunk.slice(Math.max(offset - passed, 0));
+    passed += chunk.length;
   }
 }

@@ -4,12 +4,14 @@ import type { Context } from '../command.js';
 import { EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
 import { plain } from '../terminal.js';
+import { findingLines } from './findings.js';
 import { allStock, callInventory, inventoryOf } from './inventory.js';
+import { similarSkus } from './similar-skus.js';
 import { readStockFile, stockCsv, stockTable } from './stock-file.js';
+import type { FileOptions } from './stock-file.js';
 
-export interface ImportOptions {
+export interface ImportOptions extends FileOptions {
   readonly dryRun?: boolean;
-  readonly encoding?: string;
 }
 
 /** `stock get` and, with `body`, `stock set`. */
@@ -39,20 +41,27 @@ export async function listStock(context: Context, isCsv: boolean): Promise<ExitC
 export async function importStock(
   context: Context,
   file: string,
-  { dryRun = false, encoding }: ImportOptions,
+  { dryRun = false, ...options }: ImportOptions,
 ): Promise<ExitCode> {
   const { json, out, note } = context.terminal;
   const inventory = await inventoryOf(context);
-  const items = await readStockFile(file, encoding, note);
+  const { rows, warnings, skipped } = await readStockFile(file, options, note);
+  const current = await allStock(inventory);
+  const knownSkus = current.map(({ sku }) => sku);
+  const findings = [...warnings, ...similarSkus(rows, knownSkus)];
+  for (const line of findingLines(findings, dryRun ? Infinity : undefined))
+    note(`warning: ${line}`);
+  const items = rows.map(({ sku, available }) => ({ sku, available }));
   const call = { method: 'POST', path: '/stock', body: { items } } as const;
   const result: Preview = dryRun
-    ? preview(items, await allStock(inventory))
+    ? preview(items, current)
     : await callInventory<ImportResult>(inventory, call, 'created');
   const { created, changed, unchanged, changes = [] } = result;
   const lines = changes.map(({ sku, from, to }) => `${plain(sku)}: ${from ?? 'new'} → ${to}\n`);
-  const summary = `${created} new, ${changed} changed, ${unchanged} unchanged`;
+  const skips = skipped ? `, ${skipped} skipped without a SKU` : '';
+  const summary = `${created} new, ${changed} changed, ${unchanged} unchanged${skips}`;
   const text = dryRun ? `Dry run, nothing was applied: ${summary}.` : `Imported: ${summary}.`;
-  out(json ? JSON.stringify({ dryRun, ...result }) : lines.join('') + text);
+  out(json ? JSON.stringify({ dryRun, ...result, skipped }) : lines.join('') + text);
   return EXIT.done;
 }
 

@@ -1,0 +1,102 @@
+/** Turns the rows of a stock file into counts. */
+import { STOCK_LIMITS } from '../../domain/limits.js';
+import type { Count } from '../../services/inventory/stock-import.js';
+import { reasonOf } from '../../util/reason-of.js';
+import { skuIn, unitsIn } from './cells.js';
+import { findingLines } from './findings.js';
+import type { Finding } from './findings.js';
+import { createSplitCountFinder } from './split-counts.js';
+import { columnName } from './spreadsheet.js';
+import type { Header, Row, RowReader } from './spreadsheet.js';
+
+export interface CountRow extends Count {
+  readonly line: number;
+}
+
+export interface Counts {
+  readonly rows: readonly CountRow[];
+  readonly warnings: readonly Finding[];
+  /** How many rows have no SKU. Undefined if such a row is an error. */
+  readonly skipped: number | undefined;
+}
+
+interface Layout {
+  readonly skuColumn: string;
+  readonly availableColumn: string;
+  readonly skipsRowsWithoutSku: boolean;
+  readonly mustLookWestern: boolean;
+}
+
+export const COLUMNS_ADVICE =
+  'For a shop’s export, pass --sku-column NAME and --available-column NAME. Rows without a SKU are then skipped.';
+
+/** Its `finish` throws an Error that names the bad rows. */
+export function createCountReader(header: Header, layout: Layout): RowReader<Counts> {
+  const names = header.cells.map(columnName);
+  const skuAt = indexOf(header, layout.skuColumn);
+  const countAt = indexOf(header, layout.availableColumn);
+  const splitCounts = createSplitCountFinder(header, skuAt, countAt);
+  const lines = new Map<string, number>();
+  const rows: CountRow[] = [];
+  const flaws: Finding[] = [];
+  let skipped = 0;
+
+  function countIn({ line, cells }: Row): CountRow {
+    const isSplit = cells.length > names.length && /^\d{3}$/.test(cells[countAt + 1] ?? '');
+    if (isSplit || overflows(cells))
+      throw new Error('the row has more cells than the header. Quote a cell that has a separator');
+    const sku = skuIn(cells[skuAt] ?? '', layout.mustLookWestern);
+    const first = lines.get(sku);
+    if (first !== undefined) throw new Error(`the SKU is also on line ${first}. Keep one row`);
+    lines.set(sku, line);
+    return { line, sku, available: unitsIn(cells[countAt] ?? '') };
+  }
+
+  const overflows = (cells: Row['cells']): boolean => cells.slice(names.length).some(Boolean);
+
+  function add(row: Row): void {
+    const { line, cells } = row;
+    const sku = cells[skuAt] ?? '';
+    // Joined files repeat the header.
+    if ([skuAt, countAt].every((at) => columnName(cells[at] ?? '') === names[at])) return;
+    // In a row that overflows, the SKU may have moved to another cell.
+    if (layout.skipsRowsWithoutSku && sku.trim() === '' && !overflows(cells)) {
+      skipped += 1;
+      return;
+    }
+    if (rows.length + flaws.length === STOCK_LIMITS.importRows)
+      throw new Error(`It has more than ${STOCK_LIMITS.importRows} rows. Split it.`);
+    splitCounts.add(row);
+    try {
+      rows.push(countIn(row));
+    } catch (error) {
+      flaws.push({ line, sku, text: reasonOf(error) });
+    }
+  }
+
+  function finish(): Counts {
+    const { skipsRowsWithoutSku } = layout;
+    if (flaws.length > 0) {
+      const needsAdvice = !skipsRowsWithoutSku && flaws.some(({ sku }) => sku === '');
+      throw new Error(
+        [...findingLines(flaws), ...(needsAdvice ? [COLUMNS_ADVICE] : [])].join('\n'),
+      );
+    }
+    if (rows.length === 0 && skipped > 0)
+      throw new Error(`The column ${layout.skuColumn} is empty in every row. Check --sku-column.`);
+    return {
+      rows,
+      warnings: splitCounts.finish(),
+      skipped: skipsRowsWithoutSku ? skipped : undefined,
+    };
+  }
+
+  return { add, finish };
+}
+
+function indexOf({ line, cells }: Header, column: string): number {
+  const names = cells.map(columnName);
+  const index = names.indexOf(columnName(column));
+  if (index === names.lastIndexOf(columnName(column))) return index;
+  throw new Error(`line ${line}: two columns are named ${column}.`);
+}
