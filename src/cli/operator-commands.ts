@@ -16,7 +16,11 @@ import { addStockCommands } from './stock/command.js';
 import type { UpgradeOptions } from './upgrade.js';
 
 /** Adds the commands for operators, which reach the orders of all tenants. */
-export function addOperatorCommands(program: Command, run: Run): void {
+export function addOperatorCommands(
+  program: Command,
+  run: Run,
+  envFileWarnings: () => readonly string[],
+): void {
   withJson(program.command('explain'))
     .argument('<order|key>', 'an order id, ORD-…, or an Idempotency-Key')
     .description('Show every record of an order or a key, and check that the records agree.')
@@ -59,7 +63,9 @@ It exits with 5 if a check fails. Warnings do not change the exit code.
 ${EXIT_CODES_HELP}`,
     )
     .action((options: object) =>
-      run(options, async (context) => (await import('./doctor/doctor.js')).doctor(context)),
+      run(options, async (context) =>
+        (await import('./doctor/doctor.js')).doctor(context, envFileWarnings()),
+      ),
     );
 
   withJson(program.command('upgrade'))

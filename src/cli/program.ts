@@ -3,7 +3,7 @@ import { VERSION } from '../platform/version.js';
 import { collectItems, collectMetadata, minorUnits } from './arguments.js';
 import { operatorOption, withJson, withKey } from './command.js';
 import type { Runners } from './command.js';
-import { addEnvFileOption } from './env-file.js';
+import { addEnvFileOption } from './env-file/option.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
 import { addOperatorCommands } from './operator-commands.js';
 import { addListCommands } from './orders/list-commands.js';
@@ -42,7 +42,7 @@ Examples:
 ${SERVERS_HELP}
 ${EXIT_CODES_HELP}`,
     );
-  addEnvFileOption(program);
+  const envFileWarnings = addEnvFileOption(program);
   addStandaloneCommands(program, runStandalone);
 
   withKey(withJson(program.command('submit')))
@@ -113,6 +113,6 @@ ${EXIT_CODES_HELP}`,
 
   addListCommands(program, run);
   addRefundCommands(program, run);
-  addOperatorCommands(program, run);
+  addOperatorCommands(program, run, envFileWarnings);
   return program;
 }

@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { parseEnvFile } from '../../src/cli/env-file.js';
+import { parseEnvFile } from '../../src/cli/env-file/parse.js';
 
-const read = (content: string | Buffer): Record<string, string> =>
-  Object.fromEntries(parseEnvFile(Buffer.from(content)).map(({ name, value }) => [name, value]));
+const read = (content: string | Buffer, warnings: string[] = []): Record<string, string> =>
+  Object.fromEntries(
+    parseEnvFile(Buffer.from(content), (line, flaw) => warnings.push(`${line}: ${flaw}`)).map(
+      ({ name, value }) => [name, value],
+    ),
+  );
 
 describe('an env file', () => {
   for (const [content, value] of [
@@ -30,7 +34,7 @@ describe('an env file', () => {
     });
   }
 
-  it('takes a # for a comment only where no value can have one', () => {
+  it('takes a # for a comment only in our own settings', () => {
     assert.deepEqual(read('PORT=3000#api\nFAULTS=on#test\nSMS_TOKEN=tok#123'), {
       PORT: '3000',
       FAULTS: 'on',
@@ -49,7 +53,12 @@ describe('an env file', () => {
     'DATABASE_URL=postgres://db/orders?password=secret#1',
     '$env:METRICS_TOKEN="secret"',
     'METRICS_TOKEN: secret==',
-    'secret',
+    'ENV PORT 3000',
+    '"PORT": 3000,',
+    'HOST="a" METRICS_TOKEN=secret',
+    'API_KEYS="a:secret",b:secret',
+    'OTEL_EXPORTER_OTLP_ENDPOINT=https://a:secret#1@host',
+    'ORDER_STEPS=a=https://host/secret#1,b=https://host',
     'export METRICS_TOKEN secret',
     'METRICS_TOKEN=secret#123',
     'METRICS_TOKEN=#secret',
@@ -66,6 +75,46 @@ describe('an env file', () => {
       const content = Buffer.from(`A="1\n2"\n\n${line}\nB=2\n`, 'latin1');
 
       assert.throws(() => read(content), /^Error: line 4: (?!.*secr)/);
+    });
+  }
+
+  for (const [line, values] of [
+    ['Production secrets', {}],
+    ['SENTRY_DSN', {}],
+    ['METRICS_TOKEN', {}],
+    ['secret', {}],
+    ['[production]', {}],
+    ['=== Database ===', {}],
+    ['source ./secret.env', {}],
+    ['Change PORT before the launch', {}],
+    ['PORT and HOST follow', {}],
+    ['TASK_QUEUE=orders# main', { TASK_QUEUE: 'orders' }],
+    ['TEMPORAL_NAMESPACE=shop#1', { TEMPORAL_NAMESPACE: 'shop' }],
+    ['TASK_QUEUE="orders" main', { TASK_QUEUE: 'orders' }],
+    ['TASK_QUEUE="orders', { TASK_QUEUE: '"orders' }],
+    ['METRICS_TOKEN="secret",', { METRICS_TOKEN: 'secret' }],
+    ['STRIPE_WEBHOOK_SECRET=secret# live', { STRIPE_WEBHOOK_SECRET: 'secret' }],
+    ['DATABASE_URL=postgres://db/a?ssl=1#main', { DATABASE_URL: 'postgres://db/a?ssl=1' }],
+    ['API_KEYS=a:secret,', { API_KEYS: 'a:secret,' }],
+    ['A="1\nMETRICS_TOKEN=secret"', { A: '1\nMETRICS_TOKEN=secret' }],
+  ] as const) {
+    it(`warns about ${JSON.stringify(line)}, and reads the lines around it`, () => {
+      const warnings: string[] = [];
+
+      const found = read(`PAYMENT_TOKEN=tok\n${line}\nPORT=1\n`, warnings);
+
+      assert.deepEqual(found, { PAYMENT_TOKEN: 'tok', ...values, PORT: '1' });
+      assert.match(warnings.join('\n'), /^2: (?!.*secr).*$/);
+    });
+  }
+
+  for (const content of [
+    'API_KEYS=a:secret,\n  b:secret',
+    'STRIPE_SECRET_KEY=sk_test_1\nsecret9X',
+    'PORT=\n3000',
+  ]) {
+    it(`stops at the wrapped value ${JSON.stringify(content)}`, () => {
+      assert.throws(() => read(content), /^Error: line 2: it seems to continue (?!.*secr)/);
     });
   }
 

@@ -99,5 +99,65 @@ describe('order-saga, with its streams and certificates,', () => {
     secure.close();
 
     assert.deepEqual([without.exitCode, trusting.exitCode], [4, 0]);
+    assert.match(without.stdout, /certificate is self-signed/);
+  });
+
+  const withEnvFile = async (name: string, lines: readonly string[], variables: object) => {
+    await writeFile(join(cwd, 'a.env'), lines.join('\n'));
+    return runProcess(BIN, [name, '--json', '--env-file', 'a.env'], {
+      cwd,
+      env: { ...env, ...variables },
+    });
+  };
+
+  it('warns about each line of an env file that does not do what it says', async () => {
+    const doubtful = [
+      'OPERATOR_KEYS=ada:${SECRET}',
+      'API_KEYS="shop:$SECRET"',
+      'PAYMENT_TOKEN=$(cat secret)',
+      'PGPASSWORD=%SECRET%',
+      'METRICS_TOKEN=secret',
+      'INVENTORY_TOKEN=secret',
+      'Production settings',
+      'TASK_QUEUE=orders# main',
+    ];
+    const sound = [
+      'INVENTORY_TOKEN=',
+      'ORDER_SAGA_TOKEN=${OVERRIDDEN}',
+      "PGUSER='$MEANT'",
+      'PGAPPNAME=pa$$word%C3%A9',
+      'OTHER=${HOME}',
+    ];
+
+    const { exitCode, stderr } = await withEnvFile('list', [...doubtful, ...sound], {
+      METRICS_TOKEN: '',
+    });
+
+    assert.equal(exitCode, 0, stderr);
+    assert.deepEqual(
+      stderr.match(/(?<=^warning: a.env, line )\d+/gm),
+      doubtful.map((_, index) => String(index + 1)),
+    );
+    assert.match(stderr, /METRICS_TOKEN .* empty in the environment.*\n.*empty in a.env, line 9/);
+    assert.doesNotMatch(stderr, /secret/i);
+  });
+
+  it('lists the warnings of an env file among the checks of doctor', async () => {
+    const { origin, host } = new URL(env['ORDER_SAGA_URL']!);
+    const servers = { PAYMENT_URL: origin, INVENTORY_URL: origin, TEMPORAL_ADDRESS: host };
+
+    const { stdout } = await withEnvFile('doctor', ['OPERATOR_KEYS=ada:${OPS_TOKEN}'], servers);
+
+    assert.match(stdout, /"name":"env file","state":"warn","detail":"a.env, line 1: OPERATOR_KEYS/);
+  });
+
+  it('refuses a stock file from a pipe that never ends', async () => {
+    const script = `(echo sku,available; seq -f 'A%.0f,1' 300000; yes B,1) | "$0" stock import -`;
+    const options = { cwd, env: { ...env, INVENTORY_URL: env['ORDER_SAGA_URL'] } };
+
+    const { exitCode, stderr } = await runProcess('sh', ['-c', script, BIN], options);
+
+    assert.match(stderr, /more than 250000 rows/);
+    assert.equal(exitCode, 2);
   });
 });

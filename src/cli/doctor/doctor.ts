@@ -25,7 +25,10 @@ const COLOURS: Readonly<Record<Check['state'], Style>> = {
 };
 
 /** `doctor`: checks everything that an order depends on, and changes nothing. */
-export async function doctor({ env: given, terminal }: Context): Promise<ExitCode> {
+export async function doctor(
+  { env: given, terminal }: Context,
+  envFileWarnings: readonly string[],
+): Promise<ExitCode> {
   const deployment = await findDeployment(given, USES.doctor);
   const { config, env, stackFolder } = deployment;
   terminal.note(
@@ -44,11 +47,20 @@ export async function doctor({ env: given, terminal }: Context): Promise<ExitCod
       shopStepChecks(config),
       ...temporalChecks(client, namespace, config),
     ]);
-    return report(terminal, [...addressCheck(deployment), ...checks.flat()]);
+    return report(terminal, [
+      ...envFileWarnings.map(envFileCheck),
+      ...addressCheck(deployment),
+      ...checks.flat(),
+    ]);
   } finally {
     await close();
   }
 }
+
+const envFileCheck = (warning: string): Check => ({
+  name: 'env file',
+  ...warn(warning, 'Fix it, and restart the processes that read the file.'),
+});
 
 function addressCheck(deployment: Deployment): readonly Check[] {
   const { config, stackFolder } = deployment;

@@ -1,0 +1,73 @@
+/** Node's own parser drops or cuts what it does not understand, and differs between versions. */
+import { decodeText } from '../../platform/http/text.js';
+import { holdsSecret, isOurs, setsOurs } from './names.js';
+import { bareValue, quotedValue } from './values.js';
+import type { Report } from './values.js';
+
+export interface Assignment {
+  readonly name: string;
+  readonly value: string;
+  readonly line: number;
+  /** Undefined for a value without quotes. */
+  readonly quote: string | undefined;
+}
+
+export type Warn = (line: number, flaw: string) => void;
+
+/** A blank line, a comment, an assignment with a quoted value that may span lines, or any other line. */
+const STATEMENT =
+  /[^\S\n]*(?:(?:#|;|\/\/)[^\n]*|(?:export[ \t]+)?([\w.-]+)[^\S\n]*=(?:[^\S\n]*("[^"]*"|'[^']*'|`[^`]*`)[^\S\n]*(?:(?:#|;|\/\/)[^\n]*)?|([^\n]*))|([^\n]*))(?:\n|$)/g;
+
+/** Lines for a shell that reads the same file. They have no value. */
+const OF_SHELLS = /^(?:export(?:\s+[A-Z][A-Z\d_]*)+|set\s+[+-][\w ]+)\s*(?:#.*)?$/;
+
+/** A text with spaces, a word, a variable's name, a [section] or a rule. None of them looks like part of a token. */
+const HEADING = /\s|^(?:\p{Lu}?[\p{Ll}\p{Lo}]+:?|[A-Z][A-Z\d_]*:?|\[.*\]|\W+)$/u;
+
+/** @throws Error that names the line, if one of our settings would be lost or a secret cut. */
+export function parseEnvFile(bytes: Uint8Array, warn: Warn): readonly Assignment[] {
+  const text = decodeText(bytes, { fatal: false }).replaceAll(/\r\n?/g, '\n');
+  const assignments: Assignment[] = [];
+  let line = 1;
+  const report: Report = {
+    warn: (flaw) => warn(line, flaw),
+    fail: (flaw) => {
+      throw new Error(`line ${line}: ${flaw}.`);
+    },
+  };
+  for (const [statement, name, quoted, bare = '', other] of text.matchAll(STATEMENT)) {
+    if (statement.includes('\0')) report.fail('save the file as UTF-8');
+    const last = assignments.at(-1);
+    if (other) skipLine(other.trim(), last?.line === line - 1 ? last : undefined, report);
+    if (name !== undefined) {
+      const value =
+        quoted === undefined ? bareValue(name, bare, report) : quotedValue(quoted, report);
+      if (value.includes('\ufffd') && isOurs(name))
+        report[holdsSecret(name) ? 'fail' : 'warn'](`${name} is not UTF-8`);
+      assignments.push({ name, value, line, quote: quoted?.charAt(0) });
+    }
+    line += statement.split('\n').length - 1;
+  }
+  return assignments;
+}
+
+function skipLine(text: string, above: Assignment | undefined, report: Report): void {
+  if (isForAnotherProgram(text)) return;
+  const rule = 'must be NAME=value, or a comment that begins with #';
+  if (setsOurs(text)) report.fail(`it ${rule}`);
+  if (above && continues(above, text))
+    report.fail(`it seems to continue ${above.name}. Put the whole value on one line`);
+  report.warn(`${isOurs(text) ? text : 'it'} is ignored. A line ${rule}`);
+}
+
+/** Such as `export PORT` or `Logging:Level=debug`, but not `set PORT=3000`, whose value would be lost. */
+function isForAnotherProgram(text: string): boolean {
+  const names = /^([^=]+)=/.exec(text)?.[1]?.match(/\w+/g);
+  return OF_SHELLS.test(text) || names?.some(isOurs) === false;
+}
+
+/** Whether an editor or a person seems to have wrapped the value. */
+function continues({ name, value, quote }: Assignment, text: string): boolean {
+  if (quote !== undefined || !isOurs(name)) return false;
+  return /[,\\]$/.test(value) || ((holdsSecret(name) || value === '') && !HEADING.test(text));
+}
