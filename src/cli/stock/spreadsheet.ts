@@ -74,19 +74,28 @@ export async function readRows<T>(
 ): Promise<T> {
   const reader = createReader();
   const { delimiter, offset } = header;
-  let { line } = header;
+  let linesOfRows = 0;
+  // The parser's own count takes a CRLF inside quotes for two lines.
+  const currentLine = (): number => header.line + linesOfRows + parser.info.empty_lines;
   const unclosed = (): Error =>
-    new Error(`line ${line}: a quote is not closed at the end of its cell.`);
+    new Error(`line ${currentLine()}: a quote is not closed at the end of its cell.`);
   const add = (cells: string[]): null => {
     // The relaxed parser lets an unclosed quote swallow the rows up to the next quote.
     if (isRelaxed && cells.some((cell) => /^".*[\r\n]/s.test(cell))) throw unclosed();
+    const line = currentLine();
     if (line > header.line && cells.some((cell) => cell.trim())) reader.add({ line, cells });
-    line += 1 + (cells.join().match(LINE_BREAK)?.length ?? 0);
+    linesOfRows += 1 + (cells.join().match(LINE_BREAK)?.length ?? 0);
     // The parser builds a costly Error for each row of another length than its first. This makes every row the first.
     Object.assign(parser.info, { records: 0 });
     return null;
   };
-  const parser = new Parser({ ...FORMAT, delimiter, relax_quotes: isRelaxed, on_record: add });
+  const parser = new Parser({
+    ...FORMAT,
+    delimiter,
+    relax_quotes: isRelaxed,
+    skip_empty_lines: true,
+    on_record: add,
+  });
   try {
     await pipeline(textFrom(text, offset), parser.resume());
   } catch (error) {
