@@ -20,7 +20,10 @@ export async function noteNearUsers(
   try {
     for await (const order of listedOrders(api, { search: userId, tenant })) {
       compared += 1;
-      if (compared > MAX_COMPARED_ORDERS) return noteGap('Too many orders contain it.');
+      if (compared > MAX_COMPARED_ORDERS) {
+        noteGap('Too many orders contain it.');
+        return;
+      }
       const likeness = likenessOf(order, userId);
       if (likeness) note(`${order.orderId} remains, ${likeness}`);
     }
@@ -42,7 +45,7 @@ function likenessOf(order: Order, userId: string): string | undefined {
       .includes(wanted);
   if (looseSpelling(other) === wanted || hasAddress(other))
     return `under the similar user ID ${visibleSpelling(other)}. If that is the same person, redact it too.`;
-  return [order.reference ?? '', ...Object.values(order.metadata ?? {})].some(hasAddress)
+  return [order.reference ?? '', ...Object.values(order.metadata)].some(hasAddress)
     ? 'and has the address in its reference or metadata. It belongs to another user ID.'
     : undefined;
 }
