@@ -83,6 +83,7 @@ describe('an env file', () => {
     ['SENTRY_DSN', {}],
     ['METRICS_TOKEN', {}],
     ['secret', {}],
+    ['TEMPORAL_API_KEY # secret', {}],
     ['[production]', {}],
     ['=== Database ===', {}],
     ['source ./secret.env', {}],
@@ -112,6 +113,7 @@ describe('an env file', () => {
     'API_KEYS=a:secret,\n  b:secret',
     'STRIPE_SECRET_KEY=sk_test_1\nsecret9X',
     'PORT=\n3000',
+    'METRICS_TOKEN=9F3A\nB7C41E0D',
   ]) {
     it(`stops at the wrapped value ${JSON.stringify(content)}`, () => {
       assert.throws(() => read(content), /^Error: line 2: it seems to continue (?!.*secr)/);

@@ -7,6 +7,7 @@ import { buildInventoryApp } from '../../src/services/inventory/app.js';
 import type { Stock } from '../../src/services/inventory/stock.js';
 import { startService } from '../services/service-harness.js';
 import type { ServiceUnderTest } from '../services/service-harness.js';
+import { startServer } from '../support/local-server.js';
 import { until } from '../support/until.js';
 import { command, jsonOf } from './command.js';
 
@@ -40,6 +41,22 @@ describe('order-saga stock, with counts and files,', () => {
       items: skus.map((sku) => ({ sku, quantity })),
     });
   const put = (items: readonly object[]) => inventory.send('POST', '/stock', { items });
+
+  it('imports into a service that cannot list its stock', async () => {
+    const service = await startServer(({ method }, response) => {
+      response.writeHead(method === 'POST' ? 200 : 404, { 'content-type': 'application/json' });
+      response.end('{"created":1,"changed":0,"unchanged":0}');
+    });
+    const file = join(folder, 'stock.csv');
+    await writeFile(file, 'sku,available\nA,1');
+
+    const ran = await command({ INVENTORY_URL: service.url }, ['stock', 'import', file]).finally(
+      service.close,
+    );
+
+    assert.equal(ran.exitCode, 0);
+    assert.match(ran.err, /not compared with the known SKUs/);
+  });
 
   it('sets a shelf count, whatever was sold before', async () => {
     await stock('set', 'A', '10');

@@ -22,7 +22,7 @@ const STATEMENT =
 const OF_SHELLS = /^(?:export(?:\s+[A-Z][A-Z\d_]*)+|set\s+[+-][\w ]+)\s*(?:#.*)?$/;
 
 /** A text with spaces, a word, a variable's name, a [section] or a rule. None of them looks like part of a token. */
-const HEADING = /\s|^(?:\p{Lu}?[\p{Ll}\p{Lo}]+:?|[A-Z][A-Z\d_]*:?|\[.*\]|\W+)$/u;
+const HEADING = /\s|^(?:\p{Lu}?[\p{Ll}\p{Lo}]+:?|(?:[A-Z]+|[A-Z\d]+_[A-Z\d_]+):?|\[.*\]|\W+)$/u;
 
 /** @throws Error that names the line, if one of our settings would be lost or a secret cut. */
 export function parseEnvFile(bytes: Uint8Array, warn: Warn): readonly Assignment[] {
@@ -57,7 +57,8 @@ function skipLine(text: string, above: Assignment | undefined, report: Report): 
   if (setsOurs(text)) report.fail(`it ${rule}`);
   if (above && continues(above, text))
     report.fail(`it seems to continue ${above.name}. Put the whole value on one line`);
-  report.warn(`${isOurs(text) ? text : 'it'} is ignored. A line ${rule}`);
+  const isName = /^[A-Z_]+$/.test(text) && isOurs(text);
+  report.warn(`${isName ? text : 'it'} is ignored. A line ${rule}`);
 }
 
 /** Such as `export PORT` or `Logging:Level=debug`, but not `set PORT=3000`, whose value would be lost. */

@@ -46,7 +46,12 @@ export async function importStock(
   const { json, out, note } = context.terminal;
   const inventory = await inventoryOf(context);
   const { rows, warnings, skipped } = await readStockFile(file, options, note);
-  const current = await allStock(inventory);
+  const current = await allStock(inventory).catch((error: unknown) => {
+    // Only the warnings need the list, and a shop's own service may have none.
+    if (dryRun || context.interrupted.aborted) throw error;
+    note('warning: the stock cannot be listed, so the rows are not compared with the known SKUs.');
+    return [];
+  });
   const knownSkus = current.map(({ sku }) => sku);
   const findings = [...warnings, ...similarSkus(rows, knownSkus)];
   for (const line of findingLines(findings, dryRun ? Infinity : undefined))
