@@ -226,10 +226,12 @@ describe('an order that an earlier run may have worked on', () => {
 
           const { steps } = (await runs.world.store.read('demo', input.id))!;
           assert.deepEqual(
-            steps?.map((one) => one.compensationState),
+            ['payment', 'inventory'].map(
+              (name) => steps?.find((one) => one.name === name)?.compensationState,
+            ),
             states,
           );
-          assert.equal(steps.flatMap((one) => one.interventions ?? []).length, 1);
+          assert.equal(steps?.flatMap((one) => one.interventions ?? []).length, 1);
         });
       }
     }
