@@ -8,8 +8,13 @@ import type * as Api from './types.js';
 import { waitFor } from './wait-for.js';
 import { keyed, placeResultOf, refundBody, refundResultOf } from './writes.js';
 
-/** Null is absent, so a `nextCursor` or the result of `URLSearchParams.get` can be passed on. */
-type Filters = { [Name in keyof Api.ListParams]: Api.ListParams[Name] | null };
+/**
+ * Null is absent, so a `nextCursor` or the result of `URLSearchParams.get` can be passed on. The type rules it out for
+ * `userId`, where a guest's null would list the orders of all users.
+ */
+type Filters = {
+  [Name in keyof Api.ListParams]: Api.ListParams[Name] | (Name extends 'userId' ? never : null);
+};
 
 export class Orders {
   readonly #api: Connection;

@@ -54,6 +54,7 @@ describe('an env file', () => {
     '$env:METRICS_TOKEN="secret"',
     'METRICS_TOKEN: secret==',
     'ENV PORT 3000',
+    'PGPASSWORD=secret# cd',
     '"PORT": 3000,',
     'HOST="a" METRICS_TOKEN=secret',
     'API_KEYS="a:secret",b:secret',
@@ -85,6 +86,8 @@ describe('an env file', () => {
     ['secret', {}],
     ['TEMPORAL_API_KEY # secret', {}],
     ['[production]', {}],
+    ['---Production---', {}],
+    ['OUTBOUND_PROXY=http://h:1# me@x', { OUTBOUND_PROXY: 'http://h:1' }],
     ['=== Database ===', {}],
     ['source ./secret.env', {}],
     ['Change PORT before the launch', {}],
@@ -113,6 +116,9 @@ describe('an env file', () => {
     'API_KEYS=a:secret,\n  b:secret',
     'STRIPE_SECRET_KEY=sk_test_1\nsecret9X',
     'PORT=\n3000',
+    'METRICS_TOKEN=\nsupersecret',
+    'METRICS_TOKEN=a1b2\nc3d4 # live',
+    'OPERATOR_KEYS=ada:t1\n , bob:t2',
     'METRICS_TOKEN=9F3A\nB7C41E0D',
   ]) {
     it(`stops at the wrapped value ${JSON.stringify(content)}`, () => {

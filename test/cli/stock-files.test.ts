@@ -58,6 +58,19 @@ describe('order-saga stock, with counts and files,', () => {
     assert.match(ran.err, /not compared with the known SKUs/);
   });
 
+  it('does not skip a row whose SKU an unquoted comma has moved', async () => {
+    const file = 'Title,Option,Code,available,Barcode\nCup,,CUP,1,\nMug, large,,MUG-1,0,';
+
+    const ran = await load(file, '--sku-column', 'Code');
+
+    assert.deepEqual([ran.exitCode, await available()], [2, {}]);
+    assert.match(ran.err, /line 3/);
+  });
+
+  it('warns if the end of a count has become the SKU', async () => {
+    assert.match((await load('available,sku,name\n1,000,B')).err, /line 2.*If you meant 1,000/);
+  });
+
   it('sets a shelf count, whatever was sold before', async () => {
     await stock('set', 'A', '10');
     await reserve(6, 'A');

@@ -22,7 +22,8 @@ const STATEMENT =
 const OF_SHELLS = /^(?:export(?:\s+[A-Z][A-Z\d_]*)+|set\s+[+-][\w ]+)\s*(?:#.*)?$/;
 
 /** A text with spaces, a word, a variable's name, a [section] or a rule. None of them looks like part of a token. */
-const HEADING = /\s|^(?:\p{Lu}?[\p{Ll}\p{Lo}]+:?|(?:[A-Z]+|[A-Z\d]+_[A-Z\d_]+):?|\[.*\]|\W+)$/u;
+const HEADING =
+  /\s|^(?:\p{Lu}?[\p{Ll}\p{Lo}]+:?|(?:[A-Z]+|[A-Z\d]+_[A-Z\d_]+):?|\[.*\]|[-=*]{2,}\p{L}+[-=*]{2,}|\W+)$/u;
 
 /** @throws Error that names the line, if one of our settings would be lost or a secret cut. */
 export function parseEnvFile(bytes: Uint8Array, warn: Warn): readonly Assignment[] {
@@ -70,5 +71,8 @@ function isForAnotherProgram(text: string): boolean {
 /** Whether an editor or a person seems to have wrapped the value. */
 function continues({ name, value, quote }: Assignment, text: string): boolean {
   if (quote !== undefined || !isOurs(name)) return false;
-  return /[,\\]$/.test(value) || ((holdsSecret(name) || value === '') && !HEADING.test(text));
+  if (/[,\\]$/.test(value) || text.startsWith(',')) return true;
+  const bare = text.replace(/\s+#.*/, '');
+  if (holdsSecret(name) && value === '' && /^[a-z]+$/.test(bare)) return true;
+  return (holdsSecret(name) || value === '') && !HEADING.test(bare);
 }

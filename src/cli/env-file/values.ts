@@ -52,10 +52,11 @@ function badlyQuotedValue(name: string, written: string, report: Report): string
 }
 
 function mayCutSecret(name: string, kept: string, dropped: string): boolean {
-  const beginsComment = /^\s/.test(dropped);
+  const beginsComment = /^\s/.test(dropped) && !name.endsWith('PASSWORD');
   if (/_(?:TOKEN|KEYS?)$/.test(name) || !kept.includes('://'))
     return holdsSecret(name) && !beginsComment;
-  const mayEndInPassword = /:\/\/[^@/]*$/.test(kept) && dropped.includes('@');
+  const mayEndInPassword =
+    /:\/\/[^@/]*$/.test(kept) && !/:\d+$/.test(kept) && dropped.includes('@');
   if (mayEndInPassword || /^\S*@/.test(dropped)) return true;
   if (beginsComment || !holdsSecret(name)) return false;
   if (!/_(?:URL|PROXY)$/.test(name)) return true;

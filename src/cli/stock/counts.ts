@@ -59,8 +59,8 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
     const sku = cells[skuAt] ?? '';
     // Joined files repeat the header.
     if ([skuAt, countAt].every((at) => columnName(cells[at] ?? '') === names[at])) return;
-    // In a row that overflows, the SKU may have moved to another cell.
-    if (layout.skipsRowsWithoutSku && sku.trim() === '' && !overflows(cells)) {
+    // In a row with too many cells, the SKU may have moved to another cell.
+    if (layout.skipsRowsWithoutSku && sku.trim() === '' && cells.length <= names.length) {
       skipped += 1;
       return;
     }

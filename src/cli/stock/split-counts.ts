@@ -16,7 +16,7 @@ export function createSplitCountFinder(
   let hasText = false;
   return {
     add({ line, cells }) {
-      if (header.delimiter !== ',' || nextAt === skuAt) return;
+      if (header.delimiter !== ',' || (nextAt === skuAt && cells[skuAt] !== '000')) return;
       const [sku = '', count = '', next = ''] = [cells[skuAt], cells[countAt], cells[nextAt]];
       const joined = `${count},${next}`;
       if (/^\+?[1-9]\d{0,2},\d{3}(?:\.0+)?$/.test(joined)) {
