@@ -1,7 +1,7 @@
 /** Node's own parser drops or cuts what it does not understand, and differs between versions. */
 import { decodeText } from '../../platform/http/text.js';
-import { holdsSecret, isOurs, setsOurs } from './names.js';
-import { bareValue, quotedValue } from './values.js';
+import { holdsSecret, isOurs, setsOurs, wordsBeforeEquals } from './names.js';
+import { bareValue, quotedValue, seemsUnfinished } from './values.js';
 import type { Report } from './values.js';
 
 export interface Assignment {
@@ -64,14 +64,13 @@ function skipLine(text: string, above: Assignment | undefined, report: Report): 
 
 /** Such as `export PORT` or `Logging:Level=debug`, but not `set PORT=3000`, whose value would be lost. */
 function isForAnotherProgram(text: string): boolean {
-  const names = /^([^=]+)=/.exec(text)?.[1]?.match(/\w+/g);
-  return OF_SHELLS.test(text) || names?.some(isOurs) === false;
+  return OF_SHELLS.test(text) || wordsBeforeEquals(text)?.some(isOurs) === false;
 }
 
 /** Whether an editor or a person seems to have wrapped the value. */
 function continues({ name, value, quote }: Assignment, text: string): boolean {
   if (quote !== undefined || !isOurs(name)) return false;
-  if (/[,\\]$/.test(value) || text.startsWith(',')) return true;
+  if (seemsUnfinished(value) || text.startsWith(',')) return true;
   const bare = text.replace(/\s+#.*/, '');
   if (holdsSecret(name) && value === '' && /^[a-z]+$/.test(bare)) return true;
   return (holdsSecret(name) || value === '') && !HEADING.test(bare);

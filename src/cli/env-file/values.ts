@@ -10,6 +10,8 @@ export interface Report {
 /** What may follow a quoted secret without being part of it, as in `"tok";` or `"tok" (live)`. */
 const REMARK = /^[;,]?(?:\s[\p{L}\s()-]*)?(?:\s#.*)?$/u;
 
+export const seemsUnfinished = (value: string): boolean => /[,\\]$/.test(value);
+
 export function quotedValue(quoted: string, report: Report): string {
   const inner = Array.from(
     quoted.matchAll(/\n[ \t]*(?:export +)?(\w+)=/g),
@@ -24,7 +26,7 @@ export function bareValue(name: string, written: string, report: Report): string
   const value = written.replace(/\s#.*/s, '').trim();
   if (!isOurs(name)) return value;
   if (/^["'`]/.test(value)) return badlyQuotedValue(name, written.trim(), report);
-  if (holdsSecret(name) && /[,\\]$/.test(value))
+  if (holdsSecret(name) && seemsUnfinished(value))
     report.warn(`${name} seems to continue, but a value without quotes ends with its line`);
   const hashAt = value.indexOf('#');
   if (hashAt < 0) return value;
