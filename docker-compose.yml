@@ -9,7 +9,7 @@
 # - PAYMENT_TOKEN and INVENTORY_TOKEN.
 # - POSTGRES_PASSWORD, and ORDERS_, PAYMENT_, INVENTORY_ and TEMPORAL_DB_PASSWORD. They become part of URLs, so use
 #   only letters and digits. A change applies at the next `up`.
-# - For Stripe, PAYMENT_PROVIDER=stripe and STRIPE_SECRET_KEY (docs/downstream.md).
+# - For Stripe, PAYMENT_PROVIDER=stripe and STRIPE_SECRET_KEY (docs/stripe.md).
 # Behind a proxy on this machine, set TRUST_PROXY=172.16.83.1 too. Every caller of a published port has that address.
 #
 # A container gets only the variables that this file names.

@@ -8,10 +8,9 @@ import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8');
-const [START, TEST, FIRST_ORDER = '', SOLD_OUT = '', ...INSTALLS] = blocksOf(README);
+const [START, FIRST_ORDER = '', SOLD_OUT = '', ...INSTALLS] = blocksOf(README);
 
-const blockIn = (language: string): string =>
-  README.split(`\n\`\`\`${language}\n`)[1]?.split('```')[0] ?? '';
+const blockIn = (language: string): string => blocksOf(README, language)[0] ?? '';
 
 describe('the README', function () {
   this.timeout(180_000); // builds, downloads and starts on a fresh machine
@@ -23,8 +22,8 @@ describe('the README', function () {
   });
 
   it('has no commands other than those that tests run', () => {
-    // test/e2e/tutorial runs the first, and .ci/run the second.
-    assert.deepEqual([START, TEST], ['npm ci && npm start\n', 'npm test\n']);
+    // test/e2e/tutorial/tutorial.test.ts
+    assert.equal(START, 'npm ci && npm start\n');
     assert.deepEqual(INSTALLS, [
       // test/e2e/packages/app-from-git.test.ts
       'npm install --allow-git=root git+file:///path/to/order-saga\nnpx order-saga start\n',
@@ -64,7 +63,7 @@ describe('the README', function () {
     });
 
     it('finds the support console', async () => {
-      const [, url] = /console at <(\S+)>/.exec(README) ?? [];
+      const [, url] = /console\sat\s<(\S+)>/.exec(README) ?? [];
 
       assert.match(await paste(`curl --fail ${url ?? ''}`), /<!doctype html>/i);
     });

@@ -114,7 +114,7 @@ describe('the manual agrees with the repository:', () => {
   it('every script that it names exists', () => {
     const pages = files.filter((file) => /^docs\/.*\.md$/.test(file));
     const scripts = namesIn(
-      readme + pages.map(read).join(),
+      readme + read('CONTRIBUTING.md') + pages.map(read).join(),
       /npm run ([a-z][a-z:-]*[a-z])(?![a-z:<-])/g,
     );
 
@@ -130,7 +130,7 @@ describe('the manual agrees with the repository:', () => {
   });
 
   it('the source layout lists exactly the folders of src', () => {
-    const rows = read('docs/architecture.md').split('## Source layout')[1]?.split('\n## ')[0] ?? '';
+    const rows = read('CONTRIBUTING.md').split('## Source layout')[1]?.split('\n## ')[0] ?? '';
     const named = namesIn(rows, /^\| `(src\/[a-z-]+)`/gm);
     const sources = readdirSync(join(ROOT, 'src'), { withFileTypes: true })
       .filter((entry) => entry.isDirectory())

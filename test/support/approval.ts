@@ -3,7 +3,7 @@ import type { WireResponse } from './wire.js';
 
 /** Does what the customer does on the demo service's approval page. @returns the page's status. */
 export async function settlePayment(
-  { json }: WireResponse,
+  { json }: Pick<WireResponse, 'json'>,
   result: 'approve' | 'decline',
 ): Promise<number> {
   const action = json['nextAction'] as { type: string; url: string };

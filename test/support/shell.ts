@@ -10,9 +10,11 @@ export interface Shell {
   readonly paste: (block: string, options?: { readonly cwd?: string }) => Promise<string>;
 }
 
-/** The `sh` blocks of a document. */
-export const blocksOf = (markdown: string): readonly string[] =>
-  [...markdown.matchAll(/^```sh\n([\s\S]*?)^```$/gm)].map(([, block = '']) => block);
+/** The code blocks of a document that are in one language. */
+export const blocksOf = (markdown: string, language = 'sh'): readonly string[] =>
+  [...markdown.matchAll(/^```(\w+)\n([\s\S]*?)^```$/gm)]
+    .filter(([, name]) => name === language)
+    .map(([, , block = '']) => block);
 
 /** Replaces the ports in a block with those of a stack. */
 export const moved = (block: string, env: Readonly<Record<string, string>>): string =>

@@ -20,7 +20,14 @@ const changed = git(
 );
 if (changed !== '') throw new Error(`The product differs from ${commit} in:\n${changed}`);
 
-const manual = ['README.md', 'CHANGELOG.md', 'docs', 'Dockerfile', 'docker-compose.yml'];
+const manual = [
+  'README.md',
+  'CHANGELOG.md',
+  'CONTRIBUTING.md',
+  'docs',
+  'Dockerfile',
+  'docker-compose.yml',
+];
 const mentions = git(
   'grep',
   '-IohE',

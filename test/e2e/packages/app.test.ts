@@ -10,6 +10,7 @@ import {
 import { join } from 'node:path';
 import packageJson from '../../../package.json' with { type: 'json' };
 import { built, ROOT } from '../../support/build.js';
+import { assertNoDeadLinks } from '../../support/markdown.js';
 import { createProject, lintTarball, packApp, runIn } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
 import { itRunsAsInstalled } from './installed-app.js';
@@ -35,6 +36,10 @@ describe('the app, installed from its tarball without install scripts,', functio
   });
 
   it('passes publint and arethetypeswrong', () => lintTarball(tarball));
+
+  it('has no dead link in its manual', () => {
+    assertNoDeadLinks(project.folder, 'order-saga');
+  });
 
   it('was packed without rewriting the build, and without the output of a deleted source', () => {
     assert.deepEqual(builtFiles(), beforePacking);

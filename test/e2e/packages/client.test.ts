@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { IDS, json, page, useStubApi } from '../../client/stub-api.js';
 import { ROOT } from '../../support/build.js';
+import { assertNoDeadLinks } from '../../support/markdown.js';
 import { createProject, lintTarball, runIn } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
 
@@ -64,6 +65,10 @@ describe('@order-saga/client, installed in an empty project,', function () {
   after(() => project.remove());
 
   it('passes publint and arethetypeswrong', () => lintTarball(tarball, 'strict'));
+
+  it('has no dead link in its manual', () => {
+    assertNoDeadLinks(project.folder, '@order-saga/client');
+  });
 
   it('brings no other package', async () => {
     const lock = await readFile(join(project.folder, 'package-lock.json'), 'utf8');

@@ -9,6 +9,7 @@ import { build } from 'esbuild';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import ENTRY_POINTS from '../../../src/saga/entry-points.json' with { type: 'json' };
 import { untilScheduled } from '../../support/background.js';
+import { assertNoDeadLinks } from '../../support/markdown.js';
 import { createProject, installExample, lintTarball, runIn } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
 import { createDatabase } from '../../support/postgres.js';
@@ -42,6 +43,10 @@ describe('@order-saga/core, installed in the subscription example,', function ()
   });
 
   it('passes publint and arethetypeswrong', () => lintTarball(tarball, 'strict'));
+
+  it('has no dead link in its manual', () => {
+    assertNoDeadLinks(project.folder, '@order-saga/core');
+  });
 
   it('gives import and require the same values, without require of an ES module', async () => {
     const names = ENTRY_POINTS.map((name) => `@order-saga/core/${name}`.replace('/client', ''));

@@ -133,7 +133,9 @@ describe('the sections of your-shop.md on steps, pasted into a clone,', function
   });
 
   it('passes its time-skipping test', async () => {
-    assert.match(await paste(/points\.test/), /1 passing/);
+    const command = openTutorial('docs/testing.md').take(/points\.test/);
+
+    assert.match(await run(command), /1 passing/);
   });
 
   it('has no block that was not pasted', () => {

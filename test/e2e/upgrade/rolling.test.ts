@@ -23,7 +23,7 @@ import type { StagedWebhooks } from './staged-webhooks.js';
 
 const MANUAL = { PAYMENT_CAPTURE: 'manual' };
 
-// One upgrade, in the order of docs/deployment.md. Each test is a phase and builds on the one before.
+// One upgrade, in the order of docs/upgrade.md. Each test is a phase and builds on the one before.
 for (const release of RELEASES) {
   describe(`a rolling upgrade from ${release.commit}`, function () {
     this.timeout(300_000);

@@ -1,18 +1,33 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { dirname, join, normalize } from 'node:path';
+import { join } from 'node:path';
 import { ENTRY_POINTS } from '../../../scripts/entry-points.js';
 import { ROOT } from '../../support/build.js';
+import { deadLinks, linksOf } from '../../support/markdown.js';
+import type { Link } from '../../support/markdown.js';
+import { filesBelow } from '../../support/repository.js';
 
 /** Keeps pages with pictures fast on a slow connection. */
 const MAX_PICTURE_BYTES = 160_000;
 
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 const DOCUMENTS = namesIn('docs', '.md');
-const PAGES = ['README.md', 'CHANGELOG.md', ...DOCUMENTS];
+const OTHER_PAGES = ['examples', 'hammer']
+  .flatMap(filesBelow)
+  .filter((file) => file.endsWith('.md'));
+const PAGES = [
+  'README.md',
+  'CHANGELOG.md',
+  'CONTRIBUTING.md',
+  'SECURITY.md',
+  ...DOCUMENTS,
+  ...OTHER_PAGES,
+];
 
-/** The library's tarball contains these two pages and no others. */
-const SHIPPED = ['docs/library.md', 'docs/tutorial.md'];
+/** What released code links to, and today's code does not. */
+const RELEASED: readonly Link[] = [
+  { from: '0.2.0', file: 'docs/tutorial.md', heading: 'add-a-step-to-the-order-saga' },
+];
 
 /** Files and folders whose messages and comments send the reader to the manual. */
 const PRODUCT = [
@@ -25,56 +40,29 @@ const PRODUCT = [
   'docker-compose.yml',
 ];
 
-interface Link {
-  readonly from: string;
-  /** From the root of the repository. */
-  readonly file: string;
-  readonly heading: string | undefined;
-}
-
 describe('the documents:', () => {
-  const links = PAGES.flatMap(linksOf);
+  const links = PAGES.flatMap((page) => linksOf(ROOT, page));
 
-  it('every link points to an existing file', () => {
-    assert.ok(links.length > 50);
-    assert.deepEqual(
-      links.filter(({ file }) => !existsSync(join(ROOT, file))),
-      [],
-    );
-  });
-
-  it('every link to a heading points to an existing one', () => {
-    const toHeadings = links.filter(
-      ({ file, heading }) => heading !== undefined && existsSync(join(ROOT, file)),
-    );
-
-    assert.ok(toHeadings.length > 5);
-    assert.deepEqual(
-      toHeadings.filter(({ file, heading = '' }) => !headingsOf(file).includes(heading)),
-      [],
-    );
+  it('every link points to an existing file and heading', () => {
+    assert.ok(links.filter(({ heading }) => heading !== undefined).length > 50);
+    assert.deepEqual(deadLinks(ROOT, links), []);
   });
 
   it('every page and heading that the product mentions exists', () => {
-    const mentions = [...PRODUCT, ...SHIPPED].flatMap(filesAt).flatMap(mentionsOf);
+    const mentions = [...PRODUCT, ...DOCUMENTS].flatMap(filesAt).flatMap(mentionsOf);
 
     assert.ok(mentions.filter(({ heading }) => heading !== undefined).length > 10);
-    assert.deepEqual(
-      mentions.filter(
-        ({ file, heading }) =>
-          !existsSync(join(ROOT, file)) ||
-          (heading !== undefined && !headingsOf(file).includes(heading)),
-      ),
-      [],
-    );
+    assert.deepEqual(deadLinks(ROOT, [...mentions, ...RELEASED]), []);
   });
 
-  it("the pages in the library's tarball link only to each other", () => {
-    const shipped = SHIPPED.flatMap(linksOf);
+  it('every source path that they name exists', () => {
+    const paths = PAGES.flatMap(
+      (page) => read(page).match(/(?<=`)(?:src|test|scripts|hammer)\/[\w./-]+(?=`)/g) ?? [],
+    );
 
-    assert.ok(shipped.length > 0);
+    assert.ok(paths.length > 20);
     assert.deepEqual(
-      shipped.filter(({ file }) => !SHIPPED.includes(file)),
+      paths.filter((path) => !existsSync(join(ROOT, path))),
       [],
     );
   });
@@ -125,22 +113,6 @@ function namesIn(folder: string, end: string): readonly string[] {
     .map((name) => `${folder}/${name}`);
 }
 
-function proseOf(file: string): string {
-  return read(file).replaceAll(/^```[\s\S]*?^```$/gm, '');
-}
-
-/** A page's links into the repository, ignoring code. */
-function linksOf(from: string): readonly Link[] {
-  const text = proseOf(from).replaceAll(/`[^`\n]*`/g, '');
-  return [...text.matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].map(
-    ([, path = '', heading]) => ({
-      from,
-      file: path === '' ? from : normalize(join(dirname(from), path)),
-      heading,
-    }),
-  );
-}
-
 /** The file itself, or all files below a folder. An example may have been installed and built in place. */
 function filesAt(path: string): readonly string[] {
   if (!statSync(join(ROOT, path)).isDirectory()) return [path];
@@ -153,18 +125,5 @@ function filesAt(path: string): readonly string[] {
 function mentionsOf(from: string): readonly Link[] {
   return [...read(from).matchAll(/\b(docs\/[\w/-]+\.(?:md|png|svg))(?:#([\w-]+))?/g)].map(
     ([, file = '', heading]) => ({ from, file, heading }),
-  );
-}
-
-/**
- * A page's heading anchors, as GitHub generates them. A comment in a code block is not a heading.
- */
-function headingsOf(file: string): readonly string[] {
-  return [...proseOf(file).matchAll(/^#{1,6} (.+)$/gm)].map(([, title = '']) =>
-    title
-      .toLowerCase()
-      .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')
-      .trim()
-      .replaceAll(/\s/g, '-'),
   );
 }

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { ROOT } from '../../support/build.js';
 import { filesBelow } from '../../support/repository.js';
+import { blocksOf } from '../../support/shell.js';
 
 describe('the tutorial', () => {
   const page = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');
@@ -34,5 +35,15 @@ describe('the tutorial', () => {
     execFileSync('git', ['apply', '--check', ...(isApplied ? ['--reverse'] : []), patch], {
       cwd: ROOT,
     });
+  });
+});
+
+describe('the guide to time skipping', () => {
+  it('shows the test that the patch adds', () => {
+    const [shown = ''] = blocksOf(readFileSync(join(ROOT, 'docs/testing.md'), 'utf8'), 'ts');
+    const patch = readFileSync(join(ROOT, 'examples/loyalty-points/add-step.patch'), 'utf8');
+
+    assert.match(shown, /startOrderRuns/);
+    assert.ok(patch.replaceAll(/^\+/gm, '').includes(shown));
   });
 });

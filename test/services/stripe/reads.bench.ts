@@ -1,4 +1,4 @@
-/** Measures the figures under "Reads at Stripe" in docs/downstream.md. It takes about three minutes. */
+/** Measures the reads at Stripe for docs/performance.md. It takes about three minutes. */
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 import { takeTurn } from '../../../src/services/payment/adapter/schedule.js';

@@ -1,4 +1,4 @@
-/** Routes that stand in for a provider's dashboard, a bank and a cardholder. docs/downstream.md describes them. */
+/** Routes that stand in for a provider's dashboard, a bank and a cardholder. docs/demo.md describes them. */
 import { randomBytes } from 'node:crypto';
 import type pg from 'pg';
 import { Type } from 'typebox';
