@@ -20,3 +20,9 @@ system.enableEagerWorkflowStart:
 # Lets a worker run the activity that it has just scheduled, without a trip through the task queue.
 system.enableActivityEagerExecution:
   - value: true
+# Tenants take turns in a backlog. Before server 1.32, switch it on only while the task queues are empty.
+matching.enableFairness:
+  - value: true
+# Each repair lists workflows, so mass repairs exceed the default of 10 calls a second.
+frontend.namespaceRPS.visibility:
+  - value: 100

@@ -54,6 +54,7 @@ export function bindOrders(
     pending: ({ id, workflowId }) => pendingResponse(id, workflowId),
     describe,
     isUpgraded: levelCheck(pool, LEVELS.storedActions),
+    prioritize: levelCheck(pool, LEVELS.priorities),
     sweep: paymentCheck(config),
     legacy: version1Workflows(pool, logger),
     aroundRecord: (write) => inSpan('claim the key', {}, write),

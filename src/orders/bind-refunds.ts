@@ -44,6 +44,7 @@ export function bindRefunds(
     workflowIdPrefix: 'refund-',
     deriveId: refundIdOf,
     isUpgraded: levelCheck(pool, LEVELS.storedActions),
+    prioritize: levelCheck(pool, LEVELS.priorities),
     searchAttributes: ({ orderId }) => ({ [ORDER_ID_ATTRIBUTE]: orderId }),
     response: (outcome, { input }) => refundResponseOf(outcome, input),
     pending: ({ input }) => pendingRefundResponse(input),

@@ -30,9 +30,10 @@ const TUNING = {
   maxConcurrentActivityTaskExecutions: 300,
   maxConcurrentLocalActivityExecutions: 200,
   // Each poll fetches one task per round trip, and Temporal may be far away.
-  maxConcurrentWorkflowTaskPolls: 10,
+  maxConcurrentWorkflowTaskPolls: 20,
   maxConcurrentActivityTaskPolls: 10,
-  nonStickyToStickyPollRatio: 0.4,
+  // Three polls fetch new orders. The others serve the cached ones, which so get most of a busy worker's slots.
+  nonStickyToStickyPollRatio: 0.15,
   // A second thread costs 40 MB. Run more workers instead.
   workflowThreadPoolSize: 1,
 } satisfies Partial<WorkerOptions>;

@@ -23,6 +23,7 @@ const STOP_GRACE_MS = 10_000;
  * Each read of a queue scans all tasks since its last checkpoint, so checkpoints come every 2 s instead of every 30 s.
  *
  * The server caches 2,000 workflows instead of 128,000. Eager starts and activities skip the task queue.
+ * With fairness, tenants take turns in a backlog.
  */
 const TUNING = [
   'history.transferProcessorMaxPollRPS=2000',
@@ -36,6 +37,7 @@ const TUNING = [
   'system.forceSearchAttributesCacheRefreshOnRead=false',
   'system.enableEagerWorkflowStart=true',
   'system.enableActivityEagerExecution=true',
+  'matching.enableFairness=true',
 ];
 
 /** Trades memory for speed. At Go's default of 100, garbage collection takes a fifth of the server's time. */

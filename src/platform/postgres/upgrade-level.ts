@@ -20,6 +20,8 @@ export const LEVELS = {
   resolveTerms: 4,
   /** `ORDER_CHECKS` and `ORDER_STEPS`. */
   shopSteps: 4,
+  /** Started orders go first, and a deadline that passes in the task queue starts over. */
+  priorities: 4,
 } as const;
 
 export type Feature = keyof typeof LEVELS;

@@ -13,7 +13,7 @@ import { createRuntime } from './runtime.js';
 /** @returns undefined if the saga declares no `afterCommit`. */
 export function bindAfterCommit<Input>(
   saga: SagaDefinition<Input>,
-  { client, store: own, taskQueue, limits, retentionSeconds }: SagaOptions<Input>,
+  { client, store: own, taskQueue, limits, retentionSeconds, prioritize }: SagaOptions<Input>,
 ): AfterCommit<Input> | undefined {
   const definition = afterCommitOf(saga);
   if (definition === undefined) return undefined;
@@ -23,6 +23,7 @@ export function bindAfterCommit<Input>(
     store,
     taskQueue,
     limits,
+    prioritize,
     ...(retentionSeconds && { retentionSeconds }),
     // No worker that takes no leases has this workflow.
     isUpgraded: () => true,

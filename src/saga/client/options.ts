@@ -112,6 +112,12 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
   readonly retentionSeconds?: number;
   /** Makes waiting cheap. Give it to the API and to the workers. It applies to new workflows. */
   readonly sweep?: WaitSweep<Input> | undefined;
+  /**
+   * In a backlog, finishes the sagas that have begun before it begins others, and lets tenants take turns. A step's
+   * deadline then starts over if it passes in the task queue. It applies to new workflows, which workers of 0.2.0
+   * cannot always replay. Default: false.
+   */
+  readonly prioritize?: boolean | (() => Promise<boolean>) | undefined;
   /** @internal */
   readonly legacy?: LegacyWorkflows<Input>;
 }
@@ -133,6 +139,7 @@ const SAGA_OPTIONS = fieldsOf<SagaOptions<never> & { pool: never }>({
   isUpgraded: 1,
   retentionSeconds: 1,
   sweep: 1,
+  prioritize: 1,
   legacy: 1,
   eagerClient: 1,
   onRequest: 1,
@@ -154,7 +161,12 @@ export function sagaOptionsOf<Input>(
 ): SagaOptions<Input> {
   warnOfUnknown(`Binding ${definition.workflow}`, given, SAGA_OPTIONS);
   warnOfUnknown(`\`limits\` of ${definition.workflow}`, given.limits, LIMITS);
-  const { stepExecution = 'regular', retentionSeconds = 1 } = given;
+  const { stepExecution = 'regular', retentionSeconds = 1, prioritize = false } = given;
+  if (!['boolean', 'function'].includes(typeof prioritize)) {
+    throw new TypeError(
+      `prioritize must be a boolean or a function, not ${JSON.stringify(prioritize)}.`,
+    );
+  }
   if (!STEP_EXECUTIONS.includes(stepExecution)) {
     throw new TypeError(`stepExecution must be "regular" or "local", not "${stepExecution}".`);
   }

@@ -12,7 +12,7 @@ import { createStart } from './start/idempotent-start.js';
 import type { Operation, RowOptions, StartResult } from './start/idempotent-start.js';
 import { lookUp } from './temporal/runs.js';
 import { createSignals } from './temporal/signals.js';
-import { canCheckWaits, workflowOptions } from './temporal/workflow-options.js';
+import { workflowOptions } from './temporal/workflow-options.js';
 
 /** What starts, recovers and ends the sagas of one definition. */
 export function createRuntime<Input>(
@@ -80,7 +80,7 @@ export function createRuntime<Input>(
         if (!isNew && (await lookUp(client, repairWorkflowId(id))).kind !== 'unknown')
           return undefined;
         const isCancelled = Boolean(row?.cancelRequestedAt);
-        const flags = { isFirstStart, isCancelled, isSwept: await canCheckWaits(options) };
+        const flags = { isFirstStart, isCancelled };
         return workflowOptions(definition, options, row ?? requested(id), request, flags);
       },
       saveResult: (run) => outcomes.saveResult(request.workflowId, run),

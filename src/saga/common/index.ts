@@ -7,6 +7,7 @@ export * from './merge-steps.js';
 export * from './operator-actions.js';
 export * from './pending.js';
 export * from './plan.js';
+export * from './priorities.js';
 export * from './protocol.js';
 export * from './state.js';
 export * from './step-notes.js';

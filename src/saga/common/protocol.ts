@@ -49,6 +49,11 @@ export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
   readonly stepExecution?: StepExecution;
   /** True if the workers check the saga's waits, so that the workflow hardly polls. Only the timers' durations differ. */
   readonly isSwept?: boolean;
+  /**
+   * True if the saga was started with the option `prioritize`.
+   * @internal
+   */
+  readonly isPrioritized?: boolean;
   /** Set by the test kit, whose faults take time: the deadlines in `limits` also apply to steps that have their own. */
   readonly hasFixedDeadlines?: boolean;
 }

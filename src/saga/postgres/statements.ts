@@ -191,7 +191,8 @@ export function statementsFor(table: SagaTable<unknown>) {
 
     withStatus: `
       select seen.id from unnest($1::text[], $2::text[]) as seen (tenant, id)
-      where exists (select from ${name} o where o.tenant = seen.tenant and o.${id} = seen.id and o.status = any($3))`,
+      where exists (select from ${name} o where o.tenant = seen.tenant and o.${id} = seen.id and o.status = any($3)
+        and o.updated_at not between now() - make_interval(secs => $4) and now())`,
 
     withoutRow: `
       select seen.id from unnest($1::text[]) as seen (id)

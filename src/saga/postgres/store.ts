@@ -126,7 +126,8 @@ export function sagaStore<Input>(
 
     missing: (sagas) => idsAmong(sagas, sql.missing),
 
-    withStatus: (sagas, statuses) => idsAmong(sagas, sql.withStatus, statuses),
+    withStatus: (sagas, statuses, forSeconds = 0) =>
+      idsAmong(sagas, sql.withStatus, statuses, forSeconds),
 
     async withoutRow(workflowIds) {
       const { rows } = await pool.query<{ id: string }>(sql.withoutRow, [workflowIds]);

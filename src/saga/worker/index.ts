@@ -8,6 +8,7 @@ import { withinTimeLimit } from '../client/temporal/calls.js';
 import { leaseCall, recallRow } from './leased-call.js';
 import { keepLeasedRounds } from './leased-rounds.js';
 import type { LeasedRounds } from './leased-rounds.js';
+import { lowerPriorityOfRetries } from './lower-priority.js';
 import { createMaintenance } from './maintenance-activities.js';
 import { createNoteWriter } from './note-writer.js';
 import { keepSchedules } from './schedules.js';
@@ -95,11 +96,16 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
       const steps = stepInterceptor(withLeases, options.onAttempt, (context, note) =>
         notes.get(context.saga)?.add(context, context.step, note),
       );
+      const prioritized = sagas.find((saga) => saga.options.prioritize);
+      const retries = prioritized ? [lowerPriorityOfRetries(prioritized.options.client)] : [];
       return {
         maxHeartbeatThrottleInterval: MAX_HEARTBEAT_DELAY_MS,
         ...rest,
         activities: { ...own, ...activities },
-        interceptors: { ...interceptors, activity: [...(interceptors?.activity ?? []), steps] },
+        interceptors: {
+          ...interceptors,
+          activity: [...(interceptors?.activity ?? []), ...retries, steps],
+        },
       };
     },
     runWorker: async (worker, next) => {

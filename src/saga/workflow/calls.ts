@@ -1,11 +1,4 @@
-import {
-  ActivityCancellationType,
-  ApplicationFailure,
-  log,
-  scheduleActivity,
-  TemporalFailure,
-  workflowInfo,
-} from '@temporalio/workflow';
+import { ActivityCancellationType, workflowInfo } from '@temporalio/workflow';
 import type { ActivityOptions } from '@temporalio/workflow';
 import { reasonOf } from '../../util/reason-of.js';
 import {
@@ -18,7 +11,6 @@ import {
   REPORT_MARGIN_MS,
   RESTORED_AFTER_MS,
   ROW_CHECK_MS,
-  SAGA_FAILURES,
   stepOf,
 } from '../common/index.js';
 import type {
@@ -31,12 +23,13 @@ import type {
 import { ifShown, labelsOf, shorten } from './display.js';
 import { runLocally } from './local-step.js';
 import type { StepCall } from './local-step.js';
+import { aheadOfNewSagas, BEHIND_ALL } from './priority.js';
 import type { Progress } from './progress.js';
+import { schedule, scheduleStep, toStepResult } from './schedule.js';
 import { storeWrites } from './store-writes.js';
 
 /** A long outage leaves thousands of stuck compensations. They retry rarely, behind all other activities. */
 const STUCK_RETRY = { initialInterval: FIRST_BACKOFF_MS, maximumInterval: 600_000 };
-const LOWEST_PRIORITY = { priorityKey: 5 };
 
 export type SagaCalls = ReturnType<typeof sagaCalls>;
 
@@ -79,12 +72,18 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
     { isRepeat, isParallel }: Readonly<Record<'isRepeat' | 'isParallel', boolean>>,
   ): Promise<StepResult> {
     const { stepTimeoutMs, stepDeadlineMs } = limitsOf(name);
-    const callWithin = (deadlineMs: number, change?: Partial<StepContext>): StepCall =>
-      callOf(name, 'forward', stepInput, deadlineMs, change);
-    if (isRepeat) return schedule(asPoll(callWithin(stepDeadlineMs, { isFirstStart: false })));
-    if (start.stepExecution !== 'local' || isParallel) return schedule(callWithin(stepDeadlineMs));
+    const hasBegun = isRepeat || progress.steps().some(({ endedAt }) => endedAt !== undefined);
+    const callWithin = (deadlineMs: number, change?: Partial<StepContext>): StepCall => {
+      const call = callOf(name, 'forward', stepInput, deadlineMs, change);
+      return hasBegun ? preferred(call) : call;
+    };
+    if (isRepeat)
+      return scheduleStep(start, asPoll(callWithin(stepDeadlineMs, { isFirstStart: false })));
+    if (start.stepExecution !== 'local' || isParallel)
+      return scheduleStep(start, callWithin(stepDeadlineMs));
     return runLocally(callWithin(stepDeadlineMs), stepDeadlineMs, (leftMs) =>
-      schedule(
+      scheduleStep(
+        start,
         callWithin(Math.max(leftMs, Math.min(stepTimeoutMs, stepDeadlineMs)), {
           isFirstStart: false,
           earlierAttempts: 1,
@@ -112,7 +111,12 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       const message = `${thrower} of the step "${name}" threw: ${reasonOf(error)}`;
       change = { saga: '', inputError: { saga: context.saga, message: errorText(message) } };
     }
-    return callOf(name, direction, activityInput, deadlineMs, { ...more, ...change });
+    return preferred(callOf(name, direction, activityInput, deadlineMs, { ...more, ...change }));
+  }
+
+  /** A stuck call keeps its own priority. */
+  function preferred(call: StepCall): StepCall {
+    return { ...call, options: { ...aheadOfNewSagas(start), ...call.options } };
   }
 
   function callOf(
@@ -157,7 +161,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
         ...(deadlineMs === undefined
           ? {
               retry: STUCK_RETRY,
-              ...(!record.interventions?.length && { priority: LOWEST_PRIORITY }),
+              ...(!record.interventions?.length && BEHIND_ALL),
             }
           : retryUntil(Math.max(deadlineMs, attemptMs))),
       },
@@ -170,37 +174,6 @@ function asPoll(call: StepCall): StepCall {
   const { key, sagaStep } = call.input;
   const summary = shorten(`Poll: is ${sagaStep.step} still pending? · ${key}`);
   return { ...call, options: { ...call.options, summary } };
-}
-
-/** A deadline that passed because no worker could decode the input says nothing about the service, so it starts over. */
-function schedule({ activity, input, options }: StepCall): Promise<StepResult> {
-  return scheduleActivity<unknown>(activity, [input], options).then(
-    toStepResult,
-    (error: unknown) => {
-      for (let cause = error; cause instanceof TemporalFailure; cause = cause.cause) {
-        if (
-          !(cause instanceof ApplicationFailure) ||
-          cause.type !== SAGA_FAILURES.payloadUnreadable
-        )
-          continue;
-        // Attempts count from 1 again, so a rejection must not pass for that of the only call.
-        const sagaStep = { ...input.sagaStep, isFirstStart: false };
-        return schedule({ activity, input: { ...input, sagaStep }, options });
-      }
-      throw error;
-    },
-  );
-}
-
-/** A worker without the plugin returns the bare result. The history keeps it, so the saga must be able to go on. */
-function toStepResult(returned: unknown): StepResult {
-  const { attempts, ...rest } = Object(returned) as Record<string, unknown>;
-  const isWrapped =
-    typeof attempts === 'number' &&
-    Object.keys(rest).every((field) => ['result', 'before'].includes(field));
-  if (isWrapped) return returned as StepResult;
-  log.error('this saga cannot end until its worker has sagaPlugin among its plugins');
-  return { attempts: 1, result: returned };
 }
 
 function retryUntil(deadlineMs: number): Pick<ActivityOptions, 'scheduleToCloseTimeout' | 'retry'> {

@@ -15,6 +15,7 @@ import type {
   StoreActivities,
 } from '../common/index.js';
 import { shorten } from './display.js';
+import { aheadOfNewSagas } from './priority.js';
 import type { Progress } from './progress.js';
 
 /** Schedules the library's own activities, which write a run's state to Postgres. */
@@ -61,23 +62,25 @@ export function storeWrites(context: RunContext, start: SagaStart, progress: Pro
     const write = { ...context, start: { ...start, input: undefined }, steps, actions };
     return durableStore(summary).recordStuckCompensation(write);
   }
-}
 
-/** Tries a write once as a local activity. If that fails, a regular activity shows the retries in the Web UI. */
-function write<T>(summary: string, act: (store: StoreActivities) => Promise<T>): Promise<T> {
-  const local = { summary, startToCloseTimeout: 2_000, retry: { maximumAttempts: 1 } };
-  return CancellationScope.nonCancellable(() =>
-    act(proxyLocalActivities<StoreActivities>(local)).catch((error: unknown) => {
-      if (!(error instanceof TemporalFailure)) throw error;
-      return act(durableStore(summary));
-    }),
-  );
-}
+  /** Tries a write once as a local activity. If that fails, a regular activity shows the retries in the Web UI. */
+  function write<T>(summary: string, act: (store: StoreActivities) => Promise<T>): Promise<T> {
+    const local = { summary, startToCloseTimeout: 2_000, retry: { maximumAttempts: 1 } };
+    return CancellationScope.nonCancellable(() =>
+      act(proxyLocalActivities<StoreActivities>(local)).catch((error: unknown) => {
+        if (!(error instanceof TemporalFailure)) throw error;
+        return act(durableStore(summary));
+      }),
+    );
+  }
 
-const durableStore = (summary: string): StoreActivities =>
-  proxyActivities<StoreActivities>({
-    summary: shorten(summary),
-    // Above the statement timeout, so that Postgres gives up first.
-    startToCloseTimeout: 15_000,
-    retry: { initialInterval: FIRST_BACKOFF_MS, maximumInterval: maxBackoffMs() },
-  });
+  function durableStore(summary: string): StoreActivities {
+    return proxyActivities<StoreActivities>({
+      summary: shorten(summary),
+      ...aheadOfNewSagas(start),
+      // Above the statement timeout, so that Postgres gives up first.
+      startToCloseTimeout: 15_000,
+      retry: { initialInterval: FIRST_BACKOFF_MS, maximumInterval: maxBackoffMs() },
+    });
+  }
+}

@@ -6,6 +6,7 @@ import type { OpenSaga } from '../../postgres/saga-store.js';
 import { withAfterCommit } from '../bind.js';
 import type { BoundSaga, BoundWorkflow, SagaRuntime } from '../bound-saga.js';
 import { isDamaged, isEngineUnavailable } from '../temporal/errors.js';
+import { withoutBacklog } from './backlog.js';
 import { restoreLostRows } from './lost-rows.js';
 import type { LostSaga } from './lost-rows.js';
 
@@ -14,6 +15,9 @@ const MAX_SAGAS = 500;
 
 /** A backlog must not crowd out new requests. */
 const IN_FLIGHT = 20;
+
+/** A busy server may list a workflow as open for this long after its end. */
+const LIST_LAG_SECONDS = 20;
 
 type Bound = SagaRuntime | BoundWorkflow;
 type Log = (message: string, fields: Record<string, unknown>) => void;
@@ -45,7 +49,21 @@ export async function reconcileOnce(
 ): Promise<Record<string, number>> {
   const { untouchedSeconds = 20, onRecovered, isStoreDown, log = console, checkIn } = options;
   const counts: Record<string, number> = {};
+  const failures: unknown[] = [];
   for (const saga of sagas.flatMap<Bound>(withAfterCommit)) {
+    try {
+      await reconcile(saga);
+    } catch (error) {
+      if (isStoreDown?.(error)) throw error;
+      checkIn?.();
+      // A list that fails for orders must not keep refunds from their repair.
+      failures.push(error);
+    }
+  }
+  if (failures.length > 0) throw failures[0];
+  return counts;
+
+  async function reconcile(saga: Bound): Promise<void> {
     const { store } = saga.options;
     const onUnreadable = (id: string, error: unknown): void => {
       log.error('cannot decode the row of a saga', { [saga.definition.idField]: id, error });
@@ -58,8 +76,10 @@ export async function reconcileOnce(
       onUnreadable,
       hasWaitChecks,
     );
-    await recoverAll(saga, rows);
-    if (!('restoreRows' in saga)) continue;
+    const toCheck = await withoutBacklog(saga.options, rows);
+    if (toCheck.length < rows.length) count('running', rows.length - toCheck.length);
+    await recoverAll(saga, toCheck);
+    if (!('restoreRows' in saga)) return;
     // Thousands of sagas may wait. Wait checks notice a lost workflow, so Temporal is asked only about suspects.
     const seconds = waitSecondsByStep(saga);
     const suspects = hasWaitChecks
@@ -83,10 +103,9 @@ export async function reconcileOnce(
     );
     await releaseEnded(saga, open);
   }
-  return counts;
 
-  function count(what: string): void {
-    counts[what] = (counts[what] ?? 0) + 1;
+  function count(what: string, howMany = 1): void {
+    counts[what] = (counts[what] ?? 0) + howMany;
     if (what !== 'running' && what !== 'ended') onRecovered?.(what);
   }
 
@@ -122,7 +141,8 @@ export async function reconcileOnce(
     // A committed saga has had no stuck call, and its workflow may have more to do. But it may have had a wait that relies on checks.
     const mayWait = saga.definition.isForwardOnly === true || saga.options.sweep !== undefined;
     const statuses: SagaStatus[] = mayWait ? ['confirmed', 'cancelled'] : ['cancelled'];
-    const ended = await saga.options.store.withStatus(open, statuses);
+    const lagSeconds = Math.min(untouchedSeconds, LIST_LAG_SECONDS);
+    const ended = await saga.options.store.withStatus(open, statuses, lagSeconds);
     await pLimit(IN_FLIGHT).map(
       open.filter(({ id }) => ended.has(id)),
       async (workflow) => {

@@ -12,7 +12,7 @@ import { lookUp, startWorkflow } from '../temporal/runs.js';
 import type { LookUp } from '../temporal/runs.js';
 import type { Signals } from '../temporal/signals.js';
 import { cancel, terminate } from '../temporal/stop.js';
-import { canCheckWaits, workflowOptions } from '../temporal/workflow-options.js';
+import { workflowOptions } from '../temporal/workflow-options.js';
 import type { Outcomes } from './outcomes.js';
 import { isStuck, MAX_PATIENT_TASK_ATTEMPTS } from './stuck-workflow.js';
 import type { HistorySync } from './sync-from-history.js';
@@ -100,8 +100,7 @@ export function createRecovery<Input>(
     const isRepaired = (await lookUp(client, repairWorkflowId(saga.id))).kind !== 'unknown';
     if (saga.decision === 'undo' || isRepaired) return repair(saga, saga.record);
     const isCancelled = saga.cancelRequestedAt !== null;
-    const flags = { isCancelled, isSwept: await canCheckWaits(options) };
-    const workflow = workflowOptions(definition, options, saga, saga.record, flags);
+    const workflow = await workflowOptions(definition, options, saga, saga.record, { isCancelled });
     const run = await startWorkflow(client, saga.workflowId, workflow);
     // The process that started the workflow first may not have seen a cancel.
     return run.kind === 'started' ? 'started' : follow(saga, run);
@@ -122,10 +121,15 @@ export function createRecovery<Input>(
       return 'saved';
     }
     await histories.syncResolves(saga);
-    const { workflowType, memo, ...start } = workflowOptions(definition, options, saga, record, {
-      isRepair: true,
-      isSwept: await canCheckWaits(options),
-    });
+    const { workflowType, memo, ...start } = await workflowOptions(
+      definition,
+      options,
+      saga,
+      record,
+      {
+        isRepair: true,
+      },
+    );
     await callEngine(client, () =>
       client.workflow.start(workflowType, {
         ...start,

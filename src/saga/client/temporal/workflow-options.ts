@@ -1,5 +1,7 @@
+import { createHash } from 'node:crypto';
 import { defineSearchAttributeKey } from '@temporalio/common';
-import { allowsLocalSteps } from '../../common/index.js';
+import type { Priority } from '@temporalio/common';
+import { allowsLocalSteps, PRIORITIES } from '../../common/index.js';
 import type { RecordRef, SagaDefinition, SagaInstance, SagaStart } from '../../common/index.js';
 import type { SagaOptions } from '../options.js';
 import type { WorkflowStart } from './runs.js';
@@ -8,13 +10,17 @@ import type { WorkflowStart } from './runs.js';
 const LOCAL_TASK_TIMEOUT = '15s';
 
 /** Whether a new workflow can rely on wait checks. The reconciler of dd6131c marks rows so that they never come due. */
-export const canCheckWaits = async <Input>({
-  sweep,
-  isUpgraded,
-}: SagaOptions<Input>): Promise<boolean> => sweep !== undefined && ((await isUpgraded?.()) ?? true);
+const canCheckWaits = async <Input>({ sweep, isUpgraded }: SagaOptions<Input>): Promise<boolean> =>
+  sweep !== undefined && ((await isUpgraded?.()) ?? true);
+
+/** The fairness key is a digest, because Temporal allows it 64 bytes and no codec encrypts it. */
+const priorityOf = (tenant: string, followsEarlierWork: boolean): Priority => ({
+  fairnessKey: createHash('sha256').update(tenant).digest('hex').slice(0, 16),
+  ...(followsEarlierWork && { priorityKey: PRIORITIES.begun }),
+});
 
 /** How to start a saga's workflow, or its repair. */
-export function workflowOptions<Input>(
+export async function workflowOptions<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
   {
@@ -26,9 +32,11 @@ export function workflowOptions<Input>(
     createdAt,
   }: SagaInstance<Input> & { readonly createdAt?: Date },
   { scope, keyDigest, requestHash }: RecordRef,
-  { isRepair = false, isFirstStart = false, isCancelled = false, isSwept = false },
-): WorkflowStart {
-  const { taskQueue, limits, legacy, stepExecution } = options;
+  { isRepair = false, isFirstStart = false, isCancelled = false },
+): Promise<WorkflowStart> {
+  const { taskQueue, limits, legacy, stepExecution, prioritize } = options;
+  const isSwept = await canCheckWaits(options);
+  const isPrioritized = typeof prioritize === 'function' ? await prioritize() : prioritize;
   const isLocal =
     stepExecution === 'local' && plan !== null && !isRepair && allowsLocalSteps(definition);
   const record = { tenant, scope, keyDigest, requestHash };
@@ -45,6 +53,7 @@ export function workflowOptions<Input>(
     isCancelled,
     ...(isLocal && { stepExecution }),
     ...(isSwept && { isSwept }),
+    ...(isPrioritized && { isPrioritized }),
     ...(createdAt && { requestedAt: new Date(createdAt).toISOString() }),
   };
   const names = definition.searchAttributes;
@@ -56,6 +65,9 @@ export function workflowOptions<Input>(
     workflowType: isRepair ? definition.repair : definition.workflow,
     taskQueue,
     ...(isLocal && { workflowTaskTimeout: LOCAL_TASK_TIMEOUT }),
+    ...(isPrioritized && {
+      priority: priorityOf(tenant, isRepair || definition.isForwardOnly === true),
+    }),
     args: [plan === null ? legacy?.encode(start, isRepair) : start],
     memo: { ...record, resourceId: id },
     typedSearchAttributes: Object.entries(attributes).map(([name, value]) => ({

@@ -1,0 +1,48 @@
+import { activityInfo, log } from '@temporalio/activity';
+import type { Client } from '@temporalio/client';
+import { ApplicationFailure } from '@temporalio/common';
+import type { ActivityInterceptorsFactory } from '@temporalio/worker';
+import { withinTimeLimit } from '../client/temporal/calls.js';
+import { PRIORITIES, REPORT_MARGIN_MS } from '../common/index.js';
+import { execution } from './execution.js';
+
+/** Enough to outlast the restart of a service. */
+const PREFERRED_ATTEMPTS = 3;
+
+/**
+ * Makes a saga's call take turns with new sagas once it keeps failing. Otherwise the retries for one service that is
+ * down could use all capacity.
+ */
+export function lowerPriorityOfRetries(client: Client): ActivityInterceptorsFactory {
+  return ({ info: { attempt, priority } }) => {
+    if (attempt < PREFERRED_ATTEMPTS || priority?.priorityKey !== PRIORITIES.begun) return {};
+    return {
+      inbound: {
+        async execute(input, next) {
+          try {
+            return await next(input);
+          } catch (error) {
+            const isRetried = error instanceof ApplicationFailure && !error.nonRetryable;
+            // Before the failure is reported: an update during the backoff would schedule the retry anew.
+            if (isRetried && 'sagaStep' in Object(input.args[0])) await lowerPriority(client);
+            throw error;
+          }
+        },
+      },
+    };
+  };
+}
+
+/** If this fails, the next attempt tries again. */
+async function lowerPriority(client: Client): Promise<void> {
+  const request = {
+    namespace: client.options.namespace,
+    execution: execution(),
+    id: activityInfo().activityId,
+    activityOptions: { priority: { priorityKey: PRIORITIES.normal } },
+    updateMask: { paths: ['priority'] },
+  };
+  await withinTimeLimit(client.connection, REPORT_MARGIN_MS / 2, () =>
+    client.workflowService.updateActivityOptions(request),
+  ).catch((error: unknown) => log.debug('could not lower the priority of a call', { error }));
+}
