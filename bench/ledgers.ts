@@ -29,8 +29,8 @@ export class Ledgers {
    * @throws Error that describes the mismatch.
    */
   async check(): Promise<void> {
-    const charges = await rows(this.#system.paymentUrl, CHARGES);
-    const reservations = await rows(this.#system.inventoryUrl, RESERVATIONS);
+    const charges = await rowsOf<Line>(this.#system.paymentUrl, CHARGES);
+    const reservations = await rowsOf<Line>(this.#system.inventoryUrl, RESERVATIONS);
     const both = [...this.#confirmed, ...this.#compensated];
     equal(
       'charges',
@@ -63,11 +63,15 @@ function equal(what: string, found: readonly string[], expected: readonly string
   );
 }
 
-async function rows(connectionString: string, sql: string): Promise<readonly Line[]> {
+export async function rowsOf<Row extends object>(
+  connectionString: string,
+  sql: string,
+  values: unknown[] = [],
+): Promise<readonly Row[]> {
   const client = new pg.Client({ connectionString });
   await client.connect();
   try {
-    return (await client.query<Line>(sql)).rows;
+    return (await client.query<Row>(sql, values)).rows;
   } finally {
     await client.end();
   }

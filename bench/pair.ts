@@ -13,11 +13,16 @@ import type { Measure, Phase } from './phase.js';
 import { median } from './median.js';
 import { say, signal } from './session.js';
 import { SHOP_DELAY_MS } from './shop.js';
-import { builtCheckout, startOurs } from './systems/ours.js';
+import { builtCheckout, startOurs, startOursAtDistance } from './systems/ours.js';
 import { ROOT, withSystem } from './systems/system.js';
 
 type Settings = Readonly<Record<string, string>>;
 type Turn = (phase: Phase) => Promise<Measure>;
+
+interface Pair {
+  readonly here: Measure;
+  readonly there: Measure;
+}
 
 interface Options {
   readonly turns: number;
@@ -26,6 +31,7 @@ interface Options {
   readonly scenario: Phase['scenario'];
   readonly delay?: readonly number[];
   readonly inFlight: readonly number[];
+  readonly latency?: number;
   readonly here?: Settings;
   readonly there?: Settings;
 }
@@ -57,6 +63,7 @@ const program = new Command('npm run bench:pair --')
     wholeNumbers(0),
   )
   .option('--in-flight <list>', 'requests in flight', wholeNumbers(1), [1, 8])
+  .option('--latency <ms>', 'added to each round trip to Temporal', atLeast(1))
   .option('--here <NAME=value>', 'a variable for this checkout; repeatable', addSetting)
   .option('--there <NAME=value>', 'a variable for the other one; repeatable', addSetting)
   .parse();
@@ -64,17 +71,25 @@ const options = program.opts<Options>();
 const [folder] = program.processedArgs as [string];
 
 const delays = options.delay ?? [options.scenario === 'shop' ? SHOP_DELAY_MS : 0];
+const cases = delays.flatMap((delayMs) =>
+  options.inFlight.map((inFlight) => ({
+    phase: { scenario: options.scenario, delayMs, inFlight },
+    pairs: [] as Pair[],
+  })),
+);
 
 nodeWarning().forEach(say);
+// The stack that starts first may have an advantage, so each does for half of the turns.
+const firstHalf = Math.ceil(options.turns / 2);
 await withCheckout(ROOT, options.here, (here) =>
-  withCheckout(folder, options.there, async (there) => {
-    for (const delayMs of delays) {
-      for (const inFlight of options.inFlight) {
-        await compare(here, there, { scenario: options.scenario, delayMs, inFlight });
-      }
-    }
-  }),
+  withCheckout(folder, options.there, (there) => takeTurns(here, there, firstHalf)),
 );
+if (options.turns > firstHalf) {
+  await withCheckout(folder, options.there, (there) =>
+    withCheckout(ROOT, options.here, (here) => takeTurns(here, there, options.turns)),
+  );
+}
+for (const { phase, pairs } of cases) report(phase, pairs);
 
 function addSetting(text: string, earlier: Settings | undefined): Settings {
   const [, name, value] = /^(\w+)=(.*)$/.exec(text) ?? [];
@@ -90,7 +105,10 @@ function withCheckout(
 ): Promise<void> {
   say(`starting and warming up ${checkout} …`);
   return withSystem(
-    (context) => startOurs(context, settings, checkout),
+    (context) =>
+      options.latency === undefined
+        ? startOurs(context, settings, checkout)
+        : startOursAtDistance(context, options.latency, settings, checkout),
     { say, signal },
     async (system) => {
       const finished = await drive(system, { ...WARM_UP, seconds: options.warmUp, signal });
@@ -101,19 +119,24 @@ function withCheckout(
   );
 }
 
-async function compare(here: Turn, there: Turn, phase: Phase): Promise<void> {
+/** Measures until each case has `total` pairs. */
+async function takeTurns(here: Turn, there: Turn, total: number): Promise<void> {
+  for (const { phase, pairs } of cases) {
+    while (pairs.length < total) {
+      // Alternate which side goes first.
+      pairs.push(
+        pairs.length % 2 === 0
+          ? { here: await here(phase), there: await there(phase) }
+          : { there: await there(phase), here: await here(phase) },
+      );
+    }
+  }
+}
+
+function report(phase: Phase, pairs: readonly Pair[]): void {
   say(
     `${nameOf(phase)}, ${options.turns} turns each: here ÷ there, and the middle half of the turns`,
   );
-  const pairs: { readonly here: Measure; readonly there: Measure }[] = [];
-  for (let n = 0; n < options.turns; n += 1) {
-    // Alternate which side goes first.
-    pairs.push(
-      n % 2 === 0
-        ? { here: await here(phase), there: await there(phase) }
-        : { there: await there(phase), here: await here(phase) },
-    );
-  }
   for (const [name, read] of Object.entries(FIGURES)) {
     const ours = pairs.map((pair) => read(pair.here) ?? NaN);
     const theirs = pairs.map((pair) => read(pair.there) ?? NaN);

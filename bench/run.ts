@@ -5,8 +5,10 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { atLeast } from '../test/support/number-option.js';
+import { chooseLayouts, runBursts } from './burst/run.js';
 import { describeMachine, nodeWarning } from './machine.js';
 import { measureSystem } from './measure-system.js';
+import { wholeNumbers } from './options.js';
 import { nameOf, summaryOf } from './phase.js';
 import { writeReport } from './report/page.js';
 import { figure, isPhase, readResults, RESULTS, writeResults } from './results.js';
@@ -22,6 +24,7 @@ interface Options {
   readonly rounds: number;
   readonly seconds: number;
   readonly warmUp: number;
+  readonly burst?: readonly number[];
   readonly only?: string;
   readonly out?: string;
 }
@@ -37,6 +40,15 @@ const options = new Command('npm run bench --')
   .option('--warm-up <seconds>', 'longest warm-up of a system', atLeast(1), 10)
   .option('--only <names>', `some of ${SYSTEM_NAMES.join()}`)
   .option('--out <file>', 'instead of bench/results/latest.json; required with --only')
+  .addOption(
+    new Option(
+      '--burst [sizes]',
+      'many orders at once; --only then takes one-process,two-workers,capped',
+    )
+      .preset('1500')
+      .argParser(wholeNumbers(1))
+      .conflicts(['quick', 'report', 'rounds', 'seconds', 'warmUp', 'out']),
+  )
   .addOption(new Option('--baseline <folder>').hideHelp())
   .on('option:baseline', () => say('--baseline is ignored. bench:pair compares checkouts.'))
   .parse()
@@ -51,21 +63,32 @@ const path = resolve(ROOT, options.out ?? RESULTS);
 
 try {
   if (options.report) await writeReport(await readResults(path));
+  else if (options.burst) await burst(options.burst);
   else await run();
 } catch (error) {
   process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
   process.exitCode = 1;
 }
 
-async function run(): Promise<void> {
-  const systems = chooseSystems();
+function prepare(): void {
   nodeWarning().forEach(say);
   if (statfsSync(tmpdir()).type === TMPFS) {
     throw new Error(`${tmpdir()} is in memory. Set TMPDIR to a folder on a disk.`);
   }
-  if (systems.some(([name]) => name === 'dbos' || name === 'restate')) installPeers();
   say('building …');
   npm('run', '--silent', 'build');
+}
+
+async function burst(sizes: readonly number[]): Promise<void> {
+  const layouts = chooseLayouts(options.only);
+  prepare();
+  await runBursts(layouts, sizes);
+}
+
+async function run(): Promise<void> {
+  const systems = chooseSystems();
+  prepare();
+  if (systems.some(([name]) => name === 'dbos' || name === 'restate')) installPeers();
   const isSaved = !options.quick || options.out !== undefined;
   const results = await measureAll(
     systems,

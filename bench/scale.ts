@@ -4,14 +4,12 @@
  * machine limits the speedup.
  */
 import { availableParallelism } from 'node:os';
-import { freePort } from '../src/platform/http/free-port.js';
 import { anOrder, drive, formatSpeed, ratios, speedOf } from './load.js';
 import type { Speed, Target } from './load.js';
 import { say, signal } from './session.js';
-import { startOurs } from './systems/ours.js';
+import { joinStack, startOurs } from './systems/ours.js';
 import type { Ours } from './systems/ours.js';
-import { plainEnvironment, startProcess, TOKEN, withSystem } from './systems/system.js';
-import type { SystemContext } from './systems/system.js';
+import { withSystem } from './systems/system.js';
 import { usageOf } from './usage.js';
 
 const MOST_PROCESSES = 3;
@@ -21,28 +19,6 @@ const IN_FLIGHT = 48;
 const SECONDS = 15;
 /** Lets V8 optimize each new process. */
 const WARM_UP_SECONDS = 15;
-
-/** Starts a process that joins a running stack, like `npm run start:app`. */
-async function startApp(
-  context: SystemContext,
-  stack: Ours,
-  name: string,
-): Promise<Target & { readonly pid: number }> {
-  const url = (port: number): string => `http://127.0.0.1:${port}`;
-  const [port, workerPort] = [await freePort(), await freePort()];
-  const { pid } = await startProcess(context, {
-    name,
-    args: ['dist/app.js'],
-    env: {
-      ...plainEnvironment(context.folder),
-      ...stack.env,
-      PORT: String(port),
-      WORKER_PORT: String(workerPort),
-    },
-    readyUrl: `${url(port)}/readyz`,
-  });
-  return { url: url(port), token: TOKEN, pid };
-}
 
 /** Spreads the same total load over all processes. */
 async function driveAll(targets: readonly Target[], seconds: number) {
@@ -57,9 +33,7 @@ async function driveAll(targets: readonly Target[], seconds: number) {
 async function measure(stack: Ours, count: number): Promise<Speed> {
   return withSystem(
     (context) =>
-      Promise.all(
-        Array.from({ length: count - 1 }, (_, n) => startApp(context, stack, `app-${n}`)),
-      ),
+      Promise.all(Array.from({ length: count - 1 }, () => joinStack(context, stack, 'app'))),
     { say, signal },
     async (further) => {
       const targets = [stack, ...further];

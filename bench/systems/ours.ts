@@ -2,10 +2,14 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { InvalidArgumentError } from 'commander';
+import { openProxy } from '../../hammer/faults/tcp-proxy.js';
+import { PROCESS_SCRIPTS } from '../../src/launcher/entry-points.js';
 import { freeStackPorts } from '../../src/launcher/ports.js';
 import { readStack } from '../../src/launcher/stack-file.js';
 import type { ProcessName } from '../../src/launcher/stack-file.js';
+import { freePort } from '../../src/platform/http/free-port.js';
 import { metricsUrlIn } from '../actions.js';
+import { startDevServer } from './dev-server.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
 import type { SystemContext, System } from './system.js';
 
@@ -31,6 +35,44 @@ export function startOurs(
   checkout = ROOT,
 ): Promise<Ours> {
   return launch(context, settings, undefined, checkout);
+}
+
+/** Like `startOurs`, but each round trip to Temporal takes `latencyMs` longer. */
+export async function startOursAtDistance(
+  context: SystemContext,
+  latencyMs: number,
+  settings: Readonly<Record<string, string>> = {},
+  checkout = ROOT,
+): Promise<Ours> {
+  const { address, child } = await startDevServer(context);
+  const proxy = await openProxy(Number(address.split(':').at(-1)), { slowMs: latencyMs / 2 });
+  context.onStop(proxy.close);
+  proxy.disturb('slow');
+  const env = { ...settings, TEMPORAL_ADDRESS: `${proxy.host}:${proxy.port}` };
+  const stack = await launch(context, env, { temporal: child.pid }, checkout);
+  return { ...stack, temporalMetricsUrl: metricsUrlIn(await child.output()) };
+}
+
+/** Adds a process to a running stack, like `npm run start:app` or `npm run start:worker`. */
+export async function joinStack(
+  context: SystemContext,
+  stack: Ours,
+  role: 'app' | 'worker',
+): Promise<Pick<System, 'url' | 'token'> & { readonly pid: number }> {
+  const [port, workerPort] = [await freePort(), await freePort()];
+  const url = `http://127.0.0.1:${role === 'app' ? port : workerPort}`;
+  const { pid } = await startProcess(context, {
+    name: `${role}-${port}`,
+    args: [`dist/${PROCESS_SCRIPTS[role]}.js`],
+    env: {
+      ...plainEnvironment(context.folder),
+      ...stack.env,
+      PORT: String(port),
+      WORKER_PORT: String(workerPort),
+    },
+    readyUrl: `${url}/readyz`,
+  });
+  return { url, token: TOKEN, pid };
 }
 
 /** For an option or argument that names another checkout. @returns its absolute path. */
@@ -66,7 +108,7 @@ export async function startOursOnPostgres(
 async function launch(
   context: SystemContext,
   settings: Readonly<Record<string, string>>,
-  servers: { readonly temporal: number; readonly postgres: number } | undefined,
+  servers: { readonly temporal: number; readonly postgres?: number } | undefined,
   checkout = ROOT,
 ): Promise<Ours> {
   const ports = await freeStackPorts();
@@ -91,7 +133,7 @@ async function launch(
     roles.flatMap((role) => stack.roles[role]?.pid ?? []);
   const parts = {
     temporal: servers === undefined ? pidsOf('temporal') : [servers.temporal],
-    postgres: servers === undefined ? pidsOf('postgres') : [servers.postgres],
+    postgres: servers?.postgres === undefined ? pidsOf('postgres') : [servers.postgres],
     api: pidsOf('api'),
     worker: stack.roles.worker?.pid === stack.roles.api?.pid ? [] : pidsOf('worker'),
   };

@@ -4,11 +4,11 @@ import { Connection } from '@temporalio/client';
 import { seedInventory } from '../../src/launcher/postgres/seed.js';
 import { createDatabases, startPostgres } from '../../src/launcher/postgres/server.js';
 import type { Child } from '../../src/launcher/process/child.js';
-import { startTemporal } from '../../src/launcher/temporal/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { migrate } from '../../src/platform/postgres/migrate.js';
 import { metricsUrlIn } from '../actions.js';
 import type { Services } from '../services.js';
+import { startDevServer } from './dev-server.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
 import type { SystemContext, System } from './system.js';
 
@@ -59,16 +59,7 @@ export async function startBare(
   mode: 'regular' | 'local',
 ): Promise<System> {
   const base = await startBase(context);
-  const server = await startTemporal({
-    cliPath: (await temporalCli(context.say)).path,
-    port: await freePort(),
-    namespace: 'default',
-    dbFilename: join(context.folder, 'temporal.db'),
-    logFile: join(context.folder, 'temporal.log'),
-    env: plainEnvironment(context.folder),
-    signal: context.signal,
-  });
-  context.onStop(server.stop);
+  const server = await startDevServer(context);
   const settings = { ...base.services, temporalAddress: server.address, mode };
   const system = await startEntry(context, 'bare', settings, base, [server.child.pid]);
   return { ...system, temporalMetricsUrl: metricsUrlIn(await server.child.output()) };

@@ -36,10 +36,15 @@ const TRUNCATE_AT_BYTES = 12;
 /** 300 ms each way: a call gets slow but still fits a one-second timeout. */
 const SLOW_MS = 300;
 
+interface ProxyOptions extends Partial<Pick<TcpProxy, 'host' | 'port'>> {
+  /** The delay of `slow`, each way. */
+  readonly slowMs?: number;
+}
+
 /** Starts a proxy to a port on the loopback address. By default it listens there too, on any free port. */
 export async function openProxy(
   targetPort: number,
-  { host = '127.0.0.1', port: wantedPort = 0 }: Partial<Pick<TcpProxy, 'host' | 'port'>> = {},
+  { host = '127.0.0.1', port: wantedPort = 0, slowMs = SLOW_MS }: ProxyOptions = {},
 ): Promise<TcpProxy> {
   let imposed: readonly { readonly disturbance: Disturbance }[] = [];
   const current = (): Disturbance | undefined => imposed.at(-1)?.disturbance;
@@ -50,7 +55,8 @@ export async function openProxy(
   };
   const server = createServer({ noDelay: true }, (client) => {
     if (current() === 'cut') reset(client);
-    else relays.add(openRelay(client, targetPort, current, (relay) => relays.delete(relay)));
+    else
+      relays.add(openRelay(client, targetPort, slowMs, current, (relay) => relays.delete(relay)));
   });
   await once(server.listen(wantedPort, host), 'listening');
   const { port } = server.address() as AddressInfo;
@@ -87,6 +93,7 @@ interface Relay {
 function openRelay(
   client: Socket,
   targetPort: number,
+  slowMs: number,
   current: () => Disturbance | undefined,
   onClose: (relay: Relay) => void,
 ): Relay {
@@ -131,7 +138,7 @@ function openRelay(
       entry.isDue = true;
       flush();
     };
-    if (current() === 'slow') setTimeout(release, SLOW_MS);
+    if (current() === 'slow') setTimeout(release, slowMs);
     else release();
   }
 

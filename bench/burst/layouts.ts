@@ -1,0 +1,42 @@
+/** The stacks that take a burst. */
+import { joinStack, startOurs } from '../systems/ours.js';
+import type { Ours } from '../systems/ours.js';
+import { TOKEN } from '../systems/system.js';
+import type { SystemContext } from '../systems/system.js';
+
+export const OTHER_TOKEN = 'the-token-of-another-tenant';
+
+const TENANTS = { API_KEYS: `demo:${TOKEN},other:${OTHER_TOKEN}` };
+
+export interface BurstStack extends Ours {
+  /** The processes that run a worker. */
+  readonly workerPids: readonly number[];
+}
+
+export const LAYOUTS = {
+  'one-process': (context) => startOneProcess(context, {}),
+  'two-workers': startTwoWorkers,
+  // The backlog outlasts the step deadline.
+  capped: (context) =>
+    startOneProcess(context, { MAX_ACTIVITIES_PER_SECOND: '4', STEP_DEADLINE_MS: '20000' }),
+} satisfies Record<string, (context: SystemContext) => Promise<BurstStack>>;
+
+export type Layout = keyof typeof LAYOUTS;
+
+async function startOneProcess(
+  context: SystemContext,
+  settings: Readonly<Record<string, string>>,
+): Promise<BurstStack> {
+  const stack = await startOurs(context, { ...TENANTS, ...settings });
+  return { ...stack, workerPids: stack.parts?.api ?? [] };
+}
+
+async function startTwoWorkers(context: SystemContext): Promise<BurstStack> {
+  const stack = await startOurs(context, { ...TENANTS, SPLIT_ROLES: 'on' });
+  const { pid } = await joinStack(context, stack, 'worker');
+  return {
+    ...stack,
+    pids: [...stack.pids, pid],
+    workerPids: [...(stack.parts?.worker ?? []), pid],
+  };
+}
