@@ -13,6 +13,7 @@ import { until } from '../support/until.js';
 const NPX = 'npx() { shift; node bin/order-saga.js "$@"; }\n';
 const COMPENSATION = sectionOf('operations.md', 'A stuck compensation');
 const REFUND = sectionOf('operations.md', 'A stuck refund');
+const [RETRY_ALL = '', RETRY_ALL_REFUNDS = ''] = sectionOf('operations.md', 'After an outage');
 const KEPT = sectionOf('operations.md', 'Money kept');
 
 describe('the manual, pasted into a shell,', function () {
@@ -31,10 +32,10 @@ describe('the manual, pasted into a shell,', function () {
   afterEach(() => heal(stack));
 
   describe('for a stuck compensation,', () => {
-    const [make = '', find = '', retry = '', retryAll = '', resolve = ''] = COMPENSATION;
+    const [make = '', find = '', retry = '', resolve = ''] = COMPENSATION;
 
     it('finds and retries one, and leaves another alone', async () => {
-      assert.equal(COMPENSATION.length, 5);
+      assert.equal(COMPENSATION.length, 4);
       const other = await makeStuck();
       const orderId = await makeStuck();
 
@@ -54,7 +55,7 @@ describe('the manual, pasted into a shell,', function () {
     it('retries all of a step', async () => {
       const stuck = [await makeStuck(), await makeStuck()];
 
-      await paste(retryAll);
+      await paste(RETRY_ALL);
 
       for (const orderId of stuck) {
         await untilStatus(orderId, 'cancelled');
@@ -86,6 +87,7 @@ describe('the manual, pasted into a shell,', function () {
 
     for (const [action, block, state, ledger] of [
       ['retries', retry, 'done', ['charge', 'refund']],
+      ['bulk-retries', RETRY_ALL_REFUNDS, 'done', ['charge', 'refund']],
       ['resolves', resolve, 'resolved', ['charge']],
     ] as const) {
       it(`finds and ${action} one`, async () => {
