@@ -163,5 +163,7 @@ function comparable(json: string): unknown {
       .replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'time')
       .replaceAll(/(?<=127\.0\.0\.1:)\d+/g, '')
       .replaceAll(/(?<=\/approvals\/)[^"]+/g, ''),
+    // A refund's step gets its `attempts` from a step note, which may be written after the event.
+    (name, value: unknown) => (name === 'attempts' ? undefined : value),
   );
 }
