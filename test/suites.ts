@@ -91,6 +91,7 @@ const SUITES = {
     ],
     // The slower tests of the library.
     [
+      'saga/backlog',
       'saga/batched-read',
       'saga/changes/',
       'saga/commit',

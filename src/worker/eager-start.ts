@@ -10,21 +10,29 @@ import { clientInterceptors } from '../platform/temporal/connect.js';
 const SILENT_AFTER_MS = 4_000;
 const AVOID_MS = 60_000;
 
+/** An eager start skips the task queue. In a burst, it would begin orders faster than the worker finishes them. */
+const MAX_CONCURRENT_STARTS = 16;
+
 /** Returns a client like the given one for eager workflow start, or undefined while the worker's connection is suspect. */
 export function eagerClientOn(
   connection: NativeConnection,
   { options: { namespace, dataConverter } }: Client,
 ): () => Client | undefined {
   let avoidedUntilMs = 0;
+  let starting = 0;
   const watch: WorkflowClientInterceptor = {
     startWithDetails: async (input, next) => {
       const begunMs = performance.now();
+      starting += 1;
       try {
-        return await next(input);
+        const requestEagerStart = starting <= MAX_CONCURRENT_STARTS;
+        return await next({ ...input, options: { ...input.options, requestEagerStart } });
       } catch (error) {
         const nowMs = performance.now();
         if (nowMs - begunMs > SILENT_AFTER_MS) avoidedUntilMs = nowMs + AVOID_MS;
         throw error;
+      } finally {
+        starting -= 1;
       }
     },
   };

@@ -193,13 +193,12 @@ type Upkeep<Input> = {
    */
   missing: (sagas: readonly Ref[]) => Promise<ReadonlySet<string>>;
   /**
-   * @returns the ids whose row has one of the statuses, and has not been written for that long.
+   * @returns the ids whose row has one of the statuses.
    * @internal
    */
   withStatus: (
     sagas: readonly Ref[],
     statuses: readonly SagaStatus[],
-    forSeconds?: number,
   ) => Promise<ReadonlySet<string>>;
   /**
    * @returns the workflow IDs that no row has.

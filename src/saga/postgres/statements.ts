@@ -191,8 +191,7 @@ export function statementsFor(table: SagaTable<unknown>) {
 
     withStatus: `
       select seen.id from unnest($1::text[], $2::text[]) as seen (tenant, id)
-      where exists (select from ${name} o where o.tenant = seen.tenant and o.${id} = seen.id and o.status = any($3)
-        and o.updated_at not between now() - make_interval(secs => $4) and now())`,
+      where exists (select from ${name} o where o.tenant = seen.tenant and o.${id} = seen.id and o.status = any($3))`,
 
     withoutRow: `
       select seen.id from unnest($1::text[]) as seen (id)

@@ -126,8 +126,7 @@ export function sagaStore<Input>(
 
     missing: (sagas) => idsAmong(sagas, sql.missing),
 
-    withStatus: (sagas, statuses, forSeconds = 0) =>
-      idsAmong(sagas, sql.withStatus, statuses, forSeconds),
+    withStatus: (sagas, statuses) => idsAmong(sagas, sql.withStatus, statuses),
 
     async withoutRow(workflowIds) {
       const { rows } = await pool.query<{ id: string }>(sql.withoutRow, [workflowIds]);

@@ -16,9 +16,6 @@ const MAX_SAGAS = 500;
 /** A backlog must not crowd out new requests. */
 const IN_FLIGHT = 20;
 
-/** A busy server may list a workflow as open for this long after its end. */
-const LIST_LAG_SECONDS = 20;
-
 type Bound = SagaRuntime | BoundWorkflow;
 type Log = (message: string, fields: Record<string, unknown>) => void;
 
@@ -77,7 +74,8 @@ export async function reconcileOnce(
       hasWaitChecks,
     );
     const toCheck = await withoutBacklog(saga.options, rows);
-    if (toCheck.length < rows.length) count('running', rows.length - toCheck.length);
+    const hasBacklog = toCheck.length < rows.length;
+    if (hasBacklog) count('running', rows.length - toCheck.length);
     await recoverAll(saga, toCheck);
     if (!('restoreRows' in saga)) return;
     // Thousands of sagas may wait. Wait checks notice a lost workflow, so Temporal is asked only about suspects.
@@ -101,7 +99,8 @@ export async function reconcileOnce(
         return !hasWaitChecks || recoverAll(saga, await store.waitingAmong(others, onUnreadable));
       },
     );
-    await releaseEnded(saga, open);
+    // In a backlog, visibility still lists hundreds of workflows as open after their end.
+    if (!hasBacklog) await releaseEnded(saga, open);
   }
 
   function count(what: string, howMany = 1): void {
@@ -141,8 +140,7 @@ export async function reconcileOnce(
     // A committed saga has had no stuck call, and its workflow may have more to do. But it may have had a wait that relies on checks.
     const mayWait = saga.definition.isForwardOnly === true || saga.options.sweep !== undefined;
     const statuses: SagaStatus[] = mayWait ? ['confirmed', 'cancelled'] : ['cancelled'];
-    const lagSeconds = Math.min(untouchedSeconds, LIST_LAG_SECONDS);
-    const ended = await saga.options.store.withStatus(open, statuses, lagSeconds);
+    const ended = await saga.options.store.withStatus(open, statuses);
     await pLimit(IN_FLIGHT).map(
       open.filter(({ id }) => ended.has(id)),
       async (workflow) => {

@@ -27,20 +27,20 @@ export function isQueued(client: Client, workflowId: string, taskQueue: string):
   });
 }
 
-/** The workflows among these that visibility shows as running. It can lag by seconds. */
-export async function listedAsRunning(
+/** The workflows among these that visibility shows with a closed run. */
+export async function listedAsClosed(
   client: Client,
   workflowIds: readonly string[],
-): Promise<ReadonlySet<string>> {
+): Promise<string[]> {
   const { namespace } = client.options;
-  const running = new Set<string>();
+  const closed: string[] = [];
   for (let first = 0; first < workflowIds.length; first += IDS_PER_QUERY) {
     const ids = workflowIds.slice(first, first + IDS_PER_QUERY).map((id) => JSON.stringify(id));
-    const query = `WorkflowId in (${ids.join(', ')}) and ExecutionStatus = 'Running'`;
+    const query = `WorkflowId in (${ids.join(', ')}) and ExecutionStatus != 'Running'`;
     const { executions } = await callEngine(client, () =>
       client.workflowService.listWorkflowExecutions({ namespace, query, pageSize: IDS_PER_QUERY }),
     );
-    for (const { execution } of executions) running.add(execution?.workflowId ?? '');
+    for (const { execution } of executions) closed.push(execution?.workflowId ?? '');
   }
-  return running;
+  return closed;
 }

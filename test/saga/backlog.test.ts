@@ -1,0 +1,228 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { activityInfo } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
+import { NativeConnection, Worker } from '@temporalio/worker';
+import type { WorkerOptions } from '@temporalio/worker';
+import { bindSaga } from '../../src/saga/client/index.js';
+import type { SagaOptions } from '../../src/saga/client/index.js';
+import { reconcileOnce, sagaPlugin } from '../../src/saga/worker/index.js';
+import { sharedTemporal } from '../support/temporal.js';
+import { tripBundle } from '../support/trip-bundle.js';
+import { QUIET, startTripRig } from '../support/trip-rig.js';
+import type { TripRig } from '../support/trip-rig.js';
+import { visaSaga } from '../support/trip-workflows.js';
+import type { Trip } from '../support/trip-workflows.js';
+import { until } from '../support/until.js';
+
+describe('a backlog of sagas', () => {
+  let rig: TripRig;
+  let connection: NativeConnection;
+  before(async () => {
+    rig = await startTripRig();
+    connection = await NativeConnection.connect(await sharedTemporal());
+  });
+  after(() => Promise.all([rig.stop(), connection.close()]));
+
+  /** A task queue without a worker. `calls` has each call with its priority. */
+  function openQueue(options: Partial<SagaOptions<Trip>> = {}, book?: (what: string) => void) {
+    const taskQueue = randomUUID();
+    const trips = rig.bind({ taskQueue, prioritize: true, ...options });
+    const calls: string[] = [];
+    const served: string[] = [];
+    const record = (what: string) =>
+      calls.push(`${what} ${activityInfo().priority?.priorityKey || 'default'}`);
+    const activities = {
+      book: ({ id, what }: { id: string; what: string }) => {
+        record(what);
+        served.push(id);
+        book?.(what);
+        return { ticket: '' };
+      },
+      unbook: ({ what }: { what: string }) => void record(`cancel ${what}`),
+    };
+
+    async function submit(tenant = 'me') {
+      const request = { tenant, key: randomUUID(), route: '/', body: {}, waitSeconds: 0 };
+      const { id = '' } = await trips.submit(request, (id) => ({ id }));
+      const view = async () => (await trips.read(tenant, id))!;
+      const handle = rig.client.workflow.getHandle((await view()).workflowId);
+      const timeouts = async () =>
+        (await handle.fetchHistory()).events!.filter(
+          (event) => event.activityTaskTimedOutEventAttributes,
+        ).length;
+      const status = async () => ((await handle.result()) as { status: string }).status;
+      return { id, handle, timeouts, status };
+    }
+
+    async function work<T>(act: () => Promise<T>, more: Partial<WorkerOptions> = {}) {
+      const worker = await Worker.create({
+        connection,
+        taskQueue,
+        activities,
+        workflowBundle: await tripBundle(),
+        plugins: [sagaPlugin({ sagas: [trips], schedules: false })],
+        // Every task replays its history.
+        maxCachedWorkflows: 0,
+        ...more,
+      });
+      return worker.runUntil(act);
+    }
+
+    /** Takes an activity's task like a worker that then dies. */
+    const loseAttempt = () =>
+      rig.client.withDeadline(Date.now() + 60_000, () =>
+        rig.client.workflowService.pollActivityTaskQueue({
+          namespace: 'default',
+          taskQueue: { name: taskQueue },
+        }),
+      );
+
+    return { trips, calls, served, submit, work, loseAttempt };
+  }
+
+  const NO_CALLS = { enableNonLocalActivities: false };
+
+  const fullHotel = (what: string) => {
+    if (what === 'hotel') throw ApplicationFailure.nonRetryable('full', 'NoRoom');
+  };
+
+  describe('priorities', () => {
+    it('put later steps and compensations ahead of new sagas', async () => {
+      const { submit, work, calls } = openQueue({}, fullHotel);
+
+      await work((await submit()).status);
+
+      assert.deepEqual(calls, ['flight default', 'hotel 2', 'cancel flight 2']);
+    });
+
+    it('stay as they are unless the user asks', async () => {
+      const { submit, work, calls } = openQueue({ prioritize: undefined }, fullHotel);
+      const trip = await submit();
+
+      await work(trip.status);
+
+      assert.deepEqual(calls, ['flight default', 'hotel default', 'cancel flight default']);
+      assert.ok(!(await trip.handle.describe()).priority?.fairnessKey);
+    });
+
+    it('put a forward-only saga, such as a refund, ahead of new sagas', async () => {
+      const { client, pool } = rig;
+      const visas = bindSaga(visaSaga, { client, pool, taskQueue: randomUUID(), prioritize: true });
+      const request = { tenant: 'me', key: randomUUID(), route: '/', body: {}, waitSeconds: 0 };
+
+      const { id = '' } = await visas.submit(request, (id) => ({ id }));
+
+      const { workflowId } = (await visas.read('me', id))!;
+      const { priority } = await client.workflow.getHandle(workflowId).describe();
+      assert.equal(priority?.priorityKey, 2);
+    });
+
+    it('make a call that keeps failing take turns with new sagas', async () => {
+      const { submit, work, calls } = openQueue({}, (what) => {
+        const { priority, attempt } = activityInfo();
+        if (what === 'hotel' && priority?.priorityKey === 2 && attempt < 7) throw new Error('down');
+      });
+
+      assert.equal(await work((await submit()).status), 'confirmed');
+
+      assert.deepEqual(calls.slice(1, 4), ['hotel 2', 'hotel 2', 'hotel 2']);
+      assert.equal(calls.at(-1), 'hotel 3');
+    });
+
+    it('reject an option that is neither a boolean nor a function', () => {
+      assert.throws(() => rig.bind({ prioritize: 'off' as never }), /prioritize must be .* "off"/);
+    });
+  });
+
+  it('lets another tenant, however long its name, overtake a burst', async () => {
+    const { submit, work, served } = openQueue();
+    const burst = await Promise.all(Array.from({ length: 30 }, () => submit()));
+    const other = await submit('ü'.repeat(50));
+    const allEnded = () => Promise.all([...burst, other].map((trip) => trip.status()));
+
+    await work(allEnded, { maxConcurrentWorkflowTaskExecutions: 2, maxCachedWorkflows: 50 });
+
+    const place = [...new Set(served)].indexOf(other.id);
+    assert.ok(place < 20, `${place} sagas came first`);
+  });
+
+  describe('a step’s deadline', () => {
+    const short = () => ({
+      limits: { ...rig.trips.options.limits, stepTimeoutMs: 1_500, stepDeadlineMs: 3_000 },
+    });
+
+    it('starts over as often as it passes in the task queue', async () => {
+      const { submit, work } = openQueue(short());
+      const trip = await submit();
+
+      await work(() => until(async () => (await trip.timeouts()) >= 2), NO_CALLS);
+
+      assert.equal(await work(trip.status), 'confirmed');
+    });
+
+    it('ends a saga that is not prioritized', async () => {
+      const { submit, work } = openQueue({ ...short(), prioritize: false });
+      const trip = await submit();
+
+      await work(() => until(async () => (await trip.timeouts()) >= 1), NO_CALLS);
+
+      assert.equal(await work(trip.status), 'cancelled');
+    });
+
+    for (const [lost, expected] of [
+      [1, 'confirmed'],
+      [2, 'cancelled'],
+    ] as const) {
+      it(`leaves a saga ${expected} if it cuts ${lost} of a step’s attempts short`, async () => {
+        const { submit, work, loseAttempt } = openQueue(short());
+        const trip = await submit();
+
+        await work(async () => {
+          for (let count = 0; count < lost; count += 1) await loseAttempt();
+        }, NO_CALLS);
+
+        assert.equal(await work(trip.status), expected);
+      });
+    }
+
+    it('still ends a saga whose service keeps failing', async () => {
+      const { submit, work } = openQueue(short(), () => assert.fail('down'));
+
+      assert.equal(await work((await submit()).status), 'cancelled');
+    });
+  });
+
+  describe('the reconciler', () => {
+    it('checks only the sagas of a backlog that need it', async () => {
+      const { submit, trips } = openQueue();
+      const [terminated] = await Promise.all(Array.from({ length: 30 }, () => submit()));
+      await terminated!.handle.terminate();
+      const closed = `TaskQueue = '${trips.options.taskQueue}' and ExecutionStatus = 'Terminated'`;
+      await until(async () => (await rig.client.workflow.count(closed)).count === 1);
+      const checked: string[] = [];
+      const recover: typeof trips.recover = (row, isRound) => {
+        checked.push(row.id);
+        return trips.recover(row, isRound);
+      };
+
+      const counts = await reconcileOnce([{ ...trips, recover }], QUIET);
+
+      assert.deepEqual(counts, { running: 29, repairing: 1 });
+      assert.deepEqual(checked, [terminated!.id]);
+    });
+
+    it('goes on with other kinds of saga if one kind fails', async () => {
+      const { submit, trips } = openQueue();
+      const trip = await submit();
+      await trip.handle.terminate();
+      const takeUntouched = () => Promise.reject(new Error('no list'));
+      const broken = rig.bind({ store: { ...trips.options.store, takeUntouched } });
+
+      await assert.rejects(reconcileOnce([broken, trips], QUIET), /no list/);
+
+      const repair = await rig.client.workflow.getHandle(`repair-${trip.id}`).describe();
+      assert.equal(repair.priority?.priorityKey, 2);
+    });
+  });
+});
