@@ -56,6 +56,15 @@ groups:
           summary: '{{ $value }} webhook endpoints are {{ $labels.state }}, so their tenants miss events.'
           runbook: docs/operations.md#webhookendpointfails
 
+      - alert: WebhooksBehind
+        # A recovery queues old events, and needs some minutes to send them.
+        expr: max(order_saga_oldest_webhook_seconds) > 300
+        for: 15m
+        labels: { severity: warn }
+        annotations:
+          summary: 'A webhook event from {{ $value | humanizeDuration }} ago still waits for its first attempt.'
+          runbook: docs/operations.md#webhooksbehind
+
       - alert: UndoFails
         # A restart can cause a minute of failures, but not five.
         expr: sum by (step) (rate(order_saga_step_duration_seconds_count{direction="undo",result!="done"}[5m])) > 0

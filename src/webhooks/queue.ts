@@ -3,8 +3,8 @@ import type pg from 'pg';
 import type { Queryable } from '../util/queryable.js';
 import type { DeliveryRef } from '../workflows/deliver-webhook.js';
 import { EVENT_TYPES } from './endpoints.js';
+import { FAILING_AFTER, has, NEXT_DELIVERIES, QUEUED, STARTED } from './next-deliveries.js';
 import type { Attempt } from './send.js';
-import { SLOTS_PER_ENDPOINT, SLOTS_WHILE_FAILING } from './slots.js';
 
 export type Query = <Row extends pg.QueryResultRow>(
   sql: string,
@@ -45,6 +45,8 @@ export interface Queue {
   /** @param retryInMs undefined if the delivery ends with this attempt. */
   record(delivery: DeliveryRef, attempt: Attempt, retryInMs: number | undefined): Promise<void>;
   giveUp(delivery: DeliveryRef): Promise<void>;
+  /** The age of the oldest event that waits for its round's first attempt at an enabled endpoint, or 0. */
+  oldestSeconds(): Promise<number>;
   /** Fails a batch of the pending deliveries of disabled and deleted endpoints. */
   endOrphans(): Promise<void>;
   /** Deletes a batch of old events with their deliveries. @returns whether there may be more. */
@@ -59,19 +61,6 @@ const BATCH = 500;
 /** Longer than an attempt may take. */
 export const GRACE = `interval '20 seconds'`;
 
-/** An event type is failing at an endpoint after this many failures in a row. Other types do not count. */
-const FAILING_AFTER = 5;
-/** Once an endpoint's types have this many in all, each further failure holds back the new deliveries of its type. */
-const PAUSE_AFTER = 50;
-
-const QUEUED = `status = 'pending' and overdue_at is null`;
-const STARTED = `status = 'pending' and overdue_at is not null`;
-
-/** Whether the endpoint `e` has such a delivery. Without the index's order, Postgres would scan another endpoint's backlog. */
-const has = (state: string): string => `(
-  select true from webhook_deliveries where endpoint_id = e.endpoint_id and ${state}
-  order by ${state === QUEUED ? 'created_at' : 'round_attempts'} limit 1)`;
-
 /** A `PendingDelivery`, from the delivery `d`, its event `v` and its endpoint `e`. */
 const PENDING = `
   v.event_id as "eventId", v.type, v.body, e.url, e.credentials, d.round_attempts as "roundAttempts",
@@ -81,30 +70,8 @@ const PENDING = `
     select secret from jsonb_to_recordset(e.old_secrets) as rotated (secret text, "expiresAt" timestamptz)
     where "expiresAt" > now()) as secrets`;
 
-/**
- * Each endpoint has only a few first attempts open at once, so a backlog waits here and not in memory. Each event
- * type has its own queue, and failing types come last. With `=` in place of `between`, Postgres may take an index
- * without the type, and read the whole backlog of a paused type.
- */
 const TAKE = `
-  with candidates as (
-    select delivery_id, room, row_number() over (partition by e.endpoint_id order by is_failing, d.created_at) as place
-    from webhook_endpoints e, lateral (
-      select count(*) as open from webhook_deliveries where endpoint_id = e.endpoint_id and ${STARTED} and round_attempts = 0
-    ) started, lateral (
-      select event_type, last_failed_at, coalesce(f.failures, 0) >= ${FAILING_AFTER} as is_failing, sum(f.failures) over () as total,
-        case when f.failures >= ${FAILING_AFTER} then ${SLOTS_WHILE_FAILING} else ${SLOTS_PER_ENDPOINT} end - open as room
-      from unnest($1::text[]) as event_type
-      left join (select * from webhook_failures where endpoint_id = e.endpoint_id) f using (event_type)
-    ) t, lateral (
-      select delivery_id, created_at from webhook_deliveries
-      where endpoint_id = e.endpoint_id and event_type between t.event_type and t.event_type and ${QUEUED}
-        and room > 0 and not (is_failing and total >= ${PAUSE_AFTER} and last_failed_at > now() - ${GRACE})
-      order by event_type, created_at limit ${SLOTS_PER_ENDPOINT} for update skip locked
-    ) d
-    where e.status = 'enabled' and ${has(QUEUED)}
-  ),
-  queued as (select delivery_id from candidates where place <= room order by place limit 100),
+  with queued as (${NEXT_DELIVERIES}),
   overdue as (
     select delivery_id from webhook_deliveries where ${STARTED} and overdue_at <= now()
     order by overdue_at limit 20 for update skip locked
@@ -139,6 +106,15 @@ const RECORD = `
 
 const GIVE_UP = `
   update webhook_deliveries set status = 'failed' where delivery_id = $1 and round = $2 and status = 'pending'`;
+
+const OLDEST_SECONDS = `
+  select extract(epoch from now() - min(d.created_at))::float8 as seconds
+  from webhook_endpoints e, lateral (
+    (select created_at from webhook_deliveries where endpoint_id = e.endpoint_id and ${QUEUED} order by created_at limit 1)
+    union all
+    select created_at from webhook_deliveries where endpoint_id = e.endpoint_id and ${STARTED} and round_attempts = 0
+  ) d
+  where e.status = 'enabled'`;
 
 /** The endpoint's lock keeps it from failing a delivery that a recovery has just queued. */
 const endOrphans = (state: string): string => `
@@ -179,6 +155,8 @@ export function createQueue(query: Query): Queue {
     giveUp: async ({ deliveryId, round }) => {
       await query(GIVE_UP, [deliveryId, round]);
     },
+    oldestSeconds: async () =>
+      (await query<{ seconds: number | null }>(OLDEST_SECONDS))[0]?.seconds ?? 0,
     endOrphans: async () => {
       // Each state has its own index.
       for (const state of [QUEUED, STARTED]) await query(endOrphans(state));

@@ -2,7 +2,7 @@
 
 export const SLOTS_PER_ENDPOINT = 10;
 
-/** An event type that keeps failing gets no slot above this number. The rest stay free for the accepted types. */
+/** The event types that keep failing share this many of them. The rest stay free for the accepted types. */
 export const SLOTS_WHILE_FAILING = 5;
 
 /**
@@ -22,14 +22,20 @@ export type TakeSlot = (
 ) => (() => void) | undefined;
 
 export function createSlots(): TakeSlot {
-  const taken = new Set<{ readonly endpointId: string; readonly holder: Holder }>();
+  const taken = new Set<{
+    readonly endpointId: string;
+    readonly isFailing: boolean;
+    readonly holder: Holder;
+  }>();
   return (endpointId, isFailing = false, holder = 'activity') => {
     const own = [...taken].filter((slot) => slot.endpointId === endpointId);
-    if (own.length >= (isFailing ? SLOTS_WHILE_FAILING : SLOTS_PER_ENDPOINT)) return undefined;
+    if (own.length >= SLOTS_PER_ENDPOINT) return undefined;
+    const failing = own.filter((slot) => slot.isFailing);
+    if (isFailing && failing.length >= SLOTS_WHILE_FAILING) return undefined;
     const retries = [...taken].filter((slot) => slot.holder === 'activity');
     const limit = own.some((slot) => slot.holder === 'activity') ? SHARED_SLOTS : MAX_SLOTS;
     if (holder === 'activity' && retries.length >= limit) return undefined;
-    const slot = { endpointId, holder };
+    const slot = { endpointId, isFailing, holder };
     taken.add(slot);
     return () => void taken.delete(slot);
   };

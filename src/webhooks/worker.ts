@@ -32,6 +32,12 @@ const failing = new Gauge({
   registers: [registry],
 });
 
+const oldest = new Gauge({
+  name: 'order_saga_oldest_webhook_seconds',
+  help: 'Age of the oldest event that waits for its first attempt at an enabled endpoint. Each worker reports the same, so take the maximum.',
+  registers: [registry],
+});
+
 export interface WebhookWorker {
   readonly activities: WebhookActivities;
   /** Makes first attempts and cleans up until the signal comes. It never rejects. */
@@ -68,6 +74,7 @@ export function createWebhookWorker(
         const endpoints = await failingEndpoints(query);
         for (const state of ENDPOINT_FAULTS)
           failing.set({ state }, endpoints.filter((one) => one.state === state).length);
+        oldest.set(await queue.oldestSeconds());
       };
       const purgeMs = 1_000 * Math.min(config.purgeIntervalSeconds, MAX_PURGE_INTERVAL_SECONDS);
       const startRetries = retriesOn(client, config.taskQueue, warn('cannot retry webhooks now'));

@@ -16,7 +16,7 @@ import type { Event } from './support.js';
 const OPEN = { status: 'processing', decision: null };
 const CANCELLED = { status: 'cancelled', decision: 'undo', reason: 'x' };
 const GONE = { statusCode: 410, error: 'The receiver returned 410.' };
-const REJECTED = { statusCode: 500, error: 'The receiver returned 500.' };
+const REJECTED = { statusCode: 503, error: 'The receiver returned 503.' };
 const ACCEPTED = { statusCode: 200, error: null };
 const UI = { namespace: 'default', temporalUiUrl: undefined };
 

@@ -85,6 +85,16 @@ const CASES: readonly Case[] = [
     fired: { 23: [], 27: ['WebhookEndpointFails'] },
   },
   {
+    what: 'webhook events wait longer and longer',
+    samples: { order_saga_oldest_webhook_seconds: counter([0, 10], [60, 50]) },
+    fired: { 28: [], 34: ['WebhooksBehind'] },
+  },
+  {
+    what: 'a recovery sends old webhook events for ten minutes',
+    samples: { order_saga_oldest_webhook_seconds: '0x10 86400x10 0x40' },
+    fired: { 20: [], 59: [] },
+  },
+  {
     what: 'a payment is disputed',
     samples: { 'order_saga_money_changes_total{event="order.disputed"}': '0x10 1x50' },
     fired: { 9: [], 14: ['OrderDisputed'] },
