@@ -4,7 +4,7 @@ import type { Refunds } from '../../orders/bind-refunds.js';
 import type { RefundDocument } from '../../orders/documents.js';
 import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
-import { moneyStepOf } from '../../orders/store/refund-rows.js';
+import { BULK_TERMS, moneyStepOf } from '../../orders/store/refund-rows.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { isFinal, isSettled } from '../../saga/model/index.js';
@@ -20,7 +20,7 @@ import {
   whyNotStuckRefund,
 } from '../orders/resolve-rules.js';
 import { refundWarning, warningField } from '../orders/resolve-warnings.js';
-import { API_PROBLEMS } from '../problems.js';
+import { API_PROBLEMS, invalid } from '../problems.js';
 import { closed, NoQuery, optional } from '../schemas/common.js';
 import { RefundResponse } from '../schemas/documents.js';
 import {
@@ -33,7 +33,7 @@ import {
 import type { RouteContext } from './context.js';
 import { readRefund, RefundParams } from './refund-reads.js';
 
-const RetryBody = Type.Object(
+const ActionBody = Type.Object(
   {
     step: optional(
       Type.Unsafe<string>({
@@ -48,7 +48,20 @@ const RetryBody = Type.Object(
   closed,
 );
 
-const ResolveBody = Type.Object({ ...RetryBody.properties, ...RESOLVE_FIELDS }, closed);
+const RetryBody = Type.Object(
+  {
+    ...ActionBody.properties,
+    bulk: optional(
+      Type.Boolean({
+        description:
+          'True if you retry many refunds without looking at each. Such a retry never sends a refund that may be a duplicate.',
+      }),
+    ),
+  },
+  closed,
+);
+
+const ResolveBody = Type.Object({ ...ActionBody.properties, ...RESOLVE_FIELDS }, closed);
 
 const DEFAULT_STEP = 'Without `step`, it acts on the stuck step.';
 
@@ -56,7 +69,7 @@ const ACTIONS = {
   retry: {
     operationId: 'retryRefund',
     summary: 'Retry a stuck refund now',
-    description: `The call has the same key, so it cannot refund twice. If the refund’s \`warning\` names a refund that was made at the provider, a retry pays the customer both. ${DEFAULT_STEP}`,
+    description: `The call has the same key, so it cannot refund twice. If the refund’s \`warning\` names a refund that was made at the provider, a retry without \`bulk\` pays the customer both. ${DEFAULT_STEP}`,
   },
   resolve: {
     operationId: 'resolveRefund',
@@ -89,8 +102,11 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
       const { tenant } = await readOrder(request, request.params.orderId);
       const refund = await readRefund(context, request);
       const operator = authentication.operatorOf(request) ?? '';
-      const { step, why, who = operator } = request.body;
-      const command = { step, who, operator, why };
+      const { step, why, who = operator, bulk } = request.body;
+      // An older process would copy the retry without its terms.
+      if (bulk && !(await context.isOn('bulkRetries')))
+        throw invalid('body/bulk is off until an operator has run "order-saga upgrade".');
+      const command = { step, who, operator, why, ...(bulk && { terms: BULK_TERMS }) };
       if (!(await refunds.signalOperator({ tenant, id: refund.refundId }, 'retry', command)))
         throw notStuck();
       return reply.code(202).send(refund);

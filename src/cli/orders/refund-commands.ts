@@ -8,6 +8,8 @@ import type { Run } from '../command.js';
 import { EXIT_CODES_HELP } from '../exit-codes.js';
 import { listRefunds, listStuckRefunds, refund, settleRefund } from './refunds.js';
 import type { RefundActionOptions, RefundOptions } from './refunds.js';
+import { retryRefunds } from './retry-refunds.js';
+import type { RetryRefundOptions } from './retry-refunds.js';
 import type { AsOperator } from './shop.js';
 
 /** The list is not called `refunds`, because one lost letter would then refund the order. */
@@ -68,25 +70,9 @@ export function addStuckRefundCommands(ops: Command, run: Run): void {
     .description('List the refunds of all tenants that need an operator, oldest first.')
     .action((options: object) => run(options, listStuckRefunds));
 
-  const actions = [
-    [
-      'retry',
-      'Repeat a stuck refund now, under the same key.',
-      '--why "the payment service is repaired"',
-    ],
-    [
-      'resolve',
-      `Stop retrying a stuck refund or restock, to settle it by other means. With --paid-outside, it also settles a refund that has failed. ${AFTER_RESOLVE}`,
-      '--paid-outside --why "bank transfer"',
-    ],
-  ] as const;
-  for (const [action, description, example] of actions) {
-    const command = withJson(ops.command(`${action}-refund`));
-    if (action === 'resolve') command.addOption(paidOutsideOption());
-    command
+  const addAction = (name: string, description: string, help: string): Command =>
+    withJson(ops.command(name))
       .description(description)
-      .argument('<order>', 'an order id, ORD-…')
-      .argument('<refund>', 'a refund id, REF-…')
       .addOption(
         new Option('--step <step>', 'default: the stuck step').choices(
           Object.keys(refundSaga.steps),
@@ -94,12 +80,33 @@ export function addStuckRefundCommands(ops: Command, run: Run): void {
       )
       .requiredOption('--why <text>', 'the reason, stored with the refund')
       .option('--who <name>', 'stored beside the name of the token')
-      .addHelpText(
-        'after',
-        `\nExample:\n  npx order-saga ops ${action}-refund ORD-0190… REF-5c1e… --step refund --who ada ${example}`,
-      )
-      .action((orderId: string, refundId: string, options: RefundActionOptions) =>
-        run(options, (context) => settleRefund(context, action, { orderId, refundId }, options)),
-      );
-  }
+      .addHelpText('after', `\n${help}`);
+
+  addAction(
+    'retry-refund',
+    'Repeat a stuck refund now, under the same key.',
+    `Examples:
+  npx order-saga ops retry-refund ORD-0190… REF-5c1e… --step refund --who ada --why "the payment service is repaired"
+  npx order-saga ops retry-refund --all --why "the outage is over"`,
+  )
+    .argument('[order]', 'an order id, ORD-…')
+    .argument('[refund]', 'a refund id, REF-…')
+    .option('--all', 'retry every stuck refund, for all tenants, except possible duplicates')
+    .action(
+      (orderId: string | undefined, refundId: string | undefined, options: RetryRefundOptions) =>
+        run(options, (context) => retryRefunds(context, orderId, refundId, options)),
+    );
+
+  addAction(
+    'resolve-refund',
+    `Stop retrying a stuck refund or restock, to settle it by other means. With --paid-outside, it also settles a refund that has failed. ${AFTER_RESOLVE}`,
+    `Example:
+  npx order-saga ops resolve-refund ORD-0190… REF-5c1e… --step refund --who ada --paid-outside --why "bank transfer"`,
+  )
+    .addOption(paidOutsideOption())
+    .argument('<order>', 'an order id, ORD-…')
+    .argument('<refund>', 'a refund id, REF-…')
+    .action((orderId: string, refundId: string, options: RefundActionOptions) =>
+      run(options, (context) => settleRefund(context, 'resolve', { orderId, refundId }, options)),
+    );
 }

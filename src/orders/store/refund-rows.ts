@@ -115,10 +115,14 @@ export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundSta
 export const moneyStepOf = ({ steps }: Pick<RefundRow, 'steps'>): StepRecord | undefined =>
   steps?.find(({ name }) => name === 'refund');
 
-/** Those made through the API. A reset can send a bare signal again, with a new time. */
+/** Marks a retry whose operator has not looked at the refund, and so has seen no warning. */
+export const BULK_TERMS = { bulk: true } as const;
+
+/** Those made through the API for this one refund. A reset can send a bare signal again, with a new time. */
 export const retriesOf = (row: RefundRow): readonly Intervention[] =>
   (moneyStepOf(row)?.interventions ?? []).filter(
-    ({ action, operator }) => action === 'retry' && operator !== undefined,
+    ({ action, operator, terms }) =>
+      action === 'retry' && operator !== undefined && !(terms && 'bulk' in terms),
   );
 
 /**

@@ -18,6 +18,8 @@ export const LEVELS = {
   levelGuard: 4,
   /** A resolve records what it covered, and takes `paidOutside`. */
   resolveTerms: 4,
+  /** A refund's retry takes `bulk`. */
+  bulkRetries: 4,
   /** `ORDER_CHECKS` and `ORDER_STEPS`. */
   shopSteps: 4,
 } as const;

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { EXIT } from '../../../src/cli/exit-codes.js';
 import type { OrderDocument, RefundDocument } from '../../../src/orders/documents.js';
 import { NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
-import { command } from '../../cli/command.js';
+import { command, jsonOf } from '../../cli/command.js';
 import { ended } from '../../support/money.js';
 import { shortTimeoutStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
@@ -46,6 +47,8 @@ describe('the money of an order of 3000 after a person steps in', () => {
   const refundable = async () => (await requestRefund(9_999)).json['refundable'];
   const paidByProvider = async () =>
     (await stack.payment.kinds(orderId)).filter((kind) => kind === 'refund').length;
+  const setLevel = (level: number) =>
+    stack.ordersPool.query('update settings set workflow_version = $1', [level]);
   const untilKept = (amount?: number) => until(async () => (await order()).amountKept === amount);
   const untilRefund = (status: string) => until(async () => (await refund()).status === status);
 
@@ -260,6 +263,91 @@ describe('the money of an order of 3000 after a person steps in', () => {
       assert.equal(await paidByProvider(), 3);
     });
 
+    it('is retried with all others, except one that may be a duplicate', async () => {
+      const retryAll = (...args: string[]) =>
+        cli('ops', 'retry-refund', '--all', '--why', 'fixed', ...args);
+      await stickRefund();
+      const held = await refund();
+      await atProvider('refunds', { amount: 1_000 });
+      await act('retry');
+      await until(async () => (await refund()).warning !== undefined);
+      const { warning } = await refund();
+      await stickRefund();
+      const first = await refund();
+      await stickAnother();
+      const second = await refund();
+      await stack.payment.faults([]);
+      assert.doesNotMatch((await retryAll('--step', 'restock')).out, new RegExp(orderId));
+      assert.equal((await retryAll(orderId)).exitCode, EXIT.usage);
+
+      const ran = await retryAll('--json');
+
+      const listed = (name: string) =>
+        (jsonOf(ran)[name] as RefundDocument[]).filter((one) =>
+          [orderId, held.orderId].includes(one.orderId),
+        );
+      assert.equal(ran.exitCode, 0, ran.err);
+      assert.deepEqual(
+        listed('retried'),
+        [first, second].map(({ refundId }) => ({ orderId, refundId })),
+      );
+      assert.deepEqual(listed('skipped'), [
+        { orderId: held.orderId, refundId: held.refundId, warning },
+      ]);
+      assert.deepEqual(listed('failed'), []);
+      await until(async () => (await order()).amountRefunded === 2_000);
+      assert.match((await retryAll()).out, new RegExp(`${held.refundId}: skipped. Not sent`));
+    });
+
+    it('stays held if a bulk retry is stored after the warning', async () => {
+      await stickRefund();
+      await stack.payment.faults([]);
+      await atProvider('refunds', { amount: 1_000 });
+      const { rows } = await stack.ordersPool.query<{ id: string }>(
+        'select workflow_id as id from order_refunds where order_id = $1',
+        [orderId],
+      );
+      const timesHeld = async () => {
+        const { events } = await stack.temporal.workflow.getHandle(rows[0]!.id).fetchHistory();
+        return events?.filter((one) =>
+          one.activityTaskFailedEventAttributes?.failure?.message?.startsWith('Not sent'),
+        ).length;
+      };
+
+      for (const count of [1, 2, 3]) {
+        assert.equal((await act('retry', { bulk: true })).status, 202);
+        await until(async () => (await timesHeld()) === count || (await paidByProvider()) > 1);
+        assert.equal(await paidByProvider(), 1);
+      }
+
+      await act('retry');
+      await untilRefund('succeeded');
+    });
+
+    it('is not retried in bulk below level 4', async () => {
+      await stickRefund();
+      await setLevel(3);
+      try {
+        const env = {
+          ORDER_SAGA_URL: await stack.startApi(),
+          ORDER_SAGA_OPERATOR_TOKEN: 'ops-token',
+        };
+
+        const { exitCode, err } = await command(env, [
+          'ops',
+          'retry-refund',
+          '--all',
+          '--why',
+          'x',
+        ]);
+
+        assert.equal(exitCode, EXIT.rejected, err);
+        assert.match(err, /0 retried.*--all is off.*order-saga upgrade/s);
+      } finally {
+        await setLevel(NEWEST_LEVEL);
+      }
+    });
+
     it('keeps its date, and so its guard, if the request is repeated after a restore', async () => {
       await stickRefund();
       const { refundId, createdAt } = await refund();
@@ -319,8 +407,6 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
   it('refuses paidOutside below level 4, and keeps the rules of a resolve from then', async () => {
     await place({ ...SOLD_OUT, ...SLOW });
-    const setLevel = (level: number) =>
-      stack.ordersPool.query('update settings set workflow_version = $1', [level]);
     await setLevel(3);
     try {
       const { send } = apiClient(await stack.startApi());

@@ -1,0 +1,114 @@
+import { hasResolve, mayBeDuplicate } from '../../client/advice.js';
+import { slugOf } from '../../client/errors.js';
+import { refundPath } from '../../client/paths.js';
+import type { RefundDocument } from '../../orders/documents.js';
+import type { Context } from '../command.js';
+import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
+import type { ExitCode } from '../exit-codes.js';
+import { plain } from '../terminal.js';
+import { settleRefund } from './refunds.js';
+import type { RefundActionOptions } from './refunds.js';
+import { apiFor, ask, asRejection, listedOrders, Rejection, requireOperator } from './shop.js';
+import type { Api } from './shop.js';
+
+export interface RetryRefundOptions extends RefundActionOptions {
+  readonly all?: true;
+}
+
+type RefundRef = Pick<RefundDocument, 'orderId' | 'refundId'>;
+
+/** `ops retry-refund`: retries one stuck refund, or all. */
+export async function retryRefunds(
+  context: Context,
+  orderId: string | undefined,
+  refundId: string | undefined,
+  options: RetryRefundOptions,
+): Promise<ExitCode> {
+  if (options.all && orderId === undefined) return retryAll(context, options);
+  if (!options.all && orderId !== undefined && refundId !== undefined) {
+    return settleRefund(context, 'retry', { orderId, refundId }, options);
+  }
+  throw usageError(
+    'Name an order and a refund, or --all.',
+    'See: order-saga ops retry-refund --help',
+  );
+}
+
+/** Retries one at a time, to avoid overloading a service that has just recovered. */
+async function retryAll(context: Context, options: RefundActionOptions): Promise<ExitCode> {
+  const { terminal } = context;
+  const api = await apiFor(context, 'operator');
+  await requireOperator(api);
+  const retried: RefundRef[] = [];
+  const skipped: (RefundRef & { readonly warning: string })[] = [];
+  const failed: (RefundRef & { readonly error: unknown })[] = [];
+  let exitCode: ExitCode = EXIT.done;
+  try {
+    for await (const refund of stuckRefunds(api, options.step)) {
+      const { orderId, refundId } = refund;
+      const result = mayBeDuplicate(refund) ? refund : await sendRetry(api, refund, options);
+      if (result instanceof Rejection) {
+        // The call has succeeded since it was listed, or another operator acted first.
+        if (slugOf(result.problem ?? {}) === 'refund-not-stuck') continue;
+        exitCode = result.exitCode;
+        failed.push({ orderId, refundId, error: result.problem });
+        terminal.note(`${orderId} ${refundId}: ${result.message}`);
+      } else if (mayBeDuplicate(result)) {
+        const { warning = '' } = result;
+        skipped.push({ orderId, refundId, warning });
+        if (!terminal.json) terminal.out(`${orderId} ${refundId}: skipped. ${plain(warning)}`);
+      } else {
+        retried.push({ orderId, refundId });
+        if (!terminal.json) terminal.out(`${orderId} ${refundId}: the stuck call is retried.`);
+      }
+    }
+  } finally {
+    terminal.note(
+      `${retried.length} retried, ${skipped.length} skipped, ${failed.length} rejected.`,
+    );
+  }
+  if (terminal.json) terminal.out(JSON.stringify({ retried, skipped, failed }));
+  else terminal.note('Next: npx order-saga ops list-refunds');
+  return exitCode;
+}
+
+/** Goes through the orders, because `GET /refunds/needing-attention` has only one page. */
+async function* stuckRefunds(api: Api, step: string | undefined): AsyncGenerator<RefundDocument> {
+  for await (const { orderId, attention } of listedOrders(api, { attention: true })) {
+    if (!attention.includes('refund-stuck')) continue;
+    const refunds = await ask(api, (shop, options) => shop.refunds.list(orderId, options), {
+      outlastsRateLimit: true,
+    });
+    yield* refunds.filter(({ steps }) =>
+      steps.some(
+        (one) => one.state === 'stuck' && !hasResolve(one) && one.name === (step ?? one.name),
+      ),
+    );
+  }
+}
+
+/**
+ * @returns the refund as it was just before the retry, or the rejection of this one retry.
+ * @throws CommandFailure if the API rejects the body, which is the same for all refunds.
+ */
+async function sendRetry(
+  api: Api,
+  { orderId, refundId }: RefundRef,
+  { who, why, step }: RefundActionOptions,
+): Promise<Partial<RefundDocument> | Rejection> {
+  const request = { method: 'POST', body: { who, why, step, bulk: true } };
+  const result = await ask(
+    api,
+    (shop, options) =>
+      shop.request(`${refundPath(orderId, refundId)}/retry`, { ...options, ...request }),
+    { subject: 'order or refund', outlastsRateLimit: true },
+  ).catch(asRejection);
+  if (!(result instanceof Rejection) || result.status !== 400) return result;
+  const { problem = {} } = result;
+  if (!/\bbulk\b/.test(JSON.stringify(problem))) throw result;
+  // A repeat without `bulk` could send a duplicate: a newer worker may hold the refund, unseen by an older API.
+  throw new CommandFailure(EXIT.rejected, '--all is off until the service is upgraded.', {
+    todo: 'Update every API and worker, and run "npx order-saga upgrade". Until then, retry each refund by its id.',
+    problem,
+  });
+}
