@@ -40,7 +40,7 @@ export const refundSaga = defineForwardSaga<Refund, Activities>()({
         ...(items && { items }),
       }),
       labels: { run: 'Restock' },
-      subject: ({ orderId, items }) => (items ? itemsInWords(items) : orderId),
+      subject: ({ items }) => (items ? itemsInWords(items) : 'all items'),
     },
   },
   cancelReason: 'refund-failed',

@@ -134,9 +134,9 @@ describe('placeOrder', () => {
       const { handle, id } = await runs.run(SOLD_OUT, order());
 
       assert.deepEqual(await activitiesOf(handle, id), [
-        'chargePayment | ID:pay | Charge $45.00 · ID:pay',
-        'reserveInventory | ID:inv | Reserve 1 × DEFAULT · ID:inv',
-        'refundPayment | ID:comp:pay | Refund $45.00 · ID:comp:pay',
+        'chargePayment | ID:pay | Charge $45.00 · …:pay',
+        'reserveInventory | ID:inv | Reserve 1 × DEFAULT · …:inv',
+        'refundPayment | ID:comp:pay | Refund $45.00 · …:comp:pay',
       ]);
     });
 
@@ -144,8 +144,8 @@ describe('placeOrder', () => {
       const { handle, id } = await runs.run({ ...DONE, payment: 'unknown-not-happened' }, order());
 
       assert.deepEqual((await activitiesOf(handle, id)).slice(1), [
-        'releaseInventory | ID:comp:inv | Release 1 × DEFAULT, if needed · ID:comp:inv',
-        'refundPayment | ID:comp:pay | Refund $45.00, if needed · ID:comp:pay',
+        'releaseInventory | ID:comp:inv | Release 1 × DEFAULT, if needed · …:comp:inv',
+        'refundPayment | ID:comp:pay | Refund $45.00, if needed · …:comp:pay',
       ]);
     });
 
@@ -167,11 +167,11 @@ describe('placeOrder', () => {
           defaultPayloadConverter.fromPayload<string>(userMetadata!.summary!),
         );
       assert.deepEqual(calls, [
-        'chargePayment | ID:pay | Authorize $45.00 · ID:pay',
+        'chargePayment | ID:pay | Authorize $45.00 · …:pay',
         ...Array<string>(2).fill(
-          'chargePayment | ID:pay | Poll: is payment still pending? · ID:pay',
+          'chargePayment | ID:pay | Poll: is payment still pending? · …:pay',
         ),
-        'refundPayment | ID:comp:pay | Release hold $45.00 · ID:comp:pay',
+        'refundPayment | ID:comp:pay | Release hold $45.00 · …:comp:pay',
       ]);
       assert.deepEqual(timers, [
         'Deadline: payment',
@@ -184,6 +184,19 @@ describe('placeOrder', () => {
       const { handle, id } = await runs.run({ ...DONE, capture: 'unknown-happened' }, input);
 
       assert.match((await activitiesOf(handle, id)).at(-1)!, /Release hold or refund \$45/);
+    });
+
+    it('the end of the key, however long the SKU is', async () => {
+      const items = [{ sku: `${'A'.repeat(250)}-BLUE`, quantity: 1 }];
+      const { handle, id } = await runs.run(
+        { ...DONE, inventory: 'unknown-happened' },
+        anInput(anOrder({ items })),
+      );
+
+      assert.equal(
+        (await activitiesOf(handle, id)).find((call) => call.startsWith('releaseInventory')),
+        'releaseInventory | ID:comp:inv | Release 1 × AAAAAAAAAAAA…AAAAAAAA-BLUE, if needed · …:comp:inv',
+      );
     });
 
     it('a summary that Temporal accepts, whatever the SKU', async () => {

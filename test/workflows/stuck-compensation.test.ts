@@ -49,6 +49,8 @@ describe('a compensation that fails', () => {
     });
     await until(async () => (await progressOf(handle)).steps[0]?.compensationState === 'done');
     assert.equal((await progressOf(handle)).status, 'needs_attention');
+    const webUi = await handle.query<{ currentDetails: string }>('__temporal_workflow_metadata');
+    assert.match(webUi.currentDetails, /^\*\*needs an operator\*\*/);
 
     await handle.signal('retryUndo', { ...ADA, step: 'inventory' });
     await until(() => countOf(seen, 'release') === 2);

@@ -28,7 +28,7 @@ import type {
   StepLimits,
   StepResult,
 } from '../common/index.js';
-import { ifShown, labelsOf, shorten } from './display.js';
+import { callSummary, ifShown, labelsOf } from './display.js';
 import { runLocally } from './local-step.js';
 import type { StepCall } from './local-step.js';
 import type { Progress } from './progress.js';
@@ -149,7 +149,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       input: { ...activityInput, key, sagaStep },
       options: {
         activityId: key,
-        summary: shorten(`${action}${caveat} · ${key}`),
+        summary: callSummary(`${action}${caveat}`, key, id),
         startToCloseTimeout: attemptMs,
         heartbeatTimeout: HEARTBEAT_TIMEOUT_MS,
         // The SDK's actual default is TRY_CANCEL, which lets a compensation overtake its step.
@@ -168,7 +168,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
 /** A waiting step's later call has no new effect, and its activity succeeds although the result may still be pending. */
 function asPoll(call: StepCall): StepCall {
   const { key, sagaStep } = call.input;
-  const summary = shorten(`Poll: is ${sagaStep.step} still pending? · ${key}`);
+  const summary = callSummary(`Poll: is ${sagaStep.step} still pending?`, key, sagaStep.id);
   return { ...call, options: { ...call.options, summary } };
 }
 

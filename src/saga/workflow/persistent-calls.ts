@@ -115,7 +115,7 @@ export function openPersistentCalls(
       ...ifShown(() => definition.atStake?.(input)),
       cause,
     });
-    const stored = await calls.recordStuck(`Needs an operator: ${name}: ${cause}`);
+    const stored = await calls.recordStuck(`Needs an operator: ${name}`);
     const settled = settledIn(stored, name);
     if (settled !== undefined) progress.update(name, settled);
     else remember(name, actionsIn(stored));

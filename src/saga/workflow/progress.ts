@@ -25,7 +25,7 @@ import type {
   SagaStatus,
   StepRecord,
 } from '../common/index.js';
-import { ifShown, labelsOf } from './display.js';
+import { ifShown, labelsOf, statusText } from './display.js';
 
 /** What has led to a change. */
 interface Cause {
@@ -111,7 +111,7 @@ export function trackProgress(definition: SagaDefinition, start: SagaStart): Pro
       return compensationState === 'none' ? [forward] : [forward, compensation];
     });
     const description = ifShown(() => definition.describe?.(start.input, all)) ?? '';
-    setCurrentDetails(`**${status}** · ${description}\n\n${lines.join('\n')}`);
+    setCurrentDetails(`**${statusText(status)}** · ${description}\n\n${lines.join('\n')}`);
   }
 }
 
