@@ -8,7 +8,7 @@ import { labelsOf } from '../workflows/order-saga.js';
 export const STATUS_WORDS: Readonly<Record<SagaStatus, string>> = {
   processing: 'processing',
   compensating: 'undoing',
-  needs_attention: 'needs a person',
+  needs_attention: 'needs an operator',
   confirmed: 'confirmed',
   cancelled: 'cancelled',
 };

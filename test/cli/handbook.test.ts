@@ -117,7 +117,7 @@ describe('the manual, pasted into a shell,', function () {
     ['resolves', 2, 'amountSettled'],
   ] as const) {
     it(`${action} the money that a cancelled order has kept`, async () => {
-      assert.match(await paste(KEPT[0]!), /attention +money-kept/);
+      assert.match(await paste(KEPT[0]!), /needs an operator +money-kept/);
 
       await paste(KEPT[at]!);
 

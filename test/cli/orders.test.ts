@@ -257,7 +257,7 @@ describe('the command line', () => {
     const again = await run(['ops', 'resolve', orderId, 'payment', '--why', 'late', '--json']);
 
     assert.match(stuck.err, new RegExp(`npx order-saga ops retry ${orderId} payment --why`));
-    assert.match(listed.out, new RegExp(`${orderId}  needs a person`));
+    assert.match(listed.out, new RegExp(`${orderId}  needs an operator`));
     assert.equal(ran.exitCode, 0);
     assert.match(ran.out, /compensation is retried now/);
     const shown = await run(['status', orderId, '--operator']);

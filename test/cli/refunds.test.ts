@@ -156,7 +156,7 @@ describe('the command line, after the order', () => {
     const { out, err } = await run('status', orderId);
     await explained(orderId);
 
-    assert.match(out, /attention +refund-stuck\n.*refunded +¥1,000\n.*Refunded ¥1,000\n$/s);
+    assert.match(out, /needs an operator +refund-stuck\n.*refunded +¥1,000\n.*Refunded ¥1,000\n$/s);
     assert.match(err, /retry-refund .* --step restock /);
     assert.match((await resolve('refund')).err, /409 refund-not-stuck/);
     assert.match((await resolve('restock')).out, /Wait until the step is no longer stuck/);

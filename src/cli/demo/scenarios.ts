@@ -112,7 +112,7 @@ const stuckCompensation: Scenario = async (session) => {
   const orderId = String(accepted.json['orderId']);
   await session.untilStatus(orderId, 'needs_attention');
   say(
-    'The item is sold out and the refund is rejected, so the order stays open in needs_attention.',
+    'The item is sold out and the refund is rejected, so the order stays open and needs an operator.',
   );
   const { status } = await send(`/orders/${orderId}/undo/retry`, {
     step: 'payment',

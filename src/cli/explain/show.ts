@@ -43,7 +43,9 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
     ...indented(
       table([
         [order.id, paintedStatus(terminal, order), order.reason ?? ''],
-        ...(order.attention.length > 0 ? [['attention', order.attention.join(', '), '']] : []),
+        ...(order.attention.length > 0
+          ? [['needs an operator', order.attention.join(', '), '']]
+          : []),
         ['decision', order.decision ?? 'none yet', ''],
         ['amount', money(order.input.amountMinor, order.input.currency), ''],
       ]),
@@ -51,7 +53,11 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
     ...indented(
       order.payment ? [moneyStatement(document, listed), ...moneyAdvice(document)].map(plain) : [],
     ),
-    ...indented(others.map((other) => `another order of this key: ${other.id}, ${other.status}`)),
+    ...indented(
+      others.map(
+        (other) => `another order of this key: ${other.id}, ${paintedStatus(terminal, other)}`,
+      ),
+    ),
     head('Workflow'),
     ...indented(workflowLines(evidence)),
     head('Payment'),

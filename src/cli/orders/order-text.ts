@@ -63,7 +63,7 @@ function factsOf(order: OrderDocument): readonly (readonly string[])[] {
   const canceller = cancelRequest?.who ?? cancelRequest?.operator;
   const by = canceller === undefined ? '' : ` by ${actorOf({ ...cancelRequest, who: canceller })}`;
   const facts: readonly (readonly [string, string | null | undefined])[] = [
-    ['attention', order.attention.join(', ')],
+    ['needs an operator', order.attention.join(', ')],
     ['amount', money(order.amount, currency)],
     ['refunded', amountRefunded > 0 ? money(amountRefunded, currency) : null],
     [

@@ -50,7 +50,10 @@ describe('guarantee: nothing hangs unnoticed', () => {
     assert.match(metrics, /^order_saga_orders_needing_attention\{attention="overdue"\} [1-9]/m);
     assert.match(metrics, /^order_saga_oldest_open_order_seconds\{status="processing"\} [1-9]/m);
     assert.match(await run('list', '--operator'), new RegExp(`^${orderId} .* overdue$`, 'm'));
-    assert.match(await run('status', orderId), /attention +overdue\n.*past all its deadlines/s);
+    assert.match(
+      await run('status', orderId),
+      /needs an operator +overdue\n.*past all its deadlines/s,
+    );
     assert.match(await run('doctor'), /^warn +orders .*\d overdue.*\n.*list --operator/m);
 
     await stack.temporal.workflow.getHandle(workflowId).terminate();
