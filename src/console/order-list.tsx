@@ -1,4 +1,4 @@
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { formatMoney } from '../domain/money.js';
 import type { SagaStatus } from '../saga/model/index.js';
 import { shopOf } from './shop.js';
@@ -17,7 +17,7 @@ const STATUSES: Readonly<Record<SagaStatus, string>> = {
   processing: 'Processing or waiting',
   cancelled: 'Declined, sold out or cancelled',
   compensating: 'Cancelling',
-  needs_attention: 'Stuck while cancelling',
+  needs_attention: 'Cancelling, needs an operator',
 };
 
 interface OrderListProps {
@@ -62,6 +62,8 @@ export function OrderList({ tokens, query }: OrderListProps) {
       Object.fromEntries(fields.map(([name, text]) => [name, text.trim()])),
     );
   };
+  const [isUnfolded, setUnfolded] = useState(false);
+  const activeCount = [from, to, ...Object.values(others)].filter(Boolean).length;
   const isFiltered = queryString(filters) !== '';
   return (
     <>
@@ -86,6 +88,14 @@ export function OrderList({ tokens, query }: OrderListProps) {
             Search
           </button>
         </div>
+        <button
+          type="button"
+          class="link filters-toggle"
+          aria-expanded={isUnfolded}
+          onClick={() => setUnfolded(!isUnfolded)}
+        >
+          {isUnfolded ? 'Hide' : 'Show'} filters{activeCount > 0 && ` (${activeCount} active)`}
+        </button>
         <div class="fields filters">
           <label>
             Status

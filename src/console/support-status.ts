@@ -7,7 +7,7 @@ import type { Tone } from './order/timeline.js';
 /** An order's state as support staff would tell it to a customer. The most urgent fact wins. */
 export function supportStatus(order: OrderDocument): readonly [label: string, tone: Tone] {
   const { status, reason, amount, amountRefunded, dispute, steps } = order;
-  if (order.attention.length > 0) return ['Needs attention', 'bad'];
+  if (order.attention.length > 0) return ['Needs an operator', 'bad'];
   if (rulesOutRefunds(dispute) || /^warning_(?!closed)/.test(dispute?.status ?? ''))
     return ['Disputed', 'bad'];
   if (status === 'confirmed') {

@@ -100,6 +100,29 @@ describe('support console', function () {
     assert.equal(await page.getByLabel('Status').inputValue(), '');
   });
 
+  it('folds the filters away on a phone, and still counts and applies them', async () => {
+    const userId = randomUUID();
+    await Promise.all([place({ userId }), place({ userId, paymentMethod: 'pm_declined' })]);
+    const status = page.getByLabel('Status');
+    await open();
+    await status.waitFor();
+    assert.equal(await button('Show filters').count(), 0);
+
+    await page.setViewportSize({ width: 390, height: 800 });
+    await status.waitFor({ state: 'hidden' });
+    await press('Show filters');
+    await status.selectOption('cancelled');
+    await checkPage(page, 'filters-unfolded');
+    await press('Hide filters (1 active)');
+    await status.waitFor({ state: 'hidden' });
+    await search(userId);
+
+    assert.match(await page.evaluate<string>('location.hash'), /q=.*status=cancelled/);
+    await until(async () => (await rows().count()) === 1);
+    await sees(rows(), userId, 'Declined');
+    await checkPage(page, 'filters-folded');
+  });
+
   it('refunds a part and then the rest, each once, and explains a wrong amount', async () => {
     const orderId = await place();
     await open(orderId);
@@ -280,7 +303,8 @@ describe('support console', function () {
     await linkTo(orderId).click();
     const earlier = await refundCalls(orderId);
     await act('Retry', 'one more try');
-    await sees(main(), 'still stuck after the retry');
+    await sees(main(), 'A retry was requested on', 'If it succeeds');
+    assert.doesNotMatch(await main().innerText(), /still stuck/);
     // A resolve during the retry's call would leave the refund's outcome unknown.
     await until(async () => (await refundCalls(orderId)) > earlier);
     await untilIdle(stack.temporal, await refundWorkflowOf(orderId));
@@ -334,16 +358,16 @@ describe('support console', function () {
     await sees(main(), 'Restock after the refund of $45.00 needs an operator');
 
     await moneyIs('Refunded $45.00');
-    await sees(page.locator('h1 .badge.bad'), 'Needs attention');
+    await sees(page.locator('h1 .badge.bad'), 'Needs an operator');
     assert.equal(await button('Refund').count(), 0);
     assert.doesNotMatch(await main().innerText(), /returned 400|:pay\b|REF-/);
     await page.locator('.stuck').getByText('Details').click();
     assert.match(await main().innerText(), /returned 400/);
     await checkPage(page, 'stuck-restock');
     await open(`orders?q=${userId}`);
-    await page.getByLabel('Needs an operator').selectOption('Yes');
+    await page.getByLabel(/^Needs an operator/).selectOption('Yes');
     await until(async () => (await rows().count()) === 1);
-    await sees(rows().locator('.badge.bad'), 'Needs attention');
+    await sees(rows().locator('.badge.bad'), 'Needs an operator');
     await checkPage(page, 'attention-filter');
     await linkTo(orderId).click();
     const sent = page.waitForRequest('**/resolve');
@@ -395,7 +419,8 @@ describe('support console', function () {
     await sees(rows(), orderId.slice(-8), 'Overdue');
     await checkPage(page, 'attention-overdue');
     await linkTo(orderId).click();
-    await sees(main(), 'Needs attention', 'This order is overdue', 'failing workflow task');
+    await sees(page.locator('h1 .badge.bad'), 'Needs an operator');
+    await sees(main(), 'This order is overdue', 'failing workflow task');
     await checkPage(page, 'overdue');
     await press('Cancel order');
     await dialog().getByRole('button', { name: 'Cancel order' }).click();

@@ -39,7 +39,7 @@ const CASES: Readonly<Record<string, readonly object[]>> = {
     { status: 'compensating', steps: NO_STOCK },
   ],
   'Waiting for customer': [{ status: 'processing', steps: WAITING }],
-  'Needs attention': [
+  'Needs an operator': [
     { attention: ['refund-stuck'], dispute: { status: 'lost' } },
     { attention: ['overdue'], status: 'processing', steps: WAITING },
     { attention: ['money-kept'], status: 'cancelled', reason: 'out-of-stock' },

@@ -88,7 +88,7 @@ describe('support work in the console, with 80 orders in three tenants', () => {
         await signIn(width, isOperator ? 'Operator token' : 'Tenant token', tokens[line]!);
         await sees(page.getByRole('banner'), caller);
 
-        await sees(rows(), '€45.00', 'Needs attention');
+        await sees(rows(), '€45.00', 'Needs an operator');
         assert.equal(await page.getByLabel('Tenant').count(), Number(seesAll));
         await takeScreenshot(page, `list-${name}-${width}`);
         await search('south-1');

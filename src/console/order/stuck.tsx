@@ -96,9 +96,11 @@ export function StuckNotice({ stuck, canOperate, onAction }: StuckNoticeProps) {
       <h2>{name} needs an operator</h2>
       <p>The {serviceOf(stuck)} service has not confirmed it.</p>
       {warning !== undefined && <p>{warning}</p>}
+      {/* The order does not say whether a retry is in flight or has failed. */}
       {lastAction?.action === 'retry' && (
         <p>
-          It is still stuck after the retry of <Time at={lastAction.at} />.
+          A retry was requested on <Time at={lastAction.at} />. If it succeeds, this notice
+          disappears.
         </p>
       )}
       {lastError !== undefined && <Folded>Last error: {lastError}</Folded>}
