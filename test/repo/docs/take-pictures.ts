@@ -1,9 +1,11 @@
 /** `npm run docs:pictures`: starts a stack and takes the screenshots for the docs. */
+import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Page, PageScreenshotOptions } from 'playwright-core';
 import { startBrowser } from '../../console/browser.js';
+import { startShop, visit } from '../../e2e/storefront/shop.js';
 import { heal } from '../../support/heal.js';
 import { startStack } from '../../support/stack.js';
 import type { WireResponse } from '../../support/stack.js';
@@ -14,11 +16,12 @@ type Clip = NonNullable<PageScreenshotOptions['clip']>;
 const FOLDER = fileURLToPath(new URL('../../../docs/pictures/', import.meta.url));
 const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
-/** Large enough for the timeline of a compensated order, with each activity's key. */
-const VIEWPORT = { width: 1680, height: 1150 };
+/** As wide as a small laptop, and high enough for the timeline of a compensated order. */
+const VIEWPORT = { width: 1280, height: 1250 };
 const CONSOLE_VIEWPORT = { width: 1280, height: 800 };
-/** What the Web UI shows of a workflow, without its menu. */
-const BESIDE_MENU = { x: 257, y: 48, width: 1423 };
+const SHOP_VIEWPORT = { width: 1280, height: 950 };
+/** The edges of the Web UI's timeline in `VIEWPORT`. */
+const TIMELINE = { left: 289, right: 1247 };
 
 await mkdir(FOLDER, { recursive: true });
 const stack = await startStack({ ATTENTION_AFTER_SECONDS: '60' });
@@ -30,6 +33,7 @@ try {
   await takeRetrying(page);
   await takeStuck(page);
   await takeConsole(page);
+  await takeStorefront();
 } finally {
   await browser.close();
   await stack.stop();
@@ -38,7 +42,7 @@ try {
 async function takeSoldOut(page: Page): Promise<void> {
   await page.goto(await linkOf(orderIdOf(await stack.post(SOLD_OUT))));
   await page.getByText('Refund $45.00').first().waitFor();
-  await picture(page, 'temporal-sold-out', { ...BESIDE_MENU, height: 940 });
+  await timelinePicture(page, 'temporal-sold-out');
 }
 
 async function takeRetrying(page: Page): Promise<void> {
@@ -47,7 +51,7 @@ async function takeRetrying(page: Page): Promise<void> {
   await until(async () => (await stack.inventory.calls(orderId)).length >= 3);
   await page.goto(await linkOf(orderId));
   await page.getByText('Reserve 1').first().waitFor();
-  await picture(page, 'temporal-retrying', { ...BESIDE_MENU, height: 940 });
+  await timelinePicture(page, 'temporal-retrying');
   await heal(stack);
 }
 
@@ -60,7 +64,7 @@ async function takeStuck(page: Page): Promise<void> {
   );
   await page.goto(await linkOf(orderIdOf(response)));
   await page.getByText('Needs an operator').first().waitFor();
-  await picture(page, 'temporal-stuck', { ...BESIDE_MENU, height: 940 });
+  await timelinePicture(page, 'temporal-stuck');
 }
 
 async function takeConsole(page: Page): Promise<void> {
@@ -97,6 +101,34 @@ async function takeConsole(page: Page): Promise<void> {
   await page.getByRole('link', { name: orderId.slice(-8) }).click();
   await page.getByText('Restock succeeded').waitFor();
   await picture(page, 'order-desk', { ...CONSOLE_VIEWPORT, x: 0, y: 0 });
+}
+
+async function takeStorefront(): Promise<void> {
+  const shop = await startShop();
+  try {
+    const { page, add, button } = await visit(browser, shop);
+    await page.setViewportSize(SHOP_VIEWPORT);
+    await add('Stoneware mug');
+    await add('House beans');
+    await button('Pay $40.50').waitFor();
+    await picture(page, 'storefront', { ...SHOP_VIEWPORT, x: 0, y: 0 });
+  } finally {
+    await shop.stop();
+  }
+}
+
+/** Fails if a label runs over the edge of the timeline. */
+async function timelinePicture(page: Page, name: string): Promise<void> {
+  const { y } = (await page.getByRole('heading', { name: 'Timeline' }).boundingBox())!;
+  const { left, right } = TIMELINE;
+  await picture(page, name, { x: left - 16, y: y - 16, width: right - left + 32, height: 290 });
+  const labels = await page.getByText(/\w • /).all();
+  assert.ok(labels.length > 0, `${name} has no labels`);
+  for (const label of labels) {
+    const { x, width } = (await label.boundingBox())!;
+    const fits = x >= left && x + width <= right;
+    assert.ok(fits, `${name} cuts the label "${String(await label.textContent())}"`);
+  }
 }
 
 function orderIdOf({ json }: WireResponse): string {
