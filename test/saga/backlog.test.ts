@@ -144,7 +144,7 @@ describe('a backlog of sagas', () => {
     await work(allEnded, { maxConcurrentWorkflowTaskExecutions: 2, maxCachedWorkflows: 50 });
 
     const place = [...new Set(served)].indexOf(other.id);
-    assert.ok(place < 20, `${place} sagas came first`);
+    assert.ok(place < 10, `${place} sagas came first`);
   });
 
   describe('a step’s deadline', () => {

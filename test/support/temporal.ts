@@ -20,6 +20,12 @@ const PROMPT = [
   'history.transferProcessorUpdateAckInterval="1s"',
 ];
 
+/** Priority and fairness hold within a partition, and each poll picks its partition at random. */
+const ONE_PARTITION = [
+  'matching.numTaskqueueReadPartitions=1',
+  'matching.numTaskqueueWritePartitions=1',
+];
+
 // The worker's log would bury the test report.
 Runtime.install({
   logger: new DefaultLogger('ERROR'),
@@ -53,7 +59,7 @@ async function start(): Promise<TemporalServer> {
     port: await freePort(),
     namespace: 'default',
     logFile: join(folder, 'temporal.log'),
-    dynamicConfig: [...TIME_SKIPPING, ...PROMPT],
+    dynamicConfig: [...TIME_SKIPPING, ...PROMPT, ...ONE_PARTITION],
     // Trades memory for CPU, which the tests are short of.
     env: { HOME: folder, GOGC: '400' },
   });
