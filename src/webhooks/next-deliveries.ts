@@ -17,7 +17,7 @@ const PAUSE_AFTER = 50;
 const PAUSE = `interval '20 seconds'`;
 
 /** With these statuses, a receiver or its proxy says that it is down or overloaded, and nothing about the event. */
-const UNAVAILABLE = '408, 429, 502, 503, 504';
+const IS_UNAVAILABLE = '(last_status_code in (408, 429) or last_status_code >= 502)';
 
 /** An older event belongs to the backlog. */
 const NEW_SINCE = `now() - interval '1 minute'`;
@@ -40,7 +40,7 @@ const TYPES = `
     ${SLOTS_WHILE_FAILING} - coalesce(sum(open) filter (where is_failing) over (), 0) as failing_room,
     case
       when not is_failing or sum(failures) over () < ${PAUSE_AFTER} or last_failed_at <= now() - ${PAUSE} then '-infinity'
-      when last_status_code is null or last_status_code in (${UNAVAILABLE}) then 'infinity'
+      when last_status_code is null or ${IS_UNAVAILABLE} then 'infinity'
       when last_status_code >= 500 then ${NEW_SINCE}
       else '-infinity'
     end as held_before,

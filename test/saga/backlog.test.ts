@@ -118,10 +118,21 @@ describe('a backlog of sagas', () => {
       assert.equal(priority?.priorityKey, 2);
     });
 
-    it('make a call that keeps failing take turns with new sagas', async () => {
+    it('keep a call ahead through a short outage of its service', async () => {
       const { submit, work, calls } = openQueue({}, (what) => {
-        const { priority, attempt } = activityInfo();
-        if (what === 'hotel' && priority?.priorityKey === 2 && attempt < 7) throw new Error('down');
+        if (what === 'hotel' && activityInfo().attempt <= 3) throw new Error('down');
+      });
+
+      await work((await submit()).status);
+
+      assert.equal(calls.at(-1), 'hotel 2');
+    });
+
+    it('make a call that keeps failing take turns with new sagas', async () => {
+      const limits = { ...rig.trips.options.limits, stepDeadlineMs: 30_000 };
+      const { submit, work, calls } = openQueue({ limits }, (what) => {
+        const { priority } = activityInfo();
+        if (what === 'hotel' && priority?.priorityKey === 2) throw new Error('down');
       });
 
       assert.equal(await work((await submit()).status), 'confirmed');
@@ -180,6 +191,26 @@ describe('a backlog of sagas', () => {
 
         await work(async () => {
           for (let count = 0; count < lost; count += 1) await loseAttempt();
+        }, NO_CALLS);
+
+        assert.equal(await work(trip.status), expected);
+      });
+    }
+
+    for (const [retry, expected] of [
+      ['waits for a worker', 'confirmed'],
+      ['hangs', 'cancelled'],
+    ] as const) {
+      it(`leaves a saga ${expected} if it passes while a retry ${retry}`, async () => {
+        const limits = { ...rig.trips.options.limits, stepTimeoutMs: 4_500, stepDeadlineMs: 6_000 };
+        const { submit, work, loseAttempt } = openQueue({ limits });
+        const trip = await submit();
+
+        await work(async () => {
+          const { taskToken } = await loseAttempt();
+          await rig.client.activity.fail(taskToken, new Error('down'));
+          if (retry === 'hangs') await loseAttempt();
+          await until(async () => (await trip.timeouts()) >= 1);
         }, NO_CALLS);
 
         assert.equal(await work(trip.status), expected);

@@ -54,6 +54,7 @@ describe('a webhook queue with a backlog', () => {
     [500, 50, 30],
     [429, 50, 0],
     [503, 50, 0],
+    [521, 50, 0],
     [null, 50, 0],
   ] as const) {
     it(`attempts ${ofOld} of 80 old events and ${ofNew} of 30 new ones, if each gets ${status ?? 'no response'}`, async () => {

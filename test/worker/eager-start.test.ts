@@ -8,6 +8,33 @@ import { sharedTemporal } from '../support/temporal.js';
 describe('the eager start', () => {
   afterEach(() => mock.restoreAll());
 
+  it('leaves the starts of a burst to the task queue', async () => {
+    const connection = await NativeConnection.connect(await sharedTemporal());
+    const client = eagerClientOn(connection, new Client({ connection }))()!;
+    let eager = 0;
+    mock.method(
+      connection.workflowService,
+      'startWorkflowExecution',
+      (request: { requestEagerExecution?: boolean }) => {
+        if (request.requestEagerExecution) eager += 1;
+        return Promise.resolve({ runId: 'run' });
+      },
+    );
+    const start = () =>
+      client.workflow.start('none', {
+        taskQueue: 'none',
+        workflowId: 'none',
+        requestEagerStart: true,
+      });
+
+    await Promise.all(Array.from({ length: 100 }, start));
+    const inBurst = eager;
+    await start();
+
+    await connection.close();
+    assert.deepEqual([inBurst, eager], [16, 17]);
+  });
+
   it('avoids the worker’s connection for a minute after a start has hung on it', async () => {
     const connection = await NativeConnection.connect(await sharedTemporal());
     const eagerClient = eagerClientOn(connection, new Client({ connection }));

@@ -1,4 +1,5 @@
 import { activityInfo, log } from '@temporalio/activity';
+import type { Info } from '@temporalio/activity';
 import type { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
@@ -6,16 +7,18 @@ import { withinTimeLimit } from '../client/temporal/calls.js';
 import { PRIORITIES, REPORT_MARGIN_MS } from '../common/index.js';
 import { execution } from './execution.js';
 
-/** Enough to outlast the restart of a service. */
 const PREFERRED_ATTEMPTS = 3;
+
+/** By default 30 s for a step and 90 s for a compensation, which outlasts the restart of a service. */
+const PREFERRED_SHARE_OF_DEADLINE = 0.1;
 
 /**
  * Makes a saga's call take turns with new sagas once it keeps failing. Otherwise the retries for one service that is
  * down could use all capacity.
  */
 export function lowerPriorityOfRetries(client: Client): ActivityInterceptorsFactory {
-  return ({ info: { attempt, priority } }) => {
-    if (attempt < PREFERRED_ATTEMPTS || priority?.priorityKey !== PRIORITIES.begun) return {};
+  return ({ info }) => {
+    if (info.priority?.priorityKey !== PRIORITIES.begun || !keepsFailing(info)) return {};
     return {
       inbound: {
         async execute(input, next) {
@@ -31,6 +34,14 @@ export function lowerPriorityOfRetries(client: Client): ActivityInterceptorsFact
       },
     };
   };
+}
+
+function keepsFailing(info: Info): boolean {
+  const spentMs = info.currentAttemptScheduledTimestampMs - info.scheduledTimestampMs;
+  return (
+    info.attempt >= PREFERRED_ATTEMPTS &&
+    spentMs >= info.scheduleToCloseTimeoutMs * PREFERRED_SHARE_OF_DEADLINE
+  );
 }
 
 /** If this fails, the next attempt tries again. */

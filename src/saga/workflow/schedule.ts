@@ -30,22 +30,22 @@ export function schedule(call: StepCall, recover?: Recover): Promise<StepResult>
 
 /**
  * Schedules a forward step. Time in the task queue counts against its deadline, so a prioritized saga also starts over
- * if no attempt has ended by then.
+ * if the deadline finds it in the queue, or in its first attempt.
  */
 export function scheduleStep(
   start: SagaStart,
   call: StepCall,
-  wasCutShort = false,
+  isLastChance = false,
 ): Promise<StepResult> {
   if (!start.isPrioritized) return schedule(call);
   return schedule(call, (failed, error) => {
-    const timeout = timeoutOfFirstAttempt(error);
-    if (timeout === undefined) throw error;
-    if (timeout.timeoutType === 'SCHEDULE_TO_START') {
-      return scheduleStep(start, repeated(failed), wasCutShort);
+    if (!(error instanceof ActivityFailure && error.cause instanceof TimeoutFailure)) throw error;
+    // This type means that no attempt has begun.
+    if (error.cause.timeoutType === 'SCHEDULE_TO_START') {
+      return scheduleStep(start, repeated(failed), isLastChance);
     }
-    // The attempt has begun, and may have taken effect. It gets one more, because it may also be what stops the worker.
-    if (wasCutShort) throw error;
+    // The call may have taken effect. It starts over only once, because it may also be what stops the worker.
+    if (isLastChance || wasRetrying(error)) throw error;
     const options = { ...failed.options, ...aheadOfNewSagas(start) };
     return scheduleStep(start, { ...repeated(failed), options }, true);
   });
@@ -77,8 +77,7 @@ function isUnreadable(error: unknown): boolean {
   return false;
 }
 
-/** The timeout of a later attempt has the previous failure as its cause. */
-function timeoutOfFirstAttempt(error: unknown): TimeoutFailure | undefined {
-  const failure = error instanceof ActivityFailure ? error.cause : undefined;
-  return failure instanceof TimeoutFailure && failure.cause === undefined ? failure : undefined;
+/** Whether an attempt had failed, and another was running at the deadline. The SDK decodes neither, so this reads the raw failure. */
+function wasRetrying({ failure }: ActivityFailure): boolean {
+  return Boolean(failure?.cause?.cause) && Number(failure?.activityFailureInfo?.startedEventId) > 0;
 }

@@ -73,7 +73,8 @@ export async function reconcileOnce(
       onUnreadable,
       hasWaitChecks,
     );
-    const toCheck = await withoutBacklog(saga.options, rows);
+    const isPrioritized = 'restoreRows' in saga && Boolean(saga.options.prioritize);
+    const toCheck = isPrioritized ? await withoutBacklog(saga.options, rows) : rows;
     const hasBacklog = toCheck.length < rows.length;
     if (hasBacklog) count('running', rows.length - toCheck.length);
     await recoverAll(saga, toCheck);
