@@ -70,8 +70,12 @@ export async function startTourRig(
   });
   const running = worker.run();
 
-  async function start(script: Script = {}, body: Omit<Tour, 'id'> = {}, isStay = false) {
-    const on = isStay ? stays : tours;
+  async function start(
+    script: Script = {},
+    body: Omit<Tour, 'id'> = {},
+    isStay = false,
+    on = isStay ? stays : tours,
+  ) {
     const calls: string[] = [];
     const submission = { tenant: 'me', key: randomUUID(), route: '/tours', body };
     const submit = (prefer = 'wait=60') =>

@@ -55,5 +55,7 @@ async function lowerPriority(client: Client): Promise<void> {
   };
   await withinTimeLimit(client.connection, REPORT_MARGIN_MS / 2, () =>
     client.workflowService.updateActivityOptions(request),
-  ).catch((error: unknown) => log.debug('could not lower the priority of a call', { error }));
+  ).catch((error: unknown) => {
+    log.debug('could not lower the priority of a call', { error });
+  });
 }

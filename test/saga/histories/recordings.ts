@@ -80,6 +80,13 @@ export const TOUR_RECORDINGS: Readonly<Record<string, Play>> = {
     return handle;
   },
 
+  'deadline-started-over': async (rig) => {
+    const first = gate();
+    let calls = 0;
+    const car = () => ((calls += 1) === 1 ? first.pass() : first.open());
+    return (await rig.start({ car }, {}, false, rig.bind({ prioritize: true }))).handle;
+  },
+
   'after-commit': async (rig) => {
     const { after, untilAfterCommit } = await rig.start();
     await untilAfterCommit();
