@@ -4,7 +4,7 @@
  */
 import { Agent } from 'node:http';
 import { Client, Connection } from '@temporalio/client';
-import pg from 'pg';
+import { rowsOf } from './ledgers.js';
 import { anOrder, drive, post, WARM_UP } from './load.js';
 import { median } from './median.js';
 import { say, signal } from './session.js';
@@ -44,10 +44,7 @@ async function place(system: Ours, agent: Agent): Promise<Sent> {
 }
 
 async function timestampsIn(url: string, sql: string, ids: readonly string[]) {
-  const database = new pg.Client({ connectionString: url });
-  await database.connect();
-  const { rows } = await database.query<{ id: string; at: number }>(sql, [ids]);
-  await database.end();
+  const rows = await rowsOf<{ id: string; at: number }>(url, sql, [ids]);
   return new Map(rows.map(({ id, at }) => [id, at]));
 }
 

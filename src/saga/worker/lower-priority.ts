@@ -26,7 +26,7 @@ export function lowerPriorityOfRetries(client: Client): ActivityInterceptorsFact
             return await next(input);
           } catch (error) {
             const isRetried = error instanceof ApplicationFailure && !error.nonRetryable;
-            // Before the failure is reported: an update during the backoff would schedule the retry anew.
+            // Before the failure is reported: an update during the backoff would reschedule the retry.
             if (isRetried && 'sagaStep' in Object(input.args[0])) await lowerPriority(client);
             throw error;
           }

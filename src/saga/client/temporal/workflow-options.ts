@@ -1,9 +1,9 @@
-import { createHash } from 'node:crypto';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import type { Priority } from '@temporalio/common';
 import { allowsLocalSteps, PRIORITIES } from '../../common/index.js';
 import type { RecordRef, SagaDefinition, SagaInstance, SagaStart } from '../../common/index.js';
 import type { SagaOptions } from '../options.js';
+import { digestOf } from '../start/key.js';
 import type { WorkflowStart } from './runs.js';
 
 /** Local steps run inside one workflow task. If it times out on a busy worker, its calls are all made again. */
@@ -15,7 +15,7 @@ const canCheckWaits = async <Input>({ sweep, isUpgraded }: SagaOptions<Input>): 
 
 /** The fairness key is a digest, because Temporal allows it 64 bytes and no codec encrypts it. */
 const priorityOf = (tenant: string, followsEarlierWork: boolean): Priority => ({
-  fairnessKey: createHash('sha256').update(tenant).digest('hex').slice(0, 16),
+  fairnessKey: digestOf(tenant).slice(0, 16),
   ...(followsEarlierWork && { priorityKey: PRIORITIES.begun }),
 });
 
