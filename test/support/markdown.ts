@@ -48,7 +48,7 @@ function proseOf(path: string): string {
 }
 
 /** A page's anchors, as GitHub generates them. A comment in a code block is not a heading. */
-function headingsOf(path: string): readonly string[] {
+export function headingsOf(path: string): readonly string[] {
   return [...proseOf(path).matchAll(/^#{1,6} (.+)$/gm)].map(([, title = '']) =>
     title
       .toLowerCase()

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { ENTRY_POINTS } from '../../../scripts/entry-points.js';
 import { ROOT } from '../../support/build.js';
-import { deadLinks, linksOf } from '../../support/markdown.js';
+import { deadLinks, headingsOf, linksOf } from '../../support/markdown.js';
 import type { Link } from '../../support/markdown.js';
 import { filesBelow } from '../../support/repository.js';
 
@@ -46,6 +46,16 @@ describe('the documents:', () => {
   it('every link points to an existing file and heading', () => {
     assert.ok(links.filter(({ heading }) => heading !== undefined).length > 50);
     assert.deepEqual(deadLinks(ROOT, links), []);
+  });
+
+  it('no page of the manual has a heading twice', () => {
+    const repeated = DOCUMENTS.flatMap((page) =>
+      headingsOf(join(ROOT, page))
+        .filter((heading, index, all) => all.indexOf(heading) < index)
+        .map((heading) => `${page}#${heading}`),
+    );
+
+    assert.deepEqual(repeated, []);
   });
 
   it('every page and heading that the product mentions exists', () => {
