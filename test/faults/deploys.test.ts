@@ -73,8 +73,8 @@ describe('faults: a deploy in the middle of orders', () => {
     await assertBoughtOnce(rig, orderId);
     const { events } = await rig.temporal.workflow.getHandle(workflowId).fetchHistory();
     const timers = events?.filter((event) => event.timerStartedEventAttributes).length;
-    // Only the step that started on the new build has a pause.
-    assert.equal(timers, 1);
+    // Only the steps after the charge, `inventory` and `custom`, start on the new build and have a pause.
+    assert.equal(timers, 2);
     await next.stop();
   }).timeout(240_000);
 
