@@ -34,8 +34,11 @@ const UNUSED_PACKAGES = [
 
 const NATIVE_TARGET = `${process.arch === 'arm64' ? 'aarch64' : 'x86_64'}-unknown-linux-gnu`;
 
+const COMPILER_FILE = /\.([cm]?ts|map|tsbuildinfo)$/i;
+
+/** A licence among these stays. */
 const UNUSED_FILES = [
-  /\.([cm]?ts|map|md|markdown|tsbuildinfo)$/i,
+  /\.(md|markdown)$/i,
   // The Rust sources of Temporal's native module, and its binaries for other platforms.
   /@temporalio\/core-bridge\/(sdk-core|src|bridge-macros)\//,
   new RegExp(`@temporalio/core-bridge/releases/(?!${NATIVE_TARGET}/)`),
@@ -87,6 +90,7 @@ function copy(folder: string, into: string): void {
 }
 
 function isNeeded(path: string): boolean {
+  if (COMPILER_FILE.test(path)) return false;
   return LICENCE.test(basename(path)) || !UNUSED_FILES.some((pattern) => pattern.test(path));
 }
 
