@@ -18,6 +18,9 @@ def before_call(context, case, kwargs):
     if is_refund and (body.get("items") or body.get("amount") == 0):
         # Only a restock may name units, or move no money.
         body = {**body, "restock": True}
+    if "/undo/" in case.path and isinstance(body, dict) and "#" in body.get("step", ""):
+        # A step must be in the order's plan, and this stack has no ORDER_STEPS.
+        body = {**body, "step": "payment"}
     if body != case.body or repr(body) != repr(case.body):
         case.body = body
     for name in ("createdFrom", "createdTo"):

@@ -90,6 +90,7 @@ describe('Schemathesis on a live stack, with all checks', () => {
       'POST /orders/…/refunds/…/retry',
       'POST /orders/…/undo/resolve',
       'POST /orders/…/undo/retry',
+      'POST /orders/…/wake',
       'POST /webhook-endpoints/…/deliveries/…/resend',
       'POST /webhook-endpoints/…/recover',
       'POST /webhook-endpoints/…/rotate-secret',
