@@ -119,7 +119,7 @@ for (const release of RELEASES) {
           await assertSwitches('--force');
 
           assert.match(await soldOutHold(), /could not be reserved(?!.*was refunded)/);
-          await assertWorks(old, upgraded);
+          await assertWorks(ignoringTerms(old), upgraded);
         }));
     }
 
@@ -200,6 +200,18 @@ for (const release of RELEASES) {
       assert.match((await cli('doctor')).out, /ok +workflow version/);
     }
   });
+}
+
+/** An API of 0.1.0 shows a stored resolve whole. From level 4, that includes its internal `terms`. */
+function ignoringTerms(rig: Rig): Rig {
+  const withoutTerms = (name: string, value: unknown) => (name === 'terms' ? undefined : value);
+  return {
+    ...rig,
+    get: async (...args) => {
+      const response = await rig.get(...args);
+      return { ...response, json: JSON.parse(response.text, withoutTerms) as typeof response.json };
+    },
+  };
 }
 
 /** Runs a phase while clients keep ordering, and checks that each of their orders took effect once. */
