@@ -190,7 +190,7 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
     behaviors = { label: 'waits', fraud: 'rejects' };
 
     await stack.temporal.workflowService.deleteWorkflowExecution({
-      namespace: 'default',
+      namespace: stack.temporal.options.namespace,
       workflowExecution: { workflowId },
     });
 

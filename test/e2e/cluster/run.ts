@@ -15,7 +15,7 @@ import type { Servers } from './servers.js';
 const TESTS = ['test/e2e/{.,cluster,interrupted}/*.test.ts'];
 
 /** They need the dev server's Web UI, or kill Temporal, which no launcher would restart here. */
-const IGNORED = 'test/e2e/{managed-servers,readme}.test.ts';
+const IGNORED = 'test/e2e/{guides,managed-servers,readme}.test.ts';
 
 const started = Date.now();
 const say = (line: string): void => {

@@ -25,7 +25,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
   before(async () => void (stack = await shortTimeoutStack()));
   afterEach(() => stack.payment.faults([]));
 
-  const cli = (...args: string[]) => command(stack.env, args);
+  const cli = (...args: string[]) => command({ DATA_DIR: stack.env['DATA_DIR'] }, args);
   const order = async () =>
     (await stack.get(`/orders/${orderId}`)).json as unknown as OrderDocument;
   const refund = async () => (await stack.get(path)).json as unknown as RefundDocument;
