@@ -10,18 +10,14 @@ import { copyProduct, withMutant } from './mutants/copy.js';
 import { judgeByHammer, judgeByTests, passingTests } from './mutants/judges.js';
 import type { Mutant } from './mutants/mutant.js';
 import { MUTANTS } from './mutants/mutants.js';
+import { resultsPage, textOf } from './mutants/results-page.js';
+import type { Verdict, Verdicts } from './mutants/results-page.js';
 
 interface Options {
   readonly only: readonly string[];
   readonly judge?: 'hammer' | 'tests';
   readonly seed: string;
   readonly verdicts: string;
-}
-
-interface Verdict {
-  readonly result: 'caught' | 'survived' | 'could not be tried';
-  /** The broken invariants, or the test that failed. */
-  readonly by?: string;
 }
 
 /**
@@ -43,10 +39,6 @@ const values = new Command('npm run mutants --')
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const RESULTS = join(ROOT, 'hammer/mutants.md');
-const HEADING = `# Mutants
-
-\`npm run mutants\` writes this file. [mutants.ts](mutants/mutants.ts) lists the bugs. A result names the test that failed, or
-the hammer's broken [invariants](checks/violation.ts).`;
 
 const begunMs = performance.now();
 const say = (line: string): void =>
@@ -113,21 +105,13 @@ async function tryMutant(
   }
 }
 
-function textOf({ result, by }: Verdict): string {
-  return by === undefined ? result : `${result}: ${by}`;
-}
-
 async function record({ name }: Mutant, verdict: Verdict): Promise<void> {
   const file = resolve(values.verdicts);
   const known = existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as object) : {};
-  const all: Record<string, Verdict | undefined> = { ...known, [name]: verdict };
+  const all: Verdicts = { ...known, [name]: verdict };
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, JSON.stringify(all, null, 2));
-  const rows = MUTANTS.map(({ name, mistake }) => {
-    const one = all[name];
-    return `| ${name} | ${mistake} | ${one?.result === undefined ? 'not tried yet' : textOf(one)} |`;
-  });
-  const table = ['| Mutant | False assumption | Result |', '| --- | --- | --- |', ...rows];
-  await writeFile(RESULTS, `${HEADING}\n\n${table.join('\n')}\n`);
+  const earlierPage = existsSync(RESULTS) ? await readFile(RESULTS, 'utf8') : '';
+  await writeFile(RESULTS, resultsPage(MUTANTS, all, earlierPage));
   await promisify(execFile)('npx', ['prettier', '--write', RESULTS], { cwd: ROOT });
 }

@@ -4,6 +4,7 @@ import { LANES } from '../../../hammer/faults/faults.js';
 import { catcherIn } from '../../../hammer/mutants/judges.js';
 import type { MochaReport } from '../../../hammer/mutants/judges.js';
 import { MUTANTS } from '../../../hammer/mutants/mutants.js';
+import { resultsPage } from '../../../hammer/mutants/results-page.js';
 
 const urlOf = (file: string): URL => new URL(`../../../${file}`, import.meta.url);
 const read = (file: string): string => readFileSync(urlOf(file), 'utf8');
@@ -54,5 +55,24 @@ describe('the verdict of tests on a mutant', () => {
     assert.throws(() => verdict({ failures: [hook] }), /crashed/);
     assert.throws(() => verdict({ failures: [{ ...test, err: { uncaught: true } }] }), /crashed/);
     assert.throws(() => verdict({}), /Only 0 of 1/);
+  });
+});
+
+describe('the table of the mutants’ results', () => {
+  it('keeps the results of the mutants that a run leaves out', () => {
+    const mutants = ['tried', 'left out', 'new'].map((name) => ({ name, mistake: 'none' }));
+    const earlier = [
+      '| tried    | none | caught: I1, I2 |',
+      '| left out | none | caught: I3     |',
+      '| removed  | none | caught: I4     |',
+    ].join('\n');
+
+    const page = resultsPage(mutants, { tried: { result: 'survived' } }, earlier);
+
+    assert.deepEqual(page.match(/^.* none .*$/gm), [
+      '| tried | none | survived |',
+      '| left out | none | caught: I3 |',
+      '| new | none | not tried yet |',
+    ]);
   });
 });
