@@ -5,19 +5,23 @@ import { levelOf, NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-le
 import { ORDER, SOLD_OUT } from '../../faults/orders.js';
 import { createProgram } from '../../faults/program.js';
 import { stackOf } from '../../support/launched-stack.js';
+import type { Placed } from '../../support/placed.js';
 import { execute } from '../../support/process.js';
 import { unreplayable } from '../../support/replay.js';
 import { startStack } from '../../support/stack.js';
 import type { RunningStack, WireResponse } from '../../support/stack.js';
-import { bytesOf, isUp } from '../../support/wire.js';
+import { apiClient, bytesOf, isUp } from '../../support/wire.js';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
 import { scenariosOf, settingsOf } from './scenarios.js';
+import { assertBacklogEnds, BACKLOG_UNITS, stageBacklog } from './staged-backlog.js';
 import { assertFollows, moneyScenariosOf, stageMoney } from './staged-money.js';
 import type { StagedMoney } from './staged-money.js';
 import { assertEndsCorrectly, inputVersionOf, stageOrders } from './staged-orders.js';
 import type { StagedOrders } from './staged-orders.js';
 import { assertRefundSucceeds, refundScenariosOf, stageRefunds } from './staged-refunds.js';
 import type { StagedRefunds } from './staged-refunds.js';
+import { startShop, stepScenariosOf } from './staged-steps.js';
+import type { Shop } from './staged-steps.js';
 import { stageWebhooks } from './staged-webhooks.js';
 import type { StagedWebhooks } from './staged-webhooks.js';
 
@@ -28,28 +32,38 @@ for (const release of RELEASES) {
     let refunds: StagedRefunds;
     let money: StagedMoney;
     let webhooks: StagedWebhooks | undefined;
+    let shop: Shop;
+    let backlog: readonly Placed[] = [];
     let clientRequest: { key: string; token: string };
     let clientResponse: WireResponse;
 
     before(async function () {
       this.timeout(BUILD_TIMEOUT_MS);
       const root = await releasedBuild(release);
-      stack = await startStack({ ...settingsOf(release), SPLIT_ROLES: 'off' }, root);
+      shop = await startShop(release);
+      stack = await startStack({ ...settingsOf(release), ...shop.env, SPLIT_ROLES: 'off' }, root);
       const args = ['dist/clients/main.js', 'add', 'acme'];
       const options = { cwd: root, env: stack.env };
       const added = await execute(process.execPath, args, options);
       clientRequest = { key: 'stored-client', token: added.stdout.trim() };
       clientResponse = await stack.post(ORDER, clientRequest);
       orders = await (release.level >= 2
-        ? withHoldApi(stack, root, (url) => stageOrders(stack, release, url))
+        ? withApi(stack, root, { PAYMENT_CAPTURE: 'manual' }, (url) =>
+            stageOrders(stack, release, url),
+          )
         : stageOrders(stack, release));
       refunds = await stageRefunds(stack, release);
       money = await stageMoney(stack, release);
+      await shop.stage(stack);
       if (release.level >= 2) webhooks = await stageWebhooks(stack);
 
-      await stack.upgrade();
+      if (release.level >= 4) backlog = await upgradeWithBacklog(stack, root);
+      else await stack.upgrade();
     });
-    after(() => webhooks?.close());
+    after(async () => {
+      webhooks?.close();
+      await shop.close();
+    });
 
     if (release.level >= 2) {
       it('delivers the webhooks that were undelivered', () => webhooks!.assertDelivered(stack));
@@ -76,6 +90,14 @@ for (const release of RELEASES) {
         assertRefundSucceeds(stack, scenario, refunds.get(scenario)!));
     }
 
+    for (const scenario of stepScenariosOf(release)) {
+      it(`ends an order that was ${scenario.name}`, () => shop.assertEnds(stack, scenario));
+    }
+
+    if (release.level >= 4) {
+      it('ends the orders of a backlog', () => assertBacklogEnds(stack, backlog));
+    }
+
     it('accepts the token of a stored client, and replays its key', async () => {
       const replay = await stack.post(ORDER, clientRequest);
 
@@ -88,11 +110,15 @@ for (const release of RELEASES) {
       const refunded = refundScenariosOf(release).filter(({ body }) => !body.restock);
       // The stored client has one confirmed order, and so have the webhooks.
       const others = webhooks === undefined ? 1 : 2;
-      const followed = moneyScenariosOf(release).reduce((sum, { units }) => sum + units, 0);
+      const followed = [...moneyScenariosOf(release), ...stepScenariosOf(release)].reduce(
+        (sum, { units }) => sum + units,
+        0,
+      );
+      const queued = backlog.length > 0 ? BACKLOG_UNITS : 0;
 
       const { reserved } = await stack.inventory.json('/stock/DEFAULT');
 
-      assert.equal(reserved, confirmed.length + refunded.length + others + followed);
+      assert.equal(reserved, confirmed.length + refunded.length + others + followed + queued);
     });
 
     it('has switched to the newest level, and starts new orders on workflow version 2', async () => {
@@ -109,10 +135,23 @@ for (const release of RELEASES) {
   });
 }
 
-/** Runs one more API of a build beside the stack's, with PAYMENT_CAPTURE=manual. */
-async function withHoldApi<T>(
+/** Kills the worker, places orders through another API, and upgrades before the launcher restarts the worker. */
+async function upgradeWithBacklog(stack: RunningStack, root: string): Promise<readonly Placed[]> {
+  const { backlog, upgrading } = await withApi(stack, root, {}, (url) =>
+    stack.whileDown('worker', async () => ({
+      backlog: await stageBacklog(apiClient(url)),
+      upgrading: stack.upgrade(),
+    })),
+  );
+  await upgrading;
+  return backlog;
+}
+
+/** Runs one more API of a build beside the stack's. */
+async function withApi<T>(
   { env }: RunningStack,
   root: string,
+  settings: Readonly<Record<string, string>>,
   use: (url: string) => Promise<T>,
 ): Promise<T> {
   const dataDir = env['DATA_DIR']!;
@@ -121,8 +160,8 @@ async function withHoldApi<T>(
   const api = createProgram({
     command: [process.execPath],
     args: [join(root, 'dist/api/server.js')],
-    env: { ...env, ...(await stackOf(dataDir)).env, PORT, PAYMENT_CAPTURE: 'manual' },
-    logFile: join(dataDir, 'logs/hold-api.log'),
+    env: { ...env, ...(await stackOf(dataDir)).env, PORT, ...settings },
+    logFile: join(dataDir, 'logs/second-api.log'),
     ready: () => isUp(`${url}/readyz`),
   });
   await api.start();

@@ -18,6 +18,8 @@ import { assertEndsCorrectly, inputVersionOf, stageOrders } from './staged-order
 import type { StagedOrders } from './staged-orders.js';
 import { assertRefundSucceeds, refundScenariosOf, stageRefunds } from './staged-refunds.js';
 import type { StagedRefunds } from './staged-refunds.js';
+import { startShop, stepScenariosOf } from './staged-steps.js';
+import type { Shop } from './staged-steps.js';
 import { stageWebhooks } from './staged-webhooks.js';
 import type { StagedWebhooks } from './staged-webhooks.js';
 
@@ -28,6 +30,7 @@ for (const release of RELEASES) {
   describe(`a rolling upgrade from ${release.commit}`, function () {
     this.timeout(300_000);
     const hasLevel2 = release.level >= 2;
+    const needsSwitch = release.level < NEWEST_LEVEL;
     /** The name of the connection that even an idle API keeps. */
     const oldApi =
       release.level < 3 ? '"order-saga outcomes"' : `"order-saga api level ${release.level}"`;
@@ -38,6 +41,7 @@ for (const release of RELEASES) {
     let refunds: StagedRefunds;
     let money: StagedMoney;
     let webhooks: StagedWebhooks | undefined;
+    let shop: Shop;
     let newServices: { PAYMENT_URL: string; INVENTORY_URL: string };
 
     const cli = (...args: string[]) =>
@@ -49,7 +53,8 @@ for (const release of RELEASES) {
     before(async function () {
       this.timeout(BUILD_TIMEOUT_MS);
       const root = await releasedBuild(release);
-      old = await startRig({ env: settingsOf(release), root });
+      shop = await startShop(release);
+      old = await startRig({ env: { ...settingsOf(release), ...shop.env }, root });
       // For pending payments the API and the payment service call each other, which the rig does not set up.
       const oldServices = { PAYMENT_URL: old.environment('worker')['PAYMENT_URL']! };
       await Promise.all([old.roles.api.stop(), old.roles.payment.stop()]);
@@ -61,10 +66,12 @@ for (const release of RELEASES) {
       await holdApi.stop();
       refunds = await stageRefunds(old, release);
       money = await stageMoney(old, release);
+      await shop.stage(old);
     });
     after(async () => {
       webhooks?.close();
       await old.stop();
+      await shop.close();
     });
 
     it('migrates under the old processes', () =>
@@ -90,7 +97,7 @@ for (const release of RELEASES) {
           inventory: probe(newServices.INVENTORY_URL),
         };
         await assertWorks(old, upgraded);
-        await assertRejected(new RegExp(`${oldApi}.*"order-saga worker`));
+        if (needsSwitch) await assertRejected(new RegExp(`${oldApi}.*"order-saga worker`));
         if (hasLevel2) webhooks = await stageWebhooks(old);
       }));
 
@@ -105,7 +112,7 @@ for (const release of RELEASES) {
         await old.roles.worker.stop();
         await webhooks?.assertDelivered(upgraded);
         await assertWorks(old, upgraded);
-        await assertRejected(new RegExp(`^(?!.*"order-saga worker).*${oldApi}`));
+        if (needsSwitch) await assertRejected(new RegExp(`^(?!.*"order-saga worker).*${oldApi}`));
       }));
 
     if (release.level === 2) {
@@ -129,7 +136,7 @@ for (const release of RELEASES) {
         await assertWorks(upgraded);
       }));
 
-    if (release.level >= 3) {
+    if (release.level >= 3 && needsSwitch) {
       it('switches without a changed setting', () =>
         underLoad(upgraded, async () => {
           await assertSwitches();
@@ -168,6 +175,10 @@ for (const release of RELEASES) {
     for (const scenario of refundScenariosOf(release)) {
       it(`ends and replays a refund that was ${scenario.name}`, () =>
         assertRefundSucceeds(upgraded, scenario, refunds.get(scenario)!));
+    }
+
+    for (const scenario of stepScenariosOf(release)) {
+      it(`ends an order that was ${scenario.name}`, () => shop.assertEnds(upgraded, scenario));
     }
 
     it('leaves histories that the current build can replay', async () => {

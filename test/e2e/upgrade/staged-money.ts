@@ -1,4 +1,4 @@
-/** What level 3 can leave behind: money that has changed at the provider, and returns of single units. */
+/** What level 3 and later can leave behind: money that has changed at the provider, resolves, and returns of single units. */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { ORDER, SOLD_OUT } from '../../faults/orders.js';
@@ -18,6 +18,10 @@ interface Phase {
 
 export interface MoneyScenario {
   readonly name: string;
+  /** The lowest level of a release that can create it. Default 3. */
+  readonly level?: number;
+  /** The highest such level. From level 4, a resolve has terms, and counts in another way. */
+  readonly lastLevel?: number;
   readonly body: object;
   readonly beforeUpgrade: Phase;
   readonly afterUpgrade: Phase;
@@ -54,10 +58,20 @@ const pendingRefund: Phase = {
   shows: { amountPending: 300, amountRefunded: 0 },
 };
 
-async function resolve(system: System, path: string, step: string): Promise<void> {
-  const options = { token: 'ops-token', body: { step, why: 'by hand' } };
+async function resolve(system: System, path: string, step: string, more = {}): Promise<void> {
+  const options = { token: 'ops-token', body: { step, why: 'by hand', ...more } };
   await until(async () => (await system.send(`${path}/resolve`, options)).status === 202);
 }
+
+async function resolveStuckRefund(system: System, orderId: string, more = {}): Promise<void> {
+  await addFaults(system.payment, [
+    { operation: 'refund', fault: 'error-before', status: 422, orderId },
+  ]);
+  const { json } = await requestRefund(system, orderId, { amount: 300 }, 'respond-async');
+  await resolve(system, `/orders/${orderId}/refunds/${String(json['refundId'])}`, 'refund', more);
+}
+
+const PAID_OUTSIDE = { paidOutside: true };
 
 const SCENARIOS: readonly MoneyScenario[] = [
   {
@@ -109,14 +123,11 @@ const SCENARIOS: readonly MoneyScenario[] = [
   },
   {
     name: 'a resolved refund whose refund from the dashboard then fails',
+    lastLevel: 3,
     body: ORDER,
     beforeUpgrade: {
       act: async (system, orderId) => {
-        await addFaults(system.payment, [
-          { operation: 'refund', fault: 'error-before', status: 422, orderId },
-        ]);
-        const { json } = await requestRefund(system, orderId, { amount: 300 }, 'respond-async');
-        await resolve(system, `/orders/${orderId}/refunds/${String(json['refundId'])}`, 'refund');
+        await resolveStuckRefund(system, orderId);
         await atProvider('refunds', { amount: 300, pendingReason: 'processing' })(system, orderId);
       },
       shows: { amountRefunded: 300, amountPending: 0 },
@@ -134,6 +145,7 @@ const SCENARIOS: readonly MoneyScenario[] = [
   },
   {
     name: 'kept money that an operator has settled',
+    lastLevel: 3,
     body: SOLD_OUT,
     beforeUpgrade: {
       act: async (system, orderId) => {
@@ -146,6 +158,51 @@ const SCENARIOS: readonly MoneyScenario[] = [
     afterUpgrade: {
       act: atProvider('refund-result', { status: 'failed' }),
       shows: { amountRefunded: 0, amountSettled: ORDER.amount, amountKept: 0 },
+    },
+    units: 0,
+  },
+  {
+    name: 'a resolve with terms, whose refund from the dashboard then fails',
+    level: 4,
+    body: ORDER,
+    beforeUpgrade: {
+      act: async (system, orderId) => {
+        await resolveStuckRefund(system, orderId);
+        await atProvider('refunds', { amount: 300, pendingReason: 'processing' })(system, orderId);
+      },
+      shows: { amountRefunded: 0, amountPending: 300 },
+    },
+    afterUpgrade: {
+      act: atProvider('refund-result', { status: 'failed' }),
+      shows: { amountRefunded: 0, amountPending: 0 },
+    },
+    units: 1,
+  },
+  {
+    name: 'a stuck refund that was paid outside the provider',
+    level: 4,
+    body: ORDER,
+    beforeUpgrade: {
+      act: (system, orderId) => resolveStuckRefund(system, orderId, PAID_OUTSIDE),
+      shows: { amountRefunded: 300 },
+    },
+    afterUpgrade: { act: atProvider('refunds', { amount: 300 }), shows: { amountRefunded: 600 } },
+    units: 1,
+  },
+  {
+    name: 'kept money that was paid outside the provider',
+    level: 4,
+    body: SOLD_OUT,
+    beforeUpgrade: {
+      act: async (system, orderId) => {
+        await atProvider('refund-result', { status: 'failed' })(system, orderId);
+        await resolve(system, `/orders/${orderId}/undo`, 'payment', PAID_OUTSIDE);
+      },
+      shows: { amountRefunded: 0, amountSettled: ORDER.amount, amountKept: 0 },
+    },
+    afterUpgrade: {
+      act: atProvider('refunds', {}),
+      shows: { amountRefunded: ORDER.amount, amountSettled: ORDER.amount, amountKept: 0 },
     },
     units: 0,
   },
@@ -170,8 +227,10 @@ const SCENARIOS: readonly MoneyScenario[] = [
   },
 ];
 
-export const moneyScenariosOf = ({ level }: Release): readonly MoneyScenario[] =>
-  level >= 3 ? SCENARIOS : [];
+export const moneyScenariosOf = (release: Release): readonly MoneyScenario[] =>
+  SCENARIOS.filter(
+    ({ level = 3, lastLevel = Infinity }) => level <= release.level && release.level <= lastLevel,
+  );
 
 export async function stageMoney(system: System, release: Release): Promise<StagedMoney> {
   const staged = new Map<MoneyScenario, string>();

@@ -74,12 +74,12 @@ export async function stageOrders(
   return staged;
 }
 
-const untilPending = (system: System, orderId: string): Promise<void> =>
+export const untilPending = (system: Pick<System, 'get'>, orderId: string): Promise<void> =>
   until(async () => (await system.get(`/orders/${orderId}`)).json['nextAction'] !== null);
 
 /** Does what the customer of a pending payment does. The next read of the order wakes its workflow. */
 export async function actAsCustomer(
-  system: System,
+  system: Pick<System, 'get' | 'send'>,
   orderId: string,
   action: NonNullable<Scenario['customerAction']>,
 ): Promise<void> {

@@ -79,7 +79,7 @@ export const refundScenariosOf = ({ level }: Release): readonly RefundScenario[]
 
 /** Sends the one refund request of an order, or repeats it. */
 export const requestRefund = (
-  system: System,
+  system: Pick<System, 'send'>,
   orderId: string,
   body: object,
   prefer: string,

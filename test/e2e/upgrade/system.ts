@@ -34,7 +34,10 @@ export async function hasReached(
 }
 
 /** The kinds of an order's entries in the payment ledger, then in the inventory ledger. */
-export const ledgersOf = async (system: System, orderId: string): Promise<readonly string[]> => [
+export const ledgersOf = async (
+  system: Pick<System, 'payment' | 'inventory'>,
+  orderId: string,
+): Promise<readonly string[]> => [
   ...(await system.payment.kinds(orderId)),
   ...(await system.inventory.kinds(orderId)),
 ];

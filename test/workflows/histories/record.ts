@@ -54,15 +54,25 @@ async function record({
   poison,
   isManual,
   stepExecution,
+  shopSteps,
+  isPrioritized,
   isSwept,
-  isWoken,
+  wakeAt,
   returned,
   storedAction,
+  terms,
   ...scenario
 }: Recording) {
-  const order = anOrder({ responseVersion: 2, ...(isManual && { capture: 'manual' }) });
+  const order = anOrder({
+    responseVersion: 2,
+    ...shopSteps,
+    ...(isManual && { capture: 'manual' }),
+  });
   // A wait without checks polls often, which would make a long history.
-  const input = anInput(order, { waitDeadlineSeconds: isSwept ? 1_800 : 30 });
+  const input = {
+    ...anInput(order, { waitDeadlineSeconds: isSwept ? 1_800 : 30 }),
+    ...(isPrioritized && { isPrioritized }),
+  };
   const refundId = input.id.replace('ORD', 'REF');
   const refund = {
     refundId,
@@ -99,7 +109,7 @@ async function record({
       poison && !healed && operation === 'refund' ? 'never' : undefined,
     ...scenario,
     onCall: async ({ operation, nth }) => {
-      if (isWoken && operation === 'charge' && nth === 2) await handle.signal(WAKE_SIGNAL);
+      if (operation === wakeAt && nth === 2) await handle.signal(WAKE_SIGNAL);
       if (operation !== cancelAt || cancelled) return;
       cancelled = true;
       await handle.cancel();
@@ -114,7 +124,10 @@ async function record({
       async () => (await world.store.read(input.tenant, input.id))?.status === 'needs_attention',
     );
     healed = storedAction === 'retry';
-    await workflows.orders.signalOperator(input, storedAction, COMMAND);
+    await workflows.orders.signalOperator(input, storedAction, {
+      ...COMMAND,
+      ...(terms && { terms }),
+    });
   }
   return handle;
 }

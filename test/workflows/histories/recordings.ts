@@ -1,4 +1,6 @@
+import type { Order } from '../../../src/domain/order.js';
 import type { Refund } from '../../../src/domain/refund.js';
+import type { ResolveTerms } from '../../../src/domain/resolve-terms.js';
 import type { SagaProgress } from '../../../src/saga/common/index.js';
 import { DONE, eventsOf, SOLD_OUT, untilStuck } from '../../support/order-runs.js';
 import type { OrderHandle } from '../../support/order-runs.js';
@@ -13,14 +15,19 @@ export interface Recording extends Scenario {
   readonly receiver?: readonly ('succeeded' | 'obsolete' | 'down')[];
   readonly isManual?: true;
   readonly stepExecution?: 'local';
+  readonly shopSteps?: Pick<Order, 'checks' | 'customSteps'>;
+  /** As every order and refund from level 4. */
+  readonly isPrioritized?: true;
   /** Whether the workers check its waits, so that the workflow hardly polls. */
   readonly isSwept?: true;
-  /** Sends the wake signal during the second charge, as that check or a notification would. */
-  readonly isWoken?: true;
+  /** Sends the wake signal during the second call of this operation, as that check or a notification would. */
+  readonly wakeAt?: Operation;
   /** How a refund differs from one that returns all money and all goods. */
   readonly returned?: Partial<Refund>;
   /** What an operator does about the stuck refund through the API, which stores the action before it signals. */
   readonly storedAction?: 'retry' | 'resolve';
+  /** What that resolve records. */
+  readonly terms?: ResolveTerms;
   /** Cancels the order at the first call of this operation. */
   readonly cancelAt?: Operation;
   /** Plays the operator. */
@@ -102,7 +109,7 @@ const CHECKED = { ...DONE, isSwept: true } as const;
 
 const CHECKED_WAITS = {
   'swept-confirmed-at-the-first-poll': { ...CHECKED, instead: atFirst(1, 'pending') },
-  'swept-confirmed-after-a-wake': { ...CHECKED, instead: atFirst(2, 'pending'), isWoken: true },
+  'swept-confirmed-after-a-wake': { ...CHECKED, instead: atFirst(2, 'pending'), wakeAt: 'charge' },
   'swept-confirmed-at-the-deadline': { ...CHECKED, instead: atFirst(2, 'pending') },
   'swept-confirmed-after-an-outage': {
     ...CHECKED,
@@ -211,6 +218,66 @@ const LOCAL = Object.fromEntries(
 
 const REPAIR = { ...DONE, workflow: 'repairOrder' } as const;
 
+const PRIORITIZED = Object.fromEntries(
+  (
+    [
+      'confirmed',
+      'out-of-stock',
+      'payment-unavailable',
+      'inventory-unavailable',
+      'undone-after-attention',
+      'cancelled-in-a-wait',
+      'captured',
+      'refund-after-attention',
+    ] as const
+  ).map((name) => [
+    `prioritized-${name}`,
+    { ...{ ...ORDERS, ...PAYMENTS }[name], isPrioritized: true as const },
+  ]),
+);
+
+const SHOP = {
+  ...CHECKED,
+  isPrioritized: true,
+  shopSteps: { checks: ['fraud'], customSteps: ['review', 'points'] },
+} as const;
+
+const inReview = (calls: number) => (call: Call) =>
+  call.operation === 'custom' && call.nth <= calls ? 'pending' : undefined;
+
+const CANCELLED_IN_REVIEW = { ...SHOP, instead: inReview(Infinity), cancelAt: 'custom' } as const;
+
+const stuckReview = (signal: 'retryUndo' | 'resolveUndo'): Recording => ({
+  ...CANCELLED_IN_REVIEW,
+  // The compensation of `points` comes first.
+  undoFails: ({ operation, nth }) =>
+    operation === 'compensate custom' && nth === 2 ? 'never' : undefined,
+  operator: async (handle) => {
+    await stuckStepOf(handle, 'orderProgress', 'custom#review');
+    await handle.signal(signal, { ...COMMAND, step: 'custom#review' });
+  },
+});
+
+/** Orders with `ORDER_CHECKS` and `ORDER_STEPS`. */
+const SHOP_STEPS = {
+  'shop-confirmed': SHOP,
+  'shop-local': { ...SHOP, stepExecution: 'local', isManual: true, instead: inReview(2) },
+  'shop-rejected-by-the-check': { ...SHOP, check: 'refused' },
+  'shop-rejected-by-a-step': { ...SHOP, custom: 'refused' },
+  'shop-step-unavailable': { ...SHOP, custom: 'unknown-happened' },
+  'shop-confirmed-after-a-review': { ...SHOP, instead: inReview(3), wakeAt: 'custom' },
+  'shop-rejected-after-a-review': { ...SHOP, instead: inReview(2), custom: 'refused' },
+  'shop-cancelled-in-a-review': CANCELLED_IN_REVIEW,
+  'shop-compensated-after-an-outage': {
+    ...CANCELLED_IN_REVIEW,
+    undoFails: ({ operation, nth }) =>
+      operation === 'compensate custom' && nth <= 40 ? 'pass' : undefined,
+  },
+  'shop-stuck-and-retried': stuckReview('retryUndo'),
+  'shop-stuck-and-resolved': stuckReview('resolveUndo'),
+  'shop-repair': { ...SHOP, workflow: 'repairOrder' },
+} satisfies Record<string, Recording>;
+
 /** Each way that a workflow can end, by the name of its history. */
 export const RECORDINGS: Readonly<Record<string, Recording>> = {
   ...ORDERS,
@@ -220,8 +287,17 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
   ...RETURNS,
   ...OPERATORS,
   ...WEBHOOKS,
+  ...PRIORITIZED,
+  ...SHOP_STEPS,
   'stored-retry': { ...SOLD_OUT, poison: true, storedAction: 'retry' },
   'stored-resolve': { ...SOLD_OUT, poison: true, storedAction: 'resolve' },
+  'stored-resolve-paid-outside': {
+    ...SOLD_OUT,
+    isPrioritized: true,
+    poison: true,
+    storedAction: 'resolve',
+    terms: { view: null, paidOutside: true },
+  },
   repair: REPAIR,
   'repair-of-confirmed': { ...REPAIR, decided: 'keep' },
   'repair-of-compensating': { ...REPAIR, decided: 'out-of-stock' },

@@ -1,0 +1,153 @@
+/** What level 4 can leave open with `ORDER_CHECKS` and `ORDER_STEPS`. The shop's services run through the upgrade. */
+import assert from 'node:assert/strict';
+import { startShopServices } from '../../../hammer/shop-services.js';
+import type { Behavior, ShopCall } from '../../../hammer/shop-services.js';
+import type { StepDocument } from '../../../src/orders/documents.js';
+import { ORDER } from '../../faults/orders.js';
+import { ended } from '../../support/money.js';
+import { place, resend } from '../../support/placed.js';
+import type { Placed } from '../../support/placed.js';
+import { until } from '../../support/until.js';
+import type { Release } from './released-build.js';
+import { ledgersOf } from './system.js';
+import type { System } from './system.js';
+
+/** By the name of a call, such as `points` or `compensate points`. Every other call works. */
+type Behaviors = Readonly<Record<string, Behavior>>;
+
+export interface StepScenario {
+  readonly name: string;
+  readonly beforeUpgrade: Behaviors;
+  /** Whether the step `custom#points` is in the state in which the upgrade finds it. */
+  readonly isStaged: (step: StepDocument) => boolean;
+  readonly afterUpgrade: Behaviors;
+  /** The path below the order to which an operator then posts. */
+  readonly action: 'wake' | 'cancel' | 'undo/retry' | 'undo/resolve';
+  readonly end: {
+    readonly httpStatus: number;
+    readonly ledgers: readonly string[];
+    /** The entries of the points service. */
+    readonly points: readonly string[];
+  };
+  /** The units that the order holds at the end. */
+  readonly units: number;
+}
+
+const STEP = 'custom#points';
+
+const IN_REVIEW = {
+  beforeUpgrade: { points: 'waits' },
+  isStaged: ({ waitingSince, endedAt }: StepDocument) =>
+    waitingSince !== undefined && endedAt === undefined,
+} as const;
+
+const STUCK = {
+  beforeUpgrade: { label: 'rejects', 'compensate points': 'rejects' },
+  isStaged: ({ compensationState }: StepDocument) => compensationState === 'stuck',
+  afterUpgrade: {},
+} as const;
+
+const compensated = (...points: string[]) => ({
+  end: { httpStatus: 422, ledgers: ['charge', 'refund', 'reserve', 'release'], points },
+  units: 0,
+});
+
+const SCENARIOS: readonly StepScenario[] = [
+  {
+    name: 'in review, and is then approved',
+    ...IN_REVIEW,
+    afterUpgrade: {},
+    action: 'wake',
+    end: { httpStatus: 201, ledgers: ['charge', 'reserve'], points: ['done'] },
+    units: 1,
+  },
+  {
+    name: 'in review, and is then rejected',
+    ...IN_REVIEW,
+    afterUpgrade: { points: 'rejects' },
+    action: 'wake',
+    ...compensated('rejected', 'voided'),
+  },
+  {
+    name: 'in review, and is then cancelled',
+    ...IN_REVIEW,
+    afterUpgrade: IN_REVIEW.beforeUpgrade,
+    action: 'cancel',
+    ...compensated('voided'),
+  },
+  {
+    name: 'stuck at a custom compensation, and is then retried',
+    ...STUCK,
+    action: 'undo/retry',
+    ...compensated('done', 'compensated'),
+  },
+  {
+    name: 'stuck at a custom compensation, and is then resolved',
+    ...STUCK,
+    action: 'undo/resolve',
+    ...compensated('done'),
+  },
+];
+
+export const stepScenariosOf = ({ level }: Release): readonly StepScenario[] =>
+  level >= 4 ? SCENARIOS : [];
+
+export type Shop = Awaited<ReturnType<typeof startShop>>;
+
+/** Starts the shop's services. `env` is empty for a release that cannot call them. */
+export async function startShop(release: Release) {
+  const scenarios = stepScenariosOf(release);
+  const staged = new Map<StepScenario, Placed>();
+  /** By the name of a scenario, which its order has in its metadata. */
+  const behaviors = new Map(scenarios.map(({ name, beforeUpgrade }) => [name, beforeUpgrade]));
+  /** By order ID, because a compensation has no metadata. */
+  const names = new Map<string, string>();
+  const { env, lines, close } = await startShopServices(behaviorOf);
+  return { env: scenarios.length > 0 ? env : {}, stage, assertEnds, close };
+
+  function behaviorOf({ name, isCompensation, body }: ShopCall): Behavior {
+    if (body.metadata?.['scenario']) names.set(body.orderId, body.metadata['scenario']);
+    const own = behaviors.get(names.get(body.orderId) ?? '');
+    return own?.[isCompensation ? `compensate ${name}` : name] ?? 'works';
+  }
+
+  async function stage(system: System): Promise<void> {
+    for (const scenario of scenarios) {
+      const order = await place(system, { ...ORDER, metadata: { scenario: scenario.name } });
+      await until(() => isStaged(system, order.orderId, scenario));
+      staged.set(scenario, order);
+    }
+  }
+
+  async function assertEnds(system: System, scenario: StepScenario): Promise<void> {
+    const { name, afterUpgrade, action, end } = scenario;
+    const order = staged.get(scenario)!;
+    const { orderId, sagaId } = order;
+    assert.ok(await isStaged(system, orderId, scenario), 'the upgrade has not moved the order');
+
+    behaviors.set(name, afterUpgrade);
+    const body = action.startsWith('undo/') ? { step: STEP, why: 'after the upgrade' } : {};
+    const acted = await system.send(`/orders/${orderId}/${action}`, { token: 'ops-token', body });
+
+    // A poll may have ended the review before the wake.
+    assert.ok(acted.status === 202 || action === 'wake', acted.text);
+    await ended(system, orderId);
+    // Throws if the workflow did not complete, and only a repair saved the order.
+    await system.temporal.workflow.result(sagaId);
+    const points = lines.filter((line) => line.orderId === orderId && line.name === 'points');
+    assert.deepEqual(
+      {
+        httpStatus: (await resend(system, order, 'wait=60')).status,
+        ledgers: await ledgersOf(system, orderId),
+        points: points.map(({ kind }) => kind),
+      },
+      end,
+    );
+  }
+}
+
+async function isStaged(system: System, orderId: string, scenario: StepScenario): Promise<boolean> {
+  const steps = (await system.get(`/orders/${orderId}`)).json['steps'] as readonly StepDocument[];
+  const step = steps.find(({ name }) => name === STEP);
+  return step !== undefined && scenario.isStaged(step);
+}
