@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import pg from 'pg';
-import { migrate } from '../../src/saga/postgres/index.js';
+import { applyMigrations, borrow, migrate } from '../../src/saga/postgres/index.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 
@@ -32,6 +32,22 @@ describe("the library's migrate, with its tables in the public schema,", () => {
     );
     await database.pool.query('select from "Second".saga_instances');
   });
+
+  for (const [what, path, cause] of [
+    ['is missing', './none', /ENOENT.*none/],
+    ['has no SQL file', '.', /has no SQL file/],
+  ] as const) {
+    it(`fails, and does not report them as up to date, if its folder ${what}`, async () => {
+      const migrations = { folder: new URL(path, import.meta.url), table: 'saga_migrations' };
+
+      await assert.rejects(
+        borrow(database.pool, (client) =>
+          applyMigrations(client, () => Promise.resolve(migrations)),
+        ),
+        new RegExp(`The migrations cannot be read: .*${cause.source}`),
+      );
+    });
+  }
 
   it('keeps using tables that come later in the search path', async () => {
     assert.deepEqual(await migrateIn('"Second",public'), []);

@@ -1,6 +1,8 @@
+import { readdir } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import Postgrator from 'postgrator';
+import { reasonOf } from '../../util/reason-of.js';
 import { borrow } from './borrow.js';
 
 /**
@@ -99,7 +101,7 @@ export function migratorOf(
   db: pg.Pool | pg.ClientBase,
   { folder, table, edit }: Migrations,
 ): Postgrator {
-  return new Postgrator({
+  return new Migrator(folder, {
     // The folder's path may contain characters that a glob pattern reads as wildcards.
     migrationPattern: `${fileURLToPath(folder).replaceAll(/[\\[\]{}()*?!+@]/g, '\\$&')}/*.sql`,
     driver: 'pg',
@@ -109,6 +111,27 @@ export function migratorOf(
       await db.query(edit?.(script) ?? script);
     },
   });
+}
+
+/** Postgrator takes a folder that it cannot read for an empty one, and so any database for up to date. */
+class Migrator extends Postgrator {
+  readonly #folder: URL;
+
+  constructor(folder: URL, options: Postgrator.Options) {
+    super(options);
+    this.#folder = folder;
+  }
+
+  override async getMigrations(): Promise<Postgrator.Migration[]> {
+    try {
+      const migrations = await super.getMigrations();
+      if (migrations.length > 0) return migrations;
+      await readdir(this.#folder); // throws the cause
+      throw new Error(`${fileURLToPath(this.#folder)} has no SQL file that can be opened`);
+    } catch (cause) {
+      throw new Error(`The migrations cannot be read: ${reasonOf(cause)}`, { cause });
+    }
+  }
 }
 
 /** Makes a function that runs `migrate` if a table is missing. After a success it does nothing. */
