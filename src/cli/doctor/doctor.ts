@@ -13,6 +13,7 @@ import { attentionChecks } from './attention-checks.js';
 import { warn } from './check.js';
 import type { Check } from './check.js';
 import { inventoryCheck } from './inventory-checks.js';
+import { ledgerChecks } from './ledger-checks.js';
 import { paymentChecks } from './payment-checks.js';
 import { postgresChecks } from './postgres-checks.js';
 import { shopStepChecks } from './shop-step-checks.js';
@@ -42,6 +43,7 @@ export async function doctor(
       ...httpChecks(deployment),
       paymentChecks(deployment),
       inventoryCheck(config),
+      ledgerChecks(config),
       ...postgresChecks(config),
       ...attentionChecks(config),
       shopStepChecks(config),

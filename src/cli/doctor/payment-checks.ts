@@ -102,7 +102,7 @@ function settingsResult({ capabilities, capture }: PaymentConfig, offersAll: boo
 }
 
 /** @returns undefined for a service without a provider. */
-async function readProvider(payment: Service): Promise<Body | undefined> {
+export async function readProvider(payment: Service): Promise<Body | undefined> {
   const response = await get(payment, '/provider');
   if (response.status === 404) return undefined;
   if (response.status !== 200)

@@ -141,16 +141,23 @@ export async function readWorkflow(
 
 /** @throws Error if the service returns no ledger. */
 export async function readService(service: Service, orderId: string): Promise<ServiceEvidence> {
-  const query = `?orderId=${encodeURIComponent(orderId)}`;
   const [ledger, calls] = await Promise.all([
-    callForJson(service, { method: 'GET', path: `/ledger${query}` }),
-    callForJson(service, { method: 'GET', path: `/calls${query}` }),
+    readLedger(service, orderId),
+    listOf(service, '/calls', orderId),
   ]);
-  return {
-    ledger: ledgerOf(ledger, service.url),
-    calls: Array.isArray(calls) ? (calls as readonly RecordedCall[]) : undefined,
-  };
+  return { ledger, calls: Array.isArray(calls) ? (calls as readonly RecordedCall[]) : undefined };
 }
+
+/** @throws Error if the service returns no ledger. */
+export async function readLedger(
+  service: Service,
+  orderId: string,
+): Promise<readonly LedgerEntry[]> {
+  return ledgerOf(await listOf(service, '/ledger', orderId), service.url);
+}
+
+const listOf = (service: Service, path: string, orderId: string): Promise<unknown> =>
+  callForJson(service, { method: 'GET', path: `${path}?orderId=${encodeURIComponent(orderId)}` });
 
 /** @param json the body of `GET /ledger` at `url`. @throws Error if that is no ledger. */
 export function ledgerOf(json: unknown, url: string): readonly LedgerEntry[] {
