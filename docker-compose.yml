@@ -1,11 +1,11 @@
-# `docker compose up --wait` runs every process with Postgres and a Temporal server. See docs/deployment.md.
+# `docker compose up --wait` runs every process with Postgres and a Temporal server. See docs/compose.md.
 # The defaults are for a trial on one machine: all ports are bound to loopback, and the tokens and passwords are public.
 #
 # For production, set these in the environment or in `.env` beside this file:
 # - API_KEYS and OPERATOR_KEYS. If they are unset, the demo tokens work. Set them empty if all clients are in Postgres.
 #   The API does not start without a tenant, so then store one before the first `up`:
 #     docker compose run --rm migrate
-#     docker compose run --rm migrate npx order-saga clients add shop
+#     docker compose --progress quiet run --rm migrate npx order-saga clients add shop
 # - PAYMENT_TOKEN and INVENTORY_TOKEN.
 # - POSTGRES_PASSWORD, and ORDERS_, PAYMENT_, INVENTORY_ and TEMPORAL_DB_PASSWORD. They become part of URLs, so use
 #   only letters and digits. A change applies at the next `up`.
@@ -14,7 +14,6 @@
 #
 # A container gets only the variables that this file names.
 # If Temporal may outgrow one machine, set NUM_HISTORY_SHARDS=512 in deploy/temporal/server.env before the first `up`.
-# With a umask such as 027 or 077, run `chmod -R go+rX deploy/temporal` first, so that Temporal's images can read it.
 name: order-saga
 
 x-keeps-running: &keeps-running
@@ -24,10 +23,12 @@ x-keeps-running: &keeps-running
     driver: local
     options: { max-size: 10m, max-file: '3' }
 
+# scripts/entry-points.ts writes dist/worker.js and dist/postgres/run-migrations.js, which have no source file.
 x-process: &process
   <<: *keeps-running
   # Only `migrate` builds it, and the others wait for that. Parallel builds would race for the name.
   image: order-saga:0.3.0
+  pull_policy: never
   # Reaps children and forwards signals, even to a process that has no handler yet.
   init: true
   read_only: true
@@ -139,12 +140,16 @@ services:
 
   temporal-schema:
     image: temporalio/admin-tools:1.32.0
-    command: [sh, /setup-schema.sh]
+    # In a clone with a strict umask, only root can read the mounted files. So the server gets a copy of its own.
+    user: root
+    command: [sh, -c, 'install -m 644 /dynamic-config.yaml /config/ && sh /setup-schema.sh']
     env_file: deploy/temporal/server.env
     environment:
       POSTGRES_PWD: ${TEMPORAL_DB_PASSWORD:-temporal-local-only}
     volumes:
       - ./deploy/temporal/setup-schema.sh:/setup-schema.sh:ro
+      - ./deploy/temporal/dynamic-config.yaml:/dynamic-config.yaml:ro
+      - temporal-config:/config
     depends_on:
       databases: { condition: service_completed_successfully }
     logging: *logging
@@ -155,9 +160,10 @@ services:
     env_file: deploy/temporal/server.env
     environment:
       POSTGRES_PWD: ${TEMPORAL_DB_PASSWORD:-temporal-local-only}
+      DYNAMIC_CONFIG_FILE_PATH: /config/dynamic-config.yaml
     ports: ['127.0.0.1:${TEMPORAL_PORT:-7233}:7233']
     volumes:
-      - ./deploy/temporal/dynamic-config.yaml:/etc/temporal/dynamic-config.yaml:ro
+      - temporal-config:/config:ro
     depends_on:
       temporal-schema: { condition: service_completed_successfully }
     healthcheck:
@@ -168,6 +174,7 @@ services:
 
   temporal-namespace:
     image: temporalio/admin-tools:1.32.0
+    user: root # as in temporal-schema
     command: [sh, /create-namespace.sh]
     environment:
       TEMPORAL_ADDRESS: temporal:7233
@@ -231,6 +238,8 @@ services:
       INVENTORY_URL: ${INVENTORY_URL:-http://inventory:3002}
       INVENTORY_TOKEN: ${FAULTS:+${INVENTORY_TOKEN:-}}
     ports: ['127.0.0.1:${PORT:-3000}:3000']
+    # Lets a URL name a service on this machine. Only Docker Desktop has this name by itself.
+    extra_hosts: &this-machine ['host.docker.internal:host-gateway']
     depends_on: &order-servers
       migrate: { condition: service_completed_successfully }
       temporal-namespace: { condition: service_completed_successfully }
@@ -256,6 +265,7 @@ services:
       TEMPORAL_WORKER_BUILD_ID: ${TEMPORAL_WORKER_BUILD_ID:-}
       INVENTORY_URL: ${INVENTORY_URL:-http://inventory:3002}
       INVENTORY_TOKEN: ${INVENTORY_TOKEN:-}
+    extra_hosts: *this-machine
     depends_on: *order-servers
     healthcheck:
       <<: *health
@@ -324,3 +334,4 @@ networks:
 
 volumes:
   postgres-data:
+  temporal-config:

@@ -23,6 +23,8 @@ interface Manifest {
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
+const OWN_FOLDERS = ['bin', 'dist', 'migrations', 'deploy/app'];
+
 /** These are left out, with every package that only they need. */
 const UNUSED_PACKAGES = [
   // The local servers of `npm start`.
@@ -50,7 +52,8 @@ const [destination] = process.argv.slice(2);
 if (destination === undefined) throw new Error('Name the folder to create.');
 mkdirSync(destination);
 
-for (const folder of ['bin', 'dist', ...packagesOf(ROOT)]) copy(folder, destination);
+for (const folder of [...OWN_FOLDERS, ...packagesOf(ROOT)]) copy(folder, destination);
+cpSync(join(ROOT, 'LICENSE'), join(destination, 'LICENSE'));
 writeManifest(destination);
 
 /** The installed packages that a package needs, directly or not, as paths from the root. */

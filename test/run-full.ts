@@ -12,6 +12,7 @@ const SCRIPTS = [
   'test:faults',
   'test:tutorial',
   'test:deploy',
+  'test:containers',
   'test:stripe',
   'test:schema',
   'test:named',

@@ -130,6 +130,7 @@ const SUITES = {
       'platform/standard-output',
       'platform/temporal/cloud',
       'repo/docs/tutorial-files',
+      'repo/image-files',
       'repo/module-state',
       'services/faults',
       'services/server',
@@ -177,6 +178,8 @@ const SUITES = {
   faults: [['faults/']],
   tutorial: [['e2e/tutorial/']],
   deploy: [['deploy/']],
+  // Its script calls mocha itself, because it needs neither a build nor a Temporal CLI outside the containers.
+  containers: [['containers/']],
 } satisfies Record<string, readonly (readonly string[])[]>;
 
 const SUFFIX = '.test.ts';

@@ -111,19 +111,16 @@ jobs:
           chmod o+x "$HOME"
           sudo --preserve-env env "PATH=$PATH" npm run ${{ matrix.script }}
 
-  compose:
+  containers:
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: docker compose up --wait
-      - name: Place an order
-        run: >-
-          docker compose exec -T -e ORDER_SAGA_URL=http://api:3000 -e ORDER_SAGA_TOKEN=demo-token worker
-          npx order-saga submit --user ada --amount 1000 --wait 60
-      - name: Reach the API on its published port
-        run: curl --fail-with-body --silent --show-error http://127.0.0.1:3000/readyz
-      - if: failure()
-        run: docker compose ps --all && docker compose logs --no-color
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      - run: npm run test:containers

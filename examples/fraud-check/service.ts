@@ -13,7 +13,7 @@ interface Order {
 
 type Reply = readonly [status: number, body: object];
 
-const { FRAUD_PORT = '3004' } = process.env;
+const { FRAUD_HOST = '127.0.0.1', FRAUD_PORT = '3004' } = process.env;
 
 /** In minor units. A real rule needs a limit for each currency. */
 const MAX_AMOUNT = 100_000;
@@ -47,6 +47,6 @@ createServer((request, response) => {
       response.writeHead(status, { 'content-type': 'application/json' });
       response.end(JSON.stringify(body));
     });
-}).listen(Number(FRAUD_PORT), '127.0.0.1', () => {
-  process.stdout.write(`Listening on http://127.0.0.1:${FRAUD_PORT}\n`);
+}).listen(Number(FRAUD_PORT), FRAUD_HOST, () => {
+  process.stdout.write(`Listening on http://${FRAUD_HOST}:${FRAUD_PORT}\n`);
 });

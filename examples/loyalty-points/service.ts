@@ -42,7 +42,11 @@ interface Revocation {
 
 type Reply = readonly [status: number, body: object];
 
-const { POINTS_LEDGER = 'points.jsonl', POINTS_PORT = '3003' } = process.env;
+const {
+  POINTS_LEDGER = 'points.jsonl',
+  POINTS_HOST = '127.0.0.1',
+  POINTS_PORT = '3003',
+} = process.env;
 
 const POST_PATHS = ['/awards', '/awards/compensations', '/revocations'];
 
@@ -132,6 +136,6 @@ createServer((request, response) => {
       response.writeHead(status, { 'content-type': 'application/json' });
       response.end(JSON.stringify(body));
     });
-}).listen(Number(POINTS_PORT), '127.0.0.1', () => {
-  process.stdout.write(`Listening on http://127.0.0.1:${POINTS_PORT}\n`);
+}).listen(Number(POINTS_PORT), POINTS_HOST, () => {
+  process.stdout.write(`Listening on http://${POINTS_HOST}:${POINTS_PORT}\n`);
 });

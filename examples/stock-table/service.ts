@@ -10,7 +10,7 @@ interface Keyed<Body> {
   Body: Body;
 }
 
-const { STOCK_DATABASE_URL, STOCK_PORT = '3005' } = process.env;
+const { STOCK_DATABASE_URL, STOCK_HOST = '127.0.0.1', STOCK_PORT = '3005' } = process.env;
 if (!STOCK_DATABASE_URL) throw new Error('Set STOCK_DATABASE_URL.');
 
 const app = Fastify({ logger: { level: 'warn' } });
@@ -70,5 +70,5 @@ app.get('/readyz', async () => {
   return { status: 'ok' };
 });
 
-const url = await app.listen({ host: '127.0.0.1', port: Number(STOCK_PORT) });
+const url = await app.listen({ host: STOCK_HOST, port: Number(STOCK_PORT) });
 process.stdout.write(`Listening on ${url}\n`);

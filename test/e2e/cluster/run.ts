@@ -5,7 +5,6 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { loadCompose } from '../../deploy/compose.js';
 import { runStep } from './deploy-step.js';
 import { createNamespace } from './namespace.js';
 import { startServers } from './servers.js';
@@ -30,7 +29,6 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
 
 let servers: Servers | undefined;
 try {
-  await checkCompose();
   say('building the app …');
   await runStep('npm', { args: ['run', '--silent', 'build'], env: process.env });
   servers = await startServers(say);
@@ -47,17 +45,6 @@ try {
 } finally {
   await servers?.stop();
   say(process.exitCode === 0 ? 'done' : 'failed');
-}
-
-async function checkCompose(): Promise<void> {
-  const services = await loadCompose();
-  for (const [name, { image, ports = [] }] of Object.entries(services)) {
-    if (!/:[\w.-]*\d+\.\d+/.test(image)) throw new Error(`${name}: ${image} is not pinned.`);
-    if (ports.some(({ host_ip: ip }) => ip !== '127.0.0.1')) {
-      throw new Error(`${name} publishes a port beyond loopback.`);
-    }
-  }
-  say(`docker-compose.yml is valid: ${Object.keys(services).join(', ')}`);
 }
 
 /** Migrates each database as its owner, like the Compose service "migrate". */

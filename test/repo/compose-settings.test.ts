@@ -10,27 +10,18 @@ import { ROOT } from '../support/build.js';
 
 interface Service {
   readonly image?: string;
-  readonly build?: string;
-  readonly pull_policy?: string;
   readonly environment?: Readonly<Record<string, string>>;
-  readonly volumes?: readonly string[];
-  readonly depends_on?: Readonly<Record<string, { readonly condition: string }>>;
 }
 
 interface ComposeFile {
   readonly services: Readonly<Record<string, Service>>;
-  readonly networks: {
-    readonly default: {
-      readonly ipam: { readonly config: readonly { readonly subnet: string; gateway: string }[] };
-    };
-  };
 }
 
 /** Variables that configure Compose itself, and that no process reads. */
 const COMPOSE_ONLY =
   /^(?:POSTGRES_PASSWORD|\w+_DB_PASSWORD|NETWORK_PREFIX|TEMPORAL_RETENTION|WORKER_STOP_GRACE)$/;
 
-describe('the Dockerfile and docker-compose.yml', () => {
+describe('the services of docker-compose.yml', () => {
   let text: string;
   let compose: ComposeFile;
 
@@ -132,48 +123,12 @@ describe('the Dockerfile and docker-compose.yml', () => {
     assert.throws(() => configOf('api', live), /API_KEYS has a demo token/);
   });
 
-  it('let the image’s user read files that only their owner can read in the clone', async () => {
-    const copies = (await read('Dockerfile')).match(/^COPY (?!--from).*$/gm) ?? [];
-
-    assert.ok(copies.length > 3);
-    assert.deepEqual(
-      copies.filter((line) => !line.startsWith('COPY --chmod=u=rwX,go=rX ')),
-      [],
-    );
-  });
-
-  it('give the worker’s native Temporal client root certificates', async () => {
-    const [lastStage = ''] = (await read('Dockerfile')).split(/^FROM /m).slice(-1);
-
-    assert.match(lastStage, /apt-get install .*ca-certificates/);
-  });
-
-  it('create the databases at every start, before the services that need them', () => {
-    const services = Object.entries(compose.services);
-    const waitFor = (name: string): string[] =>
-      services.filter(([, { depends_on: on = {} }]) => name in on).map(([service]) => service);
-
-    // The image runs the scripts in that folder only once, so it would never finish an interrupted setup.
-    assert.ok(!text.includes(':/docker-entrypoint-initdb.d'));
-    assert.deepEqual(waitFor('postgres'), ['databases']);
-    assert.deepEqual(waitFor('databases'), ['temporal-schema', 'migrate']);
-  });
-
   it('tag the image with the version in package.json', () => {
     const images = Object.values(compose.services).map(({ image = '' }) => image);
 
     assert.deepEqual(
       [...new Set(images.filter((image) => image.startsWith('order-saga:')))],
       [`order-saga:${packageJson.version}`],
-    );
-  });
-
-  it('build the image at each start, because an existing one may be older than the sources', () => {
-    const built = Object.values(compose.services).filter(({ build }) => build !== undefined);
-
-    assert.deepEqual(
-      built.map(({ pull_policy: policy }) => policy),
-      ['build'],
     );
   });
 
@@ -185,14 +140,6 @@ describe('the Dockerfile and docker-compose.yml', () => {
       assert.equal(api?.environment?.[name], worker.environment[name]);
     }
     assert.equal(api?.environment?.['FAULTS'], payment?.environment?.['FAULTS']);
-  });
-
-  it('say which address a proxy on this machine has', () => {
-    const [{ subnet, gateway } = { subnet: '', gateway: '' }] =
-      compose.networks.default.ipam.config;
-
-    assert.equal(subnet, gateway.replace(/\.1$/, '.0/24'));
-    assert.ok(text.includes(`set TRUST_PROXY=${gateway} `));
   });
 });
 

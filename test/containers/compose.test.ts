@@ -1,0 +1,393 @@
+import assert from 'node:assert/strict';
+import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import packageJson from '../../package.json' with { type: 'json' };
+import type { StepDocument } from '../../src/orders/documents.js';
+import { freePort } from '../../src/platform/http/free-port.js';
+import { openTerminal, openTutorial, stop } from '../e2e/tutorial/reader.js';
+import { PENDING } from '../e2e/upgrade/scenarios.js';
+import { actAsCustomer, untilPending } from '../e2e/upgrade/staged-orders.js';
+import { requestRefund } from '../e2e/upgrade/staged-refunds.js';
+import { ledgersOf } from '../e2e/upgrade/system.js';
+import { ORDER, SOLD_OUT, WAIT } from '../faults/orders.js';
+import { ROOT } from '../support/build.js';
+import { ended } from '../support/money.js';
+import { place, resend } from '../support/placed.js';
+import type { Placed } from '../support/placed.js';
+import type { Finished, TestProcess } from '../support/process.js';
+import { until } from '../support/until.js';
+import { bytesOf, isUp } from '../support/wire.js';
+import { createProject } from './project.js';
+import type { Project } from './project.js';
+
+const PROCESSES = ['api', 'worker', 'payment', 'inventory'];
+const SERVERS = ['postgres', 'temporal', 'temporal-ui'];
+
+const BOUGHT = ['charge', 'reserve'];
+const REFUNDED = ['charge', 'refund'];
+
+/** One deployment's life, so the tests depend on their order. They paste the page's commands in turn. */
+describe('docs/compose.md, on a Docker engine and in a clone with a strict umask,', function () {
+  this.timeout(600_000);
+  this.bail(true);
+  const { take, left } = openTutorial('docs/compose.md');
+  const examples: TestProcess[] = [];
+  let shop: Project;
+  let up: string;
+  /** What the reader's shell has defined so far. */
+  let definitions = '';
+
+  before(async () => {
+    shop = await createProject();
+  });
+  afterEach(async function () {
+    if (this.currentTest?.state !== 'failed') return;
+    const { output } = await shop.shell('docker compose ps --all; docker compose logs --tail 30');
+    process.stderr.write(output);
+  });
+  after(async () => {
+    await Promise.all(examples.map(stop));
+    await shop.remove();
+  });
+
+  it('starts with the README’s command, and never tries to pull its own image', async function () {
+    this.timeout(1_800_000); // pulls, installs and builds
+    up = take(/^docker compose up --wait\n$/);
+
+    const { output } = await paste(up);
+
+    assert.ok((await readFile(join(ROOT, 'README.md'), 'utf8')).includes(`\`${up.trim()}\``));
+    assert.doesNotMatch(
+      output,
+      /^\W*(api|worker|payment|inventory|stock|migrate) +(Pulling|Warning|Error)|Image order-saga\S+ (Pulling|Error)/m,
+    );
+  });
+
+  it('takes an order once, and refunds one that is sold out', async () => {
+    const order = await buy();
+    const [first, again] = [
+      await resend(shop, order, 'wait=60'),
+      await resend(shop, order, 'wait=60'),
+    ];
+    const soldOut = await shop.post(SOLD_OUT, { headers: WAIT });
+
+    assert.deepEqual(bytesOf(again), bytesOf(first));
+    assert.deepEqual(await ledgersOf(shop, order.orderId), BOUGHT);
+    assert.deepEqual(await ledgersOf(shop, String(soldOut.json['orderId'])), REFUNDED);
+  });
+
+  it('serves the console, the API reference and the Web UI', async () => {
+    const page = await (await fetch(shop.apiUrl)).text();
+    const assets = page.match(/(?<=(?:src|href)=")[^"]+\.(?:js|css)/g) ?? [];
+
+    assert.equal(assets.length, 2, page);
+    for (const path of [...assets, 'docs/json', 'docs/static/swagger-ui-bundle.js']) {
+      assert.ok(await isUp(new URL(path, shop.apiUrl).href), path);
+    }
+    await until(async () => (await countWorkflows()) >= 2);
+  });
+
+  it('pins every image, and publishes ports only on loopback', async () => {
+    const { services } = JSON.parse(await shop.compose('config', '--format', 'json')) as {
+      services: Record<string, { image: string; ports?: { host_ip?: string }[] }>;
+    };
+
+    for (const [name, { image, ports = [] }] of Object.entries(services)) {
+      assert.match(image, /:[\w.-]*\d+\.\d+/, name);
+      for (const port of ports) assert.equal(port.host_ip, '127.0.0.1', name);
+    }
+  });
+
+  it('runs as 1000:1000, can write only to /tmp, and has root certificates and npx', async () => {
+    const script = `id -u && id -g && npx order-saga --version && ls /etc/ssl/certs/ca-certificates.crt &&
+      touch /tmp/file && touch dist/file`;
+
+    const { stdout, stderr } = await shop.shell(`docker compose exec -T worker sh -c '${script}'`);
+
+    assert.equal(
+      stdout,
+      `1000\n1000\n${packageJson.version}\n/etc/ssl/certs/ca-certificates.crt\n`,
+    );
+    assert.match(stderr, /dist\/file.*Read-only file system/);
+  });
+
+  it('restarts nothing at an unchanged up', async () => {
+    const before = await startsOf([...PROCESSES, ...SERVERS]);
+
+    await paste(up);
+
+    assert.deepEqual(await startsOf([...PROCESSES, ...SERVERS]), before);
+  });
+
+  it('has migrate say that it cannot read its migrations', async () => {
+    await mkdir(join(shop.folder, 'unreadable'), { mode: 0 });
+    const mount = '--volume "$PWD/unreadable:/app/migrations/orders"';
+
+    const { exitCode, output } = await shop.shell(
+      `docker compose run --rm --no-deps ${mount} migrate || status=$?; rmdir unreadable; exit $status`,
+    );
+
+    assert.equal(exitCode, 1);
+    assert.match(
+      output,
+      /orders: The migrations cannot be read: EACCES.*\/app\/migrations\/orders/,
+    );
+  });
+
+  it('fails the health check of each process that has a wrong database password', async () => {
+    for (const name of PROCESSES) {
+      const isService = name === 'payment' || name === 'inventory';
+      const [database, prefix] = isService ? [name, `${name.toUpperCase()}_`] : ['orders', ''];
+      const url = `${prefix}DATABASE_URL=postgres://${database}:wrong@postgres:5432/${database}`;
+      const id = await shop.compose('run', '--detach', '--no-deps', '-e', url, name);
+      const lastCheck = async () => (await shop.inspect(id)).State.Health?.Log.at(-1);
+
+      await until(async () => /^503 .*rejects the login/.test((await lastCheck())?.Output ?? ''));
+
+      assert.notEqual((await lastCheck())?.ExitCode, 0, name);
+      await shop.docker('rm', '--force', id);
+    }
+  });
+
+  it('restarts the named processes', async () => {
+    await paste(take(/compose restart/));
+
+    await until(() => isUp(`${shop.apiUrl}/readyz`));
+    await buy();
+  });
+
+  it('runs doctor, imports stock and writes an audit', async () => {
+    definitions = take(/^order_saga\(\)/);
+
+    const { stdout } = await paste(take(/stock import.*audit --csv/s));
+
+    assert.match(stdout, /^\d+ ok, 0 to look at, 0 failed$/m);
+    const [, sku, units] = /\n(.*),(\d+)/.exec(await read('examples/storefront/stock.csv'))!;
+    assert.equal((await shop.inventory.json(`/stock/${sku}`))['available'], Number(units));
+    assert.equal((await read('today.csv')).match(/^ORD-/gm)?.length, 3);
+  });
+
+  it('brings a killed worker back, and its orders take effect once', async () => {
+    const { RestartCount } = await shop.containerOf('worker');
+    // Holds each order between its charge and its reservation.
+    await shop.compose('pause', 'inventory');
+    const orders = await Promise.all(
+      Array.from({ length: 12 }, (_, index) => place(shop, index % 3 === 0 ? SOLD_OUT : ORDER)),
+    );
+    for (const { orderId } of orders) {
+      await until(async () => (await shop.payment.kinds(orderId)).includes('charge'));
+    }
+
+    // From inside, because Docker does not restart a container that `docker kill` has stopped.
+    await shop.shell(`docker compose exec -T worker sh -c 'kill -9 -1'`);
+    await shop.compose('unpause', 'inventory');
+
+    for (const { orderId, body } of orders) {
+      assert.deepEqual(
+        [await ended(shop, orderId), await ledgersOf(shop, orderId)],
+        body === ORDER ? ['confirmed', BOUGHT] : ['cancelled', REFUNDED],
+      );
+    }
+    assert.equal((await shop.containerOf('worker')).RestartCount, RestartCount + 1);
+    await untilHealthy('worker', 'inventory');
+    await paste('order_saga audit');
+  });
+
+  it('calls the example check and step on this machine', async () => {
+    const hosts = await shop.compose(
+      'exec',
+      '-T',
+      'worker',
+      'getent',
+      'ahostsv4',
+      'host.docker.internal',
+    );
+    const ports = { FRAUD_PORT: String(await freePort()), POINTS_PORT: String(await freePort()) };
+    const env = { ...process.env, ...ports, POINTS_LEDGER: join(shop.folder, 'points.jsonl') };
+    for (const name of [/fraud-check/, /loyalty-points/]) {
+      const command = take(name).replace('172.17.0.1', hosts.split(' ')[0]!);
+      examples.push(openTerminal(command, ROOT, env));
+      await examples.at(-1)!.prints('Listening on');
+    }
+
+    await paste(
+      take(/ORDER_CHECKS/)
+        .replace(':3004/', `:${ports.FRAUD_PORT}/`)
+        .replace(':3003/', `:${ports.POINTS_PORT}/`),
+    );
+
+    const risky = await shop.post({ ...ORDER, amount: 500_000 }, { headers: WAIT });
+    assert.deepEqual([risky.status, risky.json['code']], [422, 'too-risky']);
+    const { json } = await shop.get(`/orders/${(await buy()).orderId}`);
+    assert.deepEqual(
+      (json['steps'] as StepDocument[]).flatMap(({ details }) => details ?? []),
+      [{ score: 1 }, { points: 10 }],
+    );
+  });
+
+  describe('in an upgrade,', () => {
+    let upgrade: string;
+    const release = (sql: string) =>
+      writeFile(join(shop.folder, 'migrations/orders/9999.do.next-release.sql'), sql, {
+        mode: 0o600,
+      });
+
+    it('keeps the shop open if the migration fails', async () => {
+      upgrade = take(/migrate && /);
+      const before = await startsOf(PROCESSES);
+      await release('select 1 / 0');
+
+      const { exitCode, output } = await shop.shell(upgrade);
+
+      assert.equal(exitCode, 1);
+      assert.match(output, /orders: division by zero/);
+      assert.deepEqual(await startsOf(PROCESSES), before);
+      await buy();
+    });
+
+    it('replaces only the processes once it has passed, and finishes an open order', async () => {
+      const [processes, servers] = [await startsOf(PROCESSES), await startsOf(SERVERS)];
+      const open = await placeOpenOrder();
+      await release('create table next_release ()');
+
+      const { output } = await paste(upgrade + take(/^order_saga upgrade/));
+
+      assert.match(output, /orders: applied 9999.*already/s);
+      assert.deepEqual(await startsOf(SERVERS), servers);
+      assert.deepEqual(
+        (await startsOf(PROCESSES)).filter((one) => processes.includes(one)),
+        [],
+      );
+      await assertFinishes(open);
+    });
+  });
+
+  describe('with a backup,', () => {
+    let restore: string;
+
+    it('restores orders, money, stock and workflows after the volumes are lost', async () => {
+      const [paid, open] = [await buy(), await placeOpenOrder()];
+      const response = await resend(shop, paid, 'wait=60');
+      const stock = await cli('stock list --csv');
+      const orders = (await shop.get('/orders?limit=100')).json['orders'] as unknown[];
+      await until(async () => (await countWorkflows()) === orders.length);
+      await paste(take(/pg_dump/));
+      const [backup = '', ...others] = await readdir(join(shop.folder, 'backups'));
+      await shop.compose('down', '--volumes');
+
+      restore = `BACKUP=backups/${backup}\n${take(/pg_restore/)}`;
+      await paste(restore + take(/up --wait worker/) + take(/is_in_doubt/) + take(/doctor/));
+
+      assert.deepEqual(others, []);
+      assert.equal(
+        (await stat(join(shop.folder, 'backups', backup, 'orders.dump'))).mode & 0o077,
+        0,
+      );
+      assert.equal(await cli('stock list --csv'), stock);
+      assert.equal(await countWorkflows(), orders.length);
+      assert.deepEqual(bytesOf(await resend(shop, paid, 'wait=60')), bytesOf(response));
+      const refund = await requestRefund(shop, paid.orderId, { amount: 300 }, 'wait=60');
+      assert.equal(refund.json['status'], 'succeeded');
+      await assertFinishes(open);
+      await cli('audit');
+    });
+
+    it('has doctor report ledgers that were restored to an earlier point than the orders', async () => {
+      const { orderId } = await buy();
+
+      await paste(restore.replace('temporal temporal_visibility orders ', '') + up);
+
+      const { exitCode, stdout } = await shop.shell(`${definitions}order_saga doctor`);
+      assert.equal(exitCode, 5);
+      assert.match(stdout, new RegExp(`^fail +payment ledger .*${orderId}`, 'm'));
+      assert.match(stdout, new RegExp(`^warn +inventory ledger .*${orderId}`, 'm'));
+    });
+  });
+
+  it('has no other command', () => {
+    assert.deepEqual(left(), []);
+  });
+
+  it('stops each process cleanly', async () => {
+    await shop.compose('stop');
+
+    for (const name of PROCESSES)
+      assert.equal((await shop.containerOf(name)).State.ExitCode, 0, name);
+  });
+
+  it('takes the production settings that the Compose file lists', async () => {
+    const addClient = /^# +(docker compose .*clients add shop)$/m.exec(
+      await read('docker-compose.yml'),
+    )![1]!;
+    const gateway = `${shop.settings.NETWORK_PREFIX}.1`;
+    await shop.set({
+      API_KEYS: '',
+      OPERATOR_KEYS: '',
+      ORDERS_DB_PASSWORD: 'changed',
+      PAYMENT_TOKEN: 'payment',
+      INVENTORY_TOKEN: 'inventory',
+      TRUST_PROXY: gateway,
+      // Nothing listens there. The processes only have to load their tracing code.
+      OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:4318',
+    });
+
+    const { stdout } = await paste(addClient);
+    await paste(up);
+
+    assert.match(stdout, /^\S+\n$/);
+    const headers = { ...WAIT, 'x-forwarded-prefix': '/shop' };
+    const proxied = await shop.post(ORDER, { token: stdout.trim(), headers });
+    assert.equal(proxied.status, 201);
+    assert.match(proxied.headers.get('location') ?? '', /^\/shop\/orders\//);
+    assert.equal((await shop.post(ORDER)).status, 401);
+  });
+
+  async function paste(block: string): Promise<Finished> {
+    const finished = await shop.shell(definitions + block);
+    assert.equal(finished.exitCode, 0, `${block}\n${finished.output}`);
+    return finished;
+  }
+
+  const cli = async (args: string): Promise<string> => (await paste(`order_saga ${args}`)).stdout;
+
+  const read = (file: string): Promise<string> => readFile(join(shop.folder, file), 'utf8');
+
+  const startsOf = (services: readonly string[]): Promise<string[]> =>
+    Promise.all(
+      services.map(async (name) => `${name} ${(await shop.containerOf(name)).State.StartedAt}`),
+    );
+
+  async function untilHealthy(...services: string[]): Promise<void> {
+    for (const name of services) {
+      await until(async () => (await shop.containerOf(name)).State.Health?.Status === 'healthy');
+    }
+  }
+
+  async function buy(): Promise<Placed> {
+    const order = await place(shop, ORDER);
+    assert.equal(await ended(shop, order.orderId), 'confirmed');
+    return order;
+  }
+
+  /** An order that waits for its customer's approval. */
+  async function placeOpenOrder(): Promise<Placed> {
+    const order = await place(shop, { ...ORDER, ...PENDING });
+    await untilPending(shop, order.orderId);
+    return order;
+  }
+
+  async function assertFinishes({ orderId }: Placed): Promise<void> {
+    await actAsCustomer(shop, orderId, 'approve');
+    assert.deepEqual(
+      [await ended(shop, orderId), await ledgersOf(shop, orderId)],
+      ['confirmed', BOUGHT],
+    );
+  }
+
+  /** The orders that the Web UI lists. */
+  async function countWorkflows(): Promise<number> {
+    const api = `http://127.0.0.1:${shop.settings.TEMPORAL_UI_PORT}/api/v1/namespaces/default`;
+    const response = await fetch(`${api}/workflow-count?query=WorkflowType="placeOrder"`);
+    return Number(((await response.json()) as { count?: string }).count ?? 0);
+  }
+});
