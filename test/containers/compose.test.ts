@@ -34,6 +34,8 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
   const examples: TestProcess[] = [];
   let shop: Project;
   let up: string;
+  let upgrade: string;
+  let restore: string;
   /** What the reader's shell has defined so far. */
   let definitions = '';
 
@@ -225,83 +227,68 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
     );
   });
 
-  describe('in an upgrade,', () => {
-    let upgrade: string;
-    const release = (sql: string) =>
-      writeFile(join(shop.folder, 'migrations/orders/9999.do.next-release.sql'), sql, {
-        mode: 0o600,
-      });
+  it('keeps the shop open if the migration of an upgrade fails', async () => {
+    upgrade = take(/migrate && /);
+    const before = await startsOf(PROCESSES);
+    await release('select 1 / 0');
 
-    it('keeps the shop open if the migration fails', async () => {
-      upgrade = take(/migrate && /);
-      const before = await startsOf(PROCESSES);
-      await release('select 1 / 0');
+    const { exitCode, output } = await shop.shell(upgrade);
 
-      const { exitCode, output } = await shop.shell(upgrade);
-
-      assert.equal(exitCode, 1);
-      assert.match(output, /orders: division by zero/);
-      assert.deepEqual(await startsOf(PROCESSES), before);
-      await buy();
-    });
-
-    it('replaces only the processes once it has passed, and finishes an open order', async () => {
-      const [processes, servers] = [await startsOf(PROCESSES), await startsOf(SERVERS)];
-      const open = await placeOpenOrder();
-      await release('create table next_release ()');
-
-      const { output } = await paste(upgrade + take(/^order_saga upgrade/));
-
-      assert.match(output, /orders: applied 9999.*already/s);
-      assert.deepEqual(await startsOf(SERVERS), servers);
-      assert.deepEqual(
-        (await startsOf(PROCESSES)).filter((one) => processes.includes(one)),
-        [],
-      );
-      await assertFinishes(open);
-    });
+    assert.equal(exitCode, 1);
+    assert.match(output, /orders: division by zero/);
+    assert.deepEqual(await startsOf(PROCESSES), before);
+    await buy();
   });
 
-  describe('with a backup,', () => {
-    let restore: string;
+  it('replaces only the processes once the migration has passed, and finishes an open order', async () => {
+    const [processes, servers] = [await startsOf(PROCESSES), await startsOf(SERVERS)];
+    const open = await placeOpenOrder();
+    await release('create table next_release ()');
 
-    it('restores orders, money, stock and workflows after the volumes are lost', async () => {
-      const [paid, open] = [await buy(), await placeOpenOrder()];
-      const response = await resend(shop, paid, 'wait=60');
-      const stock = await cli('stock list --csv');
-      const orders = (await shop.get('/orders?limit=100')).json['orders'] as unknown[];
-      await until(async () => (await countWorkflows()) === orders.length);
-      await paste(take(/pg_dump/));
-      const [backup = '', ...others] = await readdir(join(shop.folder, 'backups'));
-      await shop.compose('down', '--volumes');
+    const { output } = await paste(upgrade + take(/^order_saga upgrade/));
 
-      restore = `BACKUP=backups/${backup}\n${take(/pg_restore/)}`;
-      await paste(restore + take(/up --wait worker/) + take(/is_in_doubt/) + take(/doctor/));
+    assert.match(output, /orders: applied 9999.*already/s);
+    assert.deepEqual(await startsOf(SERVERS), servers);
+    assert.deepEqual(
+      (await startsOf(PROCESSES)).filter((one) => processes.includes(one)),
+      [],
+    );
+    await assertFinishes(open);
+  });
 
-      assert.deepEqual(others, []);
-      assert.equal(
-        (await stat(join(shop.folder, 'backups', backup, 'orders.dump'))).mode & 0o077,
-        0,
-      );
-      assert.equal(await cli('stock list --csv'), stock);
-      assert.equal(await countWorkflows(), orders.length);
-      assert.deepEqual(bytesOf(await resend(shop, paid, 'wait=60')), bytesOf(response));
-      const refund = await requestRefund(shop, paid.orderId, { amount: 300 }, 'wait=60');
-      assert.equal(refund.json['status'], 'succeeded');
-      await assertFinishes(open);
-      await cli('audit');
-    });
+  it('restores orders, money, stock and workflows after the volumes are lost', async () => {
+    const [paid, open] = [await buy(), await placeOpenOrder()];
+    const response = await resend(shop, paid, 'wait=60');
+    const stock = await cli('stock list --csv');
+    const orders = (await shop.get('/orders?limit=100')).json['orders'] as unknown[];
+    await until(async () => (await countWorkflows()) === orders.length);
+    await paste(take(/pg_dump/));
+    const [backup = '', ...others] = await readdir(join(shop.folder, 'backups'));
+    await shop.compose('down', '--volumes');
 
-    it('has doctor report ledgers that were restored to an earlier point than the orders', async () => {
-      const { orderId } = await buy();
+    restore = `BACKUP=backups/${backup}\n${take(/pg_restore/)}`;
+    await paste(restore + take(/up --wait worker/) + take(/is_in_doubt/) + take(/doctor/));
 
-      await paste(restore.replace('temporal temporal_visibility orders ', '') + up);
+    assert.deepEqual(others, []);
+    assert.equal((await stat(join(shop.folder, 'backups', backup, 'orders.dump'))).mode & 0o077, 0);
+    assert.equal(await cli('stock list --csv'), stock);
+    assert.equal(await countWorkflows(), orders.length);
+    assert.deepEqual(bytesOf(await resend(shop, paid, 'wait=60')), bytesOf(response));
+    const refund = await requestRefund(shop, paid.orderId, { amount: 300 }, 'wait=60');
+    assert.equal(refund.json['status'], 'succeeded');
+    await assertFinishes(open);
+    await cli('audit');
+  });
 
-      const { exitCode, stdout } = await shop.shell(`${definitions}order_saga doctor`);
-      assert.equal(exitCode, 5);
-      assert.match(stdout, new RegExp(`^fail +payment ledger .*${orderId}`, 'm'));
-      assert.match(stdout, new RegExp(`^warn +inventory ledger .*${orderId}`, 'm'));
-    });
+  it('has doctor report ledgers that were restored to an earlier point than the orders', async () => {
+    const { orderId } = await buy();
+
+    await paste(restore.replace('temporal temporal_visibility orders ', '') + up);
+
+    const { exitCode, stdout } = await shop.shell(`${definitions}order_saga doctor`);
+    assert.equal(exitCode, 5);
+    assert.match(stdout, new RegExp(`^fail +payment ledger .*${orderId}`, 'm'));
+    assert.match(stdout, new RegExp(`^warn +inventory ledger .*${orderId}`, 'm'));
   });
 
   it('has no other command', () => {
@@ -349,6 +336,11 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
   }
 
   const cli = async (args: string): Promise<string> => (await paste(`order_saga ${args}`)).stdout;
+
+  const release = (sql: string) =>
+    writeFile(join(shop.folder, 'migrations/orders/9999.do.next-release.sql'), sql, {
+      mode: 0o600,
+    });
 
   const read = (file: string): Promise<string> => readFile(join(shop.folder, file), 'utf8');
 
