@@ -322,10 +322,16 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
     await paste(up);
 
     assert.match(stdout, /^\S+\n$/);
-    const headers = { ...WAIT, 'x-forwarded-prefix': '/shop' };
-    const proxied = await shop.post(ORDER, { token: stdout.trim(), headers });
-    assert.equal(proxied.status, 201);
-    assert.match(proxied.headers.get('location') ?? '', /^\/shop\/orders\//);
+    const placed = await shop.post(ORDER, { token: stdout.trim(), headers: WAIT });
+    assert.equal(placed.status, 201);
+    // Only a trusted proxy can set the prefix.
+    const proxied = await fetch(`${shop.apiUrl}/openapi.json`, {
+      headers: { 'x-forwarded-prefix': '/shop' },
+    });
+    assert.match(
+      JSON.stringify(((await proxied.json()) as { servers: unknown }).servers),
+      /\/shop"/,
+    );
     assert.equal((await shop.post(ORDER)).status, 401);
   });
 
