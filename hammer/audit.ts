@@ -1,7 +1,7 @@
 /** The end of a run's money: waits for the orders to follow the provider, and has `order-saga audit` judge them. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isOutside } from './checks/facts.js';
+import { isDashboardRefund } from './checks/facts.js';
 import { moneyFlaws, providerMoney } from './checks/money.js';
 import { eventsOwed } from './checks/webhooks.js';
 import type { Clients } from './clients.js';
@@ -21,7 +21,9 @@ export async function untilMirrored(product: Product, receiver: Receiver): Promi
   const isMirrored = async (): Promise<boolean> => {
     const { lines, changes } = await readPayments(product);
     const moneyOf = providerMoney(lines, changes);
-    const changed = new Set([...changes, ...lines.filter(isOutside)].map(({ orderId }) => orderId));
+    const changed = new Set(
+      [...changes, ...lines.filter(isDashboardRefund)].map(({ orderId }) => orderId),
+    );
     await inParallel([...changed], async (orderId) => {
       const document = await readOrder(product, orderId);
       const refunds = await readRefunds(product, `/orders/${orderId}/refunds`);

@@ -24,7 +24,7 @@ export interface PlannedRefund {
 
 export interface PlannedRefunds {
   /** Somebody first refunds one minor unit at the provider, which a refund of the remainder must count. */
-  readonly hasOutsideRefund: boolean;
+  readonly hasDashboardRefund: boolean;
   /** The refunds of one round are sent in parallel. */
   readonly rounds: readonly (readonly PlannedRefund[])[];
 }
@@ -55,8 +55,8 @@ export function planRefunds(random: Random): PlannedRefunds {
   const oneUnit = (): PlannedRefund => ({ ...one(random.pick([0, 0.1, 0.1]), true), units: 1 });
   const remainder = [one(undefined, random.chance(0.6))];
   const part = [one(random.between(5, 60) / 100)];
-  const hasOutsideRefund = random.chance(0.18);
-  if (hasOutsideRefund) return { hasOutsideRefund, rounds: [remainder, part] };
+  const hasDashboardRefund = random.chance(0.18);
+  if (hasDashboardRefund) return { hasDashboardRefund, rounds: [remainder, part] };
   const rounds = random.pick([
     [remainder],
     [part],
@@ -70,5 +70,5 @@ export function planRefunds(random: Random): PlannedRefunds {
     // The goods arrive after the full refund.
     [[one()], [one(undefined, true), one(0, true)]],
   ]);
-  return { hasOutsideRefund, rounds };
+  return { hasDashboardRefund, rounds };
 }

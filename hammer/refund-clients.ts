@@ -52,7 +52,7 @@ export function createRefundClients(
       refunds,
       body: { paymentMethod },
     } = order;
-    const mayFail = refunds?.hasOutsideRefund === true || paymentMethod === SLOW_REFUND_METHOD;
+    const mayFail = refunds?.hasDashboardRefund === true || paymentMethod === SLOW_REFUND_METHOD;
     const authorization = `Bearer ${product.tokenOf(random.chance(0.15) ? 'operator' : tenant)}`;
     const sent = await sendRecorded(
       {
@@ -115,7 +115,8 @@ export function createRefundClients(
     request,
     refundOutside,
     async play(orderId: string, order: PlannedOrder, isConfirmed: boolean): Promise<void> {
-      if (isConfirmed && order.refunds?.hasOutsideRefund === true) await refundOutside(orderId, 1);
+      if (isConfirmed && order.refunds?.hasDashboardRefund === true)
+        await refundOutside(orderId, 1);
       for (const round of order.refunds?.rounds ?? []) {
         if (stopping.aborted) return;
         await Promise.all(round.map((planned) => playOne(orderId, order, planned)));

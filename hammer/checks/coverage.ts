@@ -2,7 +2,7 @@ import type { ClientOrder } from '../clients.js';
 import type { SeenCall } from '../downstream.js';
 import { LANES } from '../faults/faults.js';
 import type { Entry, Journal, OrderDocument } from '../journal.js';
-import { ENDS, factsOf, isOfRefund, isOutside, MONEY_KEPT } from './facts.js';
+import { ENDS, factsOf, isOfRefund, isDashboardRefund, MONEY_KEPT } from './facts.js';
 
 /** The share of plain orders that must be confirmed. With fewer, the run tests too little. */
 const LEAST_CONFIRMED = 0.6;
@@ -83,7 +83,7 @@ export function countChanges(journal: Journal): Readonly<Record<string, number>>
   const count = (isCounted: (document: OrderDocument) => unknown): number =>
     [...orders.values()].filter(({ document }) => document && isCounted(document)).length;
   return {
-    'refunds made in the Dashboard': payment.filter(isOutside).length,
+    'refunds made in the Dashboard': payment.filter(isDashboardRefund).length,
     'refunds that failed late': failedLate.length,
     disputes: count(({ dispute }) => dispute),
     'orders that keep money and need an operator': count(({ attention }) =>

@@ -25,7 +25,7 @@ export const byHandKeyOf = (orderId: string, step: string): string => `by-hand:$
 export const MONEY_KEPT = 'money-kept';
 
 /** The demo service gives such a refund its ID as the key. */
-export const isOutside = ({ key }: { readonly key: string }): boolean =>
+export const isDashboardRefund = ({ key }: { readonly key: string }): boolean =>
   key.startsWith(OUTSIDE) || key.startsWith('re_');
 
 /** Whether a ledger entry belongs to the refund of a confirmed order, and not to a compensation. */
@@ -165,7 +165,7 @@ function orderFacts(
   changes: Facts['changes'],
 ): ReadonlyMap<string, OrderFacts> {
   const isOfOrder = (line: { readonly key: string }): boolean =>
-    !isOfRefund(line) && !isOutside(line);
+    !isOfRefund(line) && !isDashboardRefund(line);
   const money = groupBy(payment.filter(isOfOrder), ({ orderId }) => orderId);
   const goods = groupBy(inventory.filter(isOfOrder), ({ orderId }) => orderId);
   const documents = journal.flatMap((entry) => (entry.type === 'order' ? [entry] : []));

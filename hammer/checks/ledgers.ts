@@ -1,5 +1,5 @@
 import type { InventoryLine } from '../journal.js';
-import { groupBy, isOfRefund, isOutside, sum } from './facts.js';
+import { groupBy, isOfRefund, isDashboardRefund, sum } from './facts.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
 
@@ -71,7 +71,7 @@ export const LEDGER_RULES: readonly Rule[] = [
 
   function* keysOfSteps({ payment, inventory, byHandKeys }) {
     for (const { kind, key, orderId } of [...payment, ...inventory]) {
-      if (isOfRefund({ key }) || isOutside({ key })) continue;
+      if (isOfRefund({ key }) || isDashboardRefund({ key })) continue;
       const step = kind === 'reserve' || kind === 'release' ? 'inv' : 'pay';
       const wanted =
         kind === 'void'

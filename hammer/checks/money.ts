@@ -1,5 +1,5 @@
 import type { OrderDocument, PaymentLine, ProviderChanges } from '../journal.js';
-import { byHandKeyOf, groupBy, isOutside, sum } from './facts.js';
+import { byHandKeyOf, groupBy, isDashboardRefund, sum } from './facts.js';
 import type { Facts } from './facts.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
@@ -26,13 +26,13 @@ export const MONEY_RULES: readonly Rule[] = [
   },
 
   function* outsideRefundsAreListed({ orders, payment, changes }) {
-    const paid = groupBy(payment.filter(isOutside), ({ orderId }) => orderId);
+    const paid = groupBy(payment.filter(isDashboardRefund), ({ orderId }) => orderId);
     for (const { orderId, reportedRefunds } of orders.values()) {
       const [wanted, found] = [
         [
           ...(paid.get(orderId) ?? []).map(({ amount }) => `${amount} succeeded`),
           ...(changes.get(orderId)?.failedRefunds ?? [])
-            .filter(isOutside)
+            .filter(isDashboardRefund)
             .map(({ amount }) => `${amount} failed`),
         ],
         reportedRefunds

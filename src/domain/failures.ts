@@ -11,6 +11,6 @@ export const FAILURES = {
   stepRejected: 'StepRejected',
   /** The service rejects a compensation, which then needs an operator. */
   undoRefused: 'UndoRefused',
-  /** A refund was not sent, because the provider has a new outside refund of its amount. */
+  /** A refund was not sent, because the provider has a new dashboard refund of its amount. */
   possibleDuplicate: 'PossibleDuplicate',
 } as const;

@@ -37,7 +37,7 @@ export const STOCK_LIMITS = {
   importBytes: 64 * 1_024 * 1_024,
 } as const;
 
-/** What processes of workflow version 1 accept. These limits hold until `order-saga upgrade`. */
+/** What the first build of 0.1.0 accepts. These limits hold until `order-saga upgrade`. */
 export const VERSION_1_LIMITS = {
   amount: 10_000_000,
   paymentMethodLength: 64,

@@ -1,4 +1,4 @@
-/** What is stored about an order's money. `moneyOf` derives the amounts from it. */
+/** What is stored about an order's money. `moneyOf` derives the amounts. docs/architecture.md#money-terms has the terms. */
 import type { Intervention, SagaStatus, StepRecord } from '../saga/model/index.js';
 import type { Order } from './order.js';
 import type { PaymentView, ReportedRefund } from './payment-contract.js';
@@ -83,15 +83,21 @@ export const resolveOf = (
 ): Intervention | undefined => step?.interventions?.find(({ action }) => action === 'resolve');
 
 /** Whether someone has made the refund at the provider, such as in Stripe's Dashboard. */
-export const isOutside = ({ refundKey, isCompensation }: ReportedRefund): boolean =>
+export const isDashboardRefund = ({ refundKey, isCompensation }: ReportedRefund): boolean =>
   refundKey === null && !isCompensation;
 
 export const failureCodeOf = (reported: ReportedRefund | undefined): string | undefined =>
   reported?.status === 'failed' ? (reported.failureCode ?? reported.status) : undefined;
 
-export function outsideRefundsSince(record: PaymentRecord | null, since: Date): ReportedRefund[] {
-  return (record?.view.providerRefunds ?? [])
-    .filter(isOutside)
+/** Oldest first, because a resolve is linked with the first refund that fits. A service may list them in any order. */
+export const providerRefundsOf = (record: PaymentRecord | null): ReportedRefund[] =>
+  (record?.view.providerRefunds ?? []).toSorted(
+    (one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt),
+  );
+
+export function dashboardRefundsSince(record: PaymentRecord | null, since: Date): ReportedRefund[] {
+  return providerRefundsOf(record)
+    .filter(isDashboardRefund)
     .filter(
       ({ id, createdAt }) =>
         Date.parse(record?.seenAt[id] ?? createdAt) > since.getTime() &&
@@ -99,9 +105,12 @@ export function outsideRefundsSince(record: PaymentRecord | null, since: Date): 
     );
 }
 
-/** The outside refunds that may be the same money as an own one. */
-export const lookalikesOf = (own: OwnRefund, record: PaymentRecord | null): ReportedRefund[] =>
-  outsideRefundsSince(record, own.createdAt).filter(({ amount }) => amount === own.amount);
+/** The dashboard refunds that may be the same money as an own one: they are of its amount, and came after it. */
+export const dashboardRefundsLike = (
+  own: OwnRefund,
+  record: PaymentRecord | null,
+): ReportedRefund[] =>
+  dashboardRefundsSince(record, own.createdAt).filter(({ amount }) => amount === own.amount);
 
 export const refundUnder = (
   key: string,

@@ -10,7 +10,7 @@ import type { RefundStatus } from './refund.js';
 type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown'>;
 
 interface Step extends Call, Pick<StepRecord, 'compensationState' | 'waitingSince'> {
-  /** `refunded` or `voided`. Orders of earlier releases do not have it. */
+  /** `refunded` or `voided`. Orders of the first build of 0.1.0 do not have it. */
   readonly compensationOutcome?: string | undefined;
 }
 

@@ -1,10 +1,13 @@
-/** Where an order's money is. Documents, the refund rules, events and `explain` all take it from `moneyOf`. */
+/**
+ * Where an order's money is. Documents, the refund rules, events and `explain` all take it from `moneyOf`.
+ * docs/architecture.md#money-terms defines the terms.
+ */
 import { amountDisputed } from './dispute.js';
 import { isEnded, isLive, paymentStepOf, refundUnder, resolveOf, totalOf } from './money-facts.js';
 import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.js';
 import { compensationOutcomeOf, isKnownCharged } from './money-statement.js';
 import type { OrderDispute, ReportedRefund } from './payment-contract.js';
-import { coversOf, totalByHand } from './resolve-covers.js';
+import { coversOf, totalByOperator } from './resolve-covers.js';
 import type { Cover, Covers } from './resolve-covers.js';
 import { termsOf } from './resolve-terms.js';
 
@@ -51,21 +54,25 @@ export function moneyOf(
   const shareOf = (one: OwnRefund): Share =>
     shareOfRefund(one, covers.refunds.get(one.id), matched.get(one.id));
   const totalIn = (share: Share): number => totalOf(live.filter((one) => shareOf(one) === share));
-  const [ownPaid, ownPending, byHand] = [totalIn('paid'), totalIn('pending'), totalIn('by hand')];
+  const [ownPaid, ownPending, byOperator] = [
+    totalIn('paid'),
+    totalIn('pending'),
+    totalIn('by operator'),
+  ];
   // The provider may pay a refund although its call was rejected, or an operator has taken it over.
   const isGivenUp = (one: OwnRefund): boolean =>
     one.state === 'refused' ||
-    (one.state === 'resolved' && (!isLive(one) || shareOf(one) === 'by hand'));
+    (one.state === 'resolved' && (!isLive(one) || shareOf(one) === 'by operator'));
   const paidAnyway = totalOf(
     refunds.filter((one) => isGivenUp(one) && matched.get(one.id)?.status === 'succeeded'),
   );
-  const settled = totalByHand(covers.settlements);
+  const settled = totalByOperator(covers.settlements);
   const othersPaid = paidAnyway + totalOf(others.filter(({ status }) => status === 'succeeded'));
   const othersPending = totalOf(others.filter(({ status }) => status === 'pending'));
   const facts = { dispute, matched, others, covers };
 
   if (order.status === 'confirmed') {
-    const amountRefunded = Math.min(amountMinor, ownPaid + byHand + settled + othersPaid);
+    const amountRefunded = Math.min(amountMinor, ownPaid + byOperator + settled + othersPaid);
     const amountPending = ownPending + othersPending;
     const remainder = Math.max(
       0,
@@ -85,7 +92,7 @@ export function moneyOf(
     ...facts,
     amountRefunded: ownPaid + othersPaid,
     amountPending: ownPending + othersPending,
-    amountSettled: settled + byHand,
+    amountSettled: settled + byOperator,
     amountKept,
     remainder: amountKept,
     owed,
@@ -95,14 +102,14 @@ export function moneyOf(
 const NOTHING = { amountPending: 0, amountSettled: 0, amountKept: 0, remainder: 0, owed: 0 };
 
 /** Where the money of an own refund is, unless that has failed. */
-type Share = 'paid' | 'pending' | 'by hand' | 'disputed';
+type Share = 'paid' | 'pending' | 'by operator' | 'disputed';
 
 function shareOfRefund(
   own: OwnRefund,
   cover: Cover | undefined,
   reported: ReportedRefund | undefined,
 ): Share {
-  if (cover?.byHand) return 'by hand';
+  if (cover?.byOperator) return 'by operator';
   if (cover?.dispute) return 'disputed';
   return reported?.status === 'succeeded' || (cover === undefined && isEnded(own))
     ? 'paid'
@@ -118,11 +125,11 @@ function dueOf(
 ): number {
   if (compensation === undefined) return held;
   return termsOf(compensation.resolve)
-    ? held - compensation.byHand
+    ? held - compensation.byOperator
     : Math.min(held, leftByOlderResolve(order, record, others));
 }
 
-/** Workflow version 1 stores no outcome. There, a charge that was compensated was refunded. */
+/** Workflow version 1, from the first build of 0.1.0, stores no outcome. There, a charge that was compensated was refunded. */
 function wasRefunded(order: OrderFacts): boolean {
   const payment = paymentStepOf(order);
   if (payment === undefined) return false;

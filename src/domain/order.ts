@@ -22,7 +22,7 @@ export interface Order {
   readonly paymentCustomer?: string;
   /** Where the provider sends the customer after an approval. */
   readonly returnUrl?: string;
-  /** The shop's text for the payment. Set only from level 3, because an older worker would drop it. */
+  /** The shop's text for the payment. Set only from level 3, because a worker of 0.1.0 would drop it. */
   readonly description?: string;
   /** Set if the payment is only authorized at first, and captured once the items are reserved. */
   readonly capture?: 'manual';

@@ -1,13 +1,17 @@
-/** Who returns the money of each resolve: the operator or the provider. docs/operations.md has the table. */
+/**
+ * Who returns the money of each resolve: the operator or the provider. docs/architecture.md#money-terms defines the
+ * terms, and docs/operations.md#how-the-order-counts-a-resolve has the rules.
+ */
 import type { Intervention } from '../saga/model/index.js';
 import { amountDisputed, rulesOutRefunds } from './dispute.js';
 import {
   failureCodeOf,
   isEnded,
   isLive,
-  isOutside,
-  lookalikesOf,
+  isDashboardRefund,
+  dashboardRefundsLike,
   paymentStepOf,
+  providerRefundsOf,
   resolveOf,
   totalOf,
 } from './money-facts.js';
@@ -17,11 +21,12 @@ import type { PaymentView, ReportedRefund } from './payment-contract.js';
 import { termsOf } from './resolve-terms.js';
 import type { ResolveTerms } from './resolve-terms.js';
 
+/** How one resolve counts. */
 export interface Cover {
   /** Undefined if a restore has lost it. */
   readonly resolve: Intervention | undefined;
   /** What counts as returned by the operator. The rest follows the provider. */
-  readonly byHand: number;
+  readonly byOperator: number;
   /** The provider's refund that is the same money. */
   readonly linked?: ReportedRefund | undefined;
   /** Set for a refund whose money a dispute had taken back. */
@@ -41,7 +46,7 @@ export function coversOf(
   refunds: readonly OwnRefund[],
   record: PaymentRecord | null,
 ): Covers {
-  const reported = record?.view.providerRefunds ?? [];
+  const reported = providerRefundsOf(record);
   const taken = new Set<ReportedRefund>();
   const payment = paymentStepOf(order);
   return {
@@ -69,13 +74,13 @@ export function coversOf(
     const { resolve, amount } = own;
     const terms = own.state === 'resolved' ? termsOf(resolve) : undefined;
     const sent = reported.filter(({ refundKey }) => refundKey === own.key);
-    const candidates = [...sent, ...lookalikesOf(own, record)];
+    const candidates = [...sent, ...dashboardRefundsLike(own, record)];
     if (terms === undefined) {
       // The operator may have paid for a refund that failed, so a failure frees nothing.
       const linked = link(candidates.filter(isLive));
-      return { resolve, linked, byHand: linked?.status === 'succeeded' ? 0 : amount };
+      return { resolve, linked, byOperator: linked?.status === 'succeeded' ? 0 : amount };
     }
-    if (terms.paidOutside) return { resolve, byHand: amount };
+    if (terms.paidOutside) return { resolve, byOperator: amount };
 
     const { view } = terms;
     const wasDisputed = rulesOutRefunds(view?.dispute);
@@ -86,13 +91,13 @@ export function coversOf(
         return then ? isLive(then) : !wasDisputed || sent.includes(one);
       }),
     );
-    if (linked !== undefined) return { resolve, linked, byHand: 0 };
-    if (!wasDisputed) return { resolve, byHand: amount };
+    if (linked !== undefined) return { resolve, linked, byOperator: 0 };
+    if (!wasDisputed) return { resolve, byOperator: amount };
     // After a restore, the stored view can be older than the resolve.
     const isCurrent = record !== null && record.view.version >= (view?.version ?? 0);
     const isWon =
       isCurrent && record.view.dispute !== null && !rulesOutRefunds(record.view.dispute);
-    return { resolve, byHand: 0, dispute: isWon ? 'won' : 'stands' };
+    return { resolve, byOperator: 0, dispute: isWon ? 'won' : 'stands' };
   }
 
   function ofCompensation(resolve: Intervention | undefined): Cover {
@@ -100,11 +105,11 @@ export function coversOf(
     // Our own refund counts as pending at the resolve, even if it came to light later.
     const late = reported.filter((one) => one.isCompensation && !sameIn(terms.view, one));
     const amount = heldAt(order, terms) - (terms.paidOutside ? 0 : totalOf(late));
-    return withLaterRefund({ resolve, byHand: Math.max(0, amount) }, terms);
+    return withLaterRefund({ resolve, byOperator: Math.max(0, amount) }, terms);
   }
 
   function ofSettlement(resolve: Settlement): Cover {
-    return withLaterRefund({ resolve, byHand: resolve.amount }, termsOf(resolve));
+    return withLaterRefund({ resolve, byOperator: resolve.amount }, termsOf(resolve));
   }
 
   /** The operator may return a cancelled order's money with one refund at the provider. */
@@ -112,10 +117,11 @@ export function coversOf(
     if (terms === undefined || terms.paidOutside) return cover;
     const linked = link(
       reported.filter(
-        (one) => isOutside(one) && one.amount === cover.byHand && !sameIn(terms.view, one),
+        (one) =>
+          isDashboardRefund(one) && one.amount === cover.byOperator && !sameIn(terms.view, one),
       ),
     );
-    return linked ? { ...cover, linked, byHand: 0 } : cover;
+    return linked ? { ...cover, linked, byOperator: 0 } : cover;
   }
 }
 
@@ -134,8 +140,8 @@ export function whyOwedAgain({ linked, dispute }: Cover): string | undefined {
   return dispute === 'won' ? 'charge_disputed' : failureCodeOf(linked);
 }
 
-export const totalByHand = (covers: readonly Cover[]): number =>
-  covers.reduce((sum, { byHand }) => sum + byHand, 0);
+export const totalByOperator = (covers: readonly Cover[]): number =>
+  covers.reduce((sum, { byOperator }) => sum + byOperator, 0);
 
 export const sameIn = (
   view: PaymentView | null,

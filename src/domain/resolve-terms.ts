@@ -1,7 +1,7 @@
 import type { Intervention } from '../saga/model/index.js';
 import type { PaymentView } from './payment-contract.js';
 
-/** What a resolve of money records. A resolve from before level 4 has none. */
+/** What a resolve of money records. A resolve from before level 4 (0.3.0) has none. */
 export interface ResolveTerms {
   /** The payment as it was last read. Null if it never was, or had only its charge. */
   readonly view: PaymentView | null;

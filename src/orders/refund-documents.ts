@@ -97,10 +97,10 @@ export function refundDocuments(
       ...(warning && { warning }),
     };
   });
-  const outside = others
+  const atProvider = others
     .filter((one) => withCompensation || !one.isCompensation || one.status !== 'succeeded')
     .map((one) => documentOfReported(order, one));
-  return [...own, ...outside]
+  return [...own, ...atProvider]
     .map((one) => withSettlement(one, order))
     .sort((one, other) => one.createdAt.localeCompare(other.createdAt))
     .map((one, index, all) => withReplacement(one, all.slice(index + 1)));

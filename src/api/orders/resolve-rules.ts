@@ -1,6 +1,6 @@
 /** What a resolve of money records, and when it may have `paidOutside`. */
 import { rulesOutRefunds } from '../../domain/dispute.js';
-import { lookalikesOf, refundUnder } from '../../domain/money-facts.js';
+import { dashboardRefundsLike, refundUnder } from '../../domain/money-facts.js';
 import { isOnlyHeld, paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
 import { heldAt } from '../../domain/resolve-covers.js';
@@ -72,7 +72,7 @@ export function whyNotStuckRefund(
   // Without a view, only the refund's own call says that it is pending.
   if (sent === undefined && moneyStepOf(refund)?.waitingSince !== undefined)
     return 'The refund is pending at the provider. Retry it for its result.';
-  const related = [...(sent ? [sent] : []), ...lookalikesOf(toOwnRefund(refund), payment)];
+  const related = [...(sent ? [sent] : []), ...dashboardRefundsLike(toOwnRefund(refund), payment)];
   return paymentWarning(related, money.dispute, input.currency);
 }
 

@@ -1,5 +1,5 @@
 /** What the operator of a resolve must know before they pay. */
-import { isLive, lookalikesOf } from '../../domain/money-facts.js';
+import { isLive, dashboardRefundsLike } from '../../domain/money-facts.js';
 import type { OwnRefund } from '../../domain/money-facts.js';
 import { isKnownCharged, paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
@@ -67,7 +67,7 @@ export function refundWarning(
   return (
     paymentWarning(linked ? [linked] : [], order.money.dispute, order.input.currency) ??
     remainderWarning(withoutRefund(order, refunds, refund.id), refund) ??
-    lookalikeWarning(order, toOwnRefund(refund), covers)
+    sameAmountWarning(order, toOwnRefund(refund), covers)
   );
 }
 
@@ -80,18 +80,18 @@ function remainderWarning({ status, money }: OrderRow, { input }: RefundRow): st
     : undefined;
 }
 
-/** About the outside refunds of the same amount that the resolve is not linked with. */
-function lookalikeWarning(
+/** About the dashboard refunds of the same amount that the resolve is not linked with. */
+function sameAmountWarning(
   { payment }: OrderRow,
   own: OwnRefund,
   covers: Covers,
 ): string | undefined {
   const links = [...covers.refunds.values()].map(({ linked }) => linked);
-  const lookalikes = lookalikesOf(own, payment);
-  const free = lookalikes.find((one) => isLive(one) && !links.includes(one));
+  const ofSameAmount = dashboardRefundsLike(own, payment);
+  const free = ofSameAmount.find((one) => isLive(one) && !links.includes(one));
   if (free !== undefined)
     return `Someone has refunded this amount at the provider as ${free.id}. Pay only if the customer is owed both. ${NOT_WHILE_STUCK}`;
-  const last = lookalikes.at(-1);
+  const last = ofSameAmount.at(-1);
   if (last === undefined) return undefined;
   const fate = isLive(last) ? 'counts for another refund' : 'has failed';
   return `The provider's refund ${last.id} of this amount ${fate}, so this one is still owed. ${PAY_IF_RESOLVED}`;

@@ -72,7 +72,7 @@ export async function explain(
   return isSound ? EXIT.done : EXIT.checkFailed;
 }
 
-/** A row under the field names that `--json` was released with. */
+/** A row under the field names that `--json` has had since 0.1.0. */
 function rowJson({ input: order, compensatedBy: undoneBy, money, ...rest }: OrderRow): object {
   const { amountRefunded, amountPending, amountKept, amountSettled, dispute } = money;
   return {

@@ -33,7 +33,7 @@ export function refundContradictions(evidence: Evidence): readonly string[] {
     ]),
     ...totalContradictions(evidence),
     ...unitContradictions(evidence),
-    ...outsideContradictions(evidence),
+    ...unknownRefundContradictions(evidence),
   ];
 }
 
@@ -117,12 +117,12 @@ function totalContradictions({ order, refunds, payment }: Evidence): readonly st
 }
 
 /** A compensation refunds whatever remains, so a refund made at the provider only matters to a confirmed order. */
-function outsideContradictions(evidence: Evidence): readonly string[] {
+function unknownRefundContradictions(evidence: Evidence): readonly string[] {
   const { order, refunds, charge } = evidence;
   if (order.status !== 'confirmed' || isMirrored(evidence)) return [];
   const keys = refundKeysOf(evidence, 'payment');
   const live = charge.refunds.filter(({ status }) => status !== 'failed');
-  const outside = live.filter(({ refundKey }) => !keys.includes(refundKey));
+  const unknown = live.filter(({ refundKey }) => !keys.includes(refundKey));
   // The operator may have made a resolved refund at the provider.
   const resolved = refunds.filter((refund) => {
     const { key, state } = refundStep(refund, 'refund');
@@ -131,8 +131,8 @@ function outsideContradictions(evidence: Evidence): readonly string[] {
       !live.some((one) => one.refundKey === key && one.status === 'succeeded')
     );
   });
-  if (totalOf(outside) <= amountOf(resolved)) return [];
-  return outside.map(
+  if (totalOf(unknown) <= amountOf(resolved)) return [];
+  return unknown.map(
     ({ refundKey, amount }) =>
       `the payment service has a refund of ${amount} that the order does not know, ${refundKey}`,
   );

@@ -2,16 +2,16 @@
 import { amountDisputed } from '../../domain/dispute.js';
 import {
   isLive,
-  isOutside,
-  lookalikesOf,
-  outsideRefundsSince,
+  isDashboardRefund,
+  dashboardRefundsLike,
+  dashboardRefundsSince,
   refundUnder,
   totalOf,
   withView,
 } from '../../domain/money-facts.js';
 import type { OwnRefund, PaymentRecord } from '../../domain/money-facts.js';
 import type { ReportedRefund } from '../../domain/payment-contract.js';
-import { coversOf, sameIn, totalByHand, viewAt } from '../../domain/resolve-covers.js';
+import { coversOf, sameIn, totalByOperator, viewAt } from '../../domain/resolve-covers.js';
 import type { Cover } from '../../domain/resolve-covers.js';
 import { isPaidOutside, termsOf } from '../../domain/resolve-terms.js';
 import { documentOfReported } from '../../orders/refund-documents.js';
@@ -57,7 +57,7 @@ function resolvedOf({ order, refunds }: Evidence, record: PaymentRecord | null):
     if (cover === undefined) return [];
     const related = [
       refundUnder(refund.key, record?.view) ?? [],
-      lookalikesOf(refund, record),
+      dashboardRefundsLike(refund, record),
     ].flat();
     return [
       {
@@ -75,7 +75,7 @@ function resolvedOf({ order, refunds }: Evidence, record: PaymentRecord | null):
     related: hasCall
       ? (record?.view.providerRefunds ?? []).filter(({ refundKey }) => refundKey === null)
       : [],
-    isRepeatable: cover.byHand > 0,
+    isRepeatable: cover.byOperator > 0,
     hasCall,
   });
   return [
@@ -89,7 +89,7 @@ function resolvedOf({ order, refunds }: Evidence, record: PaymentRecord | null):
 function excess({ view }: PaymentRecord, all: readonly Resolved[]): string[] {
   const refunded = totalOf(view.providerRefunds.filter(({ status }) => status === 'succeeded'));
   const lost = view.dispute?.status === 'lost' ? view.dispute.amount : 0;
-  // An older resolve does not say whether it was made because of the dispute, and then nobody paid.
+  // A resolve of 0.2.0 or older does not say whether it was made because of the dispute, and then nobody paid.
   const paid = all.filter(({ resolve, hasCall }) => lost === 0 || !hasCall || termsOf(resolve));
   return excessText(view.amountCharged, { refunds: refunded, 'a lost dispute': lost }, paid);
 }
@@ -98,7 +98,7 @@ function excess({ view }: PaymentRecord, all: readonly Resolved[]): string[] {
 function excessByLedger({ payment }: Evidence, all: readonly Resolved[]): string[] {
   const paid = all.filter(({ resolve }) => isPaidOutside(resolve));
   const refunds = totalInLedger(entriesOf(payment, 'refund'));
-  return totalByHand(paid) > 0
+  return totalByOperator(paid) > 0
     ? excessText(totalInLedger(entriesOf(payment, 'charge')), { refunds }, paid)
     : [];
 }
@@ -108,13 +108,13 @@ function excessText(
   byProvider: Readonly<Record<string, number>>,
   paid: readonly Cover[],
 ): string[] {
-  const ways = Object.entries({ ...byProvider, resolves: totalByHand(paid) }).filter(
+  const ways = Object.entries({ ...byProvider, resolves: totalByOperator(paid) }).filter(
     ([, amount]) => amount > 0,
   );
   const returned = ways.reduce((sum, [, amount]) => sum + amount, 0);
   const how = ways.map(([way, amount]) => `${amount} by ${way}`).join(', ');
   // Without `paidOutside`, the operator may have paid with one of the refunds.
-  const unsure = totalByHand(paid.filter(({ resolve }) => !isPaidOutside(resolve)));
+  const unsure = totalByOperator(paid.filter(({ resolve }) => !isPaidOutside(resolve)));
   const verb = returned - unsure > charged ? 'has' : 'may have';
   return returned > charged
     ? [`the order ${verb} returned ${returned}, more than its charge of ${charged}: ${how}`]
@@ -127,16 +127,16 @@ function unlinked({ order }: Evidence, record: PaymentRecord, all: readonly Reso
     order.settledRefunds.some(
       ({ refundId }) => refundId === documentOfReported(order, refund).refundId,
     );
-  return all.flatMap(({ name, resolve, isRepeatable, byHand }) => {
+  return all.flatMap(({ name, resolve, isRepeatable, byOperator }) => {
     if (resolve === undefined || isPaidOutside(resolve) || !isRepeatable) return [];
     const terms = termsOf(resolve);
-    return outsideRefundsSince(record, new Date(resolve.at))
+    return dashboardRefundsSince(record, new Date(resolve.at))
       .filter((one) => isFree(one) && !sameIn(terms?.view ?? null, one))
       .flatMap((one) => {
         const subject = `${name} was resolved, and the later refund ${one.id} of ${one.amount} at the provider`;
         if (isLive(one))
           return `${subject} is not linked with it, so the same money may count twice`;
-        return terms && byHand > 0 && !isSettled(one) ? `${subject} has failed: ${ASK}` : [];
+        return terms && byOperator > 0 && !isSettled(one) ? `${subject} has failed: ${ASK}` : [];
       });
   });
 }
@@ -146,7 +146,7 @@ function sentAnyway({ name, resolve, related }: Resolved): string[] {
   const terms = termsOf(resolve);
   if (!terms?.paidOutside) return [];
   return related
-    .filter((one) => !isOutside(one) && !sameIn(terms.view, one))
+    .filter((one) => !isDashboardRefund(one) && !sameIn(terms.view, one))
     .map(
       ({ id, status }) =>
         `${name} was resolved as paid outside, and its call has also made the refund ${id} (${status})`,
@@ -155,9 +155,9 @@ function sentAnyway({ name, resolve, related }: Resolved): string[] {
 
 /** A resolve without terms, or with a stale view, counts as paid, although its operator may have left the money to the provider. */
 function blindShortfall({ order }: Evidence, record: PaymentRecord, resolved: Resolved): string[] {
-  const { name, resolve, related, linked, hasCall, byHand } = resolved;
+  const { name, resolve, related, linked, hasCall, byOperator } = resolved;
   const terms = termsOf(resolve);
-  const isBlind = terms ? terms.isStale && !terms.paidOutside && byHand > 0 : hasCall;
+  const isBlind = terms ? terms.isStale && !terms.paidOutside && byOperator > 0 : hasCall;
   if (resolve === undefined || !isBlind || (linked && isLive(linked))) return [];
   const { amountCharged, providerRefunds, dispute } = record.view;
   const held = amountCharged - totalOf(providerRefunds.filter(isLive)) - amountDisputed(dispute);

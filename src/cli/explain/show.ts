@@ -33,7 +33,7 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
   const { order, others, refunds } = evidence;
   const ui = { namespace: '', temporalUiUrl: undefined };
   const [document, listed] = [documentOfRow(ui, order), refundDocuments(ui, order, refunds)];
-  const outside = listed.filter(({ refundId }) => !refunds.some(({ id }) => id === refundId));
+  const atProvider = listed.filter(({ refundId }) => !refunds.some(({ id }) => id === refundId));
   const added = document.steps.filter(({ name }) => isAddedStep(name));
   const head = (title: string): string => paint('bold', title);
   return [
@@ -77,7 +77,7 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
         ),
       ),
     ),
-    ...indented(listedRefundLines(terminal, outside)),
+    ...indented(listedRefundLines(terminal, atProvider)),
   ];
 }
 

@@ -1,5 +1,5 @@
 /** Stops a refund that someone may have made at the provider already. Two refunds of one amount can both be meant, so an operator decides. */
-import { isLive, lookalikesOf, refundUnder } from '../../domain/money-facts.js';
+import { isLive, dashboardRefundsLike, refundUnder } from '../../domain/money-facts.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { whyNotSent } from '../refund-documents.js';
 import type { PaymentStore } from '../store/payments.js';
@@ -37,7 +37,7 @@ export function createDuplicateGuard(
     const isFresh =
       isFirst && Math.abs(state.now.getTime() - refund.createdAt.getTime()) < FRESH_MS;
     const { payment } = isFresh ? state.order : await updates.fresh(state.order).catch(notSent);
-    const refundIds = lookalikesOf(toOwnRefund(refund), payment)
+    const refundIds = dashboardRefundsLike(toOwnRefund(refund), payment)
       .filter(isLive)
       .map(({ id }) => id);
     if (refundIds.length === 0 || refundUnder(key, payment?.view)) return undefined;

@@ -27,7 +27,7 @@ export const ChargeRequest = Type.Object(
     paymentMethod: text(ORDER_LIMITS.paymentMethodLength),
     paymentCustomer: Type.Optional(text(ORDER_LIMITS.paymentCustomerLength)),
     returnUrl: Type.Optional(text(ORDER_LIMITS.returnUrlLength)),
-    /** Not compared between repeats of a key, because a worker leaves it out for an older replica. */
+    /** Not compared between repeats of a key, because a worker leaves it out for a payment service of 0.1.0. */
     description: Type.Optional(text(ORDER_LIMITS.descriptionLength)),
   },
   closed,

@@ -51,7 +51,7 @@ export function operatorOf(subject: Subject, level: number, way: Start['way']) {
     if (
       action === 'retry' &&
       type === 'refund' &&
-      (await provider.read()).hasOutsideRefund &&
+      (await provider.read()).hasDashboardRefund &&
       !(await isMoneySettled())
     )
       return false;
@@ -62,7 +62,7 @@ export function operatorOf(subject: Subject, level: number, way: Start['way']) {
       action === 'resolve' &&
       way === 'paidOutside' &&
       level >= 4 &&
-      !(await provider.read()).hasOutsideRefund;
+      !(await provider.read()).hasDashboardRefund;
     for (const one of paysOutside ? [outside, sent] : [sent]) {
       if (!(await send(one))) continue;
       accepted.push(one);

@@ -1,5 +1,5 @@
 import { amountDisputed } from '../../../src/domain/dispute.js';
-import { isLive, isOutside, totalOf } from '../../../src/domain/money-facts.js';
+import { isLive, isDashboardRefund, totalOf } from '../../../src/domain/money-facts.js';
 import type { PaymentView } from '../../../src/domain/payment-contract.js';
 import type { ServiceProbe } from '../../support/stack.js';
 
@@ -18,11 +18,11 @@ export function providerOf(payment: ServiceProbe, orderId: string) {
       /** What the customer has, or is about to get. */
       returned: totalOf(live) + disputed,
       /** The part of it that our own calls have sent. */
-      byCalls: totalOf(live.filter((one) => !isOutside(one))),
+      byCalls: totalOf(live.filter((one) => !isDashboardRefund(one))),
       refunded: totalOf(live.filter(({ status }) => status === 'succeeded')),
       isPending: live.some(({ status }) => status === 'pending'),
       isDisputed: view.dispute?.status === 'needs_response',
-      hasOutsideRefund: live.some(isOutside),
+      hasDashboardRefund: live.some(isDashboardRefund),
       hasComeBack: live.length < view.providerRefunds.length || view.dispute?.status === 'won',
       isUntouched: view.providerRefunds.length === 0 && view.dispute === null,
     };

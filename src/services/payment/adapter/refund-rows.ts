@@ -7,6 +7,7 @@ import type { ProviderRefund } from './provider.js';
 
 export interface RefundRow extends ChargeRef {
   readonly refundKey: string;
+  /** `outside` is the stored name for a dashboard refund. */
   readonly kind: 'partial' | 'compensation' | 'outside';
   readonly amount: number;
   readonly status: (typeof STATUSES)[number];
@@ -33,7 +34,7 @@ export const totalOf = (refunds: readonly RefundRow[]): number =>
   refunds.reduce((sum, { status, amount }) => (status === 'failed' ? sum : sum + amount), 0);
 
 /**
- * Like `totalOf`, but later outside refunds take over the reservation of a refund whose outcome is unknown. An operator
+ * Like `totalOf`, but later dashboard refunds take over the reservation of a refund whose outcome is unknown. An operator
  * who resolves such a refund often makes it at the provider. If both are paid, the provider still caps their sum.
  */
 function reservedOf(oldestFirst: readonly RefundRow[]): number {

@@ -66,7 +66,7 @@ export function addRehearsalRoutes(
       tx,
       id,
       { ...charge, amount },
-      { failureCode, pendingReason, isOutside: true },
+      { failureCode, pendingReason, isDashboardRefund: true },
     );
   });
 

@@ -24,12 +24,13 @@ interface RefundState {
   /** Null unless the refund has failed. */
   readonly failureCode: string | null;
   readonly pendingReason: string | null;
-  readonly isOutside?: boolean;
+  /** Stored as `is_outside`. */
+  readonly isDashboardRefund?: boolean;
 }
 
 /**
  * Runs `work` in a transaction that holds the charge's lock.
- * The key comes before the lock, as it does in older processes, so that the two cannot deadlock.
+ * The key comes before the lock, as it does in the first build of 0.1.0, so that the two cannot deadlock.
  *
  * @param call is stored under its idempotency key.
  * @throws Problem `idempotency-key-reused`.
@@ -72,7 +73,7 @@ export async function placeHold(tx: pg.ClientBase, chargeKey: string): Promise<v
   await tx.query(sql, [chargeKey]);
 }
 
-/** Ends a deferred charge. @returns false if an older process, which takes no lock, has just voided it. */
+/** Ends a deferred charge. @returns false if the first build of 0.1.0, which takes no lock, has just voided it. */
 export async function settle(
   tx: pg.ClientBase,
   { chargeKey, orderId, amount, currency }: Charge,
@@ -101,12 +102,12 @@ export async function storeRefund(
   tx: pg.ClientBase,
   key: string,
   { chargeKey, orderId, amount }: ChargeRef & { readonly amount: number },
-  { failureCode, pendingReason, isOutside = false }: RefundState,
+  { failureCode, pendingReason, isDashboardRefund = false }: RefundState,
 ): Promise<boolean> {
   const { rowCount } = await tx.query(
     `insert into partial_refunds (refund_key, charge_key, order_id, amount_minor, failure_code, pending_reason, is_outside)
      values ($1, $2, $3, $4, $5, $6, $7) on conflict do nothing`,
-    [key, chargeKey, orderId, amount, failureCode, pendingReason, isOutside],
+    [key, chargeKey, orderId, amount, failureCode, pendingReason, isDashboardRefund],
   );
   return rowCount === 1;
 }

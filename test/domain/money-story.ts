@@ -1,0 +1,183 @@
+/** One order's money without a database. Each event changes the stored facts as the product's own writes would. */
+import { hasCompensationEnded, withView } from '../../src/domain/money-facts.js';
+import type { OrderFacts, OwnRefund, PaymentRecord } from '../../src/domain/money-facts.js';
+import { moneyOf } from '../../src/domain/order-money.js';
+import type { Money } from '../../src/domain/order-money.js';
+import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.js';
+import { whyOwedAgain } from '../../src/domain/resolve-covers.js';
+import type { Intervention, StepRecord } from '../../src/saga/model/index.js';
+
+export const CHARGE = 3_000;
+
+const CHARGED = {
+  name: 'payment',
+  key: 'pay',
+  state: 'done',
+  compensationKey: 'comp:pay',
+} as const;
+const PAID = { state: 'succeeded', amountCharged: CHARGE, providerRefunds: [], dispute: null };
+
+type Status = ReportedRefund['status'];
+
+/** How an operator resolves. A resolve of 0.2.0 has no terms. */
+export type Way = 'plain' | 'paid outside' | 'of 0.2.0';
+
+/** A paid order that is confirmed, or whose compensation is stuck. */
+export class Story {
+  order: OrderFacts;
+  /** Their IDs are `own-1`, `own-2` and so on. */
+  own: readonly OwnRefund[] = [];
+  record: PaymentRecord | null = null;
+  /** Every state of the payment so far, oldest first. Its refunds are `re_1`, `re_2` and so on. */
+  readonly views: PaymentView[] = [];
+  #nowMs = Date.UTC(2026, 0, 1);
+
+  constructor(status: 'confirmed' | 'needs_attention') {
+    const compensationState = status === 'confirmed' ? 'none' : 'stuck';
+    this.order = {
+      input: { amountMinor: CHARGE },
+      status,
+      steps: [{ ...CHARGED, compensationState }],
+    };
+    this.#read();
+  }
+
+  get view(): PaymentView {
+    return this.views.at(-1)!;
+  }
+
+  get money(): Money {
+    return moneyOf(this.order, this.own, this.record);
+  }
+
+  /** What the provider has not refunded, and is not refunding. */
+  get unrefunded(): number {
+    const live = this.view.providerRefunds.filter(({ status }) => status !== 'failed');
+    return live.reduce((left, { amount }) => left - amount, CHARGE);
+  }
+
+  /** Each event takes two minutes, which is more than the clock skew that the rules allow. */
+  tick(): Date {
+    return new Date((this.#nowMs += 120_000));
+  }
+
+  /** A refund through the API whose call is stuck. */
+  stuckRefund(amount: number): this {
+    const id = `own-${this.own.length + 1}`;
+    const createdAt = this.tick();
+    this.own = [...this.own, { id, key: id, amount, status: 'pending', state: 'stuck', createdAt }];
+    return this;
+  }
+
+  /** A refund through the API that the provider pays. */
+  ownRefund(amount: number): this {
+    this.stuckRefund(amount).#change(this.own.length, { status: 'succeeded', state: 'done' });
+    return this.callLands('succeeded');
+  }
+
+  /** The newest own refund's call, or else the compensation's, has reached the provider. */
+  callLands(status: Status): this {
+    const last = this.own.at(-1);
+    return last === undefined
+      ? this.#add(this.unrefunded, status, { isCompensation: true })
+      : this.#add(last.amount, status, { refundKey: last.key });
+  }
+
+  dashboardRefund(amount: number, status: Status = 'succeeded'): this {
+    return this.#add(amount, status);
+  }
+
+  /** Ends the provider's `nth` refund, by default its newest. */
+  refundEnds(status: Status, nth = this.view.providerRefunds.length): this {
+    const providerRefunds = this.view.providerRefunds.map((one, index) =>
+      index + 1 === nth ? { ...one, status } : one,
+    );
+    return this.#read({ providerRefunds });
+  }
+
+  dispute(status: string, amount = this.view.dispute?.amount ?? CHARGE): this {
+    return this.#read({ dispute: { id: 'dp_1', status, amount, reason: null } });
+  }
+
+  resolveRefund(way: Way = 'plain', nth = this.own.length): this {
+    this.#change(nth, { status: 'succeeded', state: 'resolved', resolve: this.#resolve(way) });
+    return this.#read();
+  }
+
+  resolveCompensation(way: Way = 'plain'): this {
+    return this.#cancel({ compensationState: 'resolved', interventions: [this.#resolve(way)] });
+  }
+
+  compensationSucceeds(): this {
+    this.callLands('succeeded');
+    return this.#cancel({ compensationState: 'done', details: { outcome: 'refunded' } });
+  }
+
+  /** A resolve of `money-kept`. */
+  settleKept(way: Way = 'plain'): this {
+    const settlement = { ...this.#resolve(way), amount: this.money.amountKept };
+    this.record = { ...this.record!, settlements: [...this.record!.settlements, settlement] };
+    return this;
+  }
+
+  /** Pays the newest own refund, which has failed, outside the provider. */
+  settleRefund(): this {
+    const { id: refundId, amount } = this.own.at(-1)!;
+    const settled = { ...this.#resolve('paid outside'), refundId, amount };
+    this.order = { ...this.order, settledRefunds: [...(this.order.settledRefunds ?? []), settled] };
+    return this;
+  }
+
+  #resolve(way: Way): Intervention {
+    const terms = { view: this.view, ...(way === 'paid outside' && { paidOutside: true }) };
+    const at = this.tick().toISOString();
+    return {
+      action: 'resolve',
+      who: 'ada',
+      why: 'stuck',
+      at,
+      ...(way !== 'of 0.2.0' && { terms }),
+    };
+  }
+
+  #change(nth: number, fields: Partial<OwnRefund>): void {
+    this.own = this.own.map((one, index) => (index + 1 === nth ? { ...one, ...fields } : one));
+  }
+
+  #cancel(fields: Pick<StepRecord, 'compensationState'> & Partial<StepRecord>): this {
+    this.order = { ...this.order, status: 'cancelled', steps: [{ ...CHARGED, ...fields }] };
+    return this.#read();
+  }
+
+  #add(amount: number, status: Status, origin: Partial<ReportedRefund> = {}): this {
+    const { providerRefunds } = this.view;
+    const added: ReportedRefund = {
+      id: `re_${providerRefunds.length + 1}`,
+      refundKey: null,
+      isCompensation: false,
+      amount,
+      status,
+      pendingReason: null,
+      failureCode: null,
+      createdAt: this.tick().toISOString(),
+      ...origin,
+    };
+    return this.#read({ providerRefunds: [...providerRefunds, added] });
+  }
+
+  /** Changes the payment at the provider, and reads it as the payment mirror does. */
+  #read(fields: Partial<PaymentView> = {}): this {
+    this.views.push({ ...PAID, ...this.views.at(-1), ...fields, version: this.views.length + 1 });
+    const read = { view: this.view, followsCompensation: hasCompensationEnded(this.order) };
+    this.record = withView(this.record, read, this.tick());
+    const { matched, covers } = this.money;
+    for (const [index, { id, state }] of this.own.entries()) {
+      const cover = covers.refunds.get(id);
+      const hasFailed = cover
+        ? whyOwedAgain(cover)
+        : state === 'done' && matched.get(id)?.status === 'failed';
+      if (hasFailed) this.#change(index + 1, { status: 'failed' });
+    }
+    return this;
+  }
+}

@@ -1,0 +1,176 @@
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import { amountDisputed } from '../../src/domain/dispute.js';
+import { isLive, totalOf, withView } from '../../src/domain/money-facts.js';
+import type { PaymentRecord } from '../../src/domain/money-facts.js';
+import { moneyOf } from '../../src/domain/order-money.js';
+import type { Money } from '../../src/domain/order-money.js';
+import { CHARGE, Story } from './money-story.js';
+
+/** Few amounts, so that refunds often look alike. */
+const choices = fc.record({
+  amount: fc.constantFrom(500, 1_000, 1_500, CHARGE),
+  status: fc.constantFrom('pending', 'succeeded', 'failed'),
+  way: fc.constantFrom('plain', 'plain', 'paid outside', 'of 0.2.0'),
+  dispute: fc.constantFrom('warning_needs_response', 'needs_response', 'won', 'lost'),
+  nth: fc.integer({ min: 1, max: 3 }),
+});
+
+type Choices = typeof choices extends fc.Arbitrary<infer Value> ? Value : never;
+type Event = (story: Story, choices: Choices) => unknown;
+
+const isStuck = ({ order }: Story): boolean => order.status === 'needs_attention';
+const canRefund = (story: Story, amount: number): boolean =>
+  amount <= Math.min(story.money.remainder, story.unrefunded);
+
+/** Each does nothing if the product or the provider would refuse it. */
+const EVENTS: Readonly<Record<string, Event>> = {
+  ownRefund: (story, { amount }) => canRefund(story, amount) && story.ownRefund(amount),
+  stuckRefund: (story, { amount }) => canRefund(story, amount) && story.stuckRefund(amount),
+  dashboardRefund: (story, { amount, status }) =>
+    amount <= story.unrefunded && story.dashboardRefund(amount, status),
+  callLands: (story, { status }) => {
+    const last = story.own.at(-1);
+    const hasLanded = story.view.providerRefunds.some((one) =>
+      last ? one.refundKey === last.key : one.isCompensation,
+    );
+    const fits = last ? last.amount <= story.unrefunded : story.order.status !== 'confirmed';
+    return !hasLanded && fits && story.unrefunded > 0 && story.callLands(status);
+  },
+  refundEnds: (story, { status, nth }) => {
+    const refund = story.view.providerRefunds[nth - 1];
+    return refund && isLive(refund) && status !== 'pending' && story.refundEnds(status, nth);
+  },
+  dispute: (story, { dispute, amount }) =>
+    !['won', 'lost'].includes(story.view.dispute?.status ?? '') &&
+    story.dispute(dispute, story.view.dispute?.amount ?? amount),
+  compensationSucceeds: (story) =>
+    isStuck(story) && story.unrefunded > 0 && story.compensationSucceeds(),
+};
+
+const RESOLVES: Readonly<Record<string, Event>> = {
+  resolveRefund: (story, { way, nth }) =>
+    story.own[nth - 1]?.state === 'stuck' && story.resolveRefund(way, nth),
+  resolveCompensation: (story, { way }) => isStuck(story) && story.resolveCompensation(way),
+  settleKept: (story, { way }) => story.money.amountKept > 0 && story.settleKept(way),
+};
+
+/** Checks a rule after each event of random stories. */
+function always(events: typeof EVENTS, rule: (story: Story, shuffle: Shuffle) => void): void {
+  const property = fc.property(
+    fc.constantFrom('confirmed', 'needs_attention'),
+    fc.array(fc.tuple(fc.constantFrom(...Object.keys(events)), choices), {
+      maxLength: 25,
+      size: 'max',
+    }),
+    fc.array(fc.nat(), { minLength: 40, maxLength: 40 }),
+    (status, happenings, ranks) => {
+      const story = new Story(status);
+      const shuffle: Shuffle = (items) =>
+        items
+          .map((item, index) => ({ item, rank: ranks[index % ranks.length]! }))
+          .sort((one, other) => one.rank - other.rank)
+          .map(({ item }) => item);
+      for (const [name, chosen] of happenings) {
+        if (events[name]!(story, chosen)) rule(story, shuffle);
+      }
+    },
+  );
+  fc.assert(property, { numRuns: 300 });
+}
+
+type Shuffle = <Item>(items: readonly Item[]) => Item[];
+
+const ALL = { ...EVENTS, ...RESOLVES };
+
+const amountsOf = (money: Money) => [
+  money.amountRefunded,
+  money.amountPending,
+  money.amountSettled,
+  money.amountKept,
+  money.remainder,
+  money.owed,
+];
+
+describe('the money of an order, after any events,', () => {
+  it('has no amount that is negative or a fraction', () => {
+    always(ALL, ({ money }) => {
+      for (const amount of amountsOf(money)) assert.ok(Number.isInteger(amount) && amount >= 0);
+    });
+  });
+
+  it('is what the provider reports and the open refunds, unless an operator has resolved', () => {
+    always(EVENTS, ({ money, view, own }) => {
+      const reported = (status: string) =>
+        totalOf(view.providerRefunds.filter((one) => one.status === status));
+      const open = own.filter(
+        ({ key, state }) =>
+          state === 'stuck' &&
+          !view.providerRefunds.some((one) => one.refundKey === key && isLive(one)),
+      );
+
+      assert.deepEqual(
+        [money.amountRefunded, money.amountPending, money.amountSettled],
+        [reported('succeeded'), reported('pending') + totalOf(open), 0],
+      );
+    });
+  });
+
+  it('adds up to the charge, and to more only if nothing is left to return', () => {
+    always(ALL, ({ money, order, own, view }) => {
+      // It does not record what it has settled.
+      const hasOldResolve = money.covers.compensation && !money.covers.compensation.resolve?.terms;
+      if (order.status === 'needs_attention' || hasOldResolve) return;
+      const leftToDispute = totalOf(
+        own.filter((one) => isLive(one) && money.covers.refunds.get(one.id)?.dispute),
+      );
+      const elsewhere =
+        order.status === 'confirmed'
+          ? leftToDispute
+          : leftToDispute +
+            amountDisputed(view.dispute) +
+            (money.covers.compensation?.byOperator ?? 0);
+
+      const total =
+        money.amountRefunded +
+        money.amountPending +
+        money.amountSettled +
+        elsewhere +
+        money.remainder;
+
+      assert.ok(total === CHARGE || (total > CHARGE && money.remainder === 0), `${total}`);
+    });
+  });
+
+  it('does not depend on the order in which the provider’s reports arrive', () => {
+    always(ALL, (story, shuffle) => {
+      const { order, own, record, views } = story;
+      const { followsCompensation } = record!;
+      // The mirror had read the first view, and then gets all of them at once, in any order.
+      const arrive = (reports: typeof views): PaymentRecord => {
+        const now = story.tick();
+        const start = { ...record!, view: views[0]! };
+        return reports.reduce(
+          (stored, view) => withView(stored, { view, followsCompensation }, now),
+          start,
+        );
+      };
+
+      assert.deepEqual(
+        amountsOf(moneyOf(order, own, arrive(shuffle(views)))),
+        amountsOf(story.money),
+      );
+    });
+  });
+
+  it('does not depend on the order in which a report lists its refunds', () => {
+    always(ALL, ({ order, own, record, view, money }, shuffle) => {
+      const shuffled = {
+        ...record!,
+        view: { ...view, providerRefunds: shuffle(view.providerRefunds) },
+      };
+
+      assert.deepEqual(amountsOf(moneyOf(order, own, shuffled)), amountsOf(money));
+    });
+  });
+});
