@@ -6,14 +6,14 @@ const entryPoint = (args: string): string =>
 
 const runCommand = (name: string): string => entryPoint(`'${name}', ...process.argv.slice(2)`);
 
-/** Released paths under `dist/` that have no source file, and the code of each. */
+/** Paths under `dist/` that 0.1.0 documented and that have no source file, and the code of each. */
 export const ENTRY_POINTS: Readonly<Record<string, string>> = {
   'worker.js': "import './worker/main.js';",
   'clients/main.js': runCommand('clients'),
   'conformance/main.js': runCommand('conformance'),
   'demo/main.js': runCommand('demo'),
   'embedded/start.js': "import '../check-node.js';\nawait import('../launcher/start.js');",
-  // It was released as a script that ignores its arguments.
+  // In 0.1.0 it was a script that ignored its arguments.
   'postgres/run-migrations.js': entryPoint("'migrate'"),
 };
 

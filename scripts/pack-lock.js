@@ -6,7 +6,7 @@ import { copyFileSync, rmSync } from 'node:fs';
 import process from 'node:process';
 import { URL } from 'node:url';
 
-// The second name is released, but npm 12 does not pack it.
+// 0.2.0 shipped the second name, but npm 12 does not pack it.
 for (const name of ['dependency-lock.json', 'npm-shrinkwrap.json']) {
   const copy = new URL(`../${name}`, import.meta.url);
   if (process.argv[2] === 'add')

@@ -5,6 +5,7 @@ import type { ShopStepKind } from '../domain/added-steps.js';
 import { FAILURES } from '../domain/failures.js';
 import type { Order } from '../domain/order.js';
 import { SHOP_FIELD_FLAWS } from '../platform/downstream/details.js';
+import { shopStepBody } from '../platform/downstream/meaning.js';
 import type { ShopService, ShopServices } from '../platform/downstream/shop-services.js';
 import type { StepAttempt, StepRecord } from '../saga/model/index.js';
 import { postCompensation, postStep } from './downstream.js';
@@ -67,13 +68,14 @@ export function shopStepActivities(services: ShopServices, read: ReadOrder) {
   ): Promise<object> {
     const { amountMinor: amount, currency, items } = input;
     const service = serviceOf(kind, name);
+    const { isDone, isPending } = shopStepBody(key);
     const result = await postStep(service, attempt, {
       path: service.path,
       label: plannedNameOf(kind, name),
       key,
       body: { orderId, amount, currency, items, userId, reference, metadata },
-      isDone: (body) => body['stepKey'] === key && body['status'] !== 'pending',
-      isPending: (body) => kind === 'custom' && body['stepKey'] === key,
+      isDone,
+      ...(kind === 'custom' && { isPending }),
       rejections: { [ORDER_REJECTED]: FAILURES.orderRejected },
       flaws: SHOP_FIELD_FLAWS,
     });

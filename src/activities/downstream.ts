@@ -9,6 +9,7 @@ import type { FlawOf } from '../platform/downstream/details.js';
 import {
   CONTRACT_FIELDS,
   factsOf,
+  isAccepted,
   isApplied,
   isDefiniteError,
   isVoided,
@@ -44,7 +45,8 @@ interface KeyedPost {
  * Makes a forward call.
  *
  * @param call `isDone` checks the body of a success, and `isPending` that of a 202. `rejections` maps the service's
- *   problem types to failure types. `olderBody` is sent to a service that rejects `body` as malformed.
+ *   problem types to failure types. `olderBody` is sent to a service that rejects `body` as malformed, as the payment
+ *   service of 0.1.0 does with a `description`.
  */
 export async function postStep(
   service: Service,
@@ -60,8 +62,7 @@ export async function postStep(
   const { body = {} } = response;
   const reported = (): Facts => reportedIn(body, call, attempt);
   if (isApplied(response, call) && call.isDone(body)) return reported();
-  const isAccepted = response.status === 202 && body['status'] === 'pending';
-  if (isAccepted && call.isPending?.(body)) return pending(reported());
+  if (isAccepted(response) && call.isPending?.(body)) return pending(reported());
   if (!isDefiniteError(response)) throw unknownOutcome(call, response, attempt);
   if (response.status === 400 && call.olderBody !== undefined) {
     log.warn(`${describe(call, response)}. Sending it without its newer fields.`, {

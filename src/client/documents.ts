@@ -1,4 +1,4 @@
-/** An API of an earlier release omits the newer fields. These functions fill them in, and keep the order of the others. */
+/** An API of 0.1.0 omits the newer fields. These functions fill them in, and keep the order of the others. */
 import type { Order, Refund } from './schemas.js';
 
 const withDefaults = <T extends object>(sent: T, defaults: Partial<T>): T => ({

@@ -144,7 +144,7 @@ export function childEnvironment(
   return { ...Object.fromEntries(kept), ...joining };
 }
 
-/** The CLI and the processes of an older release can join the stack too, so they must understand its variables. */
+/** The CLI and the processes of 0.1.0 can join the stack too, so they must understand its variables. */
 function capabilityVariables({ payments: { capabilities } }: Config): Record<string, string> {
   const first = capabilities.filter((one) => FIRST_CAPABILITIES.includes(one));
   const extra = capabilities.filter((one) => !first.includes(one));

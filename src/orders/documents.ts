@@ -9,6 +9,7 @@ import type { OrderSchema, RefundSchema, StepSchema } from './document-schemas.j
 import { rejectionOf } from './responses.js';
 import type { DocumentOf } from './schema-parts.js';
 import { detailsOf, shownDetailsOf, stepsOf } from './steps.js';
+import type { Details } from './steps.js';
 import type { OrderRow } from './store/order-rows.js';
 
 export interface TemporalUi {
@@ -25,7 +26,7 @@ export type ActionDocument = NonNullable<StepDocument['interventions']>[number];
 export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
   const { input: order, workflowId, status, cancelRequestedAt } = row;
   const steps = withNotes(stepsOf(row), row);
-  const { paymentId } = detailsOf(steps);
+  const details = detailsOf(steps);
   const { amountRefunded, amountPending, amountKept, amountSettled, dispute } = row.money;
   return {
     orderId: order.orderId,
@@ -46,11 +47,11 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     currency: order.currency,
     items: order.items,
     returnable: row.returnable,
-    paymentId: paymentId ?? null,
+    paymentId: details.paymentId ?? null,
     nextAction: null,
     steps: steps.map((step) => documentOfStep(withSettlements(step, row.payment?.settlements))),
     reason: status === 'cancelled' ? row.reason : null,
-    failure: failureOf(row, steps),
+    failure: failureOf(row, steps, details),
     cancelRequest: cancelRequestedAt && { at: cancelRequestedAt.toISOString(), ...row.cancelledBy },
     createdAt: row.createdAt.toISOString(),
     updatedAt: row.updatedAt.toISOString(),
@@ -59,8 +60,11 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
   };
 }
 
-function failureOf({ reason }: OrderRow, steps: readonly StepRecord[]): OrderDocument['failure'] {
-  const { declineCode, skus } = detailsOf(steps);
+function failureOf(
+  { reason }: OrderRow,
+  steps: readonly StepRecord[],
+  { declineCode, skus }: Details,
+): OrderDocument['failure'] {
   // An operator's resolve replaces the reason.
   const isRejected = steps.some(({ name, state }) => isShopStep(name) && state === 'refused');
   const failure = {

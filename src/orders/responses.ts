@@ -124,6 +124,9 @@ export const OUTCOME_PROBLEMS: Readonly<Record<string, OutcomeProblem>> = {
 export const declaredReasonOf = (reason: string): string =>
   Object.hasOwn(OUTCOME_PROBLEMS, reason) ? reason : ORDER_REJECTED;
 
+const problemOf = (reason: string): OutcomeProblem =>
+  OUTCOME_PROBLEMS[declaredReasonOf(reason)] as OutcomeProblem;
+
 /** The fields of `order-rejected`. Empty for any other problem. */
 export function rejectionOf(
   reason: string,
@@ -166,10 +169,9 @@ export function responseOf(
   }
   const wasHeld =
     outcome.reason === 'out-of-stock' && capture === 'manual' && responseVersion === 2;
-  const known = wasHeld
+  const { slug, status, title, detail, final } = wasHeld
     ? OUT_OF_STOCK_WITH_HOLD
-    : OUTCOME_PROBLEMS[declaredReasonOf(outcome.reason)];
-  const { slug, status, title, detail, final }: OutcomeProblem = known ?? PROBLEMS[ORDER_REJECTED];
+    : problemOf(outcome.reason);
   const problem = { type: `/problems/${slug}`, title, status, detail };
   const { declineCode, skus } = detailsOf(responseVersion === 2 ? steps : []);
   return {

@@ -12,7 +12,7 @@ export function stepsOf({ id, plan, steps }: SagaRow): readonly StepRecord[] {
 }
 
 /** What the services have reported. The activities check the types. */
-interface Details {
+export interface Details {
   readonly paymentId?: string;
   readonly declineCode?: string;
   readonly failureCode?: string;

@@ -2,6 +2,9 @@ import { workflowIdFor } from '../saga/client/index.js';
 
 export const ORDER_WORKFLOW_PREFIX = 'order-';
 
-/** The ID of the workflow that `POST /orders` starts for an idempotency key. */
+/**
+ * Finds the workflow of an idempotency key, for search and `explain`. `POST /orders` does not call this: it derives the
+ * same ID in `keyedRequestOf`, in src/saga/client/start/respond.ts.
+ */
 export const orderWorkflowId = (tenant: string, key: string): string =>
   workflowIdFor(ORDER_WORKFLOW_PREFIX, { tenant, scope: 'POST:/orders', key });

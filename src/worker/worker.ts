@@ -10,8 +10,8 @@ import { bindOrders } from '../orders/bind-orders.js';
 import { bindRefunds } from '../orders/bind-refunds.js';
 import { bindMirror } from '../orders/mirror/bind-mirror.js';
 import { stepsOf } from '../orders/steps.js';
-import { createOrderReader } from '../orders/store/orders.js';
-import { limitsOf, processEnvironment, required, serviceOf } from '../platform/config.js';
+import { readOrderRequest } from '../orders/store/orders.js';
+import { processEnvironment, required, serviceOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
 import { sdkMetrics } from '../platform/metrics/temporal.js';
@@ -80,7 +80,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   const { taskQueue } = config;
   const activities = {
     ...createActivities((name) => serviceOf(config, name), config.payments.capabilities),
-    ...shopStepActivities(config.shopServices, orderReader(config, pool)),
+    ...shopStepActivities(config.shopServices, orderReader(pool)),
   };
   startStepMetrics(config.shopServices);
   const webhooks = createWebhookWorker(config, logger, pool, client);
@@ -177,10 +177,9 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   }
 }
 
-function orderReader(config: Config, pool: pg.Pool): ReadOrder {
-  const reader = createOrderReader(pool, limitsOf(config));
+function orderReader(pool: pg.Pool): ReadOrder {
   return async (tenant, orderId) => {
-    const row = await reader.read(tenant, orderId);
+    const row = await readOrderRequest(pool, tenant, orderId);
     return row && { ...row, steps: withNotes(stepsOf(row), row) };
   };
 }

@@ -3,7 +3,10 @@ import { openSaga } from '../saga/workflow/index.js';
 import type { SagaOutcome, SagaStart } from '../saga/workflow/index.js';
 import { keyOf, orderSaga } from './order-saga.js';
 
-/** Charges, then reserves. Each step is one activity with its own idempotency key. */
+/**
+ * Charges, then reserves. Each step is one activity with its own idempotency key.
+ * order-saga.ts declares the steps. `step` and `compensate` are in src/saga/workflow/saga.ts.
+ */
 export async function placeOrder(start: SagaStart<Order>): Promise<SagaOutcome> {
   const { items, ...charge } = start.input;
   const { orderId } = charge;

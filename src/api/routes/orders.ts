@@ -91,6 +91,8 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
       if (detail !== undefined && !(await request.isRepeat(orders))) throw invalid(detail);
       const tenant = authentication.tenantOf(request);
       const texts = (await isOn('responseVersion2')) && ({ responseVersion: 2 } as const);
+      // The key becomes the workflow ID in src/saga/client/start/key.ts. `settle` in idempotent-start.ts, beside it,
+      // decides what a repeat gets. `startWorkflow` in src/saga/client/temporal/runs.ts has Temporal reject a duplicate.
       return reply.startOnce(orders, (id) => ({ ...orderOf(body, id, tenant, rules), ...texts }), {
         columns: PRIVATE_FIELDS.toColumns(body),
         whileWaiting: async (order) => (isPaymentPending(order) ? payments.actionOf(order) : {}),

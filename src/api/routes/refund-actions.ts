@@ -103,7 +103,7 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
       const refund = await readRefund(context, request);
       const operator = authentication.operatorOf(request) ?? '';
       const { step, why, who = operator, bulk } = request.body;
-      // An older process would copy the retry without its terms.
+      // A process of 0.2.0 or older would copy the retry without its terms.
       if (bulk && !(await context.isOn('bulkRetries')))
         throw invalid('body/bulk is off until an operator has run "order-saga upgrade".');
       const command = { step, who, operator, why, ...(bulk && { terms: BULK_TERMS }) };

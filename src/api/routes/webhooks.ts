@@ -41,7 +41,7 @@ export function addWebhookRoutes(
         `body/url has ${MASK} in place of credentials, but none are stored for its server. Give the user name and password.`,
       );
     }
-    // Older workers would not send them.
+    // Workers of 0.1.0 would not send them.
     if (target.credentials && !(await isOn('webhookCredentials'))) {
       throw invalid(
         'body/url cannot have credentials until an operator has run "order-saga upgrade".',

@@ -31,6 +31,6 @@ export const AFTER_RESOLVE =
 export const ACTION_PROBLEMS = [
   'card-data-refused',
   'not-found',
-  // An API of dd6131c returns it, during a rolling upgrade.
+  // An API of 0.1.0 returns it, during a rolling upgrade.
   'engine-unavailable',
 ];

@@ -1,4 +1,4 @@
-/** The clauses of the capability `changes`. The check cannot cause a dispute or an outside refund, so it tries neither. */
+/** The clauses of the capability `changes`. The check cannot cause a dispute or a dashboard refund, so it tries neither. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Static, TSchema } from 'typebox';

@@ -1,7 +1,13 @@
 /** The calls and assertions that the checks of a service in ORDER_CHECKS or ORDER_STEPS share. */
 import assert from 'node:assert/strict';
 import { SHOP_FIELD_FLAWS } from '../../platform/downstream/details.js';
-import { isApplied, isVoided, rejectionOf } from '../../platform/downstream/meaning.js';
+import {
+  isAccepted,
+  isApplied,
+  isVoided,
+  rejectionOf,
+  shopStepBody,
+} from '../../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
 import type { Contract } from './contract.js';
 import { textOf } from './run-checks.js';
@@ -48,9 +54,10 @@ export function shopCalls(service: ServiceUnderCheck, { step }: Contract) {
 function stateOf(response: ServiceResponse, key: string, body: Body): State | undefined {
   if (rejectionOf(response) === 'order-rejected') return 'rejected';
   if (isVoided(response)) return 'voided';
-  if (response.body?.['stepKey'] !== key) return undefined;
-  if (response.body['status'] === 'pending') return response.status === 202 ? 'pending' : undefined;
-  return isApplied(response, { key, body }) ? 'done' : undefined;
+  const { isDone, isPending } = shopStepBody(key);
+  const returned = response.body ?? {};
+  if (isAccepted(response) && isPending(returned)) return 'pending';
+  return isApplied(response, { key, body }) && isDone(returned) ? 'done' : undefined;
 }
 
 export function assertState(response: ShopResponse, ...accepted: readonly State[]): void {

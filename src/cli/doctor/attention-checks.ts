@@ -1,11 +1,8 @@
-import { createOrderReader } from '../../orders/store/orders.js';
-import type { AttentionCount, OrderReader } from '../../orders/store/orders.js';
-import { limitsOf } from '../../platform/config.js';
+import type { AttentionCount } from '../../orders/store/orders.js';
 import type { Config } from '../../platform/config.js';
-import { commandPool } from '../../platform/postgres/pool.js';
-import { TIMEOUT_MS } from './api-checks.js';
 import { check, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
+import { readOrders } from './orders-database.js';
 
 /** As in the alert PaymentSweepBehind. */
 const MAX_FEED_LAG_SECONDS = 900;
@@ -18,7 +15,7 @@ export function attentionChecks(config: Config): readonly Promise<Check>[] {
   const counts =
     databaseUrl === undefined
       ? undefined
-      : withReader(databaseUrl, config, (reader) => reader.countByAttention());
+      : readOrders(config, (reader) => reader.countByAttention());
   const checks = Object.entries({ orders: ofOrders, refunds: ofRefunds }).map(([name, resultOf]) =>
     check(name, 'See "schema of orders".', async () =>
       counts === undefined
@@ -28,7 +25,7 @@ export function attentionChecks(config: Config): readonly Promise<Check>[] {
   );
   if (databaseUrl === undefined || !config.payments.capabilities.includes('changes')) return checks;
   const feed = check('payment sweep', 'See "schema of orders".', async () =>
-    ofFeed((await withReader(databaseUrl, config, (reader) => reader.mirrorHealth())).lagSeconds),
+    ofFeed((await readOrders(config, (reader) => reader.mirrorHealth())).lagSeconds),
   );
   return [...checks, feed];
 }
@@ -57,17 +54,4 @@ function ofRefunds(counts: readonly AttentionCount[]): Result {
     `${count} ${count === 1 ? 'needs' : 'need'} an operator`,
     'See which, and why: npx order-saga ops list-refunds',
   );
-}
-
-async function withReader<T>(
-  url: string,
-  config: Config,
-  read: (reader: OrderReader) => Promise<T>,
-): Promise<T> {
-  const pool = commandPool('doctor', url, { connectTimeoutMs: TIMEOUT_MS });
-  try {
-    return await read(createOrderReader(pool, limitsOf(config)));
-  } finally {
-    await pool.end();
-  }
 }

@@ -4,11 +4,10 @@ import { createOrderLists } from '../../orders/store/order-lists.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { limitsOf } from '../../platform/config.js';
 import type { Config, Service } from '../../platform/config.js';
-import { commandPool } from '../../platform/postgres/pool.js';
 import { readLedger } from '../explain/evidence.js';
-import { TIMEOUT_MS } from './api-checks.js';
 import { fail, ok, warn } from './check.js';
 import type { Check } from './check.js';
+import { readOrders } from './orders-database.js';
 import { readProvider } from './payment-checks.js';
 
 /** More than one, because orders may have come in since the restore. */
@@ -34,16 +33,12 @@ export async function ledgerChecks(config: Config): Promise<readonly Check[]> {
   return checks.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
 }
 
-async function newestConfirmed(config: Config): Promise<readonly OrderRow[]> {
-  if (config.databaseUrl === undefined) return [];
-  const pool = commandPool('doctor', config.databaseUrl, { connectTimeoutMs: TIMEOUT_MS });
-  try {
+function newestConfirmed(config: Config): Promise<readonly OrderRow[]> {
+  return readOrders(config, async (_reader, pool) => {
     const lists = createOrderLists(pool, limitsOf(config));
     const filter = { tenant: undefined, status: 'confirmed' } as const;
     return (await lists.page(filter, undefined, NEWEST_ORDERS)).orders;
-  } finally {
-    await pool.end();
-  }
+  });
 }
 
 /** A provider gives each payment an ID. So an order without one is from before the switch to it, such as a demo order. */

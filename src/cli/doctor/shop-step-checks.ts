@@ -1,16 +1,14 @@
 /** Checks `ORDER_CHECKS` and `ORDER_STEPS`. A deployment that does not use them gets no line. */
 import { entriesIn, SHOP_SETTINGS, SHOP_STEP_KINDS } from '../../domain/added-steps.js';
 import type { ShopStepKind } from '../../domain/added-steps.js';
-import { createOrderReader } from '../../orders/store/orders.js';
-import { limitsOf } from '../../platform/config.js';
 import type { Config, Service } from '../../platform/config.js';
 import { callService } from '../../platform/downstream/client.js';
 import { byPlannedName } from '../../platform/downstream/shop-services.js';
-import { commandPool } from '../../platform/postgres/pool.js';
 import { levelOf, LEVELS } from '../../platform/postgres/upgrade-level.js';
 import { TIMEOUT_MS } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
+import { readOrders } from './orders-database.js';
 
 /** Wrong credentials, or a gateway without its service. */
 const SUSPECT_STATUSES = new Set([401, 407, 502, 503, 504]);
@@ -57,15 +55,9 @@ async function probe(service: Service): Promise<Result> {
 }
 
 /** @returns undefined if Postgres cannot be read, which "schema of orders" reports. */
-async function readStored(config: Config): Promise<Stored | undefined> {
-  if (config.databaseUrl === undefined) return undefined;
-  const pool = commandPool('doctor', config.databaseUrl, { connectTimeoutMs: TIMEOUT_MS });
-  try {
-    const planned = await createOrderReader(pool, limitsOf(config)).plannedSteps();
-    return { planned, level: await levelOf(pool) };
-  } catch {
-    return undefined;
-  } finally {
-    await pool.end();
-  }
+function readStored(config: Config): Promise<Stored | undefined> {
+  return readOrders(config, async (reader, pool) => ({
+    planned: await reader.plannedSteps(),
+    level: await levelOf(pool),
+  })).catch(() => undefined);
 }

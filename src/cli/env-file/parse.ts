@@ -14,9 +14,23 @@ export interface Assignment {
 
 export type Warn = (line: number, flaw: string) => void;
 
-/** A blank line, a comment, an assignment with a quoted value that may span lines, or any other line. */
-const STATEMENT =
-  /[^\S\n]*(?:(?:#|;|\/\/)[^\n]*|(?:export[ \t]+)?([\w.-]+)[^\S\n]*=(?:[^\S\n]*("[^"]*"|'[^']*'|`[^`]*`)[^\S\n]*(?:(?:#|;|\/\/)[^\n]*)?|([^\n]*))|([^\n]*))(?:\n|$)/g;
+/** White space within a line. */
+const SPACE = /[^\S\n]*/.source;
+const REST_OF_LINE = /[^\n]*/.source;
+const COMMENT = `(?:#|;|//)${REST_OF_LINE}`;
+const NAME = /(?:export[ \t]+)?(?<name>[\w.-]+)/.source;
+
+/** It may span lines. */
+const IN_QUOTES = /(?<quoted>"[^"]*"|'[^']*'|`[^`]*`)/.source;
+
+/** If anything but a comment follows the closing quote, the value counts as bare. */
+const VALUE = `(?:${SPACE}${IN_QUOTES}${SPACE}(?:${COMMENT})?|(?<bare>${REST_OF_LINE}))`;
+
+/** A comment, an assignment, or any other line, which may be blank. */
+const STATEMENT = new RegExp(
+  `${SPACE}(?:${COMMENT}|${NAME}${SPACE}=${VALUE}|(?<other>${REST_OF_LINE}))(?:\\n|$)`,
+  'g',
+);
 
 /** Lines for a shell that reads the same file. They have no value. */
 const OF_SHELLS = /^(?:export(?:\s+[A-Z][A-Z\d_]*)+|set\s+[+-][\w ]+)\s*(?:#.*)?$/;
@@ -36,7 +50,8 @@ export function parseEnvFile(bytes: Uint8Array, warn: Warn): readonly Assignment
       throw new Error(`line ${line}: ${flaw}.`);
     },
   };
-  for (const [statement, name, quoted, bare = '', other] of text.matchAll(STATEMENT)) {
+  for (const { 0: statement, groups = {} } of text.matchAll(STATEMENT)) {
+    const { name, quoted, bare = '', other } = groups;
     if (statement.includes('\0')) report.fail('save the file as UTF-8');
     const last = assignments.at(-1);
     if (other) skipLine(other.trim(), last?.line === line - 1 ? last : undefined, report);

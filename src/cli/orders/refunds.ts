@@ -97,7 +97,7 @@ function show(
   if (current !== null) for (const hint of retryRefundHints(current)) note(hint);
 }
 
-/** An order's refunds, oldest first. An API of an earlier release has none. */
+/** An order's refunds, oldest first. An API of the first build of 0.1.0 has none. */
 export async function refundsOf(api: Api, orderId: string): Promise<readonly RefundDocument[]> {
   try {
     return await ask(api, (shop, options) => shop.refunds.list(orderId, options));

@@ -106,7 +106,7 @@ async function sendRetry(
   if (!(result instanceof Rejection) || result.status !== 400) return result;
   const { problem = {} } = result;
   if (!/\bbulk\b/.test(JSON.stringify(problem))) throw result;
-  // A repeat without `bulk` could send a duplicate: a newer worker may hold the refund, unseen by an older API.
+  // A repeat without `bulk` could send a duplicate: a newer worker may hold the refund, unseen by an API of 0.2.0 or older.
   throw new CommandFailure(EXIT.rejected, '--all is off until the service is upgraded.', {
     todo: 'Update every API and worker, and run "npx order-saga upgrade". Until then, retry each refund by its id.',
     problem,

@@ -18,7 +18,7 @@ export type Tone = 'good' | 'bad' | 'busy' | 'calm';
 type Facts = Readonly<Record<string, string | number | null | undefined>>;
 
 export interface Entry {
-  /** ISO 8601. The steps of earlier releases have no times. */
+  /** ISO 8601. Steps that the first build of 0.1.0 stored have no times. */
   readonly at: string | undefined;
   readonly title: string;
   readonly tone: Tone;

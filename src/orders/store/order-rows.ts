@@ -67,7 +67,10 @@ export const ORDERS_TABLE: SagaTable<Order> = {
   columns: [...PRIVATE_FIELDS.columns, ...INPUT.columns],
 };
 
-const OWN_COLUMNS = `${columnsOf(ORDERS_TABLE)}, o.cancelled_by, o.redacted_at, o.settled_refunds`;
+/** The select list of an `OrderRequest`, for the alias `o`. */
+export const REQUEST_COLUMNS = columnsOf(ORDERS_TABLE);
+
+const OWN_COLUMNS = `${REQUEST_COLUMNS}, o.cancelled_by, o.redacted_at, o.settled_refunds`;
 
 const REFUNDS = `
   select jsonb_agg(r order by r.created_at, r.refund_id) from order_refunds r where r.order_id = o.order_id`;
@@ -80,7 +83,15 @@ export const orderColumns = (limits: Limits): string =>
 export const snapshotColumns = (limits: Limits, at: string): string =>
   `${OWN_COLUMNS}, array_remove(array[${attentionOfOrder(limits, at)}], null) as attention`;
 
-export interface OrderRow extends SagaRow<Order>, PrivateFields {
+/** An order's request and steps, without what other tables add. */
+export interface OrderRequest extends SagaRow<Order>, PrivateFields {}
+
+export const toOrderRequest = (row: Columns): OrderRequest => ({
+  ...toSagaRow(ORDERS_TABLE, row),
+  ...PRIVATE_FIELDS.fromRow(row),
+});
+
+export interface OrderRow extends OrderRequest {
   /** Null unless the payment was read under the capability `changes`. */
   readonly payment: PaymentRecord | null;
   readonly settledRefunds: readonly SettledRefund[];
@@ -94,8 +105,7 @@ export interface OrderRow extends SagaRow<Order>, PrivateFields {
 
 export function toOrderRow(row: Columns): OrderRow {
   const order = {
-    ...toSagaRow(ORDERS_TABLE, row),
-    ...PRIVATE_FIELDS.fromRow(row),
+    ...toOrderRequest(row),
     attention: row['attention'] as readonly Attention[],
     settledRefunds: (row['settled_refunds'] ?? []) as readonly SettledRefund[],
     cancelledBy: row['cancelled_by'] ?? {},

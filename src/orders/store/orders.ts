@@ -4,8 +4,8 @@ import type { Limits, SagaStatus } from '../../saga/model/index.js';
 import { prepared } from '../../saga/postgres/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import { attentionCases, interval, isWaitingRow, MONEY_KEPT, orderWaitMs } from './attention.js';
-import { orderColumns, toOrderRow } from './order-rows.js';
-import type { OrderRow } from './order-rows.js';
+import { orderColumns, REQUEST_COLUMNS, toOrderRequest, toOrderRow } from './order-rows.js';
+import type { OrderRequest, OrderRow } from './order-rows.js';
 
 export interface OpenOrderCount {
   readonly status: SagaStatus;
@@ -54,6 +54,16 @@ export function createOrderReader(pool: pg.Pool, limits: Limits) {
     mirrorHealth: async (): Promise<MirrorHealth> =>
       (await pool.query<MirrorHealth>(MIRROR_HEALTH)).rows[0] ?? { kept: {}, lagSeconds: 0 },
   };
+}
+
+/** Cheaper than a reader's `read`, because it leaves out the refunds, the money and the attention. */
+export async function readOrderRequest(
+  pool: pg.Pool,
+  tenant: string,
+  orderId: string,
+): Promise<OrderRequest | undefined> {
+  const sql = `select ${REQUEST_COLUMNS} from orders o where o.order_id = $1 and o.tenant = $2`;
+  return (await pool.query<Columns>(prepared(sql, [orderId, tenant]))).rows.map(toOrderRequest)[0];
 }
 
 const PLANNED_STEPS = `

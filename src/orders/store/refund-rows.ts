@@ -53,7 +53,7 @@ export const PAYMENT_COLUMN = `(select to_jsonb(p) from order_payments p where p
 
 /** The guard's last warning that someone may have made a refund at the provider already. */
 export interface DuplicateWarning {
-  /** The provider's ids of the outside refunds. */
+  /** The provider's ids of the dashboard refunds. */
   readonly refundIds: readonly string[];
   /** By Postgres's clock. */
   readonly at: string;

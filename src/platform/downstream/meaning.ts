@@ -37,6 +37,18 @@ export function isApplied(
 const textOf = (value: unknown): string =>
   typeof value === 'string' ? value.toLowerCase() : JSON.stringify(value ?? null);
 
+/** Whether the service has taken a call whose result comes later. The caller still checks that it names the call. */
+export const isAccepted = ({ status, body }: ServiceResponse): boolean =>
+  status === 202 && body?.['status'] === 'pending';
+
+/** What the body of a check or a step must have besides `isApplied` or `isAccepted`. */
+export const shopStepBody = (
+  key: string,
+): Record<'isDone' | 'isPending', (body: Body) => boolean> => ({
+  isDone: (body) => body['stepKey'] === key && body['status'] !== 'pending',
+  isPending: (body) => body['stepKey'] === key,
+});
+
 /** The `outcome` that a compensating call reports. Undefined unless the call has succeeded. */
 export const outcomeOf = ({ status, body }: ServiceResponse): unknown =>
   status >= 200 && status < 300 ? body?.['outcome'] : undefined;

@@ -1,7 +1,7 @@
 /** `order-saga upgrade` raises a deployment's level, which turns on what older processes cannot handle. */
 import type { Queryable } from '../../util/queryable.js';
 
-/** The level from which each feature is on. de654b5 handles level 1, dd6131c level 2, and 0.2.0 level 3. */
+/** The level from which each feature is on. The first build of 0.1.0 (de654b5) handles level 1, its second build (dd6131c) level 2, 0.2.0 level 3, and 0.3.0 level 4. */
 export const LEVELS = {
   /** Workflow input version 2: pending payments, manual capture, refunds, local steps and added steps. */
   workflowVersion2: 2,
@@ -40,7 +40,7 @@ export const refusalAt = (level: number): string | undefined =>
 export const workflowVersionAt = (level: number): number =>
   level >= LEVELS.workflowVersion2 ? 2 : 1;
 
-/** The column has its name from level 2, and released processes read it. */
+/** The column has its name from level 2, and every release since 0.1.0 reads it. */
 export async function levelOf(db: Queryable): Promise<number> {
   const { rows } = await db.query<{ level: number }>(
     'select workflow_version as level from settings',
@@ -72,7 +72,7 @@ export function featureCheck(db: Queryable): FeatureCheck {
 export const connectionName = (process: 'api' | 'worker'): string =>
   `order-saga ${process} level ${NEWEST_LEVEL}`;
 
-/** Before level 3 the names had no level, and an idle API kept only its connection "outcomes". */
+/** In 0.1.0 the names had no level, and an idle API kept only its connection "outcomes". */
 const CONNECTION_NAME = '^order-saga (?:api|worker|outcomes)(?: level ([0-9]{1,9}))?$';
 
 export interface Connections {

@@ -106,7 +106,7 @@ export const SHOP_STEPS = {
 /** What a payment service may offer beyond charges and their compensation. */
 export const PAYMENT_CAPABILITIES = ['pending', 'capture', 'refunds', 'changes'] as const;
 
-/** A process of dd6131c does not start with any other in PAYMENT_CAPABILITIES. */
+/** A process of 0.1.0 does not start with any other in PAYMENT_CAPABILITIES. */
 export const FIRST_CAPABILITIES: readonly PaymentCapability[] = ['pending', 'capture', 'refunds'];
 
 export type PaymentCapability = (typeof PAYMENT_CAPABILITIES)[number];

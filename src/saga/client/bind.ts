@@ -1,7 +1,7 @@
 import { afterCommitId, findStep } from '../common/index.js';
 import type { Committed, SagaDefinition } from '../common/index.js';
 import { bindAfterCommit } from './after-commit.js';
-import type { AnyInput, BoundSaga, SagaRuntime } from './bound-saga.js';
+import type { AnyInput, BoundSaga, BoundWorkflow, SagaRuntime } from './bound-saga.js';
 import { sagaOptionsOf } from './options.js';
 import type { SagaOptions, WithDefaults } from './options.js';
 import { createRuntime } from './runtime.js';
@@ -53,3 +53,7 @@ export const withAfterCommit = <Saga extends object>(
   saga: Saga & Partial<Pick<BoundSaga, 'afterCommit'>>,
 ): (typeof saga | SagaRuntime<Committed<AnyInput>>)[] =>
   saga.afterCommit === undefined ? [saga] : [saga, saga.afterCommit.runtime];
+
+/** Tells a saga from a plain workflow of `bindWorkflow`, which has no steps to compensate and no rows to restore. */
+export const isSaga = (bound: SagaRuntime | BoundWorkflow): bound is SagaRuntime =>
+  'restoreRows' in bound;

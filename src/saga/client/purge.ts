@@ -1,7 +1,7 @@
 import pLimit from 'p-limit';
 import { afterCommitId, isFinal, repairWorkflowId } from '../common/index.js';
 import type { SagaRef } from '../common/index.js';
-import { withAfterCommit } from './bind.js';
+import { isSaga, withAfterCommit } from './bind.js';
 import type { BoundSaga, BoundWorkflow, SagaRuntime } from './bound-saga.js';
 import type { MaintenanceOptions } from './recovery/reconciler.js';
 import { lookUp } from './temporal/runs.js';
@@ -32,7 +32,7 @@ export async function purgeOnce(
       batch = await options.store.records.purge(RECORD_BATCH);
     }
   }
-  for (const saga of all) if ('recall' in saga) await purgeRows(saga, checkIn);
+  for (const saga of all) if (isSaga(saga)) await purgeRows(saga, checkIn);
   return purged;
 }
 

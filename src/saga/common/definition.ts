@@ -24,7 +24,8 @@ export interface StepWait {
   /** The time between two calls if no wake signal comes. Default 60. The first calls come sooner. */
   readonly pollSeconds?: number;
   /**
-   * The workflow polls even if the saga has a `sweep`.
+   * The workflow polls even if the saga has a `sweep`. A sweep belongs to the whole saga, so this is for a step that it
+   * cannot read: the order's sweep reads only payments, and not the shop's steps.
    * @internal
    */
   readonly ignoresSweep?: boolean;

@@ -89,7 +89,7 @@ export interface StepContext extends RunContext {
   readonly earlierAttempts?: number;
   /**
    * Set if the saga's function for the activity's input has thrown. The attempt then fails without a call.
-   * The outer `saga` is empty in that case, so that a released worker, which ignores this field, makes no call either.
+   * The outer `saga` is empty in that case, so that a worker of 0.1.0, which ignores this field, makes no call either.
    */
   readonly inputError?: { readonly saga: string; readonly message: string };
 }
@@ -189,7 +189,7 @@ export interface OperatorCommand extends Pick<Intervention, 'who' | 'operator' |
   readonly step: string;
 }
 
-/** The payload of a signal whose action is stored. Released workers read only its command. */
+/** The payload of a signal whose action is stored. Workers of 0.1.0 read only its command. */
 export interface OperatorAction extends Intervention {
   readonly step: string;
   /** Counts the step's actions with this content, from 1. 0 is no action, and only makes a stuck run read the row. */

@@ -30,7 +30,7 @@ export interface Report {
   readonly actions?: readonly OperatorAction[];
   /** The steps whose call may have taken effect without saying so. */
   readonly inDoubt?: readonly string[];
-  /** The steps of which no worker of an older release is making a call, which would have no lease. */
+  /** The steps of which no worker of 0.1.0 is making a call, which would have no lease. */
   readonly leased?: readonly string[] | 'all';
   /** The run has ended, so its steps replace those that other runs have left open. */
   readonly isEnding?: boolean;

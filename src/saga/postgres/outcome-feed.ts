@@ -49,7 +49,7 @@ type Wake = (notice: Notice) => void;
 /** The feeds of this process, which need not wait for the round trip through Postgres. */
 const listeners = new Set<Wake>();
 
-/** Not "order-saga outcomes", which `order-saga upgrade` takes for an older API. */
+/** Not "order-saga outcomes", which `order-saga upgrade` takes for an API of 0.1.0. */
 const DEFAULT_NAME = 'saga outcomes';
 
 const CONNECT_TIMEOUT_MS = 3_000;

@@ -92,7 +92,7 @@ export function createStepWriter(definition: StoredSaga, sql: Statements, calls:
     report: Report,
   ): Promise<readonly StepRecord[]> {
     const known = await calls.read(tx, ref);
-    // A released worker keeps its actions in the row alone.
+    // A worker of 0.1.0 keeps its actions in the row alone.
     const listed = [row?.steps, report.recalled, report.steps].flatMap((one) =>
       actionsIn(one ?? []),
     );

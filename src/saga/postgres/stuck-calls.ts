@@ -65,7 +65,7 @@ export function createStuckCalls(
       }),
 
     async addAction(ref, request, { leased, isVerified }) {
-      // The actions that a released worker has kept in the row alone come first.
+      // The actions that a worker of 0.1.0 has kept in the row alone come first.
       await amend(ref, {});
       let isAccepted = false;
       await amend(ref, { leased }, async (tx, row) => {

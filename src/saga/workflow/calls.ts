@@ -109,6 +109,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       // The activity is scheduled all the same, so that the history still replays after a fix.
       const thrower = definition.isForwardOnly ? 'input' : 'compensationInput';
       const message = `${thrower} of the step "${name}" threw: ${reasonOf(error)}`;
+      // The empty name makes a worker of 0.1.0, which does not know `inputError`, fail instead of calling the service.
       change = { saga: '', inputError: { saga: context.saga, message: errorText(message) } };
     }
     return preferred(callOf(name, direction, activityInput, deadlineMs, { ...more, ...change }));

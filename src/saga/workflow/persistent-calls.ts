@@ -108,7 +108,7 @@ export function openPersistentCalls(
     const cause = messageOf(failure);
     progress.update(name, { [field]: 'stuck' }, { error: failure });
     progress.enter('needs_attention');
-    // Alerts match the second message, which is released.
+    // Alerts match the second message, which has not changed since 0.1.0.
     log.error(definition.isForwardOnly ? 'a step needs an operator' : 'an undo needs a person', {
       ...ids,
       step: name,

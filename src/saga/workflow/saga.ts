@@ -36,6 +36,10 @@ export function runSaga(definition: SagaDefinition, start: SagaStart, progress: 
   let lastStep = -1;
   return { step, all, reject, commit, abort, compensate, finish };
 
+  /**
+   * `stepKeys` in src/saga/common/plan.ts makes the step's key and that of its compensation. `callOf` in calls.ts adds
+   * the key to the activity's input, and the activity sends it as `Idempotency-Key`.
+   */
   function step(name: string, input: unknown): Promise<unknown> {
     return run(
       `step("${name}")`,
@@ -158,6 +162,7 @@ export function runSaga(definition: SagaDefinition, start: SagaStart, progress: 
     throw error;
   }
 
+  /** Stores the decision, and then compensates in reverse order each step that may have taken effect. */
   async function compensate(): Promise<void> {
     if (phase.is === 'committed' || phase.is === 'broken') return;
     if (phase.is !== 'aborted') throw misuse(workflow, 'compensate()', phase);

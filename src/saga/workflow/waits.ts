@@ -92,7 +92,7 @@ export function openWaits(
     let isDown = false;
     for (;;) {
       const waitedMs = Date.now() - begunMs;
-      // Released workers expect a timer here, so a wait with checks sets one that the deadline overtakes.
+      // Workers of 0.1.0 expect a timer here, so a wait with checks sets one that the deadline overtakes.
       const isQuiet = isChecked && timer && !isDown && waitedMs >= FIRST_POLL_MS;
       const delayMs = isQuiet ? waitDeadlineMs(wait, limits) : pollDelayMs(wait, waitedMs);
       await condition(() => isWoken || deadline.hasPassed, delayMs, {

@@ -3,7 +3,7 @@ import { waitDeadlineMs } from '../../common/index.js';
 import type { SagaRef, SagaStatus } from '../../common/index.js';
 import { Overloaded } from '../../postgres/errors.js';
 import type { OpenSaga } from '../../postgres/saga-store.js';
-import { withAfterCommit } from '../bind.js';
+import { isSaga, withAfterCommit } from '../bind.js';
 import type { BoundSaga, BoundWorkflow, SagaRuntime } from '../bound-saga.js';
 import { isDamaged, isEngineUnavailable } from '../temporal/errors.js';
 import { withoutBacklog } from './backlog.js';
@@ -66,19 +66,19 @@ export async function reconcileOnce(
       log.error('cannot decode the row of a saga', { [saga.definition.idField]: id, error });
       count('failed');
     };
-    const hasWaitChecks = 'restoreRows' in saga && saga.options.sweep !== undefined;
+    const hasWaitChecks = isSaga(saga) && saga.options.sweep !== undefined;
     const rows = await store.takeUntouched(
       untouchedSeconds,
       MAX_SAGAS,
       onUnreadable,
       hasWaitChecks,
     );
-    const isPrioritized = 'restoreRows' in saga && Boolean(saga.options.prioritize);
+    const isPrioritized = isSaga(saga) && Boolean(saga.options.prioritize);
     const toCheck = isPrioritized ? await withoutBacklog(saga.options, rows) : rows;
     const hasBacklog = toCheck.length < rows.length;
     if (hasBacklog) count('running', rows.length - toCheck.length);
     await recoverAll(saga, toCheck);
-    if (!('restoreRows' in saga)) return;
+    if (!isSaga(saga)) return;
     // Thousands of sagas may wait. Wait checks notice a lost workflow, so Temporal is asked only about suspects.
     const seconds = waitSecondsByStep(saga);
     const suspects = hasWaitChecks
@@ -123,7 +123,7 @@ export async function reconcileOnce(
     checkIn?.();
     const ids = { [saga.definition.idField]: row.id };
     try {
-      const state = await ('recall' in saga ? saga.recover(row, true) : saga.recover(row));
+      const state = await (isSaga(saga) ? saga.recover(row, true) : saga.recover(row));
       if (state === 'orphaned') {
         log.error('an open saga has no idempotency record and no workflow: check its ledgers', ids);
       } else if (state !== 'running' && state !== 'ended')

@@ -92,7 +92,7 @@ export function createHistorySync<Input>(
 
   /**
    * Makes the resolves of a saga without an open run final. A closed run may have received one that it could not store,
-   * and a worker of an older release, which reads only the row, may run the repair.
+   * and a worker of 0.1.0, which reads only the row, may run the repair.
    */
   async function syncResolves(saga: Saga & Pick<SagaRow, 'status'>): Promise<void> {
     const facts = await readHistories(saga);

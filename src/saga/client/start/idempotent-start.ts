@@ -135,6 +135,24 @@ export function createIdempotentStart(records: Records, client: Client, hooks: H
     return found !== undefined && 'memo' in found && (await hooks.isOtherSaga?.(found)) === true;
   }
 
+  /**
+   * Decides what a request gets, from the record that it has found or written.
+   *
+   * | The record             | The key's workflow in Temporal  | Result                                                |
+   * | ---------------------- | ------------------------------- | ----------------------------------------------------- |
+   * | has a response         | not needed                      | `completed`, a replay                                 |
+   * | finished, other body   | not needed                      | `other-body`                                          |
+   * | unfinished, other body | its memo decides                | `checkConflict`                                       |
+   * | new                    | none, so the start succeeds     | `started`: the ordinary case                          |
+   * | new                    | just started for this record    | `started`: the reconciler or a repeat was faster      |
+   * | new                    | older, so the start is rejected | `follow`: the first record was purged or lost         |
+   * | unfinished             | none                            | `started`, or `abandoned` if the outcome is decided   |
+   * | unfinished             | exists                          | `follow`: `running`, `completed` or `abandoned`       |
+   * | new or unfinished      | Temporal is down                | `engine-unavailable`                                  |
+   *
+   * Two rare cases add the other branches. `OTHER_SAGA`: another saga has this key or this id. `isIdDerived`: a refund's
+   * id follows from its key, so an equal id does not prove that the workflow is this request's own.
+   */
   async function settle(
     request: KeyedRequest,
     operation: Operation,

@@ -9,7 +9,7 @@ import type { WorkflowStart } from './runs.js';
 /** Local steps run inside one workflow task. If it times out on a busy worker, its calls are all made again. */
 const LOCAL_TASK_TIMEOUT = '15s';
 
-/** Whether a new workflow can rely on wait checks. The reconciler of dd6131c marks rows so that they never come due. */
+/** Whether a new workflow can rely on wait checks. The reconciler of 0.1.0 marks rows so that they never come due. */
 const canCheckWaits = async <Input>({ sweep, isUpgraded }: SagaOptions<Input>): Promise<boolean> =>
   sweep !== undefined && ((await isUpgraded?.()) ?? true);
 
