@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs';
 const NEEDS_QUIET = 'e2e/interrupted/stuck-sagas.model';
 
 /**
- * Which test file runs when; CONTRIBUTING.md explains the tiers. An entry is a file without `.test.ts`, or a folder.
+ * Which test file runs when; README.md, beside this file, explains the tiers. An entry is a file without `.test.ts`, or a folder.
  * A file belongs to its most specific entry, and to the entry '' if it has none.
  *
  * A suite is a list of groups, with the slowest and the least CPU-bound first. Groups run side by side, each in one process with its own servers.

@@ -91,6 +91,28 @@ describe('the manual agrees with the repository:', () => {
     );
   });
 
+  it('CI has a test of every guarantee', () => {
+    const inCi = ['quick', 'integration'].flatMap(groupsOf).flat();
+    const named = namedTests();
+    const tested = named.filter(({ file }) => inCi.includes(file)).map(({ heading }) => heading);
+
+    assert.deepEqual(
+      named.filter(({ heading }) => !tested.includes(heading)),
+      [],
+    );
+    assert.ok(inCi.includes('test/e2e/interrupted/lost-responses.test.ts'));
+  });
+
+  it('the README’s table of core ideas names code and tests that exist', () => {
+    const places = [...readme.matchAll(/`([\w-]+)` in `(src\/[^`]+)`/g)];
+    const tests = [...readme.matchAll(/`(test\/[^`]+)`<br>([^|]+?) +\|/g)];
+
+    assert.deepEqual([places.length, tests.length], [8, 3]);
+    for (const [, name = '', file = ''] of places)
+      assert.ok(read(file).includes(name), `${name} in ${file}`);
+    for (const [, file = '', title = ''] of tests) assert.ok(hasTest(read(file), title), title);
+  });
+
   it('every metric has a row', () => {
     const rows = namesIn(read('docs/operations.md'), /^\| `(order_saga_[a-z_]+)`/gm);
     const metrics = within('src/')
@@ -111,10 +133,29 @@ describe('the manual agrees with the repository:', () => {
     );
   });
 
+  it('the package’s description is the start of the README', () => {
+    assert.ok(readme.replaceAll('\n', ' ').includes(packageJson.description));
+  });
+
+  it('the legend of the stored histories has each folder', () => {
+    const folders = ['test/workflows/histories', 'test/saga/histories'].flatMap((parent) =>
+      readdirSync(join(ROOT, parent), { withFileTypes: true }).filter((entry) =>
+        entry.isDirectory(),
+      ),
+    );
+
+    assert.deepEqual(
+      folders
+        .map(({ name }) => name)
+        .filter((name) => !read('test/README.md').includes(`| \`${name}\``)),
+      [],
+    );
+  });
+
   it('every script that it names exists', () => {
     const pages = files.filter((file) => /^docs\/.*\.md$/.test(file));
     const scripts = namesIn(
-      readme + read('CONTRIBUTING.md') + pages.map(read).join(),
+      readme + read('CONTRIBUTING.md') + read('test/README.md') + pages.map(read).join(),
       /npm run ([a-z][a-z:-]*[a-z])(?![a-z:<-])/g,
     );
 

@@ -211,6 +211,18 @@ describe('placeOrder', () => {
     });
   });
 
+  it('compensates in reverse order, each step under its own key', async () => {
+    const { seen, id } = await runs.run({ ...DONE, inventory: 'unknown-happened' });
+
+    const calls = seen.calls
+      .filter(({ key }) => key !== '')
+      .map(({ operation, key }) => `${operation} ${key}`);
+    assert.deepEqual(
+      [...new Set(calls)],
+      [`charge ${id}:pay`, `reserve ${id}:inv`, `release ${id}:comp:inv`, `refund ${id}:comp:pay`],
+    );
+  });
+
   it('makes no forward call for an order that was cancelled before its start', async () => {
     const { seen, ends } = await runs.run(DONE, { ...anInput(), isCancelled: true });
 

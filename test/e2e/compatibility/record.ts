@@ -24,6 +24,7 @@ const manual = [
   'README.md',
   'CHANGELOG.md',
   'CONTRIBUTING.md',
+  'test/README.md',
   'docs',
   'Dockerfile',
   'docker-compose.yml',

@@ -20,6 +20,7 @@ const PAGES = [
   'CHANGELOG.md',
   'CONTRIBUTING.md',
   'SECURITY.md',
+  'test/README.md',
   ...DOCUMENTS,
   ...OTHER_PAGES,
 ];
