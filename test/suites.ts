@@ -19,10 +19,15 @@ const SUITES = {
   ],
 
   integration: [
-    // These share the stack with short timeouts.
-    ['e2e/cancel-and-operator', 'e2e/watched-orders', 'e2e/interrupted/'],
-    // These compile, pack and install. They may rebuild `dist`, so they must not overlap each other.
-    ['cli/processes', 'cli/streams', 'e2e/compatibility/library', 'e2e/packages/', 'saga/test-kit'],
+    // These share the packed library and client.
+    ['e2e/compatibility/library', 'e2e/packages/', 'saga/test-kit'],
+    // These share the stack with short timeouts. The last one replaces it halfway.
+    [
+      'e2e/cancel-and-operator',
+      'e2e/watched-orders',
+      'e2e/interrupted/',
+      'e2e/interrupted/killed-processes',
+    ],
     // No stack, but they wait for a real timeout, start processes, put load on the API, or may need Java.
     [
       'workflows/time-skipping-server',
@@ -43,13 +48,14 @@ const SUITES = {
     ],
     // Each of these starts its own stack.
     [
-      'e2e/interrupted/killed-processes',
       'services/stripe/stack',
       'launcher/payment-notices',
       'orders/stripe-mirror',
       'e2e/shop-steps',
       'e2e/upgrade/data-folder',
     ],
+    // These may rebuild `dist`, so they must not overlap each other.
+    ['cli/processes', 'cli/streams', 'e2e/packages/app'],
     // These share the stack of `npm start`.
     [
       'e2e/compatibility/releases',
@@ -160,7 +166,6 @@ const SUITES = {
       'console/behind-proxy',
       'e2e/storefront/',
       'e2e/interrupted/long-outage',
-      'e2e/interrupted/lost-responses',
       'e2e/interrupted/races',
       'e2e/traces',
       'saga/test-kit-features',

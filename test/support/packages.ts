@@ -41,22 +41,33 @@ export async function createProject(): Promise<Project> {
   };
 }
 
-let packedCore: { readonly name: string; readonly bytes: Buffer } | undefined;
+export type PackageName = 'core' | 'client';
 
-/** Puts the packed library into a folder. It packs once per test process. @returns the tarball's path. */
-export async function packCore(folder: string): Promise<string> {
-  if (packedCore === undefined) {
-    const path = (await runIn(ROOT, 'npm', 'run', '--silent', 'pack:core', '--', folder)).trim();
-    packedCore = { name: basename(path), bytes: await readFile(path) };
+/** Packs a package of a build into a folder. @returns the tarball's path. */
+export const packIn = async (root: string, name: PackageName, folder: string): Promise<string> =>
+  (await runIn(root, 'npm', 'run', '--silent', `pack:${name}`, '--', folder)).trim();
+
+const packed: Partial<Record<PackageName, { readonly file: string; readonly bytes: Buffer }>> = {};
+
+/** Puts a package of the checkout into a folder. It packs once per test process. @returns the tarball's path. */
+export async function packCurrent(name: PackageName, folder: string): Promise<string> {
+  if (packed[name] === undefined) {
+    const path = await packIn(ROOT, name, folder);
+    packed[name] = { file: basename(path), bytes: await readFile(path) };
   }
-  const tarball = join(folder, packedCore.name);
-  await writeFile(tarball, packedCore.bytes);
+  const tarball = join(folder, packed[name].file);
+  await writeFile(tarball, packed[name].bytes);
   return tarball;
+}
+
+/** Copies the checkout's installed packages into a folder, which is much faster than unpacking them again. */
+export async function copyInstalled(folder: string): Promise<void> {
+  await execute('cp', ['-a', await realpath(join(ROOT, 'node_modules')), folder]);
 }
 
 /** Copies a folder of `examples` into a project, and installs the packed library there. @returns the tarball's path. */
 export async function installExample({ folder, install }: Project, name: string): Promise<string> {
-  const tarball = await packCore(folder);
+  const tarball = await packCurrent('core', folder);
   const example = join(ROOT, 'examples', name);
   for (const file of (await runIn(example, 'git', 'ls-files')).trim().split('\n')) {
     await cp(join(example, file), join(folder, file));

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { IDS, json, page, useStubApi } from '../../client/stub-api.js';
 import { ROOT } from '../../support/build.js';
 import { assertNoDeadLinks } from '../../support/markdown.js';
-import { createProject, lintTarball, runIn } from '../../support/packages.js';
+import { createProject, lintTarball, packCurrent, runIn } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
 
 const CONSUMER = `
@@ -58,8 +58,7 @@ describe('@order-saga/client, installed in an empty project,', function () {
 
   before(async () => {
     project = await createProject();
-    const output = await runIn(ROOT, 'npm', 'run', 'pack:client', '--', project.folder);
-    tarball = output.trim().split('\n').at(-1) ?? '';
+    tarball = await packCurrent('client', project.folder);
     await project.install(tarball);
   });
   after(() => project.remove());

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { cp } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { createProject, packCore, runIn, USER_PATH } from '../../support/packages.js';
+import { createProject, packCurrent, runIn, USER_PATH } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
 import { createDatabase } from '../../support/postgres.js';
 import { execute } from '../../support/process.js';
@@ -31,7 +31,7 @@ export function describeProject(title: string, { name, install, passes }: Existi
     });
     after(() => project.remove());
 
-    it('installs', async () => install(project, await packCore(project.folder)));
+    it('installs', async () => install(project, await packCurrent('core', project.folder)));
 
     it("uses the project's own copy of the SDK", () => {
       const own = createRequire(join(project.folder, 'package.json'));

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import type { SagaView } from '../../../src/saga/client/index.js';
-import { createProject, installExample, runIn } from '../../support/packages.js';
+import { copyInstalled, createProject, installExample, runIn } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
@@ -52,6 +52,8 @@ describe('@order-saga/core, installed in the trip example,', function () {
       PORT: String(await freePort()),
       VENDOR_PORT: String(await freePort()),
     };
+    // npm then removes what the example does not need. core.test.ts installs from nothing.
+    await copyInstalled(project.folder);
     await installExample(project, 'trip');
   });
   afterEach(function () {

@@ -4,9 +4,8 @@ import { mkdir, mkdtemp, realpath, rename, rm, symlink, writeFile } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../../support/build.js';
-import { runIn } from '../../support/packages.js';
-
-type PackageName = 'core' | 'client';
+import { packCurrent, packIn, runIn } from '../../support/packages.js';
+import type { PackageName } from '../../support/packages.js';
 
 export interface LibraryProject {
   readonly folder: string;
@@ -35,17 +34,14 @@ export async function addPackage(
 ): Promise<string> {
   const folder = join(project, 'node_modules/@order-saga', name);
   await mkdir(folder, { recursive: true });
-  const tarball = await (root === ROOT ? pack(root, name, project) : packOnce(root, name));
+  const tarball = await (root === ROOT ? packCurrent(name, project) : packOnce(root, name));
   await runIn(folder, 'tar', '-xzf', tarball, '--strip-components=1');
   return folder;
 }
 
-const pack = async (root: string, name: PackageName, destination: string): Promise<string> =>
-  (await runIn(root, 'npm', 'run', '--silent', `pack:${name}`, '--', destination)).trim();
-
 /** A release's tarball is cached with its build. */
 async function packOnce(root: string, name: PackageName): Promise<string> {
   const cached = join(root, `${name}.tgz`);
-  if (!existsSync(cached)) await rename(await pack(root, name, root), cached);
+  if (!existsSync(cached)) await rename(await packIn(root, name, root), cached);
   return cached;
 }

@@ -1,8 +1,10 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { cacheFolder } from '../../../src/launcher/temporal/cli.js';
 import { ROOT } from '../../support/build.js';
+import { copyInstalled } from '../../support/packages.js';
 import { execute } from '../../support/process.js';
 
 export interface Release {
@@ -49,7 +51,8 @@ export async function releasedBuild(release: Release): Promise<string> {
   try {
     await execute('git', ['archive', '--output', join(cwd, 'source.tar'), commit], { cwd: ROOT });
     await execute('tar', ['-xf', 'source.tar'], { cwd });
-    await execute('npm', ['ci', '--prefer-offline', '--no-audit', '--no-fund'], { cwd });
+    if (isDeepStrictEqual(await lockedIn(cwd), await lockedIn(ROOT))) await copyInstalled(cwd);
+    else await execute('npm', ['ci', '--prefer-offline', '--no-audit', '--no-fund'], { cwd });
     await execute('npm', ['run', 'build'], { cwd });
     await rename(cwd, folder).catch((error: unknown) => {
       // Another test process may have built it meanwhile.
@@ -59,6 +62,12 @@ export async function releasedBuild(release: Release): Promise<string> {
     await rm(cwd, { recursive: true, force: true });
   }
   return folder;
+}
+
+/** The dependencies in a lockfile, without the app's own entry, which has its version. */
+async function lockedIn(folder: string): Promise<object> {
+  const lock = await readFile(join(folder, 'package-lock.json'), 'utf8');
+  return { ...(JSON.parse(lock) as { packages: object }).packages, '': undefined };
 }
 
 async function fullHashOf({ commit }: Release): Promise<string> {
