@@ -37,10 +37,17 @@ describe('doctor, on the ledgers,', () => {
   }
 
   /** @param kindsOf the entries of an order in both ledgers, or the status that the services return instead. */
-  async function findings(kindsOf: (orderId: string) => string[] | number, provider?: string) {
+  async function findings(
+    kindsOf: (orderId: string) => string[] | number,
+    provider?: string | number,
+  ) {
     const { url, close } = await startServer((request, response) => {
       const { pathname, searchParams } = new URL(request.url ?? '', 'http://service');
-      if (pathname === '/provider') return response.end(JSON.stringify({ provider }));
+      if (pathname === '/provider') {
+        return response
+          .writeHead(typeof provider === 'number' ? provider : 200)
+          .end(JSON.stringify({ provider }));
+      }
       const kinds = kindsOf(searchParams.get('orderId') ?? '');
       if (typeof kinds === 'number') return response.writeHead(kinds).end();
       return response.end(JSON.stringify(kinds.map((kind) => ({ kind, key: 'k' }))));
@@ -84,6 +91,12 @@ describe('doctor, on the ledgers,', () => {
 
     assert.match(await findings((id) => (id === paid ? BOTH : []), 'stripe'), /^ok payment /);
     assert.match(await findings(() => [], 'stripe'), /^fail payment .* 1 of the 1 /);
+  });
+
+  it('does not judge the payments while it cannot tell whether there is a provider', async () => {
+    await confirmedOrder();
+
+    assert.doesNotMatch(await findings(() => [], 503), /payment ledger/);
   });
 
   it('leaves a service that has no ledger, or is down, to its own check', async () => {

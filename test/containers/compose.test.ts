@@ -267,7 +267,7 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
     await shop.compose('down', '--volumes');
 
     restore = `BACKUP=backups/${backup}\n${take(/pg_restore/)}`;
-    await paste(restore + take(/up --wait worker/) + take(/is_in_doubt/) + take(/doctor/));
+    await paste(restore + take(/is_in_doubt/) + take(/up --wait worker/) + take(/doctor/));
 
     assert.deepEqual(others, []);
     assert.equal((await stat(join(shop.folder, 'backups', backup, 'orders.dump'))).mode & 0o077, 0);
@@ -278,6 +278,17 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
     assert.equal(refund.json['status'], 'succeeded');
     await assertFinishes(open);
     await cli('audit');
+  });
+
+  it('changes nothing if a dump is cut short', async () => {
+    const before = await startsOf([...PROCESSES, ...SERVERS]);
+    await paste('cp -R backups/* cut && truncate --size=-1000 cut/inventory.dump');
+
+    const { exitCode, output } = await shop.shell(restore.replace(/^BACKUP=.*/, 'BACKUP=cut'));
+
+    assert.equal(exitCode, 1);
+    assert.match(output, /pg_restore: .*could not read/);
+    assert.deepEqual(await startsOf([...PROCESSES, ...SERVERS]), before);
   });
 
   it('has doctor report ledgers that were restored to an earlier point than the orders', async () => {

@@ -45,8 +45,7 @@ function newestConfirmed(config: Config): Promise<readonly OrderRow[]> {
 async function paidAt(payment: Service, orders: readonly OrderRow[]): Promise<readonly OrderRow[]> {
   const isWithId = ({ steps }: OrderRow): boolean => detailsOf(steps ?? []).paymentId !== undefined;
   if (orders.every(isWithId)) return orders;
-  const provider = await readProvider(payment).catch(() => undefined);
-  return provider === undefined ? orders : orders.filter(isWithId);
+  return (await readProvider(payment)) === undefined ? orders : orders.filter(isWithId);
 }
 
 /** @throws Error if the service returns no ledger. */
@@ -66,7 +65,7 @@ async function ledgerCheck(
   if (newest === undefined) return [{ name, ...ok('has the newest confirmed orders') }];
   const found = result(
     `has no ${entry} for ${unknown.length} of the ${orders.length} newest confirmed orders, such as ${newest.id}, so ${risk}`,
-    `Check that ${which.toUpperCase()}_URL names the service that took them. After a restore, restore its database too, from a backup that is no older than the orders. "audit" lists all such orders.`,
+    `After a restore, restore its database too, from a backup that is no older than the orders. "audit" lists all such orders. If you have changed ${which.toUpperCase()}_URL on purpose, this clears after ${NEWEST_ORDERS} new orders.`,
   );
   return [{ name, ...found }];
 }
